@@ -20,7 +20,7 @@ fn transactions() -> std::io::Result<()> {
     let folder = Path::new("corpus/transaction_records");
     fs::create_dir_all(folder)?;
     let text =
-        fs::read_to_string("../crates/logic/transaction-coordinator/testdata/transaction-records-4.3.1.tsv")?;
+        fs::read_to_string("../crates/logic/transaction-coordinator/testdata/transaction-records.tsv")?;
     let mut log = vec![1];
     for (number, line) in text.lines().enumerate() {
         let mut columns = line.split('\t').skip(1);
@@ -41,9 +41,8 @@ fn transactions() -> std::io::Result<()> {
 fn groups() -> std::io::Result<()> {
     let folder = Path::new("corpus/coordinator_records");
     fs::create_dir_all(folder)?;
-    let text = fs::read_to_string("../crates/logic/group-coordinator/testdata/group-metadata-4.3.1.hex")?;
-    let consumer =
-        fs::read_to_string("../crates/logic/group-coordinator/testdata/consumer-records-4.3.1.hex")?;
+    let text = fs::read_to_string("../crates/logic/group-coordinator/testdata/group-metadata.hex")?;
+    let consumer = fs::read_to_string("../crates/logic/group-coordinator/testdata/consumer-records.hex")?;
     let lines = text.lines().chain(consumer.lines()).filter_map(|line| line.split_once(' ')).chain(COMMITS);
     let mut log = Vec::new();
     for (number, (key, value)) in lines.enumerate() {

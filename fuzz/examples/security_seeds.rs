@@ -6,8 +6,7 @@ use std::path::Path;
 
 fn main() -> std::io::Result<()> {
     let unquoted = |text: &str| text.trim_matches('"').replace(r#"\""#, "\"").replace(r"\\", r"\");
-    let lines =
-        |name: &str| fs::read_to_string(format!("../crates/logic/security/testdata/{name}-4.3.1.tsv"));
+    let lines = |name: &str| fs::read_to_string(format!("../crates/logic/security/testdata/{name}.tsv"));
     let column = |line: &str, index| line.split('\t').nth(index).unwrap_or_default().to_owned();
 
     let jaas = lines("jaas")?;

@@ -88,41 +88,30 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
                 Golden::Transactions => transactions(),
                 Golden::Security => security(),
                 Golden::Telemetry => telemetry(),
-                Golden::NodeKeys => printed("NodeKeys", "crates/model/config/testdata/node-keys-4.3.1.tsv"),
-                Golden::NodeValues => {
-                    printed("NodeValues", "crates/model/config/testdata/node-values-4.3.1.tsv")
-                }
-                Golden::NodeRules => {
-                    printed("NodeRules", "crates/model/config/testdata/node-rules-4.3.1.tsv")
-                }
-                Golden::NodeRoles => {
-                    printed("NodeRoles", "crates/model/config/testdata/node-roles-4.3.1.tsv")
-                }
+                Golden::NodeKeys => printed("NodeKeys", "crates/model/config/testdata/node-keys.tsv"),
+                Golden::NodeValues => printed("NodeValues", "crates/model/config/testdata/node-values.tsv"),
+                Golden::NodeRules => printed("NodeRules", "crates/model/config/testdata/node-rules.tsv"),
+                Golden::NodeRoles => printed("NodeRoles", "crates/model/config/testdata/node-roles.tsv"),
                 Golden::DynamicValues => {
-                    printed("DynamicValues", "crates/model/config/testdata/dynamic-values-4.3.1.tsv")
+                    printed("DynamicValues", "crates/model/config/testdata/dynamic-values.tsv")
                 }
-                Golden::TopicKeys => {
-                    printed("TopicKeys", "crates/model/config/testdata/topic-keys-4.3.1.tsv")
-                }
-                Golden::GroupKeys => {
-                    printed("GroupKeys", "crates/model/config/testdata/group-keys-4.3.1.tsv")
-                }
+                Golden::TopicKeys => printed("TopicKeys", "crates/model/config/testdata/topic-keys.tsv"),
+                Golden::GroupKeys => printed("GroupKeys", "crates/model/config/testdata/group-keys.tsv"),
                 Golden::GroupValues => {
-                    printed("GroupValues", "crates/model/config/testdata/group-values-4.3.1.tsv")
+                    printed("GroupValues", "crates/model/config/testdata/group-values.tsv")
                 }
-                Golden::ClientMetricsValues => printed(
-                    "ClientMetricsValues",
-                    "crates/model/config/testdata/client-metrics-values-4.3.1.tsv",
-                ),
+                Golden::ClientMetricsValues => {
+                    printed("ClientMetricsValues", "crates/model/config/testdata/client-metrics-values.tsv")
+                }
                 Golden::EnvironmentKeys => {
-                    printed("EnvironmentKeys", "crates/model/config/testdata/environment-keys-4.3.1.tsv")
+                    printed("EnvironmentKeys", "crates/model/config/testdata/environment-keys.tsv")
                 }
                 Golden::TopicValues => {
-                    printed("TopicValues", "crates/model/config/testdata/topic-values-4.3.1.tsv")
+                    printed("TopicValues", "crates/model/config/testdata/topic-values.tsv")
                 }
                 Golden::Metadata => run_command("python3", ["conformance/golden_metadata.py"]),
                 Golden::Controller => run_command("python3", ["conformance/golden_controller.py"]),
-                Golden::Murmur2 => printed("Murmur2", "crates/client/client/testdata/murmur2-4.3.1.tsv"),
+                Golden::Murmur2 => printed("Murmur2", "crates/client/client/testdata/murmur2.tsv"),
                 Golden::Assignors => assignors(),
             }
             .with_context(|| format!("golden bytes of {golden:?}"))?;
@@ -159,13 +148,13 @@ fn groups() -> anyhow::Result<()> {
     run_command("sh", ["-c", &format!("{program} {data}/scenarios/*.txt")])?;
     let some = ["one-member", "static-members", "protocols", "loading"];
     let some = some.map(|name| format!("{data}/scenarios/{name}.txt")).join(" ");
-    run_command("sh", ["-c", &format!("{program} --bytes {some} > {data}/group-metadata-4.3.1.hex")])?;
+    run_command("sh", ["-c", &format!("{program} --bytes {some} > {data}/group-metadata.hex")])?;
     let some = ["consumer-static", "consumer-subscriptions", "consumer-regex", "upgrade", "downgrade"];
     let some = some.map(|name| format!("{data}/scenarios/{name}.txt")).join(" ");
     let of_consumers = "grep -E '^00(0[3-8]|10)' | sort -u";
     run_command(
         "sh",
-        ["-c", &format!("{program} --bytes {some} | {of_consumers} > {data}/consumer-records-4.3.1.hex")],
+        ["-c", &format!("{program} --bytes {some} | {of_consumers} > {data}/consumer-records.hex")],
     )?;
     let programs = [
         ("GroupRecords.java", "group-records"),
@@ -176,7 +165,7 @@ fn groups() -> anyhow::Result<()> {
     ];
     for (program, file) in programs {
         let program = format!("python3 conformance/oracle.py run conformance/golden-groups/{program}");
-        run_command("sh", ["-c", &format!("{program} > {data}/{file}-4.3.1.tsv")])?;
+        run_command("sh", ["-c", &format!("{program} > {data}/{file}.tsv")])?;
     }
     run_command("python3", ["conformance/golden_offsets.py"])
 }
@@ -185,7 +174,7 @@ fn transactions() -> anyhow::Result<()> {
     let program = "python3 conformance/oracle.py run conformance/golden-transactions/Transaction";
     let data = "crates/logic/transaction-coordinator/testdata";
     run_command("sh", ["-c", &format!("{program}Scenarios.java {data}/scenarios/*.txt")])?;
-    run_command("sh", ["-c", &format!("{program}Records.java > {data}/transaction-records-4.3.1.tsv")])
+    run_command("sh", ["-c", &format!("{program}Records.java > {data}/transaction-records.tsv")])
 }
 
 fn security() -> anyhow::Result<()> {
@@ -198,7 +187,7 @@ fn security() -> anyhow::Result<()> {
     ];
     for (program, file) in programs {
         let program = format!("python3 conformance/oracle.py run conformance/golden-security/{program}");
-        run_command("sh", ["-c", &format!("{program} > crates/logic/security/testdata/{file}-4.3.1.tsv")])?;
+        run_command("sh", ["-c", &format!("{program} > crates/logic/security/testdata/{file}.tsv")])?;
     }
     Ok(())
 }
@@ -207,14 +196,14 @@ fn telemetry() -> anyhow::Result<()> {
     for (program, file) in [("Subscriptions", "subscriptions"), ("Reports", "reports")] {
         let program =
             format!("python3 conformance/oracle.py run conformance/golden-telemetry/{program}.java");
-        run_command("sh", ["-c", &format!("{program} > crates/logic/telemetry/testdata/{file}-4.3.1.tsv")])?;
+        run_command("sh", ["-c", &format!("{program} > crates/logic/telemetry/testdata/{file}.tsv")])?;
     }
     Ok(())
 }
 
 fn assignors() -> anyhow::Result<()> {
-    printed("Assignors", "crates/client/client/testdata/assignors-4.3.1.tsv")?;
-    printed_with("Assignors", &["racks"], "crates/client/client/testdata/assignors-racks-4.3.1.tsv")
+    printed("Assignors", "crates/client/client/testdata/assignors.tsv")?;
+    printed_with("Assignors", &["racks"], "crates/client/client/testdata/assignors-racks.tsv")
 }
 
 /// A program that prints its file.

@@ -94,12 +94,17 @@ impl Tests {
             // The name of an example is not an exact filter: all run again.
             Self::Documentation => {
                 let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-                command.arg("test").args(self.selection().split(' ')).arg("--no-fail-fast").current_dir(root());
+                command
+                    .arg("test")
+                    .args(self.selection().split(' '))
+                    .arg("--no-fail-fast")
+                    .current_dir(root());
                 command
             }
         };
         let (output, writer) = std::io::pipe()?;
-        let started = command.env("CARGO_TERM_COLOR", "never").stdout(writer.try_clone()?).stderr(writer).spawn();
+        let started =
+            command.env("CARGO_TERM_COLOR", "never").stdout(writer.try_clone()?).stderr(writer).spawn();
         let mut process = started.with_context(|| format!("cannot start the tests {}", self.selection()))?;
         // It holds the pipe's other end open.
         drop(command);

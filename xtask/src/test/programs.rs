@@ -25,7 +25,8 @@ pub(super) struct TestProgram {
 /// If something does not compile; the compiler's messages are on standard error.
 pub(super) fn build() -> anyhow::Result<Vec<TestProgram>> {
     let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
-    let arguments = ["test", "--workspace", "--no-run", "--quiet", "--message-format=json-render-diagnostics"];
+    let arguments =
+        ["test", "--workspace", "--no-run", "--quiet", "--message-format=json-render-diagnostics"];
     eprintln!("+ cargo {}", arguments.join(" "));
     let mut build = (Command::new(&cargo).args(arguments).current_dir(root()).stdout(Stdio::piped()).spawn())
         .with_context(|| format!("cannot start `{cargo}`"))?;
@@ -84,7 +85,10 @@ mod tests {
             }))
         };
         let selection = |id, kind| message(id, kind, true).map(|program| program.selection);
-        assert_eq!(selection("path+file:///r/crates/client/client#0.1.0", "lib").as_deref(), Some("-p client --lib"));
+        assert_eq!(
+            selection("path+file:///r/crates/client/client#0.1.0", "lib").as_deref(),
+            Some("-p client --lib")
+        );
         assert_eq!(
             selection("path+file:///r/crates/client/client#kafka@0.1.0", "test").as_deref(),
             Some("-p kafka --test connections")

@@ -19,7 +19,8 @@ impl Transcript {
 
     /// The tests that failed; empty if all have passed, or if the program ended before its summary.
     pub(super) fn failed(&self) -> Vec<&str> {
-        let names = self.text.lines().filter_map(|line| line.strip_prefix("test ")?.strip_suffix(" ... FAILED"));
+        let names =
+            self.text.lines().filter_map(|line| line.strip_prefix("test ")?.strip_suffix(" ... FAILED"));
         names.collect()
     }
 }

@@ -69,7 +69,7 @@ mod tests {
 
     /// What `conformance/golden-groups/GroupHashes.java` printed: a topic's hash, its name, its id, and the racks of each
     /// partition; or the hash of a group, and names of the topics above.
-    const HASHES: &str = include_str!("../testdata/group-hashes-4.3.1.tsv");
+    const HASHES: &str = include_str!("../testdata/group-hashes.tsv");
 
     #[derive(Debug)]
     struct OneTopic {

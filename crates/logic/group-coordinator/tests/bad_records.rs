@@ -21,7 +21,7 @@ const SETTINGS: GroupSettings = GroupSettings {
     consumer: group_coordinator::consumer::ConsumerSettings::DEFAULT,
 };
 /// Keys and values that Kafka 4.3.1 wrote.
-const KAFKA: &str = include_str!("../testdata/group-metadata-4.3.1.hex");
+const KAFKA: &str = include_str!("../testdata/group-metadata.hex");
 /// Maximum memory for each byte of a record: the smallest member is a struct of strings and alarms.
 const BYTES_PER_BYTE: u64 = 64;
 /// A shard, a group and its first member, for records of any length.

@@ -62,7 +62,7 @@ fn told(refused: Refusal) -> &'static str {
 fn clients_are_answered_as_kafka_answers_them() {
     let (mut machine, mut links, mut now_ms) = (instances(), vec![Link::default(); 3], 0);
     let mut answers = 0;
-    for (number, line) in include_str!("../testdata/subscriptions-4.3.1.tsv").lines().enumerate() {
+    for (number, line) in include_str!("../testdata/subscriptions.tsv").lines().enumerate() {
         let words: Vec<&str> = line.split('\t').collect();
         let place = |found: &str| format!("line {}: {line}\nfound {found}", number + 1);
         let index = |at: usize| words[at].parse::<usize>().expect("the number of a client");

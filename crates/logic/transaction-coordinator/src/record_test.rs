@@ -3,7 +3,7 @@
 
 use super::*;
 
-const KAFKA: &str = include_str!("../testdata/transaction-records-4.3.1.tsv");
+const KAFKA: &str = include_str!("../testdata/transaction-records.tsv");
 
 fn bytes(hex: &str) -> Bytes {
     let digit = |digit: u8| char::from(digit).to_digit(16).expect("hexadecimal") as u8;

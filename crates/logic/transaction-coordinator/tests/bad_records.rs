@@ -19,7 +19,7 @@ const SETTINGS: TransactionSettings = TransactionSettings {
     has_two_phase_commit: true,
 };
 /// Records that Kafka 4.3.1 wrote.
-const KAFKA: &str = include_str!("../testdata/transaction-records-4.3.1.tsv");
+const KAFKA: &str = include_str!("../testdata/transaction-records.tsv");
 
 fn bytes(hex: &str) -> Vec<u8> {
     let digit = |digit: u8| char::from(digit).to_digit(16).expect("hexadecimal") as u8;

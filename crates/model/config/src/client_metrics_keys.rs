@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     /// What Apache Kafka says of settings (`conformance/golden-bytes/ClientMetricsValues.java`).
-    const VERDICTS: &str = include_str!("../testdata/client-metrics-values-4.3.1.tsv");
+    const VERDICTS: &str = include_str!("../testdata/client-metrics-values.tsv");
 
     /// What is refused though Kafka may take it: see the header of [`crate::java_pattern`].
     const RARE: &[&str] = &["(?x", "(?<!", r"\p{I", r"\p{j", "&&]", "&&&"];

@@ -48,7 +48,7 @@ mod tests {
     /// What the image's own code makes of them (`conformance/golden-bytes/EnvironmentKeys.java`).
     #[test]
     fn variables_are_read_as_the_official_image_reads_them() {
-        for line in include_str!("../testdata/environment-keys-4.3.1.tsv").lines() {
+        for line in include_str!("../testdata/environment-keys.tsv").lines() {
             let (variable, property) = line.split_once('\t').expect("a variable and what becomes of it");
             let key = property.strip_suffix("=v").map(str::to_owned);
             assert_eq!(key_of_variable(variable), key, "{variable}");

@@ -267,7 +267,7 @@ mod tests {
     #[test]
     fn a_group_takes_the_settings_that_kafka_takes() {
         let mut breaches = Vec::new();
-        for line in include_str!("../testdata/group-values-4.3.1.tsv").lines() {
+        for line in include_str!("../testdata/group-values.tsv").lines() {
             let (verdict, pairs) = line.split_once('\t').expect("a verdict and settings");
             let pairs = pairs.split('\t').map(|pair| pair.split_once('=').expect("a key and its value"));
             let own = settings(&pairs.collect::<Vec<_>>());

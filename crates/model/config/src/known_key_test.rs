@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{KeyFamily, KeyScope, KeyType, KnownKey, Measure, Support, Valid};
 
-const BROKER: &str = include_str!("../testdata/node-keys-4.3.1.tsv");
-const TOPIC: &str = include_str!("../testdata/topic-keys-4.3.1.tsv");
-const GROUP: &str = include_str!("../testdata/group-keys-4.3.1.tsv");
+const BROKER: &str = include_str!("../testdata/node-keys.tsv");
+const TOPIC: &str = include_str!("../testdata/topic-keys.tsv");
+const GROUP: &str = include_str!("../testdata/group-keys.tsv");
 
 /// Broker keys that no file sets: Kafka takes them only from AlterConfigs.
 const ONLY_ALTERED: usize = 3;

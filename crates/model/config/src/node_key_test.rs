@@ -6,7 +6,7 @@ use crate::known_key::OWN_DEFAULTS;
 use crate::node_key::{KeyType, NodeKey, Valid};
 
 fn kafka_keys() -> BTreeMap<&'static str, Vec<&'static str>> {
-    include_str!("../testdata/node-keys-4.3.1.tsv")
+    include_str!("../testdata/node-keys.tsv")
         .lines()
         .map(|line| {
             let columns: Vec<&str> = line.split('\t').collect();

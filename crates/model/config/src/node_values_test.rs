@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 
 use crate::{BrokerLayers, ConfigError, DynamicKey, KeyType, NodeConfig, NodeKey, Support};
 
-const VALUES: &str = include_str!("../testdata/node-values-4.3.1.tsv");
-const RULES: &str = include_str!("../testdata/node-rules-4.3.1.tsv");
-const DYNAMIC: &str = include_str!("../testdata/dynamic-values-4.3.1.tsv");
+const VALUES: &str = include_str!("../testdata/node-values.tsv");
+const RULES: &str = include_str!("../testdata/node-rules.tsv");
+const DYNAMIC: &str = include_str!("../testdata/dynamic-values.tsv");
 
 /// Keys that are judged together with the listeners, by rules of our own: see docs/differences.md.
 const OF_LISTENERS: &[&str] = &[

@@ -4,7 +4,7 @@ use types::NodeId;
 
 use crate::{ConfigError, HostPort, NodeConfig, Properties, Roles};
 
-const ROLES: &str = include_str!("../testdata/node-roles-4.3.1.tsv");
+const ROLES: &str = include_str!("../testdata/node-roles.tsv");
 
 const BROKER: &str = "\
 process.roles=broker

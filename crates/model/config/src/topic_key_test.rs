@@ -4,7 +4,7 @@
 use crate::node_key::{KeyType, Valid};
 use crate::{NodeKey, TopicKey};
 
-const KAFKA: &str = include_str!("../testdata/topic-keys-4.3.1.tsv");
+const KAFKA: &str = include_str!("../testdata/topic-keys.tsv");
 
 #[test]
 fn the_table_is_kafkas() {
@@ -50,7 +50,7 @@ fn every_default_is_a_valid_value_and_every_synonym_a_broker_key() {
 }
 
 /// Which values each key takes (`conformance/golden-bytes/TopicValues.java`).
-const VERDICTS: &str = include_str!("../testdata/topic-values-4.3.1.tsv");
+const VERDICTS: &str = include_str!("../testdata/topic-values.tsv");
 
 #[test]
 fn each_key_takes_the_values_that_kafka_takes() {

@@ -126,7 +126,7 @@ mod tests {
     /// Made by `conformance/golden-bytes/Murmur2.java` with Apache Kafka 4.3.1.
     #[test]
     fn keys_hash_as_in_kafkas_clients() {
-        let golden = include_str!("../../testdata/murmur2-4.3.1.tsv");
+        let golden = include_str!("../../testdata/murmur2.tsv");
         assert_eq!(golden.lines().count(), 32);
         for line in golden.lines() {
             let (key, hash) = line.split_once('\t').expect("two columns");

@@ -8,7 +8,7 @@ use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 use super::*;
 use crate::offsets::CommittedOffset;
 
-const KAFKA: &str = include_str!("../../testdata/group-records-4.3.1.tsv");
+const KAFKA: &str = include_str!("../../testdata/group-records.tsv");
 
 fn bytes(hex: &str) -> Bytes {
     let digit = |digit: u8| char::from(digit).to_digit(16).expect("hexadecimal") as u8;
@@ -140,7 +140,7 @@ fn groups_are_read_at_every_version_and_written_as_kafka_writes_them() {
 }
 
 /// Records of consumer groups that Kafka's coordinator wrote in scenarios.
-const CONSUMERS: &str = include_str!("../../testdata/consumer-records-4.3.1.hex");
+const CONSUMERS: &str = include_str!("../../testdata/consumer-records.hex");
 
 #[test]
 fn records_of_consumer_groups_are_kafkas_byte_for_byte() {

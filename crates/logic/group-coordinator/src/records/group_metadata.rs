@@ -117,7 +117,7 @@ mod tests {
     use crate::records::group_of;
 
     /// Keys and values that Kafka 4.3.1 wrote: `GroupScenarios.java --bytes`.
-    const KAFKA: &str = include_str!("../../testdata/group-metadata-4.3.1.hex");
+    const KAFKA: &str = include_str!("../../testdata/group-metadata.hex");
 
     fn bytes(hex: &str) -> Bytes {
         let digit = |digit: u8| char::from(digit).to_digit(16).expect("hexadecimal") as u8;

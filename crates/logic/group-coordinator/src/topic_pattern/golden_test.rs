@@ -4,8 +4,8 @@ use coordinator::pattern::PATTERN_BYTES_MAX;
 
 use super::{PatternError, TopicPattern};
 
-const PATTERNS: &str = include_str!("../../testdata/topic-patterns-4.3.1.tsv");
-const CLASSES: &str = include_str!("../../testdata/unicode-classes-4.3.1.tsv");
+const PATTERNS: &str = include_str!("../../testdata/topic-patterns.tsv");
+const CLASSES: &str = include_str!("../../testdata/unicode-classes.tsv");
 
 const NAMES: [&str; 20] = [
     "a",

@@ -9,7 +9,7 @@ use group_coordinator::assignors::{
 };
 use types::{PartitionIndex, TopicName, Uuid};
 
-const LINES: &str = include_str!("../../testdata/target-assignments-4.3.1.tsv");
+const LINES: &str = include_str!("../../testdata/target-assignments.tsv");
 
 fn parts(text: &str, by: char) -> impl Iterator<Item = &str> {
     text.split(by).filter(|part| !part.is_empty())

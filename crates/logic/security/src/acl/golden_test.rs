@@ -33,7 +33,7 @@ fn acl(text: &str) -> Acl {
 
 #[test]
 fn decisions_are_those_of_kafka() {
-    let golden = include_str!("../../testdata/acl-decisions-4.3.1.tsv");
+    let golden = include_str!("../../testdata/acl-decisions.tsv");
     assert_eq!(golden.lines().count(), 300);
     for line in golden.lines() {
         let columns: Vec<&str> = line.split('\t').collect();

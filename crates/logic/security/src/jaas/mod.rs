@@ -207,7 +207,7 @@ mod tests {
 
     #[test]
     fn lines_are_read_as_by_kafka() {
-        let golden = include_str!("../../testdata/jaas-4.3.1.tsv");
+        let golden = include_str!("../../testdata/jaas.tsv");
         let unquoted = |text: &str| serde_json::from_str::<String>(text).expect("a quoted text");
         let mut checked = 0;
         for line in golden.lines() {

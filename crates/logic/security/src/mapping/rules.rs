@@ -132,7 +132,7 @@ mod tests {
     fn names_are_mapped_as_by_kafka() {
         let unquoted = |text: &str| serde_json::from_str::<String>(text).expect("a quoted text");
         let mut checked = 0;
-        for line in include_str!("../../testdata/mapped-names-4.3.1.tsv").lines() {
+        for line in include_str!("../../testdata/mapped-names.tsv").lines() {
             let columns: Vec<&str> = line.split('\t').collect();
             let &[rules, name, expected] = &columns[..] else { panic!("{line}") };
             let found = unquoted(rules).parse::<PrincipalMapping>().ok();

@@ -107,7 +107,7 @@ mod tests {
     #[test]
     fn names_are_printed_as_by_java() {
         let mut checked = 0;
-        for line in include_str!("../../testdata/distinguished-names-4.3.1.tsv").lines() {
+        for line in include_str!("../../testdata/distinguished-names.tsv").lines() {
             let (hex, text) = line.split_once('\t').expect("two columns");
             let expected: String = serde_json::from_str(text).expect("a quoted text");
             assert_eq!(distinguished_name(&bytes(hex)), Ok(expected), "{line}");

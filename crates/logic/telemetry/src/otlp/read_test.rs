@@ -21,7 +21,7 @@ impl Reader for Found {
 }
 
 fn reports() -> impl Iterator<Item = (Vec<u8>, &'static str)> {
-    let lines = include_str!("../../testdata/reports-4.3.1.tsv").lines();
+    let lines = include_str!("../../testdata/reports.tsv").lines();
     lines.map(|line| {
         let (bytes, contents) = line.split_once('\t').expect("two columns");
         let byte = |at: usize| u8::from_str_radix(&bytes[at..at + 2], 16).expect("a byte");

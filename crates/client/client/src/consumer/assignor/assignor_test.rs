@@ -9,7 +9,7 @@ use types::TopicPartition;
 use super::*;
 
 /// Created by `conformance/golden-bytes/Assignors.java` with Apache Kafka 4.3.1.
-const GOLDEN: &str = include_str!("../../../testdata/assignors-4.3.1.tsv");
+const GOLDEN: &str = include_str!("../../../testdata/assignors.tsv");
 
 fn partitions(text: &str) -> Vec<TopicPartition> {
     let of = |name: &str| {

@@ -54,7 +54,7 @@ fn signed(settings: &str) -> SignedTokens {
 
 #[test]
 fn tokens_are_taken_and_refused_as_by_kafka() {
-    let golden = include_str!("../../../testdata/token-verdicts-4.3.1.tsv");
+    let golden = include_str!("../../../testdata/token-verdicts.tsv");
     let mut checked = 0;
     for line in golden.lines() {
         let columns: Vec<&str> = line.split('\t').collect();
