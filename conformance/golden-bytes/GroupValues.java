@@ -16,7 +16,7 @@ public class GroupValues {
         "1000", "1999", "2000", "4000", "4001", "4999", "5000", "5001", "14999", "15000", "15001", "30000", "44999", "45000", "45001",
         "60000", "60001", "2147483647", "2147483648", "latest", "LATEST", "earliest", "none", "by_duration:PT5M", "by_duration:pt5m",
         "by_duration:P1DT2H3M4.5S", "by_duration:-PT5M", "by_duration:5", "read_committed", "READ_COMMITTED", "read_uncommitted",
-        "true", "False", "yes");
+        "true", "False", "yes", "20", "21", "sticky", "a,b", "a,a", "a,,b", "__letters");
 
     public static void main(String[] arguments) {
         Properties properties = new Properties();

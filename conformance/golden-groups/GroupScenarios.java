@@ -43,7 +43,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
-import org.apache.kafka.common.utils.LogContext;
+import org.apache.kafka.common.utils.internals.LogContext;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorExecutor;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
@@ -217,7 +217,7 @@ public class GroupScenarios {
         timers = new Timers();
         parked = new ArrayList<>();
         GroupCoordinatorShard.Builder builder = new GroupCoordinatorShard.Builder(
-            groupConfig, new GroupConfigManager(new Properties(), groupConfig, new ShareGroupConfig(config)));
+            groupConfig, new GroupConfigManager(groupConfig, new ShareGroupConfig(config)));
         builder.withAuthorizerPlugin(Optional.empty());
         shard = builder.withLogContext(context).withSnapshotRegistry(registry).withTime(new Clock()).withTimer(timers)
             .withExecutor(tasks = new Tasks()).withCoordinatorMetrics(METRICS)
@@ -299,7 +299,7 @@ public class GroupScenarios {
         CompletableFuture<JoinGroupResponseData> future = new CompletableFuture<>();
         int version = Integer.parseInt(options.getOrDefault("v", "9"));
         try {
-            apply(shard.classicGroupJoin(context(name, version), request, future));
+            apply(shard.classicGroupJoin(context(name, version), request, future, true));
         } catch (RuntimeException exception) {
             // As the service around the shard answers it.
             future.complete(new JoinGroupResponseData().setErrorCode(Errors.forException(exception).code()));

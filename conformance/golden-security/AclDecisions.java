@@ -44,7 +44,7 @@ public class AclDecisions {
             for (int id = 1; id <= random.nextInt(9); id++) {
                 StandardAcl acl = new StandardAcl(ResourceType.TOPIC, any(random, List.of("*", "a", "ab", "abc", "b", "h", "hardcode")),
                     any(random, List.of(PatternType.LITERAL, PatternType.PREFIXED)), any(random, List.of("User:*", "User:ann", "User:bob", "Group:ann", "User:root")),
-                    any(random, List.of("*", "*", "10.0.0.1", "0:0:0:0:0:0:0:1", "::1")), AclOperation.fromCode((byte) (2 + random.nextInt(14))),
+                    any(random, List.of("*", "*", "10.0.0.1", "0:0:0:0:0:0:0:1", "::1", "10.0.0.0/8", "::/64", "11.0.0.0/8")), AclOperation.fromCode((byte) (2 + random.nextInt(14))),
                     any(random, List.of(AclPermissionType.ALLOW, AclPermissionType.ALLOW, AclPermissionType.DENY)));
                 authorizer.addAcl(new Uuid(0, id), acl);
                 acls.add(String.join(" ", acl.patternType().name(), acl.resourceName(), acl.principal(), acl.host(), acl.operation().name(), acl.permissionType().name()));

@@ -89,6 +89,8 @@ public class TokenVerdicts {
             SaslConfigs.SASL_OAUTHBEARER_SCOPE_CLAIM_NAME, "scope",
             SaslConfigs.SASL_OAUTHBEARER_SUB_CLAIM_NAME, "sub",
             SaslConfigs.SASL_OAUTHBEARER_EXPECTED_AUDIENCE, List.of(),
+            SaslConfigs.SASL_OAUTHBEARER_ALLOW_UNVERIFIED_AUDIENCE, true,
+            SaslConfigs.SASL_OAUTHBEARER_ALLOW_UNVERIFIED_ISSUER, true,
             SaslConfigs.SASL_OAUTHBEARER_CLOCK_SKEW_SECONDS, 30));
         if (!settings.isEmpty()) {
             String value = settings.substring(settings.indexOf('=') + 1);

@@ -1,4 +1,5 @@
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -24,11 +25,11 @@ import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
-import org.apache.kafka.common.telemetry.internals.ClientTelemetryUtils;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.ClientMetricsManager;
 import org.apache.kafka.server.metrics.ClientTelemetryExporterPlugin;
 import org.apache.kafka.server.telemetry.ClientTelemetryReceiver;
+import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.MetricsData;
 
 /**
  * Prints random scenarios of clients that report their metrics, and the answers of the Apache Kafka on the class path, whose
@@ -79,10 +80,18 @@ public class Subscriptions {
         Runtime.getRuntime().halt(0);
     }
 
+    private static void read(ByteBuffer report) {
+        try {
+            MetricsData.parseFrom(report);
+        } catch (IOException malformed) {
+            throw new IllegalArgumentException(malformed);
+        }
+    }
+
     private static void play(Random random) throws Exception {
         Clock clock = new Clock();
         ClientTelemetryExporterPlugin plugin = new ClientTelemetryExporterPlugin();
-        plugin.add((ClientTelemetryReceiver) (context, payload) -> ClientTelemetryUtils.deserializeMetricsData(payload.data()));
+        plugin.add((ClientTelemetryReceiver) (context, payload) -> read(payload.data()));
         List<RequestContext> clients = new ArrayList<>();
         for (int client = 0; client < 3; client++)
             clients.add(context(client, 0));

@@ -20,7 +20,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ScheduledFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import kafka.coordinator.transaction.TransactionConfig;
 import kafka.coordinator.transaction.TransactionCoordinator;
 import kafka.coordinator.transaction.TransactionMarkerChannelManager;
 import kafka.coordinator.transaction.TransactionStateManager;
@@ -39,9 +38,10 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ProduceResponse.PartitionResponse;
 import org.apache.kafka.common.requests.TransactionResult;
-import org.apache.kafka.common.utils.LogContext;
-import org.apache.kafka.common.utils.ProducerIdAndEpoch;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.apache.kafka.common.utils.internals.ProducerIdAndEpoch;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.coordinator.transaction.TransactionConfig;
 import org.apache.kafka.coordinator.transaction.TransactionLog;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
@@ -338,7 +338,7 @@ public class TransactionScenarios {
         MetadataCache metadata = (MetadataCache) Proxy.newProxyInstance(MetadataCache.class.getClassLoader(),
             new Class<?>[] {MetadataCache.class}, (proxy, method, arguments) -> {
                 if (method.getName().equals("features")) {
-                    return new FinalizedFeatures(MetadataVersion.latestProduction(),
+                    return FinalizedFeatures.of(MetadataVersion.latestProduction(),
                         Map.of(TransactionVersion.FEATURE_NAME, version), 0);
                 }
                 throw new UnsupportedOperationException(method.toString());

@@ -140,13 +140,19 @@ class Milena(Node):
 
     def prepare(self):
         self.ready_file.unlink(missing_ok=True)
+        first = pathlib.Path(str(self.overrides.get("log.dirs", self.data)).partition(",")[0])
+        if kafka.VERSION != kafka.NEWEST and not any(first.glob("*")):
+            # An earlier Kafka takes over, and is compared with, a node at its own feature levels.
+            processes.run([self.binary(), "storage", "format", "--release-version", kafka.RELEASE, *self.settings()])
 
     def command(self):
-        command = [self.binary(), "--port", self.port, "--ready-file", self.ready_file]
+        return [self.binary(), "--port", str(self.port), "--ready-file", str(self.ready_file), *self.settings()]
+
+    def settings(self) -> list[str]:
+        """The options with its settings."""
         # The option would outdo the setting.
-        command += [] if "log.dirs" in self.overrides else ["--data-dir", self.data]
-        settings = [word for key, value in self.overrides.items() for word in ("--override", f"{key}={value}")]
-        return [str(word) for word in command + settings]
+        directory = [] if "log.dirs" in self.overrides else ["--data-dir", str(self.data)]
+        return directory + [word for key, value in self.overrides.items() for word in ("--override", f"{key}={value}")]
 
     def started(self):
         written = lambda: self.ready_file.exists() and b"\n" in self.ready_file.read_bytes()

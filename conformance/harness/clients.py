@@ -8,7 +8,7 @@ from harness import doors, kafka, processes
 from harness.programs import Program
 
 SOURCES = kafka.HERE / "clients"
-CACHE = kafka.CACHE.parent / "milena-clients"
+CACHE = kafka.CACHES / "milena-clients"
 SECONDS = 120
 
 
@@ -90,6 +90,10 @@ class Python(Client):
 
 class Java(Client):
     """A program of some classes, compiled against Kafka's jars, whose client library is among them."""
+
+    @property
+    def built(self):
+        return CACHE / f"{self.name}-{self.version}"
 
     def make(self):
         sources = sorted(map(str, self.sources.glob("*.java")))

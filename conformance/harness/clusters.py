@@ -108,14 +108,15 @@ class Member(brokers.Node):
         self.properties_file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         if not (self.data / "meta.properties").exists():
             how = self.cluster.formatting(self)
-            kafka.tool("kafka-storage", "format", "-t", self.cluster.id, "-c", self.properties_file, *how)
+            kafka.format_storage(self.cluster.kafka_version, "-t", self.cluster.id, "-c", self.properties_file, *how)
 
     def command(self) -> list[str]:
         """The command line that starts the node."""
         if self.kind == "milena":
             return [self.program or brokers.Milena.binary(), "start", "--config", str(self.properties_file)]
-        jvm = self.jvm or [*kafka.TOOL_JVM, *JVM, brokers.archived_classes()]
-        return kafka.java(kafka.TOOLS["kafka-server-start"], self.properties_file, jvm=jvm)
+        version = self.cluster.kafka_version
+        jvm = self.jvm or [*kafka.TOOL_JVM, *JVM, *([brokers.archived_classes()] if version == kafka.VERSION else [])]
+        return kafka.java(kafka.TOOLS["kafka-server-start"], self.properties_file, jvm=jvm, version=version)
 
     def is_ready(self) -> bool:
         """Whether a controller listens, or a broker is alive for the cluster and knows it."""
@@ -146,6 +147,9 @@ class Cluster:
     (kraft.version 0, voters in the configuration). Without controllers the first broker is one, too, or `combined` of them.
     `overrides` go into the file of every node.
     """
+
+    # Of Kafka's nodes, and of the command that formats all directories: the cluster has the feature levels of this version.
+    kafka_version = kafka.VERSION
 
     def __init__(
         self,

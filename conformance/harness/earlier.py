@@ -5,9 +5,9 @@ import pathlib
 
 from harness import brokers, kafka, processes
 
-# The last commit before there were several controllers and secured listeners.
-COMMIT = "b469ca0c"
-TREE = kafka.CACHE.parent / f"milena-{COMMIT}"
+# The last release. It has the feature levels of this version of Kafka.
+COMMIT, KAFKA_VERSION = "71c85848", "4.3.1"
+TREE = kafka.CACHES / f"milena-{COMMIT}"
 SECONDS_TO_BUILD = 3600
 
 

@@ -12,15 +12,25 @@ import threading
 from harness import doors, processes, wire
 
 HERE = pathlib.Path(__file__).resolve().parent.parent
-VERSION = "4.3.1"
-CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / f"milena-kafka-{VERSION}"
+# The versions that the suites know. The variable KAFKA chooses that of Kafka's nodes, commands and clients.
+VERSIONS = ["4.4.0", "4.3.1"]
+NEWEST = VERSIONS[0]
+VERSION = os.environ.get("KAFKA") or NEWEST
+if VERSION not in VERSIONS:
+    raise SystemExit(f"KAFKA is {VERSION}: the suites know {' and '.join(VERSIONS)}")
+# Its release, such as 4.4: a cluster with nodes of this version has at most the feature levels of this release.
+RELEASE = VERSION.rpartition(".")[0]
+CACHES = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
+CACHE = CACHES / f"milena-kafka-{VERSION}"
+# Programs in conformance/java that use Kafka's inner classes, which differ between versions: they get those of the newest.
+OF_NEWEST = ["wire", "ControllerScenarios"]
 TOOL_JVM = ["-Xmx256M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto"]
 
 # Kafka's command names and their classes.
 TOOLS = {
     "kafka-acls": "org.apache.kafka.tools.AclCommand",
     "kafka-topics": "org.apache.kafka.tools.TopicCommand",
-    "kafka-configs": "kafka.admin.ConfigCommand",
+    "kafka-configs": "org.apache.kafka.tools.ConfigCommand" if VERSION == NEWEST else "kafka.admin.ConfigCommand",
     "kafka-client-metrics": "org.apache.kafka.tools.ClientMetricsCommand",
     "kafka-console-producer": "org.apache.kafka.tools.ConsoleProducer",
     "kafka-console-consumer": "org.apache.kafka.tools.consumer.ConsoleConsumer",
@@ -62,22 +72,46 @@ CLIENTS = [
 LEFTOVERS = 10
 
 
-def jars():
+def jars(version: str = VERSION) -> pathlib.Path:
     """The directory of Kafka's jars; Maven fetches them the first time."""
-    directory = CACHE / "jars"
-    if not (CACHE / "complete").exists():
-        CACHE.mkdir(parents=True, exist_ok=True)
-        goal = ["dependency:copy-dependencies", f"-DoutputDirectory={directory}"]
+    cache = CACHES / f"milena-kafka-{version}"
+    directory = cache / "jars"
+    if not (cache / "complete").exists():
+        cache.mkdir(parents=True, exist_ok=True)
+        goal = ["dependency:copy-dependencies", f"-Dkafka.version={version}", f"-DoutputDirectory={directory}"]
         processes.run(["mvn", "--quiet", "--batch-mode", "--file", str(HERE / "kafka/pom.xml"), *goal], seconds=900)
-        (CACHE / "complete").touch()
+        (cache / "complete").touch()
     return directory
 
 
-def java(main, *arguments, jvm=TOOL_JVM, classes=None):
+def jars_for(classes: pathlib.Path) -> pathlib.Path:
+    """The jars that the program with this directory of classes is compiled and run with."""
+    return jars(NEWEST if classes.name in OF_NEWEST else VERSION)
+
+
+def java(main, *arguments, jvm=TOOL_JVM, classes=None, version=VERSION):
     """The command line that runs a class with Kafka's jars (and a directory of further classes) on its path."""
-    path = f"{jars()}/*" if classes is None else f"{classes}:{jars()}/*"
+    path = f"{jars(version)}/*" if classes is None else f"{classes}:{jars_for(classes)}/*"
     logging = f"-Dlog4j2.configurationFile={HERE / 'kafka/log4j2.yaml'}"
-    return ["java", *jvm, logging, "-Djava.awt.headless=true", "-cp", path, main, *map(str, arguments)]
+    return [
+        "java",
+        *jvm,
+        logging,
+        "-Djava.awt.headless=true",
+        f"-Doracle.version={VERSION}",
+        "-cp",
+        path,
+        main,
+        *map(str, arguments),
+    ]
+
+
+def format_storage(version: str, *arguments: object) -> None:
+    """Runs `kafka-storage format` of any version of Kafka."""
+    if version == VERSION:
+        tool("kafka-storage", "format", *arguments)
+    else:
+        processes.run(java(TOOLS["kafka-storage"], "format", *arguments, version=version), seconds=120)
 
 
 def tool(name, *arguments, stdin=None, seconds=120):
@@ -173,6 +207,6 @@ def compiled(program):
     mark = classes / "compiled"
     if not mark.exists() or mark.stat().st_mtime < max(source.stat().st_mtime for source in sources):
         classes.mkdir(parents=True, exist_ok=True)
-        processes.run(["javac", "-cp", f"{jars()}/*", "-d", str(classes), *map(str, sources)], seconds=120)
+        processes.run(["javac", "-cp", f"{jars_for(classes)}/*", "-d", str(classes), *map(str, sources)], seconds=120)
         mark.touch()
     return classes

@@ -9,10 +9,13 @@ from harness.clients import CACHE
 
 
 class Project:
-    """A directory with a pom.xml; its output goes to the directory that the property `built` names."""
+    """A directory with a pom.xml; its output goes to the directory that the property `built` names.
+
+    The property `oracle.version` is the version of Kafka that the suites run with.
+    """
 
     def __init__(self, name):
-        self.sources, self.built = kafka.HERE / name, CACHE / name.replace("/", "-")
+        self.sources, self.built = kafka.HERE / name, CACHE / f"{name.replace('/', '-')}-{kafka.VERSION}"
         self.building = threading.Lock()
 
     def build(self):
@@ -24,7 +27,7 @@ class Project:
                 # Libraries of other versions must not stay.
                 shutil.rmtree(self.built, ignore_errors=True)
                 self.built.mkdir(parents=True)
-                where = ["--file", str(self.sources / "pom.xml"), f"-Dbuilt={self.built}"]
+                where = ["--file", str(self.sources / "pom.xml"), f"-Dbuilt={self.built}", f"-Doracle.version={kafka.VERSION}"]
                 goals = ["compile", "dependency:copy-dependencies", f"-DoutputDirectory={self.built / 'libraries'}"]
                 done = processes.finish(["mvn", "--quiet", "--batch-mode", *where, *goals], seconds=900)
                 # Maven complains on standard output.

@@ -13,6 +13,8 @@ MODULES = {
 }
 SCRAM = [mechanism for mechanism in MODULES if mechanism.startswith("SCRAM")]
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
+# The tokens of the suites name no audience and no issuer.
+ANY_PARTIES = {f"sasl.oauthbearer.allow.unverified.{party}": "true" for party in ("audience", "issuer")}
 
 
 def module(mechanism: str, **options: str) -> str:
@@ -49,6 +51,7 @@ def signed_tokens(listener: str, keys: pathlib.Path) -> dict[str, object]:
     return {
         f"{prefix}.oauthbearer.sasl.server.callback.handler.class": handler,
         f"{prefix}.sasl.oauthbearer.jwks.endpoint.url": f"file://{keys}",
+        **ANY_PARTIES,
     }
 
 

@@ -1,4 +1,5 @@
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -7,9 +8,9 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.apache.kafka.common.metrics.KafkaMetric;
 import org.apache.kafka.common.metrics.MetricsReporter;
-import org.apache.kafka.common.telemetry.internals.ClientTelemetryUtils;
 import org.apache.kafka.server.telemetry.ClientTelemetry;
 import org.apache.kafka.server.telemetry.ClientTelemetryReceiver;
+import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.MetricsData;
 
 /**
  * A plug-in of Apache Kafka that receives the metrics of clients (KIP-714), and notes their client ids and names in the file of the
@@ -28,12 +29,20 @@ public class ReportKeeper implements MetricsReporter, ClientTelemetry {
     public ClientTelemetryReceiver clientReceiver() {
         return (context, payload) -> {
             var names = new TreeSet<String>();
-            for (var resource : ClientTelemetryUtils.deserializeMetricsData(payload.data()).getResourceMetricsList())
+            for (var resource : read(payload.data()).getResourceMetricsList())
                 for (var scope : resource.getScopeMetricsList())
                     for (var metric : scope.getMetricsList())
                         names.add((metric.hasSum() ? "sum " : "gauge ") + metric.getName());
             note(context.clientId(), names);
         };
+    }
+
+    private static MetricsData read(ByteBuffer report) {
+        try {
+            return MetricsData.parseFrom(report);
+        } catch (IOException malformed) {
+            throw new IllegalArgumentException(malformed);
+        }
     }
 
     private synchronized void note(String client, Iterable<String> names) {

@@ -12,7 +12,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.kafka.common.utils.Exit;
+// Exit is in the first of these packages up to Kafka 4.3, and in the second since.
+import org.apache.kafka.common.utils.*;
+import org.apache.kafka.common.utils.internals.*;
 
 /**
  * Runs Kafka's commands one after the other in one process: a line of JSON in, [class, arguments...], and a line out,

@@ -6,11 +6,14 @@
   <artifactId>shell</artifactId>
   <version>0</version>
   <packaging>pom</packaging>
+  <properties>
+    <oracle.version>4.4.0</oracle.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-shell</artifactId>
-      <version>4.3.1</version>
+      <version>${oracle.version}</version>
     </dependency>
   </dependencies>
 </project>

@@ -6,7 +6,7 @@
   <artifactId>streams</artifactId>
   <version>0</version>
   <properties>
-    <kafka.version>4.3.1</kafka.version>
+    <oracle.version>4.4.0</oracle.version>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -14,18 +14,18 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams</artifactId>
-      <version>${kafka.version}</version>
+      <version>${oracle.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams</artifactId>
-      <version>${kafka.version}</version>
+      <version>${oracle.version}</version>
       <classifier>test</classifier>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
-      <version>${kafka.version}</version>
+      <version>${oracle.version}</version>
       <classifier>test</classifier>
     </dependency>
     <dependency>

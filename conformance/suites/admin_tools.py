@@ -187,7 +187,7 @@ def features(both):
         both.same(*tool, "describe", mask=told)
         both.same(*tool, "upgrade", "--feature", "transaction.version=2", "--feature", "group.version=1")
         both.same(*tool, "describe", mask=told)
-        both.same(*tool, "upgrade", "--release-version", "4.3")
+        both.same(*tool, "upgrade", "--release-version", kafka.RELEASE)
     with case("kafka-features is refused what cannot be"):
         both.both_refuse(*tool, "upgrade", "--feature", "transaction.version=7")
         both.both_refuse(*tool, "upgrade", "--feature", "transaction.version=1")

@@ -1,9 +1,9 @@
 """Controllers that join and leave a quorum which runs, by Kafka's own tools: of the kind under test, and of both kinds together.
 
 An added controller votes: topics are created although the quorum has no majority without it. A removed one stays an observer,
-also after it has started again. One with `controller.quorum.auto.join.enable` joins by itself, and replaces its old directory
-after its disk was. In a static quorum, one with an empty disk does not help another one that lacks records to lead. A static
-quorum becomes a dynamic one.
+also after it has started again, and can be unregistered. One with `controller.quorum.auto.join.enable` joins by itself, and
+replaces its old directory after its disk was. In a static quorum, one with an empty disk does not help another one that lacks
+records to lead. A static quorum becomes a dynamic one.
 
 Then two of three controllers are lost for good. `milena storage recover --only-voter` lets the third one continue alone, and it
 gets new voters. Brokers of both kinds come back to it by themselves.
@@ -62,6 +62,8 @@ def members_change(cluster: Cluster, kind: str) -> None:
     with case("what cannot be is refused"):
         refuse(cluster, addition(added), "DuplicateVoterException")
         refuse(cluster, removal(removed), "VoterNotFoundException")
+    if kafka.VERSION == kafka.NEWEST:
+        is_unregistered(cluster, removed)
     with case("a leader that is removed leaves the lead to others"):
         leader = leading(cluster)
         remove(cluster, leader)
@@ -80,6 +82,28 @@ def members_change(cluster: Cluster, kind: str) -> None:
         true(directory(joining) != before, "it has another directory")
         await_voters(cluster, [*left, joining])
         create(cluster, "at-the-end")
+
+
+def is_unregistered(cluster: Cluster, removed: Member) -> None:
+    """A controller that no longer votes is forgotten (KIP-1312)."""
+
+    def unregister(node: Member) -> str:
+        words = ("unregister-controller", "--bootstrap-server", cluster.bootstrap, "--id", node.node_id)
+        return kafka.finish("kafka-cluster", *words)[1]
+
+    with case("a controller that is stopped is unregistered once, and the active one never"):
+        removed.stop()
+        for node, expected in [
+            (removed, "is no longer registered"),
+            (removed, "ControllerIdNotRegisteredException"),
+            (leading(cluster), "active"),
+        ]:
+            text = unregister(node)
+            true(expected in text, f"{node.name}: {text[-500:]}")
+    with case("it registers again when it starts, and also if it is unregistered while it runs"):
+        removed.start()
+        for _ in range(2):
+            processes.wait_until(lambda: "is no longer registered" in unregister(removed), 60, "it was registered", pause=0.5)
 
 
 def becomes_dynamic(cluster: Cluster, kind: str) -> None:

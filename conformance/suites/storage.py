@@ -9,6 +9,8 @@ from harness import brokers, kafka, processes
 from harness.checks import case, equal, true
 
 CLUSTER = "MkU3OEVBNTcwNTJENDM2Qk"
+# Directories for older releases get the files that this version writes, which those releases can read.
+LAST_WITH_BOOTSTRAP_FILE = "4.3.1"
 VOTERS = (
     "7@127.0.0.1:19093:JEXY6aqzQY-32P5TStzaFg,5@example.com:8083:MvDxzVmcRsaTz33bUuRU6A,"
     "6@[fe00::a:1]:8084:07R5amHmR32VDA6jHkGbTA,4@:8085:UEeb5ZnxSzWTMn1DlSVHZg,3@[::ffff:10.0.0.1]:1:RqxcP7aRQDG_dbGfOo6wLw"
@@ -49,24 +51,27 @@ def run(world):
         scratch = pathlib.Path(scratch)
         for name, options in [
             ("the defaults", ()),
-            ("an older release", ("-r", "4.0")),
             ("a feature left out", ("-f", "group.version=0")),
             ("a node that joins", ("-N",)),
             ("initial controllers", ("-I", VOTERS)),
             ("initial controllers that are others", ("-I", VOTERS.partition(",")[2])),
             ("users", ("-S", ALICE, "-S", BOB, "-S", CAROL)),
         ]:
-            formats_alike(scratch / name.replace(" ", "-"), name, options)
+            release = () if kafka.VERSION == kafka.NEWEST else ("-r", kafka.RELEASE)
+            formats_alike(scratch / name.replace(" ", "-"), name, (*options, *release))
+        formats_alike(scratch / "broker", "a broker", ("-N", "-r", kafka.RELEASE), roles="broker")
+        for release in ("4.3", "4.0"):
+            formats_alike(scratch / release, f"release {release}", ("-r", release), version=LAST_WITH_BOOTSTRAP_FILE)
         refuse_alike(scratch / "refused")
         tells_alike(scratch / "told")
 
 
-def formats_alike(scratch, name, options):
+def formats_alike(scratch, name, options, version=kafka.VERSION, roles="broker,controller"):
     """Both format two directories with the same options; Kafka's dump tool reads the files of both."""
     ours, theirs = (scratch / "ours", scratch / "theirs")
     standalone = () if {"-N", "-I"} & set(options) else ("-s",)
-    milena("format", "-t", CLUSTER, "-c", properties(ours), *standalone, *options)
-    kafka.tool("kafka-storage", "format", "-t", CLUSTER, "-c", properties(theirs), *standalone, *options)
+    milena("format", "-t", CLUSTER, "-c", properties(ours, roles), *standalone, *options)
+    kafka.format_storage(version, "-t", CLUSTER, "-c", properties(theirs, roles), *standalone, *options)
     with case(f"milena storage format with {name} leaves the files that kafka-storage leaves"):
         equal(files(ours), files(theirs), "files")
     for file in sorted(file for file in files(theirs) if file.endswith("checkpoint")):
@@ -116,13 +121,14 @@ def tells_alike(scratch):
         true(code == 1 and "is already formatted" in text, text)
 
 
-def properties(directory):
+def properties(directory, roles="broker,controller"):
     """The settings of a node with two directories below this one."""
     directory.mkdir(parents=True, exist_ok=True)
     file = directory.parent / f"{directory.name}.properties"
-    file.write_text(f"""process.roles=broker,controller
+    controller = ",CONTROLLER://127.0.0.1:19093" if "controller" in roles else ""
+    file.write_text(f"""process.roles={roles}
 node.id=7
-listeners=PLAINTEXT://127.0.0.1:19092,CONTROLLER://127.0.0.1:19093
+listeners=PLAINTEXT://127.0.0.1:19092{controller}
 controller.listener.names=CONTROLLER
 controller.quorum.bootstrap.servers=127.0.0.1:19093
 log.dirs={directory}/a,{directory}/b

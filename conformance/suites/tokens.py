@@ -7,7 +7,7 @@ import base64
 import pathlib
 import tempfile
 
-from harness import brokers, kafka, processes
+from harness import brokers, kafka, processes, protection
 from harness.checks import case, equal, true
 from harness.token_service import SECRET, TokenService
 
@@ -47,6 +47,7 @@ def secured(kind, service):
         "listener.name.secure.oauthbearer.sasl.jaas.config": f"{MODULE} required{trust(service)} {OWN_LOGIN};",
         "listener.name.secure.oauthbearer.sasl.server.callback.handler.class": f"{HANDLERS}ValidatorCallbackHandler",
         f"{OAUTH}.jwks.endpoint.url": f"{service.url}/keys",
+        **protection.ANY_PARTIES,
     }
     return node
 

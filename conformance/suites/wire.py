@@ -6,10 +6,12 @@ docs/differences.md.
 """
 
 import collections
+import functools
 import json
 import pathlib
+import re
 
-from harness import kafka, processes
+from harness import kafka, later_release, processes
 from harness.checks import Mismatch, case, true
 
 DOCUMENT = pathlib.Path(__file__).resolve().parent.parent.parent / "docs/differences.md"
@@ -62,6 +64,9 @@ def compare(questions, found, expected, differences, let_pass):
     wrong = []
     for question in questions:
         answer = found.get(question, "not asked")
+        if kafka.VERSION != kafka.NEWEST and answer != expected[question]:
+            answer = later_release.without_additions(question[0], answer)
+            let_pass["later-release"] += answer != found.get(question, "not asked")
         if answer == expected[question]:
             continue
         name = next((name for name, applies in differences if applies(question, answer, expected[question])), None)
@@ -94,11 +99,18 @@ def without(answer, *fields):
 
 
 def fewer_apis(question, found, expected):
-    """Every API that is advertised is advertised as Kafka does, and nothing else of the answer differs."""
+    """Every API is advertised as Kafka does, or the document names it as missing; nothing else of the answer differs."""
     if question[0] != "API_VERSIONS" or "apiKeys" not in found:
         return False
-    same = without(found, "apiKeys") == without(expected, "apiKeys")
-    return same and len(found["apiKeys"]) >= 15 and all(api in expected["apiKeys"] for api in found["apiKeys"])
+    served = [api for api in expected["apiKeys"] if api["apiKey"] not in missing_apis()]
+    return found == {**expected, "apiKeys": served}
+
+
+@functools.cache
+def missing_apis() -> set[int]:
+    """The keys in the document's table of APIs that are not advertised."""
+    table = DOCUMENT.read_text().partition("| APIs that are not advertised |")[2].partition("\n\n")[0]
+    return {int(key) for key in re.findall(r"\((\d+)\)", table)}
 
 
 def kafka_stumbles(question, found, expected):

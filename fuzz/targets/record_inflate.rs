@@ -12,8 +12,12 @@ use record::{Codec, Compression, Limits};
 
 /// Enough to leave every window behind.
 const INFLATED_MAX: u64 = 16 << 20;
-const LIMITS: Limits =
-    Limits { record_bytes_max: 1 << 20, inflated_bytes_max: 8 << 20, zstd_window_log_max: 23 };
+const LIMITS: Limits = Limits {
+    record_bytes_max: 1 << 20,
+    valid_record_bytes_max: usize::MAX,
+    inflated_bytes_max: 8 << 20,
+    zstd_window_log_max: 23,
+};
 
 fuzz_target!(|data: &[u8]| {
     let Some((choice, data)) = data.split_first() else { return };

@@ -26,7 +26,7 @@ enum Golden {
     /// Scenarios of transactions with Kafka's results, and records of transactional ids:
     /// crates/logic/transaction-coordinator/testdata.
     Transactions,
-    /// Decisions about ACLs, names of certificates and their principals, JAAS lines, verdicts on tokens:
+    /// Decisions about ACLs, ranges of addresses, names of certificates and their principals, JAAS lines, verdicts on tokens:
     /// crates/logic/security/testdata.
     Security,
     /// Answers to clients that report metrics, and reports: crates/logic/telemetry/testdata. New clients get random ids.
@@ -180,6 +180,7 @@ fn transactions() -> anyhow::Result<()> {
 fn security() -> anyhow::Result<()> {
     let programs = [
         ("AclDecisions.java", "acl-decisions"),
+        ("AddressRanges.java", "address-ranges"),
         ("Names.java distinguished", "distinguished-names"),
         ("Names.java mapped", "mapped-names"),
         ("Names.java jaas", "jaas"),

@@ -20,6 +20,7 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData.Lis
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.RemoveRaftVoterRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.UnregisterControllerRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -51,6 +52,10 @@ final class AdminCases {
             exchange.each(ApiKeys.UNREGISTER_BROKER, "broker " + broker, v ->
                 new UnregisterBrokerRequestData().setBrokerId(broker));
         }
+        for (int controller : new int[] {77, 0, -1, 1}) {
+            exchange.each(ApiKeys.UNREGISTER_CONTROLLER, "controller " + controller, v ->
+                new UnregisterControllerRequestData().setControllerId(controller));
+        }
     }
 
     private static void logDirs(Exchange exchange) throws IOException {
@@ -77,7 +82,9 @@ final class AdminCases {
         for (String topic : List.of(TOPIC, "nobody", "a b", "")) {
             exchange.each(ApiKeys.DESCRIBE_PRODUCERS, "partitions of " + topic, v -> {
                 var asked = new DescribeProducersRequestData.TopicRequest().setName(topic);
-                return new DescribeProducersRequestData().setTopics(List.of(asked.setPartitionIndexes(List.of(0, 1, 9, -1))));
+                var request = new DescribeProducersRequestData();
+                request.topics().add(asked.setPartitionIndexes(List.of(0, 1, 9, -1)));
+                return request;
             });
         }
         exchange.each(ApiKeys.DESCRIBE_PRODUCERS, "nothing", v -> new DescribeProducersRequestData());
@@ -153,8 +160,9 @@ final class AdminCases {
         feature(exchange, "no eligible leader replicas", "eligible.leader.replicas.version", 0, SAFE_DOWNGRADE);
         feature(exchange, "eligible leader replicas", "eligible.leader.replicas.version", 1, UPGRADE);
         levels(exchange);
-        for (int level : new int[] {0, 6, 7, 22, 29, 30, 31, 99}) {
-            feature(exchange, "the metadata version to " + level, "metadata.version", level, level < 30 ? SAFE_DOWNGRADE : UPGRADE);
+        int newest = Exchange.IS_ORACLE_NEWEST ? 33 : 30;
+        for (int level : new int[] {0, 6, 7, 22, 29, newest - 2, newest - 1, newest, 34, 99}) {
+            feature(exchange, "the metadata version to " + level, "metadata.version", level, level < newest ? SAFE_DOWNGRADE : UPGRADE);
         }
         feature(exchange, "the metadata version, unsafely", "metadata.version", 29, UNSAFE_DOWNGRADE);
         feature(exchange, "the quorum's version, the same", "kraft.version", 1, UPGRADE);
@@ -162,7 +170,7 @@ final class AdminCases {
         feature(exchange, "the quorum's version down", "kraft.version", 0, SAFE_DOWNGRADE);
         feature(exchange, "the quorum's version too high", "kraft.version", 2, UPGRADE);
         update(exchange, "two features, one wrong", false, update("group.version", 0, SAFE_DOWNGRADE), update("share.version", 9, UPGRADE));
-        update(exchange, "two features", false, update("share.version", 1, UPGRADE), update("group.version", 1, UPGRADE));
+        update(exchange, "two features", false, update("streams.version", 1, UPGRADE), update("group.version", 1, UPGRADE));
         update(exchange, "nothing", false);
         exchange.tell(ApiKeys.UPDATE_FEATURES, 0, "a downgrade of old", features(false,
             new FeatureUpdateKey().setFeature("transaction.version").setMaxVersionLevel((short) 1).setAllowDowngrade(true)));

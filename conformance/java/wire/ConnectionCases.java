@@ -6,6 +6,7 @@ import java.util.Arrays;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -24,6 +25,7 @@ final class ConnectionCases {
 
     static void run(Exchange exchange) throws IOException {
         apiVersions(exchange);
+        expectedBrokers(exchange);
         refused(exchange);
         pipelined(exchange);
         exchange.each(ApiKeys.DESCRIBE_CLUSTER, "the cluster", version -> new DescribeClusterRequestData());
@@ -42,7 +44,7 @@ final class ConnectionCases {
             exchange.last(ApiKeys.API_VERSIONS, "software version '" + name + "'", software("wire", name));
         }
         byte[] future = Exchange.frame(ApiKeys.API_VERSIONS, 4, exchange.nextCorrelation(), "wire", software("wire", "1"));
-        for (int version : new int[] {5, 99, 32767, -1}) {
+        for (int version : new int[] {6, 99, 32767, -1}) {
             byte[] frame = future.clone();
             ByteBuffer.wrap(frame).putShort(2, (short) version);
             ByteBuffer answer;
@@ -56,6 +58,18 @@ final class ConnectionCases {
             var read = (ApiVersionsResponseData) exchange.read(ApiKeys.API_VERSIONS, 0, answer);
             exchange.print("API_VERSIONS", version, "unsupported version", exchange.normal.response(read, 0));
         }
+    }
+
+    /** The cluster and the node that a client expects (KIP-1242). The broker that is asked is node 1. */
+    private static void expectedBrokers(Exchange exchange) throws IOException {
+        String own = ((DescribeClusterResponseData) exchange.ask(ApiKeys.DESCRIBE_CLUSTER, 0, new DescribeClusterRequestData())).clusterId();
+        for (String cluster : new String[] {own, "another", "", null}) {
+            for (int node : new int[] {1, 2, 77, -1, -2}) {
+                String title = "meant for node " + node + " of cluster " + (own.equals(cluster) ? "this" : cluster);
+                exchange.last(ApiKeys.API_VERSIONS, title, software("wire", "1").setClusterId(cluster).setNodeId(node));
+            }
+        }
+        exchange.last(ApiKeys.API_VERSIONS, "meant for another, without software", software("", "").setClusterId("another").setNodeId(1));
     }
 
     private static ApiVersionsRequestData software(String name, String version) {

@@ -128,7 +128,8 @@ public final class Elsewhere {
             .setTopics(List.of(new DeleteRecordsTopic().setName(TOPIC)
                 .setPartitions(List.of(new DeleteRecordsPartition().setPartitionIndex(0).setOffset(1))))));
         exchange.each(ApiKeys.DESCRIBE_PRODUCERS, "of a follower" + where, v -> new DescribeProducersRequestData()
-            .setTopics(List.of(new DescribeProducersRequestData.TopicRequest().setName(TOPIC).setPartitionIndexes(List.of(0)))));
+            .setTopics(new DescribeProducersRequestData.TopicRequestCollection(
+                List.of(new DescribeProducersRequestData.TopicRequest().setName(TOPIC).setPartitionIndexes(List.of(0))))));
     }
 
     private FetchRequestData fetch(int version, long offset) {

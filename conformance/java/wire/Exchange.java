@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -27,6 +28,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageUtil;
+import org.apache.kafka.common.utils.internals.AppInfoParser;
 
 /**
  * Asks a broker, or the brokers of a cluster, and prints. A connection that was closed is opened anew for the next request.
@@ -35,6 +37,10 @@ import org.apache.kafka.common.protocol.MessageUtil;
  */
 final class Exchange {
     private static final int ANSWER_MS_MAX = 3_000;
+    /** Whether the answers are compared with the version of Kafka that these classes are from, or with the one before. */
+    static final boolean IS_ORACLE_NEWEST = AppInfoParser.getVersion().equals(System.getProperty("oracle.version"));
+    private static final Map<ApiKeys, Integer> OF_EARLIER_ORACLE =
+        Map.of(ApiKeys.API_VERSIONS, 4, ApiKeys.TXN_OFFSET_COMMIT, 5, ApiKeys.DELETE_GROUPS, 2, ApiKeys.UNREGISTER_CONTROLLER, -1);
 
     final Normal normal;
     final String host;
@@ -99,8 +105,7 @@ final class Exchange {
 
     /** Asks at every stable version that can express the request, and prints each answer. */
     void each(ApiKeys api, String title, IntFunction<ApiMessage> request) throws IOException {
-        ApiMessageType type = api.messageType;
-        for (int version = type.lowestSupportedVersion(); version <= type.highestSupportedVersion(false); version++) {
+        for (int version = api.messageType.lowestSupportedVersion(); version <= latest(api); version++) {
             tell(api, version, title, request.apply(version));
         }
     }
@@ -110,8 +115,10 @@ final class Exchange {
         return tell(api, latest(api), title, request);
     }
 
+    /** The highest stable version that the oracle has; -1 if it lacks the API. */
     static int latest(ApiKeys api) {
-        return api.messageType.highestSupportedVersion(false);
+        int newest = api.messageType.highestSupportedVersion(false);
+        return IS_ORACLE_NEWEST ? newest : OF_EARLIER_ORACLE.getOrDefault(api, newest);
     }
 
     /** Asks and prints the answer; null where there is none, or where this version cannot express the request. */

@@ -9,10 +9,11 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
+import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.utils.ByteUtils;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /** Produce without idempotence: what is appended and what is refused, and what is answered then. */
 final class ProduceCases {
@@ -105,6 +106,10 @@ final class ProduceCases {
         Uuid small = Topics.make(exchange, "small", 1, "max.message.bytes=100");
         exchange.each(ApiKeys.PRODUCE, "too large", v -> Batches.produce(v, 1, "small", small, 0, Batches.plain(20)));
         exchange.each(ApiKeys.PRODUCE, "small enough", v -> Batches.produce(v, 1, "small", small, 0, Batches.plain(1)));
+        if (Exchange.IS_ORACLE_NEWEST) {
+            decompressed("producer");
+            decompressed("gzip");
+        }
         Uuid compacted = Topics.make(exchange, "compacted", 1, "cleanup.policy=compact");
         exchange.each(ApiKeys.PRODUCE, "no key in a compacted topic", v -> Batches.produce(v, 1, "compacted", compacted, 0,
             MemoryRecords.withRecords(Compression.NONE, Batches.record(1, "k", "v"), Batches.record(2, null, "v"))));
@@ -119,6 +124,20 @@ final class ProduceCases {
         for (int acks : new int[] {-1, 1}) {
             exchange.each(ApiKeys.PRODUCE, "min.insync.replicas above the replication factor, acks " + acks, v ->
                 Batches.produce(v, acks, "guarded", guarded, 0, Batches.plain(1)));
+        }
+    }
+
+    /** Records around the limit for a decompressed one: 8 bytes of each are not its value. */
+    private void decompressed(String stored) throws IOException {
+        String topic = "decompressed-" + stored;
+        Uuid limited = Topics.make(exchange, topic, 1, "max.decompressed.message.bytes=1000", "compression.type=" + stored);
+        for (CompressionType codec : CompressionType.values()) {
+            for (int bytes : new int[] {992, 993, 100_000}) {
+                MemoryRecords records = MemoryRecords.withRecords(Compression.of(codec).build(),
+                    Batches.record(1, "k", "v"), Batches.record(2, "k", "v".repeat(bytes)));
+                exchange.last(ApiKeys.PRODUCE, "a value of " + bytes + " bytes with " + codec + " into " + topic,
+                    Batches.produce(Exchange.latest(ApiKeys.PRODUCE), 1, topic, limited, 0, records));
+            }
         }
     }
 
@@ -162,7 +181,7 @@ final class ProduceCases {
     private static MemoryRecords patched(int count, Patch patch) {
         ByteBuffer bytes = Batches.bytes(Batches.plain(count));
         patch.apply(bytes);
-        long crc = org.apache.kafka.common.utils.Crc32C.compute(bytes, ATTRIBUTES_AT, bytes.limit() - ATTRIBUTES_AT);
+        long crc = org.apache.kafka.common.utils.internals.Crc32C.compute(bytes, ATTRIBUTES_AT, bytes.limit() - ATTRIBUTES_AT);
         ByteUtils.writeUnsignedInt(bytes, CRC_AT, crc);
         return Batches.of(bytes);
     }

@@ -56,7 +56,10 @@ final class QuotaCases {
         alter(exchange, "any address", entry(op("connection_creation_rate", 8000), "ip", null));
         alter(exchange, "a type twice", entry(op("producer_byte_rate", 5), "user", "bob", "user", "eve"));
         alter(exchange, "the largest", entry(op("consumer_byte_rate", 9.223372036854775807e18), "user", "eve"));
-        alter(exchange, "endless", entry(op("request_percentage", Double.POSITIVE_INFINITY), "user", "eve"));
+        // Kafka 4.3 stores it, and all later descriptions would differ.
+        if (!System.getProperty("oracle.version").startsWith("4.3")) {
+            alter(exchange, "endless", entry(op("request_percentage", Double.POSITIVE_INFINITY), "user", "eve"));
+        }
         alter(exchange, "remove what is not there", entry(gone("controller_mutation_rate"), ANN));
         alter(exchange, "remove what cannot be", entry(gone("no_such_rate"), ANN));
         alter(exchange, "nothing for a user", new EntryData().setEntity(entity(ANN)));

@@ -297,13 +297,14 @@ public final class Transactions {
             .setProducerEpoch((short) producer.epoch()).setGroupId(group);
     }
 
-    private static TxnOffsetCommitRequestData commit(Producer producer, String group, int version, long offset) {
+    private TxnOffsetCommitRequestData commit(Producer producer, String group, int version, long offset) {
         TxnOffsetCommitRequestPartition good = committed(0, offset, "mine");
         TxnOffsetCommitRequestPartition missing = committed(9, offset, "mine");
         TxnOffsetCommitRequestPartition long_ = committed(1, offset, "x".repeat(4097));
-        TxnOffsetCommitRequestTopic topic = new TxnOffsetCommitRequestTopic().setName(TOPIC).setPartitions(List.of(good, missing, long_));
+        TxnOffsetCommitRequestTopic topic =
+            new TxnOffsetCommitRequestTopic().setName(TOPIC).setTopicId(id).setPartitions(List.of(good, missing, long_));
         TxnOffsetCommitRequestTopic nobody =
-            new TxnOffsetCommitRequestTopic().setName("nobody").setPartitions(List.of(committed(0, offset, "")));
+            new TxnOffsetCommitRequestTopic().setName("nobody").setTopicId(new Uuid(7, 7)).setPartitions(List.of(committed(0, offset, "")));
         return new TxnOffsetCommitRequestData().setTransactionalId(producer.transactionalId()).setProducerId(producer.id())
             .setProducerEpoch((short) producer.epoch()).setGroupId(group).setTopics(List.of(topic, nobody));
     }
@@ -341,11 +342,11 @@ public final class Transactions {
             exchange.ask(ApiKeys.ADD_OFFSETS_TO_TXN, 3, addOffsets(one, group));
             tell(ApiKeys.TXN_OFFSET_COMMIT, version, "of a group that was added", commit(one, group, version, 5));
             if (version >= 3) {
-                tell(ApiKeys.TXN_OFFSET_COMMIT, version, "by a stranger", commit(one, group, version, 6).setMemberId("who").setGenerationId(3));
+                tell(ApiKeys.TXN_OFFSET_COMMIT, version, "by a stranger", commit(one, group, version, 6).setMemberId("who").setGenerationIdOrMemberEpoch(3));
                 tell(ApiKeys.TXN_OFFSET_COMMIT, version, "by a static stranger",
-                    commit(one, group, version, 6).setMemberId("who").setGenerationId(3).setGroupInstanceId("there"));
+                    commit(one, group, version, 6).setMemberId("who").setGenerationIdOrMemberEpoch(3).setGroupInstanceId("there"));
                 tell(ApiKeys.TXN_OFFSET_COMMIT, version, "of a generation of nobody",
-                    commit(one, named("nobody-" + version), version, 6).setGenerationId(3));
+                    commit(one, named("nobody-" + version), version, 6).setGenerationIdOrMemberEpoch(3));
             }
             fetched("open, by version " + version, group);
             one = ended(one, true, version >= 5 && level > 0 ? 5 : 4);

@@ -108,7 +108,7 @@ fn handler(side: &str, module: &str) -> Option<String> {
 fn apis() -> Vec<Api> {
     let table = tree::text("crates/model/protocol/schemas/apis.tsv").expect("the table of APIs exists");
     let apis: Vec<_> = table.lines().skip(1).filter_map(api).collect();
-    assert_eq!(apis.len(), 89, "the table names every API");
+    assert_eq!(apis.len(), 91, "the table names every API");
     apis
 }
 

@@ -231,5 +231,11 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
             "run the same version of the application everywhere"
         }
         E::ShareSessionLimitReached => "use fewer share consumers for each broker",
+        E::GroupDeletionFailed | E::StreamsTopologyDescriptionUpdateFailed => {
+            "look into the log of the group's coordinator, which names the reason, and repeat the request"
+        }
+        E::ControllerIdNotRegistered => {
+            "nothing to do if it was removed before; milena node list shows the controllers"
+        }
     }
 }

@@ -323,9 +323,10 @@ fn every_failure_says_what_which_value_and_what_helps() {
     let unused = path("unused");
     let formatted = milena().args(["storage", "format", "--data-dir", &unused]).status();
     assert!(formatted.expect("the program runs").success());
-    write("unused/bootstrap.checkpoint", "damaged");
+    let first_snapshot = "00000000000000000000-0000000000.checkpoint";
+    write(&format!("unused/__cluster_metadata-0/{first_snapshot}"), "damaged");
     let options = ["--port", "0", "--data-dir", &unused];
-    check(provoked, "metadata-unused", &options, &["bootstrap.checkpoint"]);
+    check(provoked, "metadata-unused", &options, &[first_snapshot]);
 
     let removed = path("removed");
     let node = Running::start(&["--data-dir", &removed]);

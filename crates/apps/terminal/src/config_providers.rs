@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use config::{ConfigError, Properties};
 use regex::Regex;
@@ -144,10 +144,11 @@ impl Provider {
         })
     }
 
+    /// Links are followed first: one in an allowed directory may lead out of it (KAFKA-20700).
     fn may_read(&self, path: &Path) -> bool {
-        let leads_up = path.components().any(|part| part == Component::ParentDir);
-        let is_within = |allowed: &Vec<PathBuf>| !leads_up && allowed.iter().any(|it| path.starts_with(it));
-        self.allowed_paths.as_ref().is_none_or(is_within)
+        let Some(allowed) = &self.allowed_paths else { return true };
+        let mut allowed = allowed.iter().filter_map(|allowed| allowed.canonicalize().ok());
+        path.canonicalize().is_ok_and(|path| allowed.any(|allowed| path.starts_with(allowed)))
     }
 }
 
@@ -201,6 +202,14 @@ mod tests {
         let allowed = ("config.providers.file.param.allowed.paths", "/nowhere,/etc/kafka");
         assert!(resolved(&[allowed, ("k", &format!("${{file:{path}/secrets:password}}"))]).is_err());
         assert!(resolved(&[allowed, ("k", "${file:/etc/kafka/../secrets:password}")]).is_err());
+        let (inner, link) = (directory.path().join("inner"), directory.path().join("inner/link"));
+        std::fs::create_dir(&inner).expect("made");
+        std::os::unix::fs::symlink("../secrets", &link).expect("made");
+        let by_link = |allowed: &Path| {
+            let allowed = ("config.providers.file.param.allowed.paths", &*allowed.to_string_lossy());
+            resolved(&[allowed, ("k", &format!("${{file:{}:password}}", link.display()))]).ok()
+        };
+        assert_eq!([by_link(&inner), by_link(directory.path())], [None, Some("a:b".to_owned())]);
         let allowed = ("config.providers.env.param.allowlist.pattern", "L.*");
         assert_eq!(
             resolved(&[allowed, ("k", "${env:LION}${env:SECRET}")]).expect("resolved"),

@@ -218,5 +218,10 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         ErrorCode::StreamsInvalidTopologyEpoch => "the topology's epoch is not valid",
         ErrorCode::StreamsTopologyFenced => "another instance of the application has a newer topology",
         ErrorCode::ShareSessionLimitReached => "the broker has as many share sessions as it keeps; try again",
+        ErrorCode::GroupDeletionFailed => "the group could not be deleted completely",
+        ErrorCode::StreamsTopologyDescriptionUpdateFailed => {
+            "the description of the topology could not be stored"
+        }
+        ErrorCode::ControllerIdNotRegistered => "no controller is registered with this id",
     }
 }

@@ -18,7 +18,7 @@ fn on_cluster(api: &str) -> Option<&'static str> {
         "DescribeCluster" | "DescribeQuorum" | "DescribeLogDirs" | "DescribeAcls" => "DESCRIBE",
         "ListPartitionReassignments" | "DescribeUserScramCredentials" | "ListGroups" => "DESCRIBE",
         "AlterPartitionReassignments" | "AlterUserScramCredentials" | "CreateAcls" | "DeleteAcls" => "ALTER",
-        "ElectLeaders" | "UnregisterBroker" | "UpdateFeatures" => "ALTER",
+        "ElectLeaders" | "UnregisterBroker" | "UnregisterController" | "UpdateFeatures" => "ALTER",
         "AlterClientQuotas" => "ALTER_CONFIGS",
         "DescribeClientQuotas" | "ListConfigResources" => "DESCRIBE_CONFIGS",
         "CreateTopics" => "CREATE",

@@ -3,13 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use net::client::{ApiConnection, ApiConnectionSettings, CallError, ConnectionSettings};
+use net::client::{ApiConnection, ApiConnectionSettings, CallError, ConnectionSettings, ExpectedBroker};
+use protocol::Request;
+use protocol::messages::api_versions_request::ApiVersionsRequest;
 use tokio::time::Instant;
+use types::ErrorCode;
 
 use crate::call::Call;
 use crate::config::ClientConfig;
 use crate::connection_use::ConnectionUse;
 use crate::error::ClientError;
+
+/// The error of a connection that has led to another broker than the expected one.
+pub(crate) const OTHER_BROKER: ClientError =
+    ClientError::Server { api: ApiVersionsRequest::API, code: ErrorCode::RebootstrapRequired };
 
 /// An open connection. Several requests can be in flight; the broker answers them in order.
 pub(crate) struct BrokerConnection {
@@ -21,9 +28,13 @@ impl BrokerConnection {
     /// Connects, logs in, and requests the API versions of the broker.
     ///
     /// # Errors
-    /// `Unreachable` if the connection or the login fails; the errors of [`Self::call`] for the first
-    /// request.
-    pub(crate) async fn open(address: &str, config: &ClientConfig) -> Result<Self, ClientError> {
+    /// `Unreachable` if the connection or the login fails; REBOOTSTRAP_REQUIRED from another broker than
+    /// `expected`; the errors of [`Self::call`] for the first request.
+    pub(crate) async fn open(
+        expected: Option<ExpectedBroker>,
+        address: &str,
+        config: &ClientConfig,
+    ) -> Result<Self, ClientError> {
         let settings = ApiConnectionSettings {
             client_id: config.client_id.clone(),
             connection: ConnectionSettings {
@@ -34,7 +45,7 @@ impl BrokerConnection {
             connector: config.security.connector.clone(),
             login: config.security.login.clone(),
         };
-        let connection = Arc::new(ApiConnection::open(address, &settings).await?);
+        let connection = Arc::new(ApiConnection::open_to(expected, address, &settings).await?);
         Ok(Self { connection, usage: Arc::new(ConnectionUse::new()) })
     }
 
@@ -128,6 +139,7 @@ impl From<CallError> for ClientError {
             CallError::Timeout { address, api, after } => Self::Timeout { address, api, after },
             CallError::TlsFailed { address, reason } => Self::tls_failed(address, &reason),
             CallError::NotAuthenticated { address, reason } => Self::login_refused(address, &reason),
+            CallError::OtherBroker { .. } => OTHER_BROKER,
             CallError::UnsupportedApi { address, api } => Self::UnsupportedApi { address, api },
             CallError::Malformed { api, reason } => Self::Malformed { api, reason },
         }

@@ -50,6 +50,7 @@ use protocol::messages::produce_request::ProduceRequest;
 use protocol::messages::sync_group_request::SyncGroupRequest;
 use protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
 use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
+use protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use protocol::messages::update_features_request::UpdateFeaturesRequest;
 use protocol::messages::write_txn_markers_request::WriteTxnMarkersRequest;
 use protocol::private_messages::why_request::WhyRequest;
@@ -129,6 +130,7 @@ calls! {
     DescribeClusterRequest,
     DescribeProducersRequest,
     UnregisterBrokerRequest throttled since 0,
+    UnregisterControllerRequest throttled since 0,
     ConsumerGroupHeartbeatRequest,
     ConsumerGroupDescribeRequest,
     DescribeTransactionsRequest,

@@ -44,6 +44,10 @@ pub struct ClientConfig {
     pub metadata_max_age: Duration,
     /// `metadata.recovery.strategy`. Default: `rebootstrap`.
     pub metadata_recovery: MetadataRecovery,
+    /// `metadata.cluster.check.enable`: a new connection names the cluster and the broker that it is meant for. If
+    /// another broker answers, the client connects to the bootstrap servers again (KIP-1242). It needs
+    /// [`MetadataRecovery::Rebootstrap`], and brokers since Kafka 4.4. Default: true.
+    pub metadata_cluster_check: bool,
     /// `socket.connection.setup.timeout.ms`: how long opening a connection may take. Default: 10 seconds.
     pub connection_setup_timeout: Duration,
     /// `connections.max.idle.ms`: a connection that is unused for this time is closed; `None`: never.
@@ -84,6 +88,8 @@ impl ClientConfig {
         metadata_max_age: Duration,
         /// Sets `metadata.recovery.strategy`.
         metadata_recovery: MetadataRecovery,
+        /// Sets `metadata.cluster.check.enable`.
+        metadata_cluster_check: bool,
         /// Sets `socket.connection.setup.timeout.ms`.
         connection_setup_timeout: Duration,
         /// Sets `connections.max.idle.ms`.
@@ -102,6 +108,7 @@ impl ClientConfig {
             retry_backoff_max: Duration::from_secs(1),
             metadata_max_age: Duration::from_secs(300),
             metadata_recovery: MetadataRecovery::Rebootstrap,
+            metadata_cluster_check: true,
             connection_setup_timeout: Duration::from_secs(10),
             connections_max_idle: Some(Duration::from_secs(540)),
             metadata_timeout: Duration::from_secs(60),

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
+use net::client::ExpectedBroker;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
@@ -43,7 +44,8 @@ pub(crate) enum Availability {
 }
 
 impl Connections {
-    /// Returns the connection to this address, and opens it if necessary.
+    /// Returns the connection to this address, and opens it if necessary. `expected` says which broker
+    /// should answer then.
     ///
     /// # Errors
     /// If the connection cannot be opened. Callers that waited for a failed attempt get its error, because
@@ -52,6 +54,7 @@ impl Connections {
         &self,
         address: &str,
         config: &ClientConfig,
+        expected: impl FnOnce() -> Option<ExpectedBroker>,
     ) -> Result<Arc<BrokerConnection>, ClientError> {
         let slot = Arc::clone(self.lock().entry(address.to_owned()).or_default());
         let failures = slot.failures.load(Ordering::Relaxed);
@@ -63,7 +66,7 @@ impl Connections {
             }
             _ => *last = None,
         }
-        let opened = BrokerConnection::open(address, config).await.map(Arc::new);
+        let opened = BrokerConnection::open(expected(), address, config).await.map(Arc::new);
         if opened.is_err() {
             slot.failures.fetch_add(1, Ordering::Relaxed);
         }

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use net::client::ExpectedBroker;
 use protocol::Request;
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use protocol::messages::metadata_response::MetadataResponse;
@@ -12,7 +13,7 @@ use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use types::{ErrorCode, NodeId, TopicName, Uuid};
 
-use crate::broker_connection::BrokerConnection;
+use crate::broker_connection::{BrokerConnection, OTHER_BROKER};
 use crate::call::Call;
 use crate::config::{ClientConfig, MetadataRecovery};
 use crate::connections::Connections;
@@ -368,7 +369,29 @@ impl NetworkClient {
     /// # Errors
     /// If the connection cannot be opened.
     pub(crate) async fn connection(&self, address: &str) -> Result<Arc<BrokerConnection>, ClientError> {
-        self.shared.connections.open(address, self.config()).await
+        let opened = self.shared.connections.open(address, self.config(), || self.expected_at(address)).await;
+        if opened.as_ref().err() != Some(&OTHER_BROKER) {
+            return opened;
+        }
+        tracing::info!(
+            address,
+            "connecting to the bootstrap servers again, because another broker has this address now"
+        );
+        self.shared.metadata.forget();
+        let reason = "another broker than the expected one listens there".to_owned();
+        Err(ClientError::Unreachable { address: address.to_owned(), reason })
+    }
+
+    /// The only broker that has this address in the metadata, if brokers are to compare themselves with it (KIP-1242).
+    fn expected_at(&self, address: &str) -> Option<ExpectedBroker> {
+        let config = self.config();
+        if !config.metadata_cluster_check || config.metadata_recovery != MetadataRecovery::Rebootstrap {
+            return None;
+        }
+        let metadata = self.snapshot();
+        let mut there = metadata.nodes.iter().filter(|(_, known)| *known == address);
+        let (node_id, _) = there.next().filter(|_| there.next().is_none())?;
+        Some(ExpectedBroker { cluster_id: metadata.cluster_id.clone()?, node_id: *node_id })
     }
 }
 

@@ -109,6 +109,24 @@ async fn a_client_begins_anew_where_a_broker_wants_it() {
 }
 
 #[tokio::test]
+async fn a_client_begins_anew_if_another_cluster_has_the_address_of_its_broker() {
+    for is_checked in [true, false] {
+        let broker = Broker::start().await;
+        broker.state().cluster_id = Some("first".to_owned());
+        // Under another name than in the metadata, so that the next connection is a new one.
+        let bootstrap = broker.address.replace("127.0.0.1", "localhost");
+        let client =
+            NetworkClient::new(ClientConfig::new(vec![bootstrap], "test").metadata_cluster_check(is_checked));
+        client.refresh(&[], AutoCreate::Forbidden).await.expect("answered");
+        client.topic("t", AutoCreate::Forbidden).await.expect("it exists");
+        broker.state().cluster_id = Some("second".to_owned());
+        producer(&client).send(RECORD).await.expect("it can be sent").wait().await.expect("written");
+        let known = client.metadata().cluster_id;
+        assert_eq!(known.as_deref(), Some(if is_checked { "second" } else { "first" }));
+    }
+}
+
+#[tokio::test]
 async fn bootstrap_servers_are_asked_again_unless_that_is_not_wanted() {
     for recovery in [MetadataRecovery::Rebootstrap, MetadataRecovery::None] {
         let broker = Broker::start().await;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use metadata::acl_record;
 use protocol::records::remove_access_control_entry_record::RemoveAccessControlEntryRecord;
-use security::acl::{Acl, AclFilter};
+use security::acl::{Acl, AclFilter, InvalidAcl};
 use types::Uuid;
 
 use crate::batch_records::BatchRecords;
@@ -30,8 +30,8 @@ impl Controller {
         let mut records = BatchRecords::default();
         let mut outcomes = AclsCreated::with_capacity(acls.len());
         for acl in acls {
-            if let Err(reason) = acl.validate_new() {
-                outcomes.push(Err(ControllerError::InvalidRequest { reason: reason.to_string() }));
+            if let Err(error) = self.check_new_acl(acl) {
+                outcomes.push(Err(error));
                 continue;
             }
             if !known.contains_key(acl) {
@@ -71,6 +71,20 @@ impl Controller {
             outcomes.push(Ok(taken));
         }
         Ok(Decision::atomic(records.into_vec(), outcomes))
+    }
+
+    fn check_new_acl(&self, acl: &Acl) -> Result<(), ControllerError> {
+        match acl.validate_new() {
+            // Older brokers would apply it to nobody, also if it denies something.
+            Ok(()) | Err(InvalidAcl::Host(_))
+                if acl.is_for_range() && !self.metadata_version().has_acl_address_ranges() =>
+            {
+                let reason =
+                    "the host of an ACL can be a range of addresses from metadata.version 4.4-IV1 on";
+                Err(ControllerError::Unsupported { reason })
+            }
+            valid => valid.map_err(|reason| ControllerError::InvalidRequest { reason: reason.to_string() }),
+        }
     }
 
     fn fresh_acl_id(&self, random: Random<'_>) -> Uuid {
@@ -134,6 +148,16 @@ mod tests {
         assert_eq!(codes, [ErrorCode::None, ErrorCode::InvalidRequest, ErrorCode::None, ErrorCode::None]);
         assert_eq!(create(&mut cluster, &[acl("b")]), [ErrorCode::None]);
         assert_eq!(count(&cluster), 2);
+    }
+
+    #[test]
+    fn ranges_of_addresses_need_a_metadata_version_whose_brokers_know_them() {
+        let acls = ["10.0.0.0/8", "10.0.0.0/33", "", "10.0.0.1"]
+            .map(|host| Acl { host: host.to_owned(), ..acl("a") });
+        let (fine, invalid, early) =
+            (ErrorCode::None, ErrorCode::InvalidRequest, ErrorCode::UnsupportedVersion);
+        assert_eq!(create(&mut Cluster::at("4.4-IV0"), &acls), [early, early, invalid, fine]);
+        assert_eq!(create(&mut Cluster::at("4.4-IV1"), &acls), [fine, invalid, invalid, fine]);
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The first records: those of a new cluster's log, and those that a new leader writes when it takes over.
 //!
-//! A new cluster's features come from `bootstrap.checkpoint`, or are the defaults. The first leader writes them into
-//! the empty log inside a transaction, so that a crash in between leaves no partial state (KIP-868).
+//! A new cluster's features are those that it was formatted with, or the defaults. The first leader writes them
+//! into the empty log inside a transaction, so that a crash in between leaves no partial state (KIP-868).
 
 use std::collections::BTreeMap;
 
@@ -53,19 +53,22 @@ pub enum FeatureChoiceError {
     },
 }
 
-/// The records in `bootstrap.checkpoint` of a new cluster: the features that Kafka 4.3.1's `format` finalizes.
+/// The first records of a new cluster: the features that Kafka's `format` finalizes.
 pub fn default_records() -> Vec<MetadataRecord> {
-    let levels = DEFAULT_LEVELS.iter().map(|(name, level, _)| ((*name).to_owned(), *level));
-    level_records(MetadataVersion::LATEST_PRODUCTION, levels)
+    records_at(MetadataVersion::LATEST_PRODUCTION, &BTreeMap::new())
+        .expect("the levels of a release fit together")
 }
 
 /// The levels of a release, except `kraft.version`; 0 for the features that it does not have.
 pub fn release_levels(version: MetadataVersion) -> BTreeMap<String, i16> {
-    let features = DEFAULT_LEVELS.iter().map(|(name, level, since)| {
-        let level = if *since <= version.level() { *level } else { 0 };
-        ((*name).to_owned(), level)
-    });
-    features.chain([(MetadataVersion::FEATURE.to_owned(), version.level())]).collect()
+    let mut levels = BTreeMap::from([(MetadataVersion::FEATURE.to_owned(), version.level())]);
+    for (name, level, since) in DEFAULT_LEVELS {
+        let of_release = levels.entry((*name).to_owned()).or_insert(0);
+        if *since <= version.level() {
+            *of_release = *level;
+        }
+    }
+    levels
 }
 
 /// [`default_records`] for a cluster at another metadata version, with these levels instead of its defaults; 0 omits a feature.
@@ -180,7 +183,7 @@ fn level(records: &[MetadataRecord], feature: &str) -> Option<i16> {
 mod tests {
     use super::*;
 
-    /// `kafka-storage version-mapping` of Apache Kafka 4.3.1 for every release.
+    /// `kafka-storage version-mapping` of Apache Kafka 4.4.0 for every release.
     const MAPPING: &str = include_str!("../testdata/version-mapping.txt");
 
     fn levels(records: &[MetadataRecord]) -> BTreeMap<String, i16> {

@@ -155,10 +155,9 @@ fn check_value(allowed: &[(&str, QuotaType)], key: &str, value: f64) -> Result<(
         let names: Vec<_> = allowed.iter().map(|(name, _)| *name).collect();
         return Err(invalid(format!("this entity has no quota {key:?}, but {}", names.join(", "))));
     };
-    // This is also true for NaN.
-    let is_positive = value > 0.0;
     match quota_type {
-        _ if !is_positive => Err(invalid(format!("{key}={value}: must be above 0"))),
+        _ if !value.is_finite() => Err(invalid(format!("{key}={value}: must be a finite number"))),
+        _ if value <= 0.0 => Err(invalid(format!("{key}={value}: must be above 0"))),
         QuotaType::Whole(max) if value > *max => {
             Err(invalid(format!("{key}={value}: must be at most {max}")))
         }
@@ -251,6 +250,7 @@ mod tests {
             check(user, &rate(value), refused);
         }
         check(user, &[("request_percentage", Some(f64::NAN))], refused);
+        check(user, &[("request_percentage", Some(f64::INFINITY))], refused);
         check(user, &[("connection_creation_rate", Some(1.0))], refused);
         check(user, &[("no_such_rate", Some(1.0))], refused);
         check(user, &[("producer_byte_rate", Some(1.0)), ("producer_byte_rate", None)], refused);

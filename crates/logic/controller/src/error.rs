@@ -135,6 +135,8 @@ pub enum ControllerError {
     DuplicateBroker { id: NodeId },
     #[error("no broker has registered as {id}")]
     UnknownBroker { id: NodeId },
+    #[error("no controller has registered as {id}")]
+    UnknownController { id: NodeId },
     #[error("broker epoch {found} is not the registered one, which is {}", .registered.map_or("none".to_owned(), |it| it.to_string()))]
     StaleBrokerEpoch { registered: Option<BrokerEpoch>, found: BrokerEpoch },
     #[error("{reason}")]
@@ -173,6 +175,8 @@ pub enum AssignmentError {
     NoReplicas,
     #[error("a partition is assigned to broker {id}, which is not registered")]
     UnknownBroker { id: NodeId },
+    #[error("a partition is assigned to broker {id}, whose log directories are all cordoned")]
+    CordonedBroker { id: NodeId },
     #[error("a partition is assigned to broker {id} more than once")]
     RepeatedBroker { id: NodeId },
     #[error("a partition is assigned {found} replicas, others have {expected}")]
@@ -250,6 +254,7 @@ impl ControllerError {
             Self::InconsistentClusterId { .. } => ErrorCode::InconsistentClusterId,
             Self::DuplicateBroker { .. } => ErrorCode::DuplicateBrokerRegistration,
             Self::UnknownBroker { .. } => ErrorCode::BrokerIdNotRegistered,
+            Self::UnknownController { .. } => ErrorCode::ControllerIdNotRegistered,
             Self::StaleBrokerEpoch { .. } => ErrorCode::StaleBrokerEpoch,
             Self::InvalidRegistration { .. } => ErrorCode::InvalidRegistration,
             Self::UnsupportedFeature { .. } | Self::Unsupported { .. } => ErrorCode::UnsupportedVersion,

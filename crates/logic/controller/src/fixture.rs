@@ -35,6 +35,14 @@ impl Cluster {
         cluster
     }
 
+    /// A new cluster without brokers, at the levels of this metadata version.
+    pub(crate) fn at(version: &str) -> Self {
+        let version = metadata::MetadataVersion::from_name(version).expect("it exists");
+        Self::with_features(
+            &bootstrap::records_at(version, &Default::default()).expect("a release fits together"),
+        )
+    }
+
     /// A new cluster without brokers, whose log begins with these records.
     pub(crate) fn with_features(bootstrap: &[MetadataRecord]) -> Self {
         let mut properties = NodeConfig::embedded_defaults();

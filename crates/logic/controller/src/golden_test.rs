@@ -1,4 +1,4 @@
-//! Repeats the decisions of Apache Kafka 4.3.1: the request for each batch of its metadata log is made again, and our
+//! Repeats the decisions of Apache Kafka 4.4.0: the request for each batch of its metadata log is made again, and our
 //! records must lead to the same image.
 
 use std::collections::BTreeMap;
@@ -267,7 +267,7 @@ fn what_kafka_decided_is_decided_again() {
 /// First records of the batches that were decided again, and how many there are.
 const EXPECTED_COUNTS: [(&str, usize); 9] = [
     ("BeginTransactionRecord", 1),
-    ("BrokerRegistrationChangeRecord", 7),
+    ("BrokerRegistrationChangeRecord", 8),
     ("ConfigRecord", 3),
     ("PartitionRecord", 1),
     ("ProducerIdsRecord", 1),

@@ -25,7 +25,7 @@ pub enum UpgradeType {
     Upgrade,
     /// Down, if no data is lost.
     SafeDowngrade,
-    /// Down, even if data is lost. Not supported for `metadata.version`, as in Kafka 4.3.1 (KAFKA-13896).
+    /// Down, even if data is lost. Not supported for `metadata.version`, as in Kafka 4.4.0 (KAFKA-13896).
     UnsafeDowngrade,
 }
 
@@ -242,10 +242,10 @@ mod tests {
 
     #[test]
     fn the_metadata_version_goes_down_only_where_no_record_is_lost() {
-        check("metadata.version", 30, 1, Some(30));
-        check("metadata.version", 29, 2, None);
-        check("metadata.version", 29, 3, None);
-        check("metadata.version", 31, 1, None);
+        check("metadata.version", 33, 1, Some(33));
+        check("metadata.version", 32, 2, None);
+        check("metadata.version", 32, 3, None);
+        check("metadata.version", 34, 1, None);
         check("metadata.version", 0, 2, None);
     }
 

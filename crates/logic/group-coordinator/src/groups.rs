@@ -350,8 +350,8 @@ impl Groups {
     /// group rebalances; its session is not restarted.
     ///
     /// # Errors
-    /// `IllegalGeneration` if the group does not exist or is in another generation; `UnknownMemberId`,
-    /// `FencedInstanceId`; `GroupIdNotFound` of a share group.
+    /// `GroupIdNotFound` and `StaleMemberEpoch`, or `IllegalGeneration` if the request does not know them;
+    /// `IllegalGeneration`, `UnknownMemberId`, `FencedInstanceId`; `GroupIdNotFound` of a share group.
     pub fn validate_commit_in_transaction(
         &mut self,
         request: &CommitOffsetsInTransaction,
@@ -360,9 +360,11 @@ impl Groups {
         let CommitOffsetsInTransaction {
             group_id, member_id, generation_or_member_epoch: generation, ..
         } = request;
+        let if_known =
+            |error| if request.knows_member_epochs { error } else { GroupError::IllegalGeneration };
         if !self.by_id.contains_key(&**group_id) {
             if *generation >= 0 {
-                return Err(GroupError::IllegalGeneration);
+                return Err(if_known(GroupError::GroupIdNotFound));
             }
             self.create(group_id, now);
         }
@@ -380,17 +382,14 @@ impl Groups {
                 let metadata_max = self.settings.offset_metadata_bytes_max;
                 let mut asked = request.offsets.iter().filter(|offset| !offset.is_too_long(metadata_max));
                 group.validate_commit(member_id, *generation, true).and_then(|may| {
-                    asked.try_for_each(|offset| {
-                        let topic = self.topics.cluster().topic(&offset.partition.topic);
-                        may.validate(topic.map(|topic| topic.id), offset.partition.partition)
-                    })
+                    asked.try_for_each(|offset| may.validate(offset.topic_id, offset.partition.partition))
                 })
             }
             Some(Group::Modern(group)) => group.validate_commit_in_transaction(*generation, is_anonymous),
             None => Err(GroupError::IllegalGeneration),
         };
         valid.map_err(|error| match error {
-            GroupError::StaleMemberEpoch => GroupError::IllegalGeneration,
+            GroupError::StaleMemberEpoch => if_known(error),
             other => other,
         })
     }

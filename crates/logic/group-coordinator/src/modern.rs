@@ -248,6 +248,7 @@ mod tests {
                 member_id: String::new(),
                 group_instance_id: None,
                 generation_or_member_epoch: -1,
+                knows_member_epochs: false,
                 offsets: Vec::new(),
             })
         };

@@ -112,6 +112,7 @@ fn a_transaction_whose_marker_the_log_does_not_take_is_still_to_be_decided() {
             member_id: String::new(),
             group_instance_id: None,
             generation_or_member_epoch: -1,
+            knows_member_epochs: false,
             offsets: vec![offset(6)],
         };
         let _ = ask(&mut shard, GroupRequest::CommitOffsetsInTransaction(request));

@@ -20,7 +20,7 @@ const SETTINGS: GroupSettings = GroupSettings {
     offsets_retention_check_interval_ms: 600,
     consumer: group_coordinator::consumer::ConsumerSettings::DEFAULT,
 };
-/// Keys and values that Kafka 4.3.1 wrote.
+/// Keys and values that Kafka 4.4.0 wrote.
 const KAFKA: &str = include_str!("../testdata/group-metadata.hex");
 /// Maximum memory for each byte of a record: the smallest member is a struct of strings and alarms.
 const BYTES_PER_BYTE: u64 = 64;

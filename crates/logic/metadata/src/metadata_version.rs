@@ -8,21 +8,22 @@ pub struct MetadataVersion(i16);
 const NAMES: &[&str] = &[
     "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1", "3.6-IV2", "3.7-IV0",
     "3.7-IV1", "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2",
-    "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0",
+    "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0", "4.4-IV1", "4.4-IV2",
+    "4.5-IV0",
 ];
 
 /// Levels that introduced records, or fields of records.
-const RECORDS_CHANGED_AT: &[i16] = &[7, 8, 11, 13, 14, 15, 17, 23, 30];
+const RECORDS_CHANGED_AT: &[i16] = &[7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33];
 
 impl MetadataVersion {
     /// The feature's name.
     pub const FEATURE: &'static str = "metadata.version";
     /// The oldest supported level.
     pub const MIN: Self = Self(7);
-    /// The newest supported level, at which a new cluster is finalized: 4.3-IV0.
-    pub const LATEST_PRODUCTION: Self = Self(30);
+    /// The newest supported level, at which a new cluster is finalized: 4.4-IV2.
+    pub const LATEST_PRODUCTION: Self = Self(33);
     /// The newest level that has a name; it may still change.
-    pub const LATEST_KNOWN: Self = Self(31);
+    pub const LATEST_KNOWN: Self = Self(34);
 
     /// The version with this level, if it is known.
     pub fn from_level(level: i16) -> Option<Self> {
@@ -90,6 +91,21 @@ impl MetadataVersion {
         self.0 >= 30
     }
 
+    /// A new cluster's first records are in the first snapshot of the metadata log, not in `bootstrap.checkpoint` (KIP-1170).
+    pub const fn has_bootstrap_snapshot(self) -> bool {
+        self.0 >= 31
+    }
+
+    /// The host of an ACL may be a range of addresses (KIP-1276).
+    pub const fn has_acl_address_ranges(self) -> bool {
+        self.0 >= 32
+    }
+
+    /// Controllers can be unregistered (KIP-1312).
+    pub const fn has_controller_unregistration(self) -> bool {
+        self.0 >= 33
+    }
+
     /// A shrinking ISR bumps the leader epoch.
     pub const fn bumps_leader_epoch_on_isr_shrink(self) -> bool {
         self.0 < 12
@@ -130,16 +146,16 @@ mod tests {
 
     #[test]
     fn a_release_name_means_its_last_level() {
-        assert_eq!(MetadataVersion::from_name("4.3-IV0"), Some(MetadataVersion::LATEST_PRODUCTION));
+        assert_eq!(MetadataVersion::from_name("4.4-IV2"), Some(MetadataVersion::LATEST_PRODUCTION));
         assert_eq!(MetadataVersion::from_name("3.7").map(MetadataVersion::level), Some(19));
         assert_eq!(MetadataVersion::from_name("3"), None);
-        assert_eq!(MetadataVersion::LATEST_KNOWN.name(), "4.4-IV0");
+        assert_eq!(MetadataVersion::LATEST_KNOWN.name(), "4.5-IV0");
     }
 
     #[test]
     fn records_change_between_some_versions_only() {
         let changed = |newer, older| MetadataVersion(newer).records_changed_since(MetadataVersion(older));
-        assert!(changed(30, 29) && changed(30, 7) && changed(23, 22));
-        assert!(!changed(29, 23) && !changed(30, 30) && !changed(22, 17));
+        assert!(changed(30, 29) && changed(30, 7) && changed(23, 22) && changed(32, 31));
+        assert!(!changed(29, 23) && !changed(30, 30) && !changed(22, 17) && !changed(31, 30));
     }
 }

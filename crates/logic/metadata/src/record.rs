@@ -24,6 +24,7 @@ use protocol::records::remove_user_scram_credential_record::RemoveUserScramCrede
 use protocol::records::topic_record::TopicRecord;
 use protocol::records::unfence_broker_record::UnfenceBrokerRecord;
 use protocol::records::unregister_broker_record::UnregisterBrokerRecord;
+use protocol::records::unregister_controller_record::UnregisterControllerRecord;
 use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
 use protocol::records::zk_migration_state_record::ZkMigrationStateRecord;
 use protocol::{DecodeError, EncodeError, FieldValue, Reader, Writer};
@@ -145,6 +146,8 @@ metadata_records! {
     RegisterController(RegisterControllerRecord),
     /// A topic's, or every topic's, eligible leader replicas are removed.
     ClearElr(ClearElrRecord),
+    /// A controller was unregistered.
+    UnregisterController(UnregisterControllerRecord),
 }
 
 fn body<T>(decoded: Result<T, DecodeError>) -> Result<T, RecordError> {

@@ -9,8 +9,8 @@ const SUPPORTED: &[(&str, VersionRange)] = &[
     ("eligible.leader.replicas.version", VersionRange { min: 0, max: 1 }),
     ("group.version", VersionRange { min: 0, max: 1 }),
     ("kraft.version", VersionRange { min: 0, max: 1 }),
-    ("metadata.version", VersionRange { min: 7, max: 30 }),
-    ("share.version", VersionRange { min: 0, max: 1 }),
+    ("metadata.version", VersionRange { min: 7, max: 33 }),
+    ("share.version", VersionRange { min: 0, max: 2 }),
     ("streams.version", VersionRange { min: 0, max: 1 }),
     ("transaction.version", VersionRange { min: 0, max: 2 }),
 ];

@@ -16,7 +16,7 @@ impl KRaftVersion {
     /// The levels this node serves, lowest and highest.
     pub const SUPPORTED: (i16, i16) = (0, 1);
 
-    /// The version with this feature level; `None` for one that Apache Kafka 4.3.1 does not know.
+    /// The version with this feature level; `None` for one that Apache Kafka 4.4.0 does not know.
     pub const fn from_level(level: i16) -> Option<Self> {
         match level {
             0 => Some(Self::Static),

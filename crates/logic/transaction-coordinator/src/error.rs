@@ -12,7 +12,7 @@ pub enum TransactionError {
     /// Two-phase commit is not enabled (`TRANSACTIONAL_ID_AUTHORIZATION_FAILED`, KIP-939).
     #[error("two-phase commit is not enabled (transaction.two.phase.commit.enable)")]
     TwoPhaseCommitDisabled,
-    /// The request needs something that does not exist at this `transaction.version`, or in Kafka 4.3 at all
+    /// The request needs something that does not exist at this `transaction.version`, or in Kafka 4.4 at all
     /// (`UNSUPPORTED_VERSION`).
     #[error("not supported at this transaction.version")]
     UnsupportedVersion,

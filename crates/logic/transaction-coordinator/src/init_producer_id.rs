@@ -15,7 +15,7 @@ pub struct InitProducerId {
     pub timeout_ms: i32,
     /// An outer coordinator decides its transactions, which never time out (`Enable2Pc`).
     pub is_two_phase_commit: bool,
-    /// A prepared transaction must be kept (`KeepPreparedTxn`); Kafka 4.3 refuses it.
+    /// A prepared transaction must be kept (`KeepPreparedTxn`); Kafka 4.4 refuses it.
     pub keeps_prepared: bool,
     /// The client's current producer id and epoch, if it continues after an error and fences only others (KIP-360).
     pub expected: Option<Producer>,

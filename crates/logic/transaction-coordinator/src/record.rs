@@ -24,7 +24,7 @@ pub(crate) enum LogRecord {
     Transaction(String, Box<Transaction>),
     /// A transactional id was removed.
     Tombstone(String),
-    /// A type or version that Kafka 4.3 does not know.
+    /// A type or version that Kafka 4.4 does not know.
     Unknown,
 }
 

@@ -18,7 +18,7 @@ const SETTINGS: TransactionSettings = TransactionSettings {
     remove_expired_interval_ms: 600,
     has_two_phase_commit: true,
 };
-/// Records that Kafka 4.3.1 wrote.
+/// Records that Kafka 4.4.0 wrote.
 const KAFKA: &str = include_str!("../testdata/transaction-records.tsv");
 
 fn bytes(hex: &str) -> Vec<u8> {

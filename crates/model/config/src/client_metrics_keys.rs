@@ -1,4 +1,4 @@
-//! Every key of a subscription to clients' metrics (KIP-714) of Apache Kafka 4.3.1, and what subscriptions may say.
+//! Every key of a subscription to clients' metrics (KIP-714) of Apache Kafka 4.4.0, and what subscriptions may say.
 
 use std::collections::BTreeMap;
 

@@ -104,18 +104,23 @@ impl BrokerLayers<'_> {
         self.check_local_retention(&after)
     }
 
-    /// What stays on local disk is a part of what is retained.
+    /// What stays on local disk is a part of what is retained, and is copied before it is deleted.
     fn check_local_retention(&self, after: &Properties) -> Result<(), DynamicConfigError> {
         let Self { properties, dynamic_default, dynamic_broker } = *self;
         let retained = TopicLayers { properties, dynamic_default, dynamic_broker }.resolve(&BTreeMap::new());
-        for (key, whole) in [
-            ("log.local.retention.ms", retained.retention_ms),
-            ("log.local.retention.bytes", retained.retention_bytes),
+        for (key, lag_key, whole) in [
+            ("log.local.retention.ms", "log.remote.copy.lag.ms", retained.retention_ms),
+            ("log.local.retention.bytes", "log.remote.copy.lag.bytes", retained.retention_bytes),
         ] {
             let local = number(after, key);
             if whole > -1 && local != -2 && (local == -1 || local > whole) {
                 let rule = format!("must not be above the total retention, which is {whole}");
                 return Err(ConfigError::Conflict { key, value: local.to_string(), rule }.into());
+            }
+            let (lag, local) = (number(after, lag_key), if local == -2 { whole } else { local });
+            if local >= 0 && lag > local {
+                let rule = format!("must not be above the local retention, which is {local}");
+                return Err(ConfigError::Conflict { key: lag_key, value: lag.to_string(), rule }.into());
             }
         }
         Ok(())

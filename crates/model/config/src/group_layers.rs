@@ -6,7 +6,7 @@ use types::spelling::{nearest, or_nearest};
 
 use crate::broker_layers::BrokerLayers;
 use crate::described_config::DescribedConfig;
-use crate::group_keys::{GroupKey, SESSIONS};
+use crate::group_keys::{GroupKey, SESSIONS, STREAMS_ASSIGNOR};
 use crate::node_error::ConfigError;
 use crate::node_key::{NodeKey, Value};
 use crate::topic_key::shown;
@@ -94,9 +94,12 @@ impl GroupLayers<'_> {
         }
     }
 
-    /// Every effective setting of a group, by name.
+    /// Every effective setting of a group, by name; internal ones only if somebody has set them.
     pub fn group_entries(&self, overrides: &GroupOverrides) -> Vec<DescribedConfig> {
-        GroupKey::all().iter().map(|key| self.group_entry(key, overrides)).collect()
+        let entries = GroupKey::all().iter().map(|key| (key, self.group_entry(key, overrides)));
+        let shown =
+            entries.filter(|(key, entry)| !key.key.is_internal() || entry.source != ConfigSource::Default);
+        shown.map(|(_, entry)| entry).collect()
     }
 
     fn group_entry(&self, key: &'static GroupKey, overrides: &GroupOverrides) -> DescribedConfig {
@@ -137,10 +140,8 @@ impl GroupLayers<'_> {
             })?;
             key.parse(text)?;
         }
-        for key in GroupKey::all() {
-            if !key.is_bounded_if_set || overrides.contains_key(key.key.name) {
-                self.check_bounds(key, overrides)?;
-            }
+        for key in GroupKey::all().iter().filter(|key| overrides.contains_key(key.key.name)) {
+            self.check_bounds(key, overrides)?;
         }
         for (session, heartbeat) in SESSIONS {
             let (session_ms, heartbeat_ms) =
@@ -160,7 +161,14 @@ impl GroupLayers<'_> {
         key: &'static GroupKey,
         overrides: &GroupOverrides,
     ) -> Result<(), GroupConfigError> {
-        let Value::Number(value) = self.group_value(key, overrides) else { return Ok(()) };
+        let value = match (self.group_value(key, overrides), self.inherited(key)) {
+            (Value::Number(value), _) => value,
+            (Value::Text(value), Some(Value::List(choices))) if !choices.contains(&value) => {
+                let rule = format!("must be one of {}", choices.join(", "));
+                return Err(ConfigError::Conflict { key: key.key.name, value, rule }.into());
+            }
+            _ => return Ok(()),
+        };
         let (low, high) = self.bounds(key);
         match (low, high) {
             (Some(low), _) if value < low => {
@@ -188,9 +196,19 @@ impl GroupLayers<'_> {
     /// passed over.
     fn group_value(&self, key: &'static GroupKey, overrides: &GroupOverrides) -> Value {
         let own = overrides.get(key.key.name).and_then(|text| key.parse(text).ok());
-        let of_brokers = || self.broker_value(NodeKey::find(key.broker_synonym?)?);
+        let of_brokers = || match self.inherited(key)? {
+            Value::List(choices) if key.key.name == STREAMS_ASSIGNOR => {
+                choices.into_iter().next().map(Value::Text)
+            }
+            value => Some(value),
+        };
         let default = || key.key.default.and_then(|text| key.parse(text).ok());
         own.or_else(of_brokers).or_else(default).expect("a group key has a default")
+    }
+
+    /// The value of the broker key that gives a group key its default.
+    fn inherited(&self, key: &GroupKey) -> Option<Value> {
+        self.broker_value(NodeKey::find(key.broker_synonym?)?)
     }
 
     fn broker_value(&self, key: &'static NodeKey) -> Option<Value> {

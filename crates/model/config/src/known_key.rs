@@ -1,4 +1,4 @@
-//! Every key of Apache Kafka 4.3.1 and Milena, with all that is known of it: what `milena config explain`
+//! Every key of Apache Kafka 4.4.0 and Milena, with all that is known of it: what `milena config explain`
 //! and the page of all keys show.
 
 use std::fmt;
@@ -224,6 +224,7 @@ impl fmt::Display for Valid {
             Self::OneOfAnyCase(names) => write!(f, "one of {}, in any case", names.join(", ")),
             Self::Distinct => f.write_str("no empty entries"),
             Self::DistinctNotEmpty => f.write_str("at least one entry, none empty"),
+            Self::Unique => f.write_str("entries that are not empty, each once"),
             Self::ListOf(names) => write!(f, "at least one of {}", names.join(", ")),
             Self::ListOfOrEmpty(names) => write!(f, "any of {}", names.join(", ")),
         }

@@ -1,4 +1,4 @@
-//! The catalogue of all keys against the tables that Apache Kafka 4.3.1 prints of itself
+//! The catalogue of all keys against the tables that Apache Kafka 4.4.0 prints of itself
 //! (`conformance/golden-bytes/NodeKeys.java`, `TopicKeys.java`, `GroupKeys.java`).
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,12 +22,12 @@ fn count(family: KeyFamily) -> usize {
 fn every_key_of_kafka_is_there() {
     assert_eq!(
         (BROKER.lines().count(), count(KeyFamily::Broker)),
-        (360, 360 + ONLY_ALTERED + OF_AUTHORIZER.len())
+        (379, 379 + ONLY_ALTERED + OF_AUTHORIZER.len())
     );
-    assert_eq!((TOPIC.lines().count(), count(KeyFamily::Topic)), (34, 34));
+    assert_eq!((TOPIC.lines().count(), count(KeyFamily::Topic)), (38, 38));
     assert_eq!(
         (GROUP.lines().count(), count(KeyFamily::Group), count(KeyFamily::ClientMetrics)),
-        (20, 17, 3)
+        (30, 27, 3)
     );
     let names: BTreeSet<_> = KnownKey::all().map(|key| (key.family, key.name())).collect();
     assert_eq!(names.len(), KnownKey::all().count());
@@ -63,7 +63,7 @@ fn row(key: &KnownKey) -> String {
         Valid::Any if key.name() == "share.auto.offset.reset" => {
             "[latest, earliest, by_duration:PnDTnHnMn.nS]".to_owned()
         }
-        Valid::Any => String::new(),
+        Valid::Any | Valid::Unique => String::new(),
         Valid::AtLeast(low) => format!("[{low},...]"),
         Valid::OneOf(names) => format!("[{}]", names.join(", ")),
         other => panic!("no such key is {other:?}"),

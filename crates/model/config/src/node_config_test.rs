@@ -265,6 +265,19 @@ fn a_listener_on_every_interface_is_advertised_by_the_machines_name() {
 }
 
 #[test]
+fn a_controller_on_every_interface_is_advertised_as_its_voters_name_it() {
+    let advertised = |host: &str| {
+        let text = format!(
+            "listeners=PLAINTEXT://:9092,CONTROLLER://{host}:9093\ncontroller.quorum.voters=1@one:19093"
+        );
+        let endpoints = with(&text).expect("resolves").advertised_listeners;
+        endpoints.iter().map(|endpoint| format!("{}:{}", endpoint.host, endpoint.port)).collect::<Vec<_>>()
+    };
+    assert_eq!(advertised(""), ["this.machine:9092", "one:19093"]);
+    assert_eq!(advertised("10.0.0.1"), ["this.machine:9092", "10.0.0.1:9093"]);
+}
+
+#[test]
 fn a_listener_may_have_bounds_of_its_own() {
     let config = with("listener.name.plaintext.max.connections=7").expect("resolves");
     assert_eq!(config.client_listener().max_connections, 7);

@@ -47,6 +47,8 @@ pub enum Valid {
     /// A list without empty entries, repeated ones count once; itself it may be empty.
     Distinct,
     DistinctNotEmpty,
+    /// A list without empty or repeated entries; itself it may be empty.
+    Unique,
     /// A list of these, repeated ones count once, not empty.
     ListOf(&'static [&'static str]),
     ListOfOrEmpty(&'static [&'static str]),
@@ -90,7 +92,7 @@ pub(crate) enum Mark {
     Internal,
 }
 
-/// A broker key of Apache Kafka 4.3.1, or one of Milena's own.
+/// A broker key of Apache Kafka 4.4.0, or one of Milena's own.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct NodeKey {
     /// As it stands in a properties file.
@@ -289,7 +291,7 @@ impl NodeKey {
         let mut value =
             self.parse_type(text).ok_or_else(|| self.invalid(text, self.type_name().to_owned()))?;
         if let Value::List(entries) = &mut value
-            && self.valid != Valid::Any
+            && !matches!(self.valid, Valid::Any | Valid::Unique)
         {
             remove_repeats(entries);
         }
@@ -352,6 +354,10 @@ impl NodeKey {
             (Valid::DistinctNotEmpty, Value::List(entries)) => {
                 (none_is_empty(entries) && !entries.is_empty(), format!("{NO_EMPTY_ENTRIES}, at least one"))
             }
+            (Valid::Unique, Value::List(entries)) => (
+                none_is_empty(entries) && BTreeSet::from_iter(entries).len() == entries.len(),
+                "a list without empty or repeated entries".to_owned(),
+            ),
             (Valid::ListOf(names), Value::List(entries)) => (
                 none_is_empty(entries) && !entries.is_empty() && all_among(entries, names),
                 format!("a list of {}", names.join(", ")),

@@ -155,7 +155,8 @@ fn listeners(
 }
 
 /// What others are told: `advertised.listeners` where given, else the listeners themselves, this machine's name standing
-/// for "every interface". A controller listener that is not advertised is advertised as it is bound. Names of listeners that only
+/// for "every interface". A controller listener that is not advertised is advertised as it is bound; the first one, if it is
+/// on every interface, as `controller.quorum.voters` names this node (KAFKA-20380). Names of listeners that only
 /// a node with the other role has are left out, so that one text can serve all nodes.
 fn advertised(
     values: &NodeValues,
@@ -195,13 +196,25 @@ fn advertised(
             continue;
         }
         let host = listener.host.clone().filter(|host| why_unreachable(host).is_none());
-        endpoints.push(Endpoint {
-            listener: listener.name.clone(),
-            host: host.unwrap_or_else(|| host_name.to_owned()),
-            port: listener.port,
-        });
+        let as_voter = match host.is_none() && controller_names.first() == Some(&listener.name) {
+            true => own_voter(values)?,
+            false => None,
+        };
+        let (host, port) = match as_voter {
+            Some(Voter { address, .. }) => (address.host, address.port),
+            None => (host.unwrap_or_else(|| host_name.to_owned()), listener.port),
+        };
+        endpoints.push(Endpoint { listener: listener.name.clone(), host, port });
     }
     Ok(endpoints)
+}
+
+/// This node's entry of `controller.quorum.voters`, if others can connect to its address.
+fn own_voter(values: &NodeValues) -> Result<Option<Voter>, ConfigError> {
+    let is_own = |voter: &Voter| Some(i64::from(voter.id.0)) == values.optional_long("node.id");
+    Ok(voters(values)?
+        .into_iter()
+        .find(|voter| is_own(voter) && why_unreachable(&voter.address.host).is_none()))
 }
 
 /// Why no connection can be made to `host`; `None` where one may be.

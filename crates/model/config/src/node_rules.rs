@@ -78,6 +78,8 @@ const ABOVE: &[(&str, &str)] = &[
 const AT_LEAST: &[(&str, &str)] = &[
     ("group.share.max.share.sessions", "group.share.max.size"),
     ("group.streams.max.standby.replicas", "group.streams.num.standby.replicas"),
+    ("group.streams.max.warmup.replicas", "group.streams.num.warmup.replicas"),
+    ("group.streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms"),
     ("log.cleaner.max.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"),
     ("replica.lag.time.max.ms", "replica.fetch.wait.max.ms"),
     ("replica.socket.timeout.ms", "replica.fetch.wait.max.ms"),

@@ -15,7 +15,7 @@ pub(crate) struct NodeValues {
 /// Keys of Kafka's own authorizer, which no table names, and the value by which they ask for nothing.
 const OF_AUTHORIZERS: &[(&str, &str)] = &[("allow.everyone.if.no.acl.found", "true"), ("super.users", "")];
 
-/// What `group.consumer.assignors` and `group.share.assignors` may name: assignors that Kafka brings along, by name or
+/// What the keys with the assignors of each kind of group may name: assignors that Kafka brings along, by name or
 /// class. Others are plug-ins.
 const ASSIGNORS: &[(&str, &[&str])] = &[
     (
@@ -28,6 +28,10 @@ const ASSIGNORS: &[(&str, &[&str])] = &[
         ],
     ),
     ("group.share.assignors", &["simple", "org.apache.kafka.coordinator.group.assignor.SimpleAssignor"]),
+    (
+        "group.streams.assignors",
+        &["sticky", "org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor"],
+    ),
 ];
 
 /// Keys that one listener may override: `listener.name.<listener>.<key>` (KIP-402).

@@ -53,6 +53,7 @@ pub struct TopicConfig {
     pub index_interval_bytes: i32,
     pub leader_replication_throttled_replicas: ThrottledReplicas,
     pub max_compaction_lag_ms: i64,
+    pub max_decompressed_message_bytes: i32,
     pub max_message_bytes: i32,
     pub message_timestamp_after_max_ms: i64,
     pub message_timestamp_before_max_ms: i64,
@@ -74,7 +75,7 @@ pub struct TopicConfig {
 }
 
 impl Default for TopicConfig {
-    /// Apache Kafka 4.3.1's defaults.
+    /// Apache Kafka 4.4.0's defaults.
     fn default() -> Self {
         Self {
             cleanup_policy: CleanupPolicy { delete: true, compact: false },
@@ -87,6 +88,7 @@ impl Default for TopicConfig {
             index_interval_bytes: 4096,
             leader_replication_throttled_replicas: ThrottledReplicas::None,
             max_compaction_lag_ms: i64::MAX,
+            max_decompressed_message_bytes: 2_147_483_639,
             max_message_bytes: 1_048_588,
             message_timestamp_after_max_ms: 3_600_000,
             message_timestamp_before_max_ms: i64::MAX,

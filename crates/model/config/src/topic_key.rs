@@ -29,7 +29,7 @@ pub struct BrokerSynonym {
     pub unit: Unit,
 }
 
-/// A topic key of Apache Kafka 4.3.1.
+/// A topic key of Apache Kafka 4.4.0.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct TopicKey {
     /// Name, type, default and valid values.

@@ -1,4 +1,4 @@
-//! The table of topic keys against the one that Apache Kafka 4.3.1 prints of itself
+//! The table of topic keys against the one that Apache Kafka 4.4.0 prints of itself
 //! (`conformance/golden-bytes/TopicKeys.java`).
 
 use crate::node_key::{KeyType, Valid};

@@ -1,4 +1,4 @@
-//! Every topic key of Apache Kafka 4.3.1 with its broker synonyms.
+//! Every topic key of Apache Kafka 4.4.0 with its broker synonyms.
 
 use crate::node_key::KeyType::*;
 use crate::node_key::Support::{NoEffect, NotYet, Refused};
@@ -39,6 +39,8 @@ pub(crate) const KEYS: &[TopicKey] = &[
     topic_key("delete.retention.ms", Long, Some("86400000"), AtLeast(0),
         &[of("log.cleaner.delete.retention.ms", Same)],
         "How long a tombstone stays in a compacted log, so that readers from the beginning can still read it."),
+    topic_key("errors.deadletterqueue.group.enable", Boolean, Some("false"), Any, &[],
+        "Whether share groups may write records that they cannot deliver to this topic.").but(NotYet("share groups")),
     topic_key("file.delete.delay.ms", Long, Some("60000"), AtLeast(0),
         &[of("log.segment.delete.delay.ms", Same)],
         "The delay before the files of a deleted segment are removed from the disk."),
@@ -69,6 +71,9 @@ pub(crate) const KEYS: &[TopicKey] = &[
     topic_key("max.compaction.lag.ms", Long, Some("9223372036854775807"), AtLeast(1),
         &[of("log.cleaner.max.compaction.lag.ms", Same)],
         "The maximum time before a record is included in compaction."),
+    topic_key("max.decompressed.message.bytes", Int, Some("2147483639"), Between(1, 2_147_483_639),
+        &[of("max.decompressed.message.bytes", Same)],
+        "The size of the largest record that producers may send in a compressed batch, after it is decompressed."),
     topic_key("max.message.bytes", Int, Some("1048588"), AtLeast(0),
         &[of("message.max.bytes", Same)],
         "The maximum size of a record batch, as it is stored on disk."),
@@ -93,6 +98,12 @@ pub(crate) const KEYS: &[TopicKey] = &[
     topic_key("preallocate", Boolean, Some("false"), Any,
         &[of("log.preallocate", Same)],
         "Whether the file of a segment gets its full size when it is created.").but(NoEffect("segment files grow with their data")),
+    topic_key("remote.copy.lag.bytes", Long, Some("-1"), AtLeast(-1),
+        &[of("log.remote.copy.lag.bytes", Same)],
+        "How much newer data a partition has before a segment is copied to remote storage; -1 means local.retention.bytes.").but(NotYet(TIERED)),
+    topic_key("remote.copy.lag.ms", Long, Some("0"), AtLeast(-1),
+        &[of("log.remote.copy.lag.ms", Same)],
+        "How old a segment is before it is copied to remote storage; -1 means local.retention.ms.").but(NotYet(TIERED)),
     topic_key("remote.log.copy.disable", Boolean, Some("false"), Any, &[],
         "Whether copying to remote storage is stopped. Existing remote data can still be read.").but(NotYet(TIERED)),
     topic_key("remote.log.delete.on.disable", Boolean, Some("false"), Any, &[],

@@ -130,6 +130,7 @@ impl<'a> TopicLayers<'a> {
             index_interval_bytes: int("index.interval.bytes"),
             leader_replication_throttled_replicas: ThrottledReplicas::parse(&text(LEADER_THROTTLED)),
             max_compaction_lag_ms: long("max.compaction.lag.ms"),
+            max_decompressed_message_bytes: int("max.decompressed.message.bytes"),
             max_message_bytes: int("max.message.bytes"),
             message_timestamp_after_max_ms: long("message.timestamp.after.max.ms"),
             message_timestamp_before_max_ms: long("message.timestamp.before.max.ms"),

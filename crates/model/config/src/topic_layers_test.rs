@@ -1,4 +1,4 @@
-//! Topic settings resolved through the layers, held against what Apache Kafka 4.3.1 shows.
+//! Topic settings resolved through the layers, held against what Apache Kafka 4.4.0 shows.
 
 use std::collections::BTreeMap;
 

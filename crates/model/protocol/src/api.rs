@@ -1,6 +1,6 @@
 //! The table of APIs: which exist, at which versions, on which listeners.
 
-/// Facts about one API of Apache Kafka 4.3.1, or of our own.
+/// Facts about one API of Apache Kafka 4.4.0, or of our own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Api {
     /// Its number in request headers.
@@ -82,7 +82,7 @@ mod tests {
 
     #[test]
     fn every_api_is_found_by_key_and_name() {
-        assert_eq!(APIS.len(), 89);
+        assert_eq!(APIS.len(), 91);
         for api in APIS {
             assert_eq!(Api::by_key(api.key), Some(api));
             assert_eq!(Api::by_name(api.name), Some(api));

@@ -31,7 +31,7 @@ macro_rules! judge_all {
 #[test]
 fn defaults_survive_every_version_of_every_message() {
     let versions = protocol::for_every_message!(judge_all);
-    assert_eq!(versions.len(), 272);
+    assert_eq!(versions.len(), 278);
     protocol::for_every_private_message!(judge_all);
 }
 

@@ -88,6 +88,16 @@ pub enum RecordError {
         /// [`crate::Limits::record_bytes_max`] or [`crate::Limits::inflated_bytes_max`].
         limit: usize,
     },
+    /// A record of a compressed batch is larger than its topic allows.
+    #[error(
+        "a record has {size} bytes when it is decompressed, and max.decompressed.message.bytes is {limit}"
+    )]
+    InvalidSize {
+        /// Bytes of the record after its length field.
+        size: usize,
+        /// [`crate::Limits::valid_record_bytes_max`].
+        limit: usize,
+    },
     /// The number of headers is negative or larger than the remaining bytes.
     #[error("impossible number of record headers {count}")]
     HeaderCount {

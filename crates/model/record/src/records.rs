@@ -17,6 +17,8 @@ use crate::{BatchHeader, HEADER_SIZE, Record, RecordBatch, RecordError, RecordSu
 pub struct Limits {
     /// Largest record, in bytes, that is completely in memory while it is read from a compressed batch.
     pub record_bytes_max: usize,
+    /// Largest record of a compressed batch that is valid, in bytes after its length field (`max.decompressed.message.bytes`).
+    pub valid_record_bytes_max: usize,
     /// Maximum bytes of all records of a compressed batch: a megabyte can become thirty gigabytes.
     pub inflated_bytes_max: usize,
     /// Largest zstd window, as a power of two. Kafka's library refuses more than 27 (128 MiB), and levels up to 22 can
@@ -27,7 +29,12 @@ pub struct Limits {
 impl Default for Limits {
     /// 100 MiB per record (`socket.request.max.bytes`), any number of records, and Kafka's limit of windows.
     fn default() -> Self {
-        Self { record_bytes_max: 100 << 20, inflated_bytes_max: usize::MAX, zstd_window_log_max: 27 }
+        Self {
+            record_bytes_max: 100 << 20,
+            valid_record_bytes_max: usize::MAX,
+            inflated_bytes_max: usize::MAX,
+            zstd_window_log_max: 27,
+        }
     }
 }
 
@@ -43,11 +50,15 @@ struct Walk<'a> {
 struct Inflated {
     bytes: usize,
     bytes_max: usize,
+    record_bytes_max: usize,
 }
 
 impl Inflated {
     /// Counts a record before it is decompressed.
     fn add(&mut self, size: usize) -> Result<(), RecordError> {
+        if size > self.record_bytes_max {
+            return Err(RecordError::InvalidSize { size, limit: self.record_bytes_max });
+        }
         self.bytes = self.bytes.saturating_add(size);
         if self.bytes > self.bytes_max {
             return Err(RecordError::TooLarge { size: self.bytes, limit: self.bytes_max });
@@ -72,7 +83,11 @@ impl<'a> Walk<'a> {
             timestamp: header.base_timestamp,
             log_append_time: header.log_append_time(),
         };
-        let inflated = Inflated { bytes: 0, bytes_max: limits.inflated_bytes_max };
+        let inflated = Inflated {
+            bytes: 0,
+            bytes_max: limits.inflated_bytes_max,
+            record_bytes_max: limits.valid_record_bytes_max,
+        };
         Ok(Self { source, base, left, inflated })
     }
 
@@ -300,7 +315,7 @@ fn pass_over<R: BufRead>(
 ) -> Result<RecordSummary, RecordError> {
     let (declared, length_size) = varint(source)?;
     let mut record = Bounded::new(source, declared)?;
-    count(length_size + declared as usize)?;
+    count(declared as usize)?;
     let _attributes = record.byte()?;
     let timestamp = base.timestamp(record.varlong()?);
     let offset = base.offset(record.varint()?);

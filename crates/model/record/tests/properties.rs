@@ -14,8 +14,12 @@ use record::{
 };
 use types::{LeaderEpoch, Offset};
 
-const LIMITS: Limits =
-    Limits { record_bytes_max: 1 << 20, inflated_bytes_max: usize::MAX, zstd_window_log_max: 23 };
+const LIMITS: Limits = Limits {
+    record_bytes_max: 1 << 20,
+    valid_record_bytes_max: usize::MAX,
+    inflated_bytes_max: usize::MAX,
+    zstd_window_log_max: 23,
+};
 
 fn rules(target: TargetCompression) -> AppendRules {
     AppendRules {

@@ -1,4 +1,4 @@
-//! The error codes of the Kafka protocol (Apache Kafka 4.3.1).
+//! The error codes of the Kafka protocol (Apache Kafka 4.4.0).
 
 /// An error code in responses; `None` means success.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Default)]
@@ -141,6 +141,9 @@ pub enum ErrorCode {
     StreamsInvalidTopologyEpoch = 131,
     StreamsTopologyFenced = 132,
     ShareSessionLimitReached = 133,
+    GroupDeletionFailed = 134,
+    StreamsTopologyDescriptionUpdateFailed = 135,
+    ControllerIdNotRegistered = 136,
 }
 
 /// Every code with its protocol name and whether a client may retry after it.
@@ -280,6 +283,9 @@ const TABLE: &[(ErrorCode, &str, bool)] = &[
     (ErrorCode::StreamsInvalidTopologyEpoch, "STREAMS_INVALID_TOPOLOGY_EPOCH", false),
     (ErrorCode::StreamsTopologyFenced, "STREAMS_TOPOLOGY_FENCED", false),
     (ErrorCode::ShareSessionLimitReached, "SHARE_SESSION_LIMIT_REACHED", true),
+    (ErrorCode::GroupDeletionFailed, "GROUP_DELETION_FAILED", false),
+    (ErrorCode::StreamsTopologyDescriptionUpdateFailed, "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED", false),
+    (ErrorCode::ControllerIdNotRegistered, "CONTROLLER_ID_NOT_REGISTERED", false),
 ];
 
 impl ErrorCode {
@@ -288,7 +294,7 @@ impl ErrorCode {
         self as i16
     }
 
-    /// The code with this number; `None` for a number that Apache Kafka 4.3.1 does not know.
+    /// The code with this number; `None` for a number that Apache Kafka 4.4.0 does not know.
     pub fn from_code(code: i16) -> Option<Self> {
         TABLE.iter().map(|row| row.0).find(|known| known.code() == code)
     }

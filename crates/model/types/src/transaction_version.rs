@@ -14,7 +14,7 @@ pub enum TransactionVersion {
 }
 
 impl TransactionVersion {
-    /// The version with this feature level; `None` for one that Kafka 4.3 does not know.
+    /// The version with this feature level; `None` for one that Kafka 4.4 does not know.
     pub const fn from_level(level: i16) -> Option<Self> {
         match level {
             0 => Some(Self::V0),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use net::client::{ApiConnection, ApiConnectionSettings, CallError};
 use net::{CloseReason, RequestHeader, Response};
+use protocol::api::Api;
 use protocol::messages::envelope_request::EnvelopeRequest;
 use quorum::QuorumInfo;
 use tokio::sync::watch;
@@ -152,6 +153,18 @@ impl ControllerChannel {
             if let ControlFlow::Break(result) = attempts.after(attempt).await {
                 return result?.map_err(|reason| ChannelError::Refused { reason: reason.to_string() });
             }
+        }
+    }
+
+    /// The newest version of an API that can be forwarded: the active controller may be of an earlier release. `None` if that
+    /// lacks the API. Until there is a connection to it, it counts as of this release.
+    pub fn newest_forwarded(&self, api: &Api) -> Option<i16> {
+        let connection = self.shared.own.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        match (self.active(), connection) {
+            (Some(Active::At(address)), Some(open)) if open.address() == address => {
+                open.newest_served(api.key).map(|newest| newest.min(api.stable_max_version))
+            }
+            _ => Some(api.stable_max_version),
         }
     }
 

@@ -408,6 +408,14 @@ impl ControllerHandle {
         self.decide(move |context| context.controller().decide_register_controller(&controller)).await
     }
 
+    /// Removes the registration of a controller.
+    ///
+    /// # Errors
+    /// If the controller refuses it, or is not the active one.
+    pub async fn unregister_controller(&self, controller: NodeId) -> Result<(), CallError> {
+        self.decide(move |context| context.controller().decide_unregister_controller(controller)).await
+    }
+
     /// Handles a broker's heartbeat, with which it may ask to be unfenced or to stop; returns its state.
     ///
     /// # Errors

@@ -132,32 +132,28 @@ pub(crate) fn activate(
     Ok(())
 }
 
-/// The first records of an empty log. If the file of an existing cluster is damaged, it is written again: Apache Kafka
-/// reads it at each start.
+/// The first records of an empty log; none for an existing cluster. If that has a damaged `bootstrap.checkpoint`, it is written
+/// again: Apache Kafka reads it at each start.
 fn bootstrap_records(
     context: &mut ControllerContext,
     options: &ControllerOptions,
 ) -> Result<Vec<MetadataRecord>, ControllerFailure> {
-    let disk = &options.quorum.disk;
-    let values = match bootstrap_file::read(disk, &options.data_directory) {
-        Ok(Some(values)) => values,
-        Ok(None) => return Ok(bootstrap::default_records()),
-        Err(error) => {
-            let features = &context.controller().image().features;
-            let Some(version) = features.metadata_version() else {
-                return Err(QuorumError::from(error).into());
-            };
-            tracing::warn!(%error, "the bootstrap records are rebuilt from the metadata log");
-            let records = bootstrap::records_at(version, &BTreeMap::new()).unwrap_or_default();
-            let encoded = records.iter().map(|record| encode_record(record, version));
-            let values = encoded.collect::<Result<Vec<_>, _>>().map_err(UnwritableDecision::from)?;
-            let written = bootstrap_file::write(disk, &options.data_directory, &values, context.now_ms());
-            written
-                .map_err(|source| MetadataLogError::Io { path: options.data_directory.clone(), source })?;
-            return Ok(records);
-        }
+    let (disk, directory) = (&options.quorum.disk, &options.data_directory);
+    let Some(version) = context.controller().image_to_publish().features.metadata_version() else {
+        return match bootstrap_file::read(disk, directory).map_err(QuorumError::from)? {
+            Some(values) => values.into_iter().map(|value| decode(value, Offset(0))).collect(),
+            None => Ok(bootstrap::default_records()),
+        };
     };
-    values.into_iter().map(|value| decode(value, Offset(0))).collect()
+    if let Err(error) = bootstrap_file::read_file(disk, directory) {
+        tracing::warn!(%error, "the bootstrap records are rebuilt from the metadata log");
+        let records = bootstrap::records_at(version, &BTreeMap::new()).unwrap_or_default();
+        let encoded = records.iter().map(|record| encode_record(record, version));
+        let values = encoded.collect::<Result<Vec<_>, _>>().map_err(UnwritableDecision::from)?;
+        let written = bootstrap_file::write(disk, directory, &values, context.now_ms());
+        written.map_err(|source| MetadataLogError::Io { path: directory.clone(), source })?;
+    }
+    Ok(Vec::new())
 }
 
 fn load(options: &ControllerOptions) -> Result<(Controller, RaftDriver), ControllerFailure> {

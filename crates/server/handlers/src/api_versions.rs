@@ -1,12 +1,16 @@
-//! ApiVersions (key 18), versions 0–4: what this node speaks and which features are finalized.
+//! ApiVersions (key 18), versions 0–5: what this node speaks and which features are finalized.
 //!
 //! v1 adds the throttle time, v3 (KIP-511, KIP-584) the client's software and the features, v4 features whose lowest
-//! version is 0. Served on every listener, before any authentication. An unsupported version is answered at version 0
-//! with UNSUPPORTED_VERSION and this API's own range, so that the client can come back with one that fits; a client
-//! software name outside `[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?` is INVALID_REQUEST.
+//! version is 0, v5 (KIP-1242) the cluster and node that the client expects. Served on every listener, before any
+//! authentication. An unsupported version is answered at version 0 with UNSUPPORTED_VERSION and this API's own range, so that
+//! the client can come back with one that fits.
+//!
+//! Errors: INVALID_REQUEST for a client software name outside `[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?`, and for a cluster
+//! without a node or a node without a cluster; REBOOTSTRAP_REQUIRED from a broker that is not the expected one.
 
 use std::collections::BTreeMap;
 
+use controller_channel::ControllerChannel;
 use metadata::{ConfigResourceType, MetadataImage, supported_features};
 use net::{Answer, ClientSoftware, CloseReason, Request};
 use protocol::Writer;
@@ -15,19 +19,33 @@ use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::api_versions_response::{
     ApiVersion, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey,
 };
-use types::ErrorCode;
+use types::{ErrorCode, NodeId};
 
 use crate::exchange::{self, Handled};
 use crate::routes::{self, Side};
 
-/// Answers with the version of the request. No metadata record contains the finalized `kraft.version`.
-pub(crate) fn handle(side: Side, image: &MetadataImage, kraft_version: i16, request: &Request) -> Handled {
+/// What only the answers of a broker depend on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct OfBroker<'a> {
+    /// Its cluster and its id. Controllers do not compare theirs with those in a request.
+    pub(crate) identity: (&'a str, NodeId),
+    /// What it forwards is advertised as far as the active controller serves it.
+    pub(crate) controller: &'a ControllerChannel,
+}
+
+/// Answers with the version of the request; `broker` is `None` on the listeners of a controller. No metadata record contains
+/// the finalized `kraft.version`.
+pub(crate) fn handle(
+    broker: Option<OfBroker<'_>>,
+    image: &MetadataImage,
+    kraft_version: i16,
+    request: &Request,
+) -> Handled {
     let version = request.header.api_version;
     let body: ApiVersionsRequest = exchange::decode(request)?;
     if version >= 3 {
-        if !is_software_word(&body.client_software_name) || !is_software_word(&body.client_software_version) {
-            let response =
-                ApiVersionsResponse { error_code: ErrorCode::InvalidRequest.code(), ..Default::default() };
+        if let Err(error) = check(&body, broker.map(|broker| broker.identity)) {
+            let response = ApiVersionsResponse { error_code: error.code(), ..Default::default() };
             return exchange::answer(&request.header, &response);
         }
         request.connection.set_client_software(ClientSoftware {
@@ -39,10 +57,7 @@ pub(crate) fn handle(side: Side, image: &MetadataImage, kraft_version: i16, requ
     // supported range that begins at 0.
     let supported = supported_features().into_iter().filter(|(_, range)| version >= 4 || range.min > 0);
     let response = ApiVersionsResponse {
-        api_keys: routes::advertised(side)
-            .filter(|(api, _)| !is_telemetry(api) || has_subscriptions(image))
-            .map(key_range)
-            .collect(),
+        api_keys: api_keys(broker, image),
         supported_features: supported
             .map(|(name, range)| SupportedFeatureKey {
                 name,
@@ -64,6 +79,33 @@ pub(crate) fn handle(side: Side, image: &MetadataImage, kraft_version: i16, requ
         ..Default::default()
     };
     exchange::answer(&request.header, &response)
+}
+
+fn api_keys(broker: Option<OfBroker<'_>>, image: &MetadataImage) -> Vec<ApiVersion> {
+    let side = if broker.is_some() { Side::Broker } else { Side::Controller };
+    let served = routes::advertised(side).filter(|(api, _)| !is_telemetry(api) || has_subscriptions(image));
+    let range = |(api, min_version): (&Api, i16)| {
+        let max_version = match broker {
+            Some(broker) if api.forwarded => broker.controller.newest_forwarded(api)?,
+            _ => api.stable_max_version,
+        };
+        Some(ApiVersion { max_version, ..key_range((api, min_version)) })
+    };
+    served.filter_map(range).collect()
+}
+
+/// Whether the request is well-formed, and meant for this node.
+fn check(body: &ApiVersionsRequest, identity: Option<(&str, NodeId)>) -> Result<(), ErrorCode> {
+    let has_software =
+        is_software_word(&body.client_software_name) && is_software_word(&body.client_software_version);
+    if !has_software || body.cluster_id.is_some() == (body.node_id == -1) {
+        return Err(ErrorCode::InvalidRequest);
+    }
+    let expected = body.cluster_id.as_deref().map(|cluster_id| (cluster_id, NodeId(body.node_id)));
+    match expected.zip(identity) {
+        Some((expected, own)) if expected != own => Err(ErrorCode::RebootstrapRequired),
+        _ => Ok(()),
+    }
 }
 
 /// Whether clients report their metrics with this API (KIP-714).
@@ -120,6 +162,30 @@ fn is_software_word(word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_broker_refuses_requests_that_are_meant_for_another_one() {
+        let asked = |cluster_id: Option<&str>, node_id, identity| {
+            let request = ApiVersionsRequest {
+                client_software_name: "a".to_owned(),
+                client_software_version: "1".to_owned(),
+                cluster_id: cluster_id.map(str::to_owned),
+                node_id,
+                ..Default::default()
+            };
+            check(&request, identity)
+        };
+        let broker = Some(("c", NodeId(1)));
+        assert_eq!(
+            [asked(None, -1, broker), asked(Some("c"), 1, broker), asked(Some("d"), 2, None)],
+            [Ok(()); 3]
+        );
+        assert_eq!(
+            [asked(Some("c"), 2, broker), asked(Some("d"), 1, broker)],
+            [Err(ErrorCode::RebootstrapRequired); 2]
+        );
+        assert_eq!([asked(Some("c"), -1, broker), asked(None, 1, None)], [Err(ErrorCode::InvalidRequest); 2]);
+    }
 
     #[test]
     fn software_names_are_words() {

@@ -444,6 +444,7 @@ async fn commit(node: &Node, producer: Producer) {
         member_id: String::new(),
         group_instance_id: None,
         generation_or_member_epoch: -1,
+        knows_member_epochs: false,
         offsets: vec![offset.clone()],
     };
     loop {

@@ -1,18 +1,20 @@
-//! `bootstrap.checkpoint`: the records that the first controller of a cluster writes into the empty log, in the
-//! format of a snapshot.
+//! The records that the first controller of a cluster writes into the empty log. They are in the first snapshot of the metadata
+//! log (KIP-1170), or in `bootstrap.checkpoint`, which has the format of a snapshot.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use io::Disk;
+use raft::OffsetAndEpoch;
 use types::LeaderEpoch;
 
+use crate::METADATA_LOG_DIRECTORY;
 use crate::snapshot_file::{Snapshot, SnapshotError, SnapshotHead, SnapshotWriter};
 
 const NAME: &str = "bootstrap.checkpoint";
 const TEMPORARY_NAME: &str = "bootstrap.checkpoint.tmp";
 
-/// Writes the file of a data directory, replacing an older one.
+/// Writes `bootstrap.checkpoint` of a data directory, replacing an older one.
 ///
 /// # Errors
 /// Errors of the file system.
@@ -26,14 +28,27 @@ pub fn write(disk: &Disk, data_directory: &Path, values: &[Bytes], now_ms: i64) 
     Ok(())
 }
 
-/// Reads the file of a data directory; `None` if there is none: then the cluster starts with the defaults.
+/// Reads the records of a data directory; `None` if it has none: then the cluster starts with the defaults.
 ///
 /// # Errors
-/// If the file cannot be read or is damaged.
+/// If their file cannot be read or is damaged.
 pub fn read(disk: &Disk, data_directory: &Path) -> Result<Option<Vec<Bytes>>, SnapshotError> {
-    let path = data_directory.join(NAME);
-    if !disk.exists(&path) {
-        return Ok(None);
+    let first_snapshot =
+        Snapshot::path(&data_directory.join(METADATA_LOG_DIRECTORY), OffsetAndEpoch::default());
+    match values(disk, first_snapshot)? {
+        Some(values) if !values.is_empty() => Ok(Some(values)),
+        _ => read_file(disk, data_directory),
     }
-    Ok(Some(Snapshot::read_at(disk, path)?.values))
+}
+
+/// Reads only `bootstrap.checkpoint`; `None` if there is none.
+///
+/// # Errors
+/// If it cannot be read or is damaged.
+pub fn read_file(disk: &Disk, data_directory: &Path) -> Result<Option<Vec<Bytes>>, SnapshotError> {
+    values(disk, data_directory.join(NAME))
+}
+
+fn values(disk: &Disk, path: PathBuf) -> Result<Option<Vec<Bytes>>, SnapshotError> {
+    disk.exists(&path).then(|| Ok(Snapshot::read_at(disk, path)?.values)).transpose()
 }

@@ -11,7 +11,7 @@ use raft::{Endpoint, Endpoints, FetchLimits, LocalReplica, QuorumTimeouts, Repli
 use types::NodeId;
 
 use crate::QuorumOptions;
-use crate::format::{FormatOptions, NewQuorum, format_if_fresh};
+use crate::format::{Bootstrap, FormatOptions, NewQuorum, format_if_fresh};
 
 /// The time of its formatting, in milliseconds since 1970.
 pub const NOW_MS: i64 = 1_795_253_500_000;
@@ -99,7 +99,8 @@ impl Node {
         let entropy = Entropy::from_seed(node_id.0.unsigned_abs().into());
         let mut directories =
             [storage::log_dirs::DataDirectory::lock(disk.clone(), directory).expect("free")];
-        let options = FormatOptions { cluster_id: "c".to_owned(), node_id, quorum, bootstrap_records };
+        let bootstrap = Bootstrap::InFile(bootstrap_records);
+        let options = FormatOptions { cluster_id: "c".to_owned(), node_id, quorum, bootstrap };
         format_if_fresh(&disk, &mut directories, &options, &entropy, NOW_MS).expect("formatted");
         let directory_id = directories[0].meta().and_then(|meta| meta.directory_id).expect("formatted");
         let options = QuorumOptions {

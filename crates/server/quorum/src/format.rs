@@ -1,12 +1,13 @@
-//! Formats new data directories with the same files as `kafka-storage format` of Apache Kafka 4.3.1.
+//! Formats new data directories with the same files as `kafka-storage format` of Apache Kafka.
 //!
-//! Every data directory gets `bootstrap.checkpoint` (the records that the first controller writes) and then
-//! `meta.properties`, last, because it marks the directory as ready. For a dynamic quorum, the metadata directory also
-//! gets the snapshot `__cluster_metadata-0/00000000000000000000-0000000000.checkpoint` with the voters.
+//! The metadata directory gets the snapshot `__cluster_metadata-0/00000000000000000000-0000000000.checkpoint` with the voters
+//! of a dynamic quorum. The records that the first controller writes are in it, too, or in `bootstrap.checkpoint` of every
+//! directory. `meta.properties` comes last, because it marks a directory as ready.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use bytes::Bytes;
 use io::{Disk, Entropy};
 use metadata::{MetadataRecord, MetadataVersion, RecordError, encode_record};
 use raft::{Endpoints, KRaftVersion, OffsetAndEpoch, ReplicaKey, VoterNode, VoterSet};
@@ -27,15 +28,39 @@ pub struct FormatOptions {
     pub node_id: NodeId,
     /// The first voters.
     pub quorum: NewQuorum,
-    /// The records that the first controller writes into the empty log: the features to finalize, and users.
-    pub bootstrap_records: Vec<MetadataRecord>,
+    /// The records that the first controller writes into the empty log.
+    pub bootstrap: Bootstrap,
+}
+
+/// The first records of a new cluster (the features to finalize, and users), and where they are stored.
+#[derive(Clone, Debug)]
+pub enum Bootstrap {
+    /// This node never begins a cluster: it is only a broker, or joins.
+    None,
+    /// In the first snapshot, as since Kafka 4.4 (KIP-1170). Earlier releases may take them for committed metadata.
+    InSnapshot(Vec<MetadataRecord>),
+    /// In `bootstrap.checkpoint`, which all releases read, and only use for an empty log.
+    InFile(Vec<MetadataRecord>),
+}
+
+impl Bootstrap {
+    /// As the release of Kafka does it that has introduced `version`.
+    pub fn of_release(version: MetadataVersion, is_controller: bool, records: Vec<MetadataRecord>) -> Self {
+        match (version.has_bootstrap_snapshot(), is_controller) {
+            (true, true) => Self::InSnapshot(records),
+            (true, false) => Self::None,
+            (false, _) => Self::InFile(records),
+        }
+    }
 }
 
 /// How the voters of a new cluster are defined.
 #[derive(Clone, Debug)]
 pub enum NewQuorum {
-    /// By `controller.quorum.voters` (`kraft.version` 0), or by the cluster that this node joins: nothing is written.
+    /// By `controller.quorum.voters` (`kraft.version` 0), or this node is no controller: none are written.
     Static,
+    /// By the cluster that this controller joins (`kafka-storage format --no-initial-controllers`, `kraft.version` 1).
+    Joined,
     /// This node alone, with these endpoints (`kafka-storage format --standalone`, `kraft.version` 1).
     Standalone(Endpoints),
     /// These, with or without this node (`kafka-storage format --initial-controllers`, `kraft.version` 1).
@@ -121,7 +146,13 @@ pub fn format_fresh(
 ) -> Result<(), FormatError> {
     // They have the same format in every metadata version.
     let encode = |record| encode_record(record, MetadataVersion::LATEST_PRODUCTION);
-    let bootstrap = options.bootstrap_records.iter().map(encode).collect::<Result<Vec<_>, _>>()?;
+    let (in_snapshot, in_file): (&[_], &[_]) = match &options.bootstrap {
+        Bootstrap::None => (&[], &[]),
+        Bootstrap::InSnapshot(records) => (records, &[]),
+        Bootstrap::InFile(records) => (&[], records),
+    };
+    let in_snapshot = in_snapshot.iter().map(encode).collect::<Result<Vec<_>, _>>()?;
+    let in_file = in_file.iter().map(encode).collect::<Result<Vec<_>, _>>()?;
     let fresh = directories.iter_mut().enumerate().filter(|(_, directory)| directory.meta().is_none());
     for (index, directory) in fresh {
         let (directory_id, voters) = match &options.quorum {
@@ -140,10 +171,13 @@ pub fn format_fresh(
         };
         let failed = |path: PathBuf| move |source| FormatError::Io { path, source };
         let path = directory.path().to_owned();
-        bootstrap_file::write(disk, &path, &bootstrap, now_ms).map_err(failed(path.clone()))?;
-        if let Some(voters) = voters {
+        if !in_file.is_empty() {
+            bootstrap_file::write(disk, &path, &in_file, now_ms).map_err(failed(path.clone()))?;
+        }
+        if index == 0 && (voters.is_some() || !in_snapshot.is_empty()) {
             let log_directory = path.join(METADATA_LOG_DIRECTORY);
-            write_voters(disk, &log_directory, voters, now_ms).map_err(failed(log_directory))?;
+            write_first_snapshot(disk, &log_directory, &options.quorum, voters, &in_snapshot, now_ms)
+                .map_err(failed(log_directory))?;
         }
         directory.set_meta(MetaProperties {
             cluster_id: options.cluster_id.clone(),
@@ -155,16 +189,29 @@ pub fn format_fresh(
     Ok(())
 }
 
-/// Writes the snapshot before the first offset of the log, with its first voters.
-fn write_voters(disk: &Disk, directory: &Path, voters: Voters, now_ms: i64) -> std::io::Result<()> {
+/// Writes the snapshot before the first offset of the log, with the first voters of a dynamic quorum.
+fn write_first_snapshot(
+    disk: &Disk,
+    directory: &Path,
+    quorum: &NewQuorum,
+    voters: Option<Voters>,
+    values: &[Bytes],
+    now_ms: i64,
+) -> std::io::Result<()> {
     disk.create_directory(directory)?;
     let voter = |(key, endpoints)| VoterNode { key, endpoints, kraft_versions: KRaftVersion::SUPPORTED };
     let head = SnapshotHead {
         last_contained_log_timestamp_ms: now_ms,
-        kraft_version: KRaftVersion::Dynamic,
-        voters: Some(voters.into_iter().map(voter).collect::<VoterSet>()),
+        kraft_version: if matches!(quorum, NewQuorum::Static) {
+            KRaftVersion::Static
+        } else {
+            KRaftVersion::Dynamic
+        },
+        voters: voters.map(|voters| voters.into_iter().map(voter).collect::<VoterSet>()),
     };
-    SnapshotWriter::create(disk, directory, OffsetAndEpoch::default(), &head, now_ms)?.freeze(now_ms)?;
+    let mut writer = SnapshotWriter::create(disk, directory, OffsetAndEpoch::default(), &head, now_ms)?;
+    writer.append(values, now_ms)?;
+    writer.freeze(now_ms)?;
     // The directory's own name must be durable, too.
     disk.sync_directory(directory.parent().unwrap_or(directory))
 }

@@ -1,22 +1,24 @@
-//! Compares the files with those of `kafka-storage format` of Apache Kafka 4.3.1: see `testdata/README.md`.
+//! Compares the files with those of `kafka-storage format` of Apache Kafka 4.3.1 and 4.4.0: see `testdata/README.md`.
 
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use io::disk::{OpenMode, SimulatedDisk};
 use io::{Disk, Entropy};
+use metadata::MetadataVersion;
 use raft::{ControlRecord, Endpoints, KRaftVersion, OffsetAndEpoch, ReplicaKey, VoterSet};
 use record::Batches;
 use storage::checkpoint::MetaProperties;
 use storage::log_dirs::DataDirectory;
 use types::{LeaderEpoch, NodeId};
 
-use crate::format::{FormatError, FormatOptions, NewQuorum, format_fresh, format_if_fresh};
+use crate::format::{Bootstrap, FormatError, FormatOptions, NewQuorum, format_fresh, format_if_fresh};
 use crate::{MetadataBatch, Snapshot, SnapshotHead, SnapshotWriter, bootstrap_file};
 
 const BOOTSTRAP: &[u8] = include_bytes!("../testdata/formatted/bootstrap.checkpoint");
 const VOTERS: &[u8] = include_bytes!("../testdata/formatted/00000000000000000000-0000000000.checkpoint");
 const META: &[u8] = include_bytes!("../testdata/formatted/meta.properties");
+const OF_4_4: &[u8] = include_bytes!("../testdata/formatted-4.4/00000000000000000000-0000000000.checkpoint");
 
 const VOTERS_NAME: &str = "00000000000000000000-0000000000.checkpoint";
 
@@ -49,11 +51,13 @@ fn voters(snapshot: &Snapshot) -> VoterSet {
 }
 
 fn options() -> FormatOptions {
+    let version = MetadataVersion::from_name("4.3").expect("a release");
+    let records = controller::bootstrap::records_at(version, &Default::default()).expect("it fits together");
     FormatOptions {
         cluster_id: "MkU3OEVBNTcwNTJENDM2Qk".to_owned(),
         node_id: NodeId(1),
         quorum: NewQuorum::Standalone(Endpoints::single("CONTROLLER", "127.0.0.1", 19093)),
-        bootstrap_records: controller::bootstrap::default_records(),
+        bootstrap: Bootstrap::of_release(version, true, records),
     }
 }
 
@@ -139,6 +143,25 @@ fn a_formatted_directory_holds_what_the_oracle_leaves() {
     let (mut golden, ours) = (only(&golden), only(&ours));
     golden.key.directory_id = a.directory_id;
     assert_eq!(ours, golden);
+}
+
+#[test]
+fn since_kafka_4_4_the_first_records_are_in_the_first_snapshot_and_not_committed() {
+    let disk = Disk::Simulated(SimulatedDisk::default());
+    let newest = |is_controller| {
+        let records = controller::bootstrap::default_records();
+        let bootstrap = Bootstrap::of_release(MetadataVersion::LATEST_PRODUCTION, is_controller, records);
+        FormatOptions { quorum: NewQuorum::Static, bootstrap, ..options() }
+    };
+    assert!(format(&disk, &["/a", "/b"], &newest(true)).expect("formatted"));
+    assert!(format(&disk, &["/broker"], &newest(false)).expect("formatted"));
+    let log = Path::new("/a/__cluster_metadata-0");
+    let (ours, golden) = (disk.read(&log.join(VOTERS_NAME)).expect("there"), snapshot(OF_4_4));
+    assert_eq!((ours.len(), snapshot(&ours).control_records), (OF_4_4.len(), golden.control_records));
+    assert!(!disk.exists(Path::new("/a/bootstrap.checkpoint")));
+    let first_records = |path: &str| bootstrap_file::read(&disk, Path::new(path)).expect("readable");
+    assert_eq!(["/a", "/b", "/broker"].map(first_records), [Some(golden.values), None, None]);
+    assert!(Snapshot::read(&disk, log, OffsetAndEpoch::default()).expect("readable").values.is_empty());
 }
 
 #[test]

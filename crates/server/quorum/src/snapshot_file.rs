@@ -205,13 +205,19 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Reads the snapshot `id` of a metadata log's directory.
+    /// Reads the snapshot `id` of a metadata log's directory. The one that formatting creates has no values here: its records
+    /// are not committed, see [`crate::bootstrap_file`].
     ///
     /// # Errors
     /// If the file cannot be read, is damaged, or is incomplete.
     pub fn read(disk: &Disk, directory: &Path, id: OffsetAndEpoch) -> Result<Self, SnapshotError> {
-        let name = SnapshotFileName::new(id, SnapshotFileState::Complete).to_string();
-        Self::read_at(disk, directory.join(name))
+        let snapshot = Self::read_at(disk, Self::path(directory, id))?;
+        Ok(if id == OffsetAndEpoch::default() { Self { values: Vec::new(), ..snapshot } } else { snapshot })
+    }
+
+    /// The file of the snapshot `id` in a metadata log's directory.
+    pub(crate) fn path(directory: &Path, id: OffsetAndEpoch) -> PathBuf {
+        directory.join(SnapshotFileName::new(id, SnapshotFileState::Complete).to_string())
     }
 
     /// Reads only the time of the last record that the snapshot `id` covers, and the file's length.
@@ -223,7 +229,7 @@ impl Snapshot {
         directory: &Path,
         id: OffsetAndEpoch,
     ) -> Result<SnapshotFacts, SnapshotError> {
-        let path = directory.join(SnapshotFileName::new(id, SnapshotFileState::Complete).to_string());
+        let path = Self::path(directory, id);
         let read = || -> std::io::Result<(u64, Bytes)> {
             let file = disk.open(&path, OpenMode::Read)?;
             let mut head = vec![0; HEAD_BYTES_MAX];

@@ -16,7 +16,8 @@ pub(crate) fn of_stored(config: &TopicConfig) -> Limits {
     Limits { record_bytes_max: limits.record_bytes_max.max(batch_bytes_max), ..limits }
 }
 
-/// The limits for appends.
+/// The limits for appends. Only these obey `max.decompressed.message.bytes`: what is stored stays readable if it is lowered.
 pub(crate) fn of_appended(config: &TopicConfig) -> Limits {
-    Limits { inflated_bytes_max: INFLATED_BYTES_MAX, ..of_stored(config) }
+    let valid_record_bytes_max = usize::try_from(config.max_decompressed_message_bytes).unwrap_or(0);
+    Limits { valid_record_bytes_max, inflated_bytes_max: INFLATED_BYTES_MAX, ..of_stored(config) }
 }

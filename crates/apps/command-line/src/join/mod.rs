@@ -18,7 +18,7 @@ use commands::config::value;
 use commands::connect;
 use config::Properties;
 use io::{Clock, Disk};
-use quorum::format::{FormatOptions, NewQuorum, format_fresh};
+use quorum::format::{Bootstrap, FormatOptions, NewQuorum, format_fresh};
 use storage::checkpoint::MetaProperties;
 use storage::log_dirs::DataDirectory;
 use terminal::failure::Failure;
@@ -74,7 +74,7 @@ pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<D
         cluster_id: cluster_id.clone(),
         node_id,
         quorum: NewQuorum::Static,
-        bootstrap_records: controller_node::default_records(),
+        bootstrap: Bootstrap::None,
     };
     let entropy = connect::entropy()?;
     format_fresh(&Disk::Real, &mut locked, &options, &entropy, Clock::System.now_ms())

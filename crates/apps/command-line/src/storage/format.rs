@@ -8,7 +8,7 @@ use commands::arguments::OutputArguments;
 use commands::{connect, key_value};
 use io::{Clock, Disk, Entropy};
 use metadata::{MetadataRecord, MetadataVersion};
-use quorum::format::{FormatOptions, NewQuorum, format_fresh};
+use quorum::format::{Bootstrap, FormatOptions, NewQuorum, format_fresh};
 use storage::log_dirs::DataDirectory;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
@@ -94,7 +94,7 @@ pub(crate) fn format(arguments: &FormatArguments) -> Result<(), Failure> {
     let options = FormatOptions {
         node_id: settings.config.node_id,
         quorum: quorum(arguments, &settings, &chosen)?,
-        bootstrap_records,
+        bootstrap: Bootstrap::of_release(version, settings.config.roles.controller, bootstrap_records),
         cluster_id,
     };
     let fresh = fresh(arguments, &found, &options)?;
@@ -207,8 +207,9 @@ fn quorum(
                        metadata from them, or for a new cluster --initial-controllers with all voters, or --standalone";
         return Err(Failure::usage("quorum", message));
     }
-    Ok(match is_static || is_broker || arguments.no_initial_controllers {
+    Ok(match is_static || is_broker {
         true => NewQuorum::Static,
+        false if arguments.no_initial_controllers => NewQuorum::Joined,
         false => NewQuorum::Standalone(node::controller_endpoints(&settings.config)),
     })
 }

@@ -27,7 +27,7 @@ pub struct AddArguments {
     #[command(flatten)]
     pub resources: ResourceArguments,
 
-    /// Only for clients at this IP address.
+    /// Only for clients at this IP address, or in this range, such as 10.1.0.0/16.
     #[arg(long, value_name = "ADDRESS", default_value = WILDCARD)]
     pub host: String,
 

@@ -23,6 +23,8 @@ use protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
 use protocol::messages::remove_raft_voter_response::RemoveRaftVoterResponse;
 use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use protocol::messages::unregister_broker_response::UnregisterBrokerResponse;
+use protocol::messages::unregister_controller_request::UnregisterControllerRequest;
+use protocol::messages::unregister_controller_response::UnregisterControllerResponse;
 use protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
 use protocol::messages::update_features_response::UpdateFeaturesResponse;
 use types::Uuid;
@@ -58,6 +60,9 @@ pub fn rows() -> Vec<Row> {
         unregister_broker()
             .allowed(&["Alter cluster"], "NONE, 1 is gone")
             .denied(&["Alter cluster"], "CLUSTER_AUTHORIZATION_FAILED, 1 is there"),
+        unregister_controller()
+            .allowed(&["Alter cluster"], "CONTROLLER_ID_NOT_REGISTERED")
+            .denied(&["Alter cluster"], "CLUSTER_AUTHORIZATION_FAILED"),
         add_raft_voter()
             .allowed(&["Alter cluster"], "DUPLICATE_VOTER")
             .denied(&["Alter cluster"], "CLUSTER_AUTHORIZATION_FAILED"),
@@ -222,6 +227,13 @@ fn list_partition_reassignments() -> Row {
         vec![told]
     };
     Row::new(api::LIST_PARTITION_REASSIGNMENTS, 0, "", request, told)
+}
+
+fn unregister_controller() -> Row {
+    let request = |_: &TestNode| UnregisterControllerRequest { controller_id: 7, ..Default::default() };
+    Row::new(api::UNREGISTER_CONTROLLER, 0, "", request, |_, answer: UnregisterControllerResponse| {
+        vec![name(answer.error_code).to_owned()]
+    })
 }
 
 fn unregister_broker() -> Row {

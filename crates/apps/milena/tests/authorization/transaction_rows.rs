@@ -264,7 +264,6 @@ fn txn_offset_commit() -> Row {
         group_id: "g".to_owned(),
         producer_id: 0,
         producer_epoch: 0,
-        generation_id: -1,
         topics: TOPICS.map(topic).into(),
         ..Default::default()
     };

@@ -119,7 +119,12 @@ fn a_cluster_goes_back_to_an_earlier_release_if_no_metadata_is_lost() {
     let node = Node::start_on(data);
     assert_eq!(levels(&node), [27, 0, 2]);
     node.done(&set(&["--release-version", "4.3"]));
-    assert_eq!(levels(&node), [30, 1, 2]);
+    node.stop();
+    let node = Node::start_on(data);
+    assert_eq!(levels(&node), [30, 1, 2], "a start raises nothing");
+    node.done(&set(&["--release-version", "4.4"]));
+    assert_eq!(levels(&node), [33, 2, 2]);
+    node.refused(&set(&["--release-version", "4.3", "--downgrade"]), 4, "would be lost");
 }
 
 #[test]

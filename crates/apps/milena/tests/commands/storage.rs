@@ -31,7 +31,7 @@ fn a_directory_is_formatted_once_and_told_about() {
     let formatted = &answer(&format, data)[0];
     assert_eq!(
         (&formatted["outcome"], &formatted["metadata_version"]),
-        (&"formatted".into(), &"4.3-IV0".into())
+        (&"formatted".into(), &"4.4-IV2".into())
     );
     refused(&format, data, 1, "is formatted already; --ignore-formatted");
     assert_eq!(answer(&["format", "--ignore-formatted"], data)[0]["outcome"], "is formatted already");
@@ -78,7 +78,7 @@ fn what_a_new_cluster_cannot_have_is_refused() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let data = &directory.path().join("data");
     for (words, reason) in [
-        (&["-r", "9.9"][..], "there is no metadata.version 9.9: it goes from 3.3-IV3 to 4.3-IV0"),
+        (&["-r", "9.9"][..], "there is no metadata.version 9.9: it goes from 3.3-IV3 to 4.4-IV2"),
         (&["-f", "grup.version=1"], "there is no feature grup.version"),
         (&["-f", "group.version=7"], "group.version has levels 0 to 1, not 7"),
         (&["-f", "group.version=new"], "a level is a number"),
@@ -117,7 +117,7 @@ fn a_cluster_begins_with_the_voters_and_users_it_was_given() {
     assert_eq!(told, "alice SCRAM-SHA-512 4096\n");
     node.stop();
     // The keys of the user are in the snapshot that `format` wrote; the node may have copied them into its log.
-    let snapshot = data.join("bootstrap.checkpoint");
+    let snapshot = data.join("__cluster_metadata-0/00000000000000000000-0000000000.checkpoint");
     let dump = |words: &[&str]| run(milena().args(["log", "dump", "-r"]).arg(&snapshot).args(words)).out;
     let keys = "\"salt\":\"[hidden]\",\"storedKey\":\"[hidden]\",\"serverKey\":\"[hidden]\"";
     assert!(dump(&[]).contains(keys), "{}", dump(&[]));

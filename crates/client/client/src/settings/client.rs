@@ -55,6 +55,7 @@ impl ClientConfig {
             retry_backoff_max: values.millis("retry.backoff.max.ms")?,
             metadata_max_age: values.millis("metadata.max.age.ms")?,
             metadata_recovery: values.one_of("metadata.recovery.strategy", &recoveries)?,
+            metadata_cluster_check: values.boolean("metadata.cluster.check.enable")?,
             connection_setup_timeout: values.millis("socket.connection.setup.timeout.ms")?,
             ..Self::new(bootstrap_servers, values.text("client.id"))
         })

@@ -130,8 +130,8 @@ mod tests {
     fn every_key_of_kafkas_clients_is_known_once() {
         let count = |kind| ConfigKey::all(kind).count();
         let kinds = [ClientKind::Producer, ClientKind::Consumer, ClientKind::Admin];
-        // As many as ProducerConfig, ConsumerConfig and AdminClientConfig of Apache Kafka 4.3.1 define.
-        assert_eq!(kinds.map(count), [113, 116, 91]);
+        // As many as ProducerConfig, ConsumerConfig and AdminClientConfig of Apache Kafka 4.4.0 define.
+        assert_eq!(kinds.map(count), [120, 120, 95]);
         assert!(KEYS.is_sorted_by(|left, right| left.name < right.name));
         for key in KEYS.iter() {
             let is_explained = match key.support {

@@ -18,6 +18,7 @@ use protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnRequest
 use protocol::messages::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnResponse, AddPartitionsToTxnTopicResult,
 };
+use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::api_versions_response::{ApiVersion, ApiVersionsResponse, FinalizedFeatureKey};
 use protocol::messages::end_txn_request::EndTxnRequest;
 use protocol::messages::end_txn_response::EndTxnResponse;
@@ -89,6 +90,8 @@ pub struct State {
     pub is_leaderless: bool,
     /// The next Metadata answer is REBOOTSTRAP_REQUIRED.
     pub wants_rebootstrap: bool,
+    /// The cluster in Metadata answers, with which ApiVersions compares the one that a client expects.
+    pub cluster_id: Option<String>,
     /// Connections that are open.
     pub connections: usize,
     /// The next Metadata answer asks for a pause of so many milliseconds.
@@ -194,6 +197,13 @@ impl Broker {
         match header.api_key {
             API_VERSIONS => {
                 let mut state = self.state();
+                let request: ApiVersionsRequest = decode(reader, version);
+                if request.cluster_id.is_some()
+                    && (&request.cluster_id, request.node_id) != (&state.cluster_id, 1)
+                {
+                    let error_code = ErrorCode::RebootstrapRequired.code();
+                    return Some(encode(&ApiVersionsResponse { error_code, ..Default::default() }, version));
+                }
                 let hangs_up = state.on_api_versions.pop_front() == Some(Act::ServeAndHangUp);
                 (!hangs_up).then(|| encode(&api_versions(state.transaction_version), version))
             }
@@ -248,6 +258,7 @@ impl Broker {
         }
         MetadataResponse {
             throttle_time_ms: std::mem::take(&mut state.throttle_time_ms),
+            cluster_id: state.cluster_id.clone(),
             brokers: another.into_iter().chain([node(1, &self.address)]).collect(),
             topics: vec![MetadataResponseTopic {
                 error_code: code.code(),
@@ -289,7 +300,7 @@ impl Broker {
     }
 
     fn txn_offset_commit(&self, request: &TxnOffsetCommitRequest, version: i16) -> TxnOffsetCommitResponse {
-        let (member, generation) = (&request.member_id, request.generation_id);
+        let (member, generation) = (&request.member_id, request.generation_id_or_member_epoch);
         self.state().transaction.push(format!("offsets of {member} {generation} v{version}"));
         let topics = request.topics.iter().map(|topic| TxnOffsetCommitResponseTopic {
             name: topic.name.clone(),

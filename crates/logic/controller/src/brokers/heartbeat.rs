@@ -268,6 +268,8 @@ mod tests {
         reply(&mut cluster, |it| it.cordoned_directories = Some(vec![directory]));
         reply(&mut cluster, |it| it.cordoned_directories = Some(vec![directory]));
         assert_eq!(cluster.next_offset, end.plus(1));
+        let assigned = cluster.controller.check_manual_assignment(&[NodeId(1)], None);
+        assert_eq!(assigned, Err(crate::error::AssignmentError::CordonedBroker { id: NodeId(1) }));
     }
 
     #[test]

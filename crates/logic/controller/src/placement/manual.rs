@@ -18,8 +18,10 @@ impl Controller {
         let mut sorted = replicas.to_vec();
         sorted.sort();
         for (index, id) in sorted.iter().enumerate() {
-            if self.image().cluster.broker(*id).is_none() {
-                return Err(AssignmentError::UnknownBroker { id: *id });
+            let broker =
+                self.image().cluster.broker(*id).ok_or(AssignmentError::UnknownBroker { id: *id })?;
+            if !broker.has_uncordoned_directories() {
+                return Err(AssignmentError::CordonedBroker { id: *id });
             }
             if index > 0 && sorted[index - 1] == *id {
                 return Err(AssignmentError::RepeatedBroker { id: *id });

@@ -4,12 +4,12 @@
 //! group creates the spec when its epoch has risen, and writes the result into the log as target assignment. Both own
 //! what they hold, so that the assignment of a large group is computed outside the coordinator's loop.
 //!
-//! Results are those of Kafka 4.3.1, which depend on the order in which Java's hash maps are iterated: [`java_order`]
+//! Results are those of Kafka 4.4.0, which depend on the order in which Java's hash maps are iterated: [`java_order`]
 //! reproduces it from the orders of the log's records, so that groups that move between the two stay as they are. Two
 //! things are not reproduced: bins of eight and more colliding keys, which Java turns into trees, and the order in
 //! which Kafka's own map of members returns those that collide: here the order of [`GroupSpec::members`] decides.
 //!
-//! Racks: Kafka 4.3.1's assignors ignore them. They are part of the hash of a group's topics (KIP-1101), so that a
+//! Racks: Kafka 4.4.0's assignors ignore them. They are part of the hash of a group's topics (KIP-1101), so that a
 //! group gets a new assignment when racks change.
 //!
 //! | file | what |

@@ -8,6 +8,16 @@ use crate::{GroupError, GroupReply, GroupRequest};
 
 /// Commits an offset of `t-0` in a transaction, as this member in this epoch.
 fn commit(fixture: &mut Fixture, member_id: &str, epoch: i32) -> Result<(), GroupError> {
+    commit_at(fixture, "g", member_id, epoch, false)
+}
+
+fn commit_at(
+    fixture: &mut Fixture,
+    group_id: &str,
+    member_id: &str,
+    epoch: i32,
+    knows_member_epochs: bool,
+) -> Result<(), GroupError> {
     let offset = CommitOffset {
         partition: TopicPartition::new("t", 0),
         topic_id: None,
@@ -17,10 +27,11 @@ fn commit(fixture: &mut Fixture, member_id: &str, epoch: i32) -> Result<(), Grou
     };
     let request = CommitOffsetsInTransaction {
         producer: (ProducerId(7), ProducerEpoch(0)),
-        group_id: "g".to_owned(),
+        group_id: group_id.to_owned(),
         member_id: member_id.to_owned(),
         group_instance_id: None,
         generation_or_member_epoch: epoch,
+        knows_member_epochs,
         offsets: vec![offset],
     };
     let mut step = fixture.ask(GroupRequest::CommitOffsetsInTransaction(request));
@@ -30,7 +41,17 @@ fn commit(fixture: &mut Fixture, member_id: &str, epoch: i32) -> Result<(), Grou
     }
 }
 
-/// Producers only know this error: STALE_MEMBER_EPOCH would be fatal for them.
+#[test]
+fn newer_producers_get_the_errors_of_consumer_groups() {
+    let mut fixture = Fixture::with_topic("t", 1);
+    fixture.join("a");
+    let epoch = fixture.request("a").member_epoch;
+    assert_eq!(commit_at(&mut fixture, "g", "a", epoch, true), Ok(()));
+    assert_eq!(commit_at(&mut fixture, "g", "a", epoch + 1, true), Err(GroupError::StaleMemberEpoch));
+    assert_eq!(commit_at(&mut fixture, "other", "a", epoch, true), Err(GroupError::GroupIdNotFound));
+}
+
+/// Older producers only know this error: STALE_MEMBER_EPOCH would be fatal for them.
 #[test]
 fn another_epoch_is_an_illegal_generation_in_a_transaction() {
     let mut fixture = Fixture::with_topic("t", 1);

@@ -356,9 +356,6 @@ impl ConsumerGroup {
         }
         self.count(&member);
         let occupied = self.occupy(&member);
-        if let Some(instance_id) = &member.metadata.group_instance_id {
-            self.static_members.insert(instance_id.clone(), member.id.clone());
-        }
         match self.members.get_mut(&member.id) {
             Some(entry) => entry.member = member,
             None => {
@@ -394,14 +391,15 @@ impl ConsumerGroup {
         self.subscriptions.change(Some(&*member.metadata), None);
         self.discount(&member);
         self.release(&member);
-        if let Some(instance_id) = &member.metadata.group_instance_id {
-            self.static_members.remove(instance_id);
-        }
         self.members.remove(member_id);
         Ok(Applied::Continues)
     }
 
+    /// Adds the member to the indexes.
     fn count(&mut self, member: &Member) {
+        if let Some(instance_id) = &member.metadata.group_instance_id {
+            self.static_members.insert(instance_id.clone(), member.id.clone());
+        }
         if let Some(assignor) = &member.metadata.server_assignor {
             *self.assignors.entry(assignor.clone()).or_default() += 1;
         }
@@ -413,7 +411,11 @@ impl ConsumerGroup {
         }
     }
 
+    /// Removes the member from the indexes.
     fn discount(&mut self, member: &Member) {
+        if let Some(instance_id) = &member.metadata.group_instance_id {
+            self.static_members.remove(instance_id);
+        }
         if let Some(assignor) = &member.metadata.server_assignor {
             less(&mut self.assignors, assignor);
         }
@@ -471,7 +473,7 @@ fn partitions(member: &Member) -> impl Iterator<Item = (Uuid, PartitionIndex)> +
     owned.flat_map(|(topic, partitions)| partitions.keys().map(|partition| (*topic, *partition)))
 }
 
-fn less(counts: &mut BTreeMap<String, usize>, name: &str) {
+pub(super) fn less(counts: &mut BTreeMap<String, usize>, name: &str) {
     if let Some(count) = counts.get_mut(name) {
         *count -= 1;
         if *count == 0 {

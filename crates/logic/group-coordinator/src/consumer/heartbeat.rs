@@ -1,6 +1,7 @@
 //! ConsumerGroupHeartbeat: a member joins, stays alive, changes its subscription, reports its partitions, or leaves.
 //!
-//! 1. The member is identified (`epochs`), and its subscription is updated. If it has changed, the group epoch rises.
+//! 1. The member is identified (`epochs`), and its subscription is updated. If it or the group's assignor has changed, the
+//!    group epoch rises.
 //! 2. If the target assignment has an earlier epoch, a new one is computed outside the loop: the heartbeat pauses.
 //! 3. The member takes one step towards its target (`reconcile`), and receives the result.
 
@@ -52,13 +53,10 @@ impl ConsumerGroup {
         let metadata = self.updated_metadata(&member.metadata, request);
         let change =
             self.change_subscription(&member, &metadata, request.is_regex_valid, &mut draft, context)?;
-        let is_refreshed = self.maybe_raise_epoch(
-            &member,
-            &metadata,
-            change.raises_epoch || self.is_upgraded,
-            &mut draft,
-            context,
-        );
+        let is_news = change.raises_epoch
+            || self.is_upgraded
+            || self.changes_assignor(&member.metadata, &metadata, context);
+        let is_refreshed = self.maybe_raise_epoch(&member, &metadata, is_news, &mut draft, context);
         self.commit(draft, context)?;
         self.is_upgraded = false;
         if is_refreshed {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::draft::Draft;
 use super::epochs::validate_same;
 use super::member::{CurrentAssignment, Owned};
-use super::{ConsumerGroup, ConsumerHeartbeat, HeartbeatAnswer, LEAVE_STATIC_EPOCH};
+use super::{ConsumerGroup, ConsumerHeartbeat, HeartbeatAnswer, LEAVE_STATIC_EPOCH, TargetEpoch};
 use crate::GroupError;
 use crate::classic::{ClassicGroup, EventContext};
 use crate::records::ConsumerRecord;
@@ -113,6 +113,11 @@ impl ConsumerGroup {
             }
         }
         self.raise_epoch(context.topics.hash(after.topics()), &mut draft);
+        if member_ids.len() == self.member_count() {
+            // Nothing is left to assign. Without a time, the next member does not wait for the interval (KAFKA-20442).
+            let target_epoch = TargetEpoch { epoch: self.epoch.wrapping_add(1), made_at_ms: 0 };
+            draft.push(ConsumerRecord::TargetEpoch(Some(target_epoch)));
+        }
         self.commit(draft, context)?;
         Ok(GroupAfterLeave::Continues)
     }

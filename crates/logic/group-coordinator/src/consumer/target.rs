@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::draft::Draft;
+use super::group::less;
 use super::heartbeat::Prepared;
 use super::job::{Assigned, AssignmentJob, MemberTarget};
-use super::member::Member;
+use super::member::{Member, MemberMetadata};
 use super::paused::Paused;
 use super::{ConsumerGroup, JOB_TIMEOUT_MS, TargetEpoch};
 use crate::GroupError;
@@ -56,8 +57,28 @@ impl ConsumerGroup {
 
     /// The name that most members request, if any does.
     pub(super) fn assignor_name(&self) -> Option<&str> {
-        let most = self.assignors.iter().max_by_key(|(_, count)| **count);
-        most.map(|(name, _)| name.as_str())
+        most_requested(&self.assignors)
+    }
+
+    /// Whether the group has another assignor once a member's metadata has changed in this way (KAFKA-20434).
+    pub(super) fn changes_assignor(
+        &self,
+        before: &MemberMetadata,
+        after: &MemberMetadata,
+        context: &EventContext<'_>,
+    ) -> bool {
+        if before.server_assignor == after.server_assignor {
+            return false;
+        }
+        let mut requests = self.assignors.clone();
+        if let Some(name) = &before.server_assignor {
+            less(&mut requests, name);
+        }
+        if let Some(name) = &after.server_assignor {
+            *requests.entry(name.clone()).or_default() += 1;
+        }
+        let default = context.settings.consumer.default_assignor().name();
+        most_requested(&requests).unwrap_or(default) != self.assignor_name().unwrap_or(default)
     }
 
     fn spec(&self, context: &EventContext<'_>) -> GroupSpec {
@@ -135,4 +156,8 @@ impl ConsumerGroup {
         }
         instance_id.and_then(|instance_id| self.static_members.get(instance_id)).cloned()
     }
+}
+
+fn most_requested(requests: &BTreeMap<String, usize>) -> Option<&str> {
+    requests.iter().max_by_key(|(_, count)| **count).map(|(name, _)| name.as_str())
 }

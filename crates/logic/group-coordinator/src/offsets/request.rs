@@ -36,6 +36,8 @@ pub struct CommitOffsetsInTransaction {
     pub group_instance_id: Option<String>,
     /// Generation (classic) or member epoch (consumer); −1 if the request has none.
     pub generation_or_member_epoch: i32,
+    /// Whether the version of the request knows `StaleMemberEpoch` and `GroupIdNotFound` (v6+, KIP-1319).
+    pub knows_member_epochs: bool,
     /// The offsets to commit, in the request's order.
     pub offsets: Vec<CommitOffset>,
 }

@@ -23,6 +23,7 @@ fn in_transaction(
         member_id: plain.member_id,
         group_instance_id: plain.group_instance_id,
         generation_or_member_epoch: plain.generation_or_member_epoch,
+        knows_member_epochs: false,
         offsets: plain.offsets,
     }
 }

@@ -116,7 +116,7 @@ mod tests {
     use super::*;
     use crate::records::group_of;
 
-    /// Keys and values that Kafka 4.3.1 wrote: `GroupScenarios.java --bytes`.
+    /// Keys and values that Kafka 4.4.0 wrote: `GroupScenarios.java --bytes`.
     const KAFKA: &str = include_str!("../../testdata/group-metadata.hex");
 
     fn bytes(hex: &str) -> Bytes {

@@ -1,7 +1,7 @@
 //! OffsetCommit: a committed offset in the log.
 //!
 //! Written at version 4, or at 1 if the commit has its own expiry time, as in Kafka. Read at 0 to 4, and with the key
-//! of Kafka before 0.9 (type 0), whose values Kafka 4.3 only reads at version 0. 1 has the expiry time, 3 the leader
+//! of Kafka before 0.9 (type 0), whose values Kafka 4.4 only reads at version 0. 1 has the expiry time, 3 the leader
 //! epoch (KIP-320), 4 the topic's id.
 
 use bytes::Bytes;

@@ -22,7 +22,7 @@ pub(crate) enum RecordType {
         /// Which part of the group.
         part: ModernPart,
     },
-    /// A type that Kafka 4.3 does not know.
+    /// A type that Kafka 4.4 does not know.
     Unknown,
 }
 

@@ -1,4 +1,4 @@
-//! Random groups over some generations, with the assignments of Kafka 4.3.1's assignors:
+//! Random groups over some generations, with the assignments of Kafka 4.4.0's assignors:
 //! `conformance/golden-groups/TargetAssignments.java` explains the lines.
 
 use std::collections::BTreeMap;

@@ -2,6 +2,7 @@
 //! (`conformance/golden_offsets.py`): members with their partitions, offsets with epochs and metadata, and nothing that
 //! was deleted or expired.
 
+use std::collections::BTreeSet;
 use std::io::Read;
 
 use bytes::Bytes;
@@ -79,7 +80,9 @@ fn members_are_described_as_kafka_describes_them() {
             let version = assignment.i16().expect("a version");
             let owned = ConsumerProtocolAssignment::decode(&mut assignment, version).expect("an assignment");
             let [topic] = &owned.assigned_partitions[..] else { panic!("one topic") };
-            let indexes: Vec<_> = topic.partitions.iter().map(i32::to_string).collect();
+            // Kafka's tool sorts them.
+            let indexes: BTreeSet<_> = topic.partitions.iter().collect();
+            let indexes: Vec<_> = indexes.iter().map(ToString::to_string).collect();
             let instance = member.group_instance_id.map(|id| format!("{id}\t")).unwrap_or_default();
             let (id, host, client) = (member.member_id, member.client_host, member.client_id);
             let (count, owned) = (indexes.len(), indexes.join(","));

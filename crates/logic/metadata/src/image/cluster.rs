@@ -9,6 +9,7 @@ use protocol::records::register_broker_record::RegisterBrokerRecord;
 use protocol::records::register_controller_record::RegisterControllerRecord;
 use protocol::records::unfence_broker_record::UnfenceBrokerRecord;
 use protocol::records::unregister_broker_record::UnregisterBrokerRecord;
+use protocol::records::unregister_controller_record::UnregisterControllerRecord;
 use types::{BrokerEpoch, NodeId};
 
 use super::{BrokerRegistration, ControllerRegistration};
@@ -70,6 +71,10 @@ impl ClusterImage {
         let controller = ControllerRegistration::from_record(record)?;
         Arc::make_mut(&mut self.controllers).insert(controller.id, Arc::new(controller));
         Ok(())
+    }
+
+    pub(super) fn unregister_controller(&mut self, record: &UnregisterControllerRecord) {
+        Arc::make_mut(&mut self.controllers).remove(&NodeId(record.controller_id));
     }
 
     pub(super) fn fence_broker(&mut self, record: &FenceBrokerRecord) -> Result<(), ReplayError> {

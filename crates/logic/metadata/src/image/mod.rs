@@ -93,6 +93,7 @@ impl MetadataImage {
             R::FenceBroker(record) => self.cluster.fence_broker(record)?,
             R::UnfenceBroker(record) => self.cluster.unfence_broker(record)?,
             R::RegisterController(record) => self.cluster.register_controller(record)?,
+            R::UnregisterController(record) => self.cluster.unregister_controller(record),
             R::Topic(record) => self.topics.create(record)?,
             R::Partition(record) => self.topics.put_partition(record)?,
             R::PartitionChange(record) => self.topics.change_partition(record)?,

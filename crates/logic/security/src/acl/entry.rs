@@ -1,5 +1,6 @@
 //! An ACL, and what CreateAcls checks before one is written.
 
+use super::address_range::AddressRange;
 use super::words::{AclOperation, CLUSTER_NAME, PatternType, PermissionType, ResourceType};
 
 /// An access control entry: who may or may not do what to which resources, from where.
@@ -15,7 +16,7 @@ pub struct Acl {
     pub resource_name: String,
     /// Such as `User:alice`; `User:*` is everybody.
     pub principal: String,
-    /// An address as Java prints it (`10.0.0.1`, `0:0:0:0:0:0:0:1`); `*` is every host.
+    /// An address as Java prints it (`10.0.0.1`, `0:0:0:0:0:0:0:1`), or a range (`10.0.0.0/8`); `*` is every host.
     pub host: String,
     /// What they do.
     pub operation: AclOperation,
@@ -47,6 +48,9 @@ pub enum InvalidAcl {
     /// The principal has no type.
     #[error("{0:?} is not a principal: expected TYPE:NAME, such as User:alice")]
     Principal(String),
+    /// The host is empty, or has a slash and is not a range.
+    #[error("{0:?} is not a host: expected *, an address, or a range such as 10.1.0.0/16")]
+    Host(String),
 }
 
 impl Acl {
@@ -76,7 +80,15 @@ impl Acl {
         if !self.principal.contains(':') {
             return Err(InvalidAcl::Principal(self.principal.clone()));
         }
+        if self.host.is_empty() || (self.is_for_range() && AddressRange::parse(&self.host).is_none()) {
+            return Err(InvalidAcl::Host(self.host.clone()));
+        }
         Ok(())
+    }
+
+    /// Whether its host is written as a range of addresses (KIP-1276).
+    pub fn is_for_range(&self) -> bool {
+        self.host.contains('/')
     }
 }
 
@@ -117,5 +129,7 @@ mod tests {
             InvalidAcl::ClusterName("orders".to_owned()),
         );
         refused(|acl| acl.principal = "alice".to_owned(), InvalidAcl::Principal("alice".to_owned()));
+        refused(|acl| acl.host.clear(), InvalidAcl::Host(String::new()));
+        refused(|acl| acl.host = "10.0.0.0/33".to_owned(), InvalidAcl::Host("10.0.0.0/33".to_owned()));
     }
 }

@@ -1,5 +1,6 @@
 //! ACLs: who may do what to which resources (KIP-11, KIP-290), as Kafka's `StandardAuthorizer` decides it.
 
+mod address_range;
 mod authorizer;
 mod entry;
 mod filter;

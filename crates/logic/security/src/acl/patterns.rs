@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use types::Uuid;
 
+use super::address_range::AddressRange;
 use super::authorizer::Client;
 use super::entry::Acl;
 use super::words::{AclOperation, PatternType, PermissionType, WILDCARD};
@@ -37,6 +38,7 @@ pub(super) struct Rule {
 enum Host {
     Any,
     Address(IpAddr),
+    Range(AddressRange),
     /// No address as Java prints it: it is nobody's.
     Nobody,
 }
@@ -151,7 +153,7 @@ impl Rule {
         let host = match acl.host.parse::<IpAddr>() {
             _ if acl.host == WILDCARD => Host::Any,
             Ok(address) if java_text(address) == acl.host => Host::Address(address),
-            _ => Host::Nobody,
+            _ => AddressRange::parse(&acl.host).map_or(Host::Nobody, Host::Range),
         };
         Self { id, principal, host, acl }
     }
@@ -169,6 +171,7 @@ impl Rule {
         let from_there = match self.host {
             Host::Any => true,
             Host::Address(address) => host == Some(address),
+            Host::Range(range) => host.is_some_and(|host| range.contains(host)),
             Host::Nobody => false,
         };
         from_there && self.is_for(operation, implied)

@@ -8,6 +8,7 @@ use crate::node_key::{NodeKey, implemented, no_effect, not_yet, refused};
 const PLUG_IN: &str = "a plug-in class";
 const SHARE: &str = "share groups";
 const STREAMS: &str = "streams groups";
+pub(crate) const ALWAYS_OFFLOADED: &str = "assignments are always computed in the background";
 const AT_ONCE: &str = "a coordinator appends each write at once";
 const NO_THREADS: &str = "a coordinator works on the threads of its callers";
 
@@ -15,7 +16,10 @@ const NO_THREADS: &str = "a coordinator works on the threads of its callers";
 pub(super) const KEYS: &[NodeKey] = &[
     implemented("add.partitions.to.txn.retry.backoff.max.ms", Int, Some("100"), AtLeast(0)),
     implemented("add.partitions.to.txn.retry.backoff.ms", Int, Some("20"), AtLeast(1)),
+    not_yet("errors.deadletterqueue.auto.create.topics.enable", Boolean, Some("false"), Any, SHARE).with(&[Dynamic]),
+    not_yet("errors.deadletterqueue.topic.name.prefix", Text, Some("dlq."), Any, SHARE).with(&[Dynamic]),
     implemented("group.consumer.assignment.interval.ms", Int, Some("1000"), AtLeast(0)).with(&[Dynamic]),
+    no_effect("group.consumer.assignor.offload.enable", Boolean, Some("true"), Any, ALWAYS_OFFLOADED).with(&[Dynamic, Internal]),
     implemented("group.consumer.assignors", List, Some("uniform,range"), DistinctNotEmpty),
     implemented("group.consumer.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1)),
     implemented("group.consumer.max.assignment.interval.ms", Int, Some("15000"), AtLeast(0)),
@@ -38,8 +42,10 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("group.max.size", Int, Some("2147483647"), AtLeast(1)),
     implemented("group.min.session.timeout.ms", Int, Some("6000"), Any),
     not_yet("group.share.assignment.interval.ms", Int, Some("1000"), AtLeast(0), SHARE).with(&[Dynamic]),
+    not_yet("group.share.assignor.offload.enable", Boolean, Some("true"), Any, SHARE).with(&[Dynamic, Internal]),
     not_yet("group.share.assignors", List, Some("simple"), DistinctNotEmpty, SHARE),
     not_yet("group.share.delivery.count.limit", Int, Some("5"), Between(2, 10), SHARE),
+    refused("group.share.dlq.manager.class.name", Text, Some("org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager"), Any, PLUG_IN).with(&[Internal]),
     not_yet("group.share.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1), SHARE),
     not_yet("group.share.initialize.retry.interval.ms", Int, Some("30000"), AtLeast(1), SHARE).with(&[Internal]),
     not_yet("group.share.max.assignment.interval.ms", Int, Some("15000"), AtLeast(0), SHARE),
@@ -60,7 +66,10 @@ pub(super) const KEYS: &[NodeKey] = &[
     refused("group.share.persister.class.name", Text, Some("org.apache.kafka.server.share.persister.DefaultStatePersister"), Any, PLUG_IN).with(&[Internal]),
     not_yet("group.share.record.lock.duration.ms", Int, Some("30000"), Between(1000, 3_600_000), SHARE),
     not_yet("group.share.session.timeout.ms", Int, Some("45000"), AtLeast(1), SHARE),
+    not_yet("group.streams.acceptable.recovery.lag", Long, Some("10000"), AtLeast(0), STREAMS).with(&[Internal]),
     not_yet("group.streams.assignment.interval.ms", Int, Some("1000"), AtLeast(0), STREAMS).with(&[Dynamic]),
+    not_yet("group.streams.assignor.offload.enable", Boolean, Some("true"), Any, STREAMS).with(&[Dynamic, Internal]),
+    not_yet("group.streams.assignors", List, Some("sticky"), DistinctNotEmpty, STREAMS),
     not_yet("group.streams.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1), STREAMS),
     not_yet("group.streams.initial.rebalance.delay.ms", Int, Some("3000"), AtLeast(0), STREAMS),
     not_yet("group.streams.max.assignment.interval.ms", Int, Some("15000"), AtLeast(0), STREAMS),
@@ -68,11 +77,17 @@ pub(super) const KEYS: &[NodeKey] = &[
     not_yet("group.streams.max.session.timeout.ms", Int, Some("60000"), AtLeast(1), STREAMS),
     not_yet("group.streams.max.size", Int, Some("2147483647"), AtLeast(1), STREAMS),
     not_yet("group.streams.max.standby.replicas", Int, Some("2"), AtLeast(0), STREAMS),
+    not_yet("group.streams.max.warmup.replicas", Int, Some("20"), AtLeast(0), STREAMS).with(&[Internal]),
     not_yet("group.streams.min.assignment.interval.ms", Int, Some("0"), AtLeast(0), STREAMS),
     not_yet("group.streams.min.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1), STREAMS),
     not_yet("group.streams.min.session.timeout.ms", Int, Some("45000"), AtLeast(1), STREAMS),
+    not_yet("group.streams.min.task.offset.interval.ms", Int, Some("15000"), AtLeast(1), STREAMS).with(&[Internal]),
     not_yet("group.streams.num.standby.replicas", Int, Some("0"), AtLeast(0), STREAMS),
+    not_yet("group.streams.num.warmup.replicas", Int, Some("2"), AtLeast(0), STREAMS).with(&[Internal]),
+    not_yet("group.streams.rack.aware.assignment.tags", List, Some(""), Unique, STREAMS),
     not_yet("group.streams.session.timeout.ms", Int, Some("45000"), AtLeast(1), STREAMS),
+    not_yet("group.streams.task.offset.interval.ms", Int, Some("60000"), AtLeast(1), STREAMS).with(&[Internal]),
+    refused("group.streams.topology.description.plugin.class", Class, None, Any, PLUG_IN),
     implemented("offset.metadata.max.bytes", Int, Some("4096"), Any),
     implemented("offsets.commit.timeout.ms", Int, Some("5000"), AtLeast(1)),
     implemented("offsets.load.buffer.size", Int, Some("5242880"), AtLeast(1)),

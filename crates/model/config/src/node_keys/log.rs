@@ -51,6 +51,7 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("log.roll.ms", Long, None, Any),
     implemented("log.segment.bytes", Int, Some("1073741824"), AtLeast(1_048_576)),
     implemented("log.segment.delete.delay.ms", Long, Some("60000"), AtLeast(0)),
+    implemented("max.decompressed.message.bytes", Int, Some("2147483639"), Between(1, 2_147_483_639)).with(&[Dynamic]),
     implemented("message.max.bytes", Int, Some("1048588"), AtLeast(0)).with(&[Dynamic]),
     implemented("min.insync.replicas", Int, Some("1"), AtLeast(1)),
     implemented("num.partitions", Int, Some("1"), AtLeast(1)),

@@ -1,4 +1,4 @@
-//! Every broker key of Apache Kafka 4.3.1, one table per area: name, type, default, valid values, and whether Milena serves it.
+//! Every broker key of Apache Kafka 4.4.0, one table per area: name, type, default, valid values, and whether Milena serves it.
 
 mod coordinators;
 mod listeners;
@@ -9,6 +9,8 @@ mod quotas_and_metrics;
 mod replication;
 mod security;
 mod tiered_storage;
+
+pub(crate) use coordinators::ALWAYS_OFFLOADED;
 
 use crate::node_key::NodeKey;
 

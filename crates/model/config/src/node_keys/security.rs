@@ -82,6 +82,8 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("sasl.login.retry.backoff.ms", Long, Some("100"), Any),
     implemented("sasl.mechanism.controller.protocol", Text, Some("GSSAPI"), Any),
     implemented("sasl.mechanism.inter.broker.protocol", Text, Some("GSSAPI"), Any).with(&[PerBroker]),
+    implemented("sasl.oauthbearer.allow.unverified.audience", Boolean, Some("false"), Any),
+    implemented("sasl.oauthbearer.allow.unverified.issuer", Boolean, Some("false"), Any),
     implemented("sasl.oauthbearer.assertion.algorithm", Text, Some("RS256"), OneOfAnyCase(&["ES256", "RS256"])),
     implemented("sasl.oauthbearer.assertion.claim.aud", Text, None, Any),
     implemented("sasl.oauthbearer.assertion.claim.exp.seconds", Int, Some("300"), Between(0, 86_400)),

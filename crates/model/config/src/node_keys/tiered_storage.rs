@@ -12,6 +12,8 @@ pub(super) const KEYS: &[NodeKey] = &[
     not_yet("follower.fetch.last.tiered.offset.enable", Boolean, Some("false"), Any, TIERED).with(&[Dynamic]),
     not_yet("log.local.retention.bytes", Long, Some("-2"), AtLeast(-2), TIERED),
     not_yet("log.local.retention.ms", Long, Some("-2"), AtLeast(-2), TIERED),
+    not_yet("log.remote.copy.lag.bytes", Long, Some("-1"), AtLeast(-1), TIERED).with(&[Dynamic]),
+    not_yet("log.remote.copy.lag.ms", Long, Some("0"), AtLeast(-1), TIERED).with(&[Dynamic]),
     not_yet("remote.fetch.max.wait.ms", Int, Some("500"), AtLeast(1), TIERED).with(&[Dynamic]),
     not_yet("remote.list.offsets.request.timeout.ms", Long, Some("30000"), AtLeast(1), TIERED).with(&[Dynamic]),
     not_yet("remote.log.index.file.cache.total.size.bytes", Long, Some("1073741824"), AtLeast(1), TIERED).with(&[Dynamic]),

@@ -75,7 +75,7 @@ fn judge_change<M: Message>(case: &Case, change: &cases::Change) -> Result<(), S
 fn every_message_at_every_version_agrees_with_kafka() {
     let codecs = protocol::for_every_message!(codecs);
     let schemas = cases::schemas();
-    assert_eq!((codecs.len(), schemas.len()), (272, 272));
+    assert_eq!((codecs.len(), schemas.len()), (278, 278));
     let (mut seen, mut failures) = (BTreeMap::<(String, i16), Vec<String>>::new(), Vec::new());
     for case in cases::read() {
         let codec = &codecs[case.name.as_str()];
@@ -108,5 +108,5 @@ fn every_message_at_every_version_agrees_with_kafka() {
             versions += 1;
         }
     }
-    assert_eq!((versions, seen.len()), (728, 728));
+    assert_eq!((versions, seen.len()), (744, 744));
 }

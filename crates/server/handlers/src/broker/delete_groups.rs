@@ -1,7 +1,9 @@
-//! DeleteGroups (key 42), versions 0–2: deletes groups without members, and their offsets (KIP-229).
+//! DeleteGroups (key 42), versions 0–3: deletes groups without members, and their offsets (KIP-229).
 //!
-//! v2 flexible. Broker listeners. Needs DELETE on each group. A group that is named twice is deleted once. Errors of each
-//! group: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE,
+//! v2 flexible; v3 (KIP-1331) a message for each group, which Kafka only has for GROUP_DELETION_FAILED of streams groups. Broker
+//! listeners. Needs DELETE on each group. A group that is named twice is deleted once.
+//!
+//! Errors of each group: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE,
 //! GROUP_AUTHORIZATION_FAILED.
 
 use std::collections::BTreeSet;

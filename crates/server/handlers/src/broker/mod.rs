@@ -127,7 +127,11 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         api::SASL_AUTHENTICATE => Box::pin(crate::sasl_authenticate::handle(listeners, request)).await,
         api::API_VERSIONS => {
             let kraft_version = controller.kraft_version();
-            crate::api_versions::handle(Side::Broker, &metadata.image(), kraft_version, request)
+            let own = crate::api_versions::OfBroker {
+                identity: (metadata.cluster_id(), config.node_id()),
+                controller,
+            };
+            crate::api_versions::handle(Some(own), &metadata.image(), kraft_version, request)
         }
         api::DELETE_RECORDS => Box::pin(delete_records::handle(partitions, authorizer, request)).await,
         api::INIT_PRODUCER_ID => Box::pin(init_producer_id::handle(transactions, authorizer, request)).await,

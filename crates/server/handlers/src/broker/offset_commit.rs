@@ -12,20 +12,16 @@
 use broker::AppliedMetadata;
 use broker::coordinators::groups::GroupCoordinator;
 use group_coordinator::GroupRequest;
-use group_coordinator::offsets::{CommitOffset, CommitOffsets};
-use metadata::TopicImage;
+use group_coordinator::offsets::CommitOffsets;
 use net::Request;
-use protocol::messages::offset_commit_request::{
-    OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
-};
+use protocol::messages::offset_commit_request::{OffsetCommitRequest, OffsetCommitRequestPartition};
 use protocol::messages::offset_commit_response::{
     OffsetCommitResponse, OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
-use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicPartition, Uuid};
+use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
-use crate::broker::common::doubled::Places;
-use crate::broker::common::errors;
+use crate::broker::common::commits::{self, AskedOffset, AskedTopic, CommitResults, TopicResults};
 use crate::broker::common::group_replies::{self, group_reply};
 use crate::exchange::{self, Handled};
 
@@ -44,49 +40,20 @@ pub(crate) fn handle(
     let body: OffsetCommitRequest = exchange::decode(request)?;
     let image = metadata.image();
     let version = request.header.api_version;
-    let by_id = version >= TOPIC_IDS_SINCE;
-    let mut builder = ResponseBuilder { by_id, ..ResponseBuilder::default() };
-    if !authorizer.allows(&request.connection, Operation::Read, Resource::Group(&body.group_id)) {
-        for topic in &body.topics {
-            builder.refuse_topic(topic, topic.topic_id, ErrorCode::GroupAuthorizationFailed);
-        }
-        return exchange::answer(&request.header, &builder.response);
-    }
-    let mut offsets = Vec::new();
+    let may_read = |resource: Resource<'_>| authorizer.allows(&request.connection, Operation::Read, resource);
+    let is_allowed = may_read(Resource::Group(&body.group_id));
+    let (mut results, mut offsets) = (CommitResults::new(version >= TOPIC_IDS_SINCE), Vec::new());
     for topic in body.topics {
-        let found =
-            if by_id { image.topics.by_id(topic.topic_id) } else { image.topics.by_name(&topic.name) };
-        if by_id && found.is_none() {
-            builder.refuse_topic(&topic, topic.topic_id, ErrorCode::UnknownTopicId);
-            continue;
-        }
-        let name = found.map_or(&*topic.name, |found| &*found.name);
-        if !authorizer.allows(&request.connection, Operation::Read, Resource::Topic(name)) {
-            builder.refuse_topic(&topic, topic.topic_id, ErrorCode::TopicAuthorizationFailed);
-            continue;
-        }
-        let Some(found) = found else {
-            builder.refuse_topic(&topic, Uuid::ZERO, ErrorCode::UnknownTopicOrPartition);
-            continue;
-        };
-        for partition in topic.partitions {
-            match found.partition(PartitionIndex(partition.partition_index)).is_some() {
-                true => offsets.push(commit(found, partition)),
-                false => builder.add(
-                    found.id,
-                    &found.name,
-                    partition.partition_index,
-                    ErrorCode::UnknownTopicOrPartition,
-                ),
-            }
+        let named = AskedTopic { id: topic.topic_id, name: &topic.name };
+        let asked = topic.partitions.into_iter().map(asked_offset);
+        match is_allowed {
+            true => results.sort(&image, |name| may_read(Resource::Topic(name)), named, asked, &mut offsets),
+            false => results.refuse(named, asked.map(|it| it.partition), ErrorCode::GroupAuthorizationFailed),
         }
     }
     if offsets.is_empty() {
-        return exchange::answer(&request.header, &builder.response);
+        return exchange::answer(&request.header, &response(results.finish(|_| ErrorCode::None)));
     }
-    let asked: Vec<(TopicPartition, Uuid)> = (offsets.iter())
-        .map(|offset| (offset.partition.clone(), offset.topic_id.unwrap_or(Uuid::ZERO)))
-        .collect();
     let called = groups.call(
         &body.group_id,
         GroupRequest::CommitOffsets(CommitOffsets {
@@ -100,69 +67,35 @@ pub(crate) fn handle(
         }),
     );
     group_replies::answer(&request.header, called, move |reply| {
-        let codes: Vec<ErrorCode> = match group_reply!(reply, CommitOffsets) {
-            Ok(committed) => {
-                let code = |error| errors::group_error(&error);
-                committed.into_iter().map(|it| it.error.map_or(ErrorCode::None, code)).collect()
-            }
+        let reply = group_reply!(reply, CommitOffsets).map_err(|error| match error {
             // Older clients know no group that is not there, only a generation that is not.
-            Err(ErrorCode::GroupIdNotFound) if version < GROUP_ID_NOT_FOUND_SINCE => {
-                vec![ErrorCode::IllegalGeneration; asked.len()]
-            }
-            Err(error) => vec![error; asked.len()],
-        };
-        for ((partition, topic_id), code) in asked.into_iter().zip(codes) {
-            builder.add(topic_id, &partition.topic, partition.partition.0, code);
-        }
-        builder.response
+            ErrorCode::GroupIdNotFound if version < GROUP_ID_NOT_FOUND_SINCE => ErrorCode::IllegalGeneration,
+            error => error,
+        });
+        response(results.finish(|at| commits::result_at(&reply, at)))
     })
 }
 
-fn commit(topic: &TopicImage, partition: OffsetCommitRequestPartition) -> CommitOffset {
-    CommitOffset {
-        partition: TopicPartition::new(topic.name.clone(), partition.partition_index),
-        topic_id: Some(topic.id),
-        offset: Offset(partition.committed_offset),
-        leader_epoch: Some(LeaderEpoch(partition.committed_leader_epoch)).filter(|epoch| epoch.0 >= 0),
-        metadata: partition.committed_metadata.unwrap_or_default(),
+fn asked_offset(partition: OffsetCommitRequestPartition) -> AskedOffset {
+    AskedOffset {
+        partition: partition.partition_index,
+        offset: partition.committed_offset,
+        leader_epoch: partition.committed_leader_epoch,
+        metadata: partition.committed_metadata,
     }
 }
 
-/// The answer as it grows, each topic once.
-#[derive(Default)]
-struct ResponseBuilder {
-    by_id: bool,
-    response: OffsetCommitResponse,
-    /// Of the topics, by id or by name.
-    places: Places<(Uuid, String)>,
-}
-
-impl ResponseBuilder {
-    fn add(&mut self, topic_id: Uuid, name: &str, partition_index: i32, error: ErrorCode) {
-        let by_id = self.by_id;
-        let is_same = |topic: &OffsetCommitResponseTopic| match by_id {
-            true => topic.topic_id == topic_id,
-            false => topic.name == name,
-        };
-        let topics = &mut self.response.topics;
-        // Partitions of one topic mostly come together.
-        let place = match topics.last() {
-            Some(last) if is_same(last) => topics.len() - 1,
-            _ if by_id => self.places.of((topic_id, String::new()), topics.len()),
-            _ => self.places.of((Uuid::ZERO, name.to_owned()), topics.len()),
-        };
-        if place == topics.len() {
-            let name = name.to_owned();
-            topics.push(OffsetCommitResponseTopic { name, topic_id, ..Default::default() });
-        }
-        let result =
-            OffsetCommitResponsePartition { partition_index, error_code: error.code(), ..Default::default() };
-        topics[place].partitions.push(result);
-    }
-
-    fn refuse_topic(&mut self, topic: &OffsetCommitRequestTopic, topic_id: Uuid, error: ErrorCode) {
-        for partition in &topic.partitions {
-            self.add(topic_id, &topic.name, partition.partition_index, error);
-        }
-    }
+fn response(topics: Vec<TopicResults>) -> OffsetCommitResponse {
+    let partition = |(partition_index, error): (i32, ErrorCode)| OffsetCommitResponsePartition {
+        partition_index,
+        error_code: error.code(),
+        ..Default::default()
+    };
+    let topics = topics.into_iter().map(|topic| OffsetCommitResponseTopic {
+        name: topic.name,
+        topic_id: topic.id,
+        partitions: topic.partitions.into_iter().map(partition).collect(),
+        ..Default::default()
+    });
+    OffsetCommitResponse { topics: topics.collect(), ..Default::default() }
 }

@@ -1,12 +1,12 @@
-//! TxnOffsetCommit (key 28), versions 0–5: how far a group has read counts when the transaction is committed (KIP-98).
+//! TxnOffsetCommit (key 28), versions 0–6: how far a group has read counts when the transaction is committed (KIP-98).
 //!
 //! v2 (KIP-320) leader epochs, and COORDINATOR_LOAD_IN_PROGRESS (before: COORDINATOR_NOT_AVAILABLE); v3 (KIP-447) flexible,
 //! member, generation and group instance id; v4 TRANSACTION_ABORTABLE (before: INVALID_TXN_STATE); v5 (KIP-890) the group's
-//! partition joins the transaction by this. Broker listeners. Needs WRITE on the transactional id, READ on the group and on
-//! each topic.
+//! partition joins the transaction by this; v6 (KIP-1319) topic ids, GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (before:
+//! ILLEGAL_GENERATION). Broker listeners. Needs WRITE on the transactional id, READ on the group and on each topic.
 //!
-//! Errors of each partition: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, OFFSET_METADATA_TOO_LARGE, and those of the
-//! whole request, repeated for each partition: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED,
+//! Errors of each partition: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, OFFSET_METADATA_TOO_LARGE,
+//! and those of the whole request, repeated for each partition: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED,
 //! INVALID_GROUP_ID, UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION, FENCED_INSTANCE_ID, those of the coordinator of transactions
 //! (INVALID_PRODUCER_ID_MAPPING, INVALID_PRODUCER_EPOCH, CONCURRENT_TRANSACTIONS, TRANSACTION_ABORTABLE, INVALID_TXN_STATE),
 //! COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE.
@@ -14,21 +14,19 @@
 use broker::AppliedMetadata;
 use broker::coordinators::groups::GroupCoordinator;
 use broker::transaction_verification::{Joining, TransactionVerifier};
-use group_coordinator::offsets::{CommitOffset, CommitOffsetsInTransaction, CommittedPartition};
+use group_coordinator::offsets::CommitOffsetsInTransaction;
 use net::Request;
 use protocol::messages::txn_offset_commit_request::{
-    TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
+    TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition,
 };
 use protocol::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponse, TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
 use transaction_coordinator::Producer;
-use types::{
-    ErrorCode, LeaderEpoch, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicName, TopicPartition,
-};
+use types::{ErrorCode, ProducerEpoch, ProducerId};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
-use crate::broker::common::doubled::Places;
+use crate::broker::common::commits::{self, AskedOffset, AskedTopic, CommitResults, TopicResults};
 use crate::broker::common::errors;
 use crate::broker::common::group_replies::{self, group_reply};
 use crate::exchange::{self, Handled};
@@ -39,6 +37,8 @@ const LOADING_SINCE: i16 = 2;
 const ABORTABLE_SINCE: i16 = 4;
 /// First version that makes the partition join the transaction.
 const JOINS_SINCE: i16 = 5;
+/// First version that names topics by id, and knows the errors of consumer groups.
+const TOPIC_IDS_SINCE: i16 = 6;
 
 /// Asks the transaction's coordinator whether the group's partition is in it, then the group.
 pub(crate) async fn handle(
@@ -50,7 +50,6 @@ pub(crate) async fn handle(
 ) -> Handled {
     let body: TxnOffsetCommitRequest = exchange::decode(request)?;
     let version = request.header.api_version;
-    let mut builder = ResponseBuilder { version, ..ResponseBuilder::default() };
     let may = |operation, resource: Resource<'_>| authorizer.allows(&request.connection, operation, resource);
     let denied = if !may(Operation::Write, Resource::TransactionalId(&body.transactional_id)) {
         Some(ErrorCode::TransactionalIdAuthorizationFailed)
@@ -59,39 +58,28 @@ pub(crate) async fn handle(
     } else {
         None
     };
-    if let Some(error) = denied {
-        for topic in &body.topics {
-            builder.refuse_topic(topic, error);
-        }
-        return exchange::answer(&request.header, &builder.response);
-    }
-    let mut offsets = Vec::new();
     let image = metadata.image();
+    let may_read = |name: &str| may(Operation::Read, Resource::Topic(name));
+    let (mut results, mut offsets) = (CommitResults::new(version >= TOPIC_IDS_SINCE), Vec::new());
     for topic in body.topics {
-        if !may(Operation::Read, Resource::Topic(&topic.name)) {
-            builder.refuse_topic(&topic, ErrorCode::TopicAuthorizationFailed);
-            continue;
-        }
-        let found = image.topics.by_name(&topic.name);
-        for partition in topic.partitions {
-            let index = PartitionIndex(partition.partition_index);
-            match found.filter(|found| found.partition(index).is_some()) {
-                Some(found) => offsets.push(commit(&found.name, partition)),
-                None => builder.add(&topic.name, index.0, ErrorCode::UnknownTopicOrPartition),
-            }
+        let named = AskedTopic { id: topic.topic_id, name: &topic.name };
+        let asked = topic.partitions.into_iter().map(asked_offset);
+        match denied {
+            None => results.sort(&image, may_read, named, asked, &mut offsets),
+            Some(error) => results.refuse(named, asked.map(|it| it.partition), error),
         }
     }
     if offsets.is_empty() {
-        return exchange::answer(&request.header, &builder.response);
+        return exchange::answer(&request.header, &response(results.finish(|_| ErrorCode::None)));
     }
-    let asked: Vec<TopicPartition> = offsets.iter().map(|offset| offset.partition.clone()).collect();
     let producer = Producer { id: ProducerId(body.producer_id), epoch: ProducerEpoch(body.producer_epoch) };
     let commit = CommitOffsetsInTransaction {
         producer: (producer.id, producer.epoch),
         group_id: body.group_id,
         member_id: body.member_id,
         group_instance_id: body.group_instance_id,
-        generation_or_member_epoch: body.generation_id,
+        generation_or_member_epoch: body.generation_id_or_member_epoch,
+        knows_member_epochs: version >= TOPIC_IDS_SINCE,
         offsets,
     };
     let called = match commit.group_id.is_empty() {
@@ -105,78 +93,44 @@ pub(crate) async fn handle(
                 .map_err(|error| errors::transactional_commit_error(&error, version >= ABORTABLE_SINCE))
         }
     };
-    let called = match called {
-        Ok(called) => called,
-        Err(error) => {
-            builder.add_all(asked, |_| error);
-            return exchange::answer(&request.header, &builder.response);
-        }
+    let answer =
+        move |reply| response(results.finish(|at| known_at(version, commits::result_at(&reply, at))));
+    match called {
+        Ok(called) => group_replies::answer(&request.header, called, |reply| {
+            answer(group_reply!(reply, CommitOffsetsInTransaction))
+        }),
+        Err(error) => exchange::answer(&request.header, &answer(Err(error))),
+    }
+}
+
+/// The error as clients of this version know it.
+fn known_at(version: i16, error: ErrorCode) -> ErrorCode {
+    match error {
+        ErrorCode::CoordinatorLoadInProgress if version < LOADING_SINCE => ErrorCode::CoordinatorNotAvailable,
+        error => error,
+    }
+}
+
+fn asked_offset(partition: TxnOffsetCommitRequestPartition) -> AskedOffset {
+    AskedOffset {
+        partition: partition.partition_index,
+        offset: partition.committed_offset,
+        leader_epoch: partition.committed_leader_epoch,
+        metadata: partition.committed_metadata,
+    }
+}
+
+fn response(topics: Vec<TopicResults>) -> TxnOffsetCommitResponse {
+    let partition = |(partition_index, error): (i32, ErrorCode)| TxnOffsetCommitResponsePartition {
+        partition_index,
+        error_code: error.code(),
+        ..Default::default()
     };
-    group_replies::answer(&request.header, called, move |reply| {
-        match group_reply!(reply, CommitOffsetsInTransaction) {
-            Ok(committed) => builder.add_all(asked, |at| code(&committed, at)),
-            Err(error) => builder.add_all(asked, |_| error),
-        }
-        builder.response
-    })
-}
-
-fn code(committed: &[CommittedPartition], at: usize) -> ErrorCode {
-    let error = committed.get(at).and_then(|committed| committed.error);
-    error.map_or(ErrorCode::None, |error| errors::group_error(&error))
-}
-
-fn commit(topic: &TopicName, partition: TxnOffsetCommitRequestPartition) -> CommitOffset {
-    CommitOffset {
-        partition: TopicPartition::new(topic.clone(), partition.partition_index),
-        // Kafka writes none in a transaction.
-        topic_id: None,
-        offset: Offset(partition.committed_offset),
-        leader_epoch: Some(LeaderEpoch(partition.committed_leader_epoch)).filter(|epoch| epoch.0 >= 0),
-        metadata: partition.committed_metadata.unwrap_or_default(),
-    }
-}
-
-/// The answer as it grows, each topic once.
-#[derive(Default)]
-struct ResponseBuilder {
-    version: i16,
-    response: TxnOffsetCommitResponse,
-    /// Of the topics, by name.
-    places: Places<String>,
-}
-
-impl ResponseBuilder {
-    fn add(&mut self, name: &str, partition_index: i32, error: ErrorCode) {
-        let error = match error {
-            ErrorCode::CoordinatorLoadInProgress if self.version < LOADING_SINCE => {
-                ErrorCode::CoordinatorNotAvailable
-            }
-            error => error,
-        };
-        let topics = &mut self.response.topics;
-        // Partitions of one topic mostly come together.
-        let place = match topics.last() {
-            Some(last) if last.name == name => topics.len() - 1,
-            _ => self.places.of(name.to_owned(), topics.len()),
-        };
-        if place == topics.len() {
-            topics.push(TxnOffsetCommitResponseTopic { name: name.to_owned(), ..Default::default() });
-        }
-        let error_code = error.code();
-        let result = TxnOffsetCommitResponsePartition { partition_index, error_code, ..Default::default() };
-        topics[place].partitions.push(result);
-    }
-
-    fn add_all(&mut self, partitions: Vec<TopicPartition>, error: impl Fn(usize) -> ErrorCode) {
-        for (at, partition) in partitions.into_iter().enumerate() {
-            self.add(&partition.topic, partition.partition.0, error(at));
-        }
-    }
-
-    fn refuse_topic(&mut self, topic: &TxnOffsetCommitRequestTopic, error: ErrorCode) {
-        for partition in &topic.partitions {
-            self.add(&topic.name, partition.partition_index, error);
-        }
-    }
+    let topics = topics.into_iter().map(|topic| TxnOffsetCommitResponseTopic {
+        name: topic.name,
+        topic_id: topic.id,
+        partitions: topic.partitions.into_iter().map(partition).collect(),
+        ..Default::default()
+    });
+    TxnOffsetCommitResponse { topics: topics.collect(), ..Default::default() }
 }

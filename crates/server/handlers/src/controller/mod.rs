@@ -33,6 +33,7 @@ pub(crate) mod list_partition_reassignments;
 mod quorum_test;
 pub(crate) mod remove_raft_voter;
 pub(crate) mod unregister_broker;
+pub(crate) mod unregister_controller;
 pub(crate) mod update_features;
 pub(crate) mod update_raft_voter;
 mod vote;
@@ -91,7 +92,7 @@ async fn route(handlers: &ControllerHandlers, request: &Request) -> Handled {
         api::SASL_AUTHENTICATE => Box::pin(crate::sasl_authenticate::handle(listeners, request)).await,
         api::API_VERSIONS => {
             let kraft_version = controller.quorum().kraft_version;
-            crate::api_versions::handle(Side::Controller, &controller.image(), kraft_version, request)
+            crate::api_versions::handle(None, &controller.image(), kraft_version, request)
         }
         api::CREATE_TOPICS => Box::pin(create_topics::handle(controller, authorizer, request)).await,
         api::DELETE_TOPICS => Box::pin(delete_topics::handle(controller, authorizer, request)).await,
@@ -157,6 +158,9 @@ async fn route(handlers: &ControllerHandlers, request: &Request) -> Handled {
         api::ADD_RAFT_VOTER => Box::pin(add_raft_voter::handle(controller, authorizer, request)).await,
         api::REMOVE_RAFT_VOTER => Box::pin(remove_raft_voter::handle(controller, authorizer, request)).await,
         api::UPDATE_RAFT_VOTER => Box::pin(update_raft_voter::handle(controller, authorizer, request)).await,
+        api::UNREGISTER_CONTROLLER => {
+            Box::pin(unregister_controller::handle(controller, authorizer, request)).await
+        }
         key => Err(routes::unserved(key)),
     }
 }

@@ -8,7 +8,7 @@ use broker::absent_logs::AbsentLogs;
 use config::NodeConfig;
 use metadata::MetadataImage;
 use quorum::METADATA_LOG_DIRECTORY;
-use quorum::format::{FormatError, FormatOptions, NewQuorum, format_fresh};
+use quorum::format::{Bootstrap, FormatError, FormatOptions, NewQuorum, format_fresh};
 use storage::LogSettings;
 use storage::log_dirs::{DataDirectory, DataDirectoryError, LogDirs, OfflineDirectory};
 use types::{TopicPartition, Uuid};
@@ -118,9 +118,9 @@ impl Directories {
         let options = FormatOptions {
             cluster_id: self.cluster_id.clone(),
             node_id: config.node_id,
-            // The voters are stored with the metadata log.
+            // The voters and the first records are stored with the metadata log.
             quorum: NewQuorum::Static,
-            bootstrap_records: controller_node::default_records(),
+            bootstrap: Bootstrap::None,
         };
         format_fresh(disk, &mut directory, &options, entropy, clock.now_ms())?;
         tracing::info!(path = %path.display(), "a new data directory is in use");

@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use config::NodeConfig;
 use io::Disk;
 use io::disk::is_no_descriptor;
-use quorum::format::{FormatError, FormatOptions, NewQuorum, format_if_fresh};
+use quorum::format::{Bootstrap, FormatError, FormatOptions, NewQuorum, format_if_fresh};
 use quorum::{Endpoint, Endpoints};
 use storage::log_dirs::{DataDirectory, DataDirectoryError, SurveyedDirectory};
 use types::Uuid;
@@ -84,16 +84,17 @@ pub(super) fn prepare(config: &NodeConfig, environment: &Environment) -> Result<
         return Err(unusable.remove(0).1.into());
     }
     if is_new {
-        let options = FormatOptions {
-            cluster_id: config.cluster_id.clone().unwrap_or_else(|| entropy.new_id().to_string()),
-            node_id: config.node_id,
-            quorum: if config.roles.is_broker_only() || has_others || !config.quorum_voters.is_empty() {
-                NewQuorum::Static
-            } else {
-                NewQuorum::Standalone(controller_endpoints(config))
-            },
-            bootstrap_records: controller_node::default_records(),
+        let records = controller_node::default_records();
+        let (quorum, bootstrap) = if config.roles.is_broker_only() {
+            (NewQuorum::Static, Bootstrap::None)
+        } else if has_others || !config.quorum_voters.is_empty() {
+            // Its cluster may exist, at older levels, and may go back to an older release.
+            (NewQuorum::Static, Bootstrap::InFile(records))
+        } else {
+            (NewQuorum::Standalone(controller_endpoints(config)), Bootstrap::InSnapshot(records))
         };
+        let cluster_id = config.cluster_id.clone().unwrap_or_else(|| entropy.new_id().to_string());
+        let options = FormatOptions { cluster_id, node_id: config.node_id, quorum, bootstrap };
         format_if_fresh(disk, &mut locked, &options, entropy, clock.now_ms())?;
     }
     // Again: another node may have changed them between the check and the lock.

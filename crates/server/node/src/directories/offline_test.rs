@@ -11,7 +11,7 @@ use io::disk::SimulatedDisk;
 use io::{Disk, Entropy};
 use metadata::{DirectoryId, MetadataVersion};
 use quorum::Endpoints;
-use quorum::format::{FormatOptions, NewQuorum, format_fresh};
+use quorum::format::{Bootstrap, FormatOptions, NewQuorum, format_fresh};
 use storage::checkpoint::CleanShutdownFile;
 use storage::log_dirs::DataDirectory;
 use types::{BrokerEpoch, NodeId, PartitionIndex};
@@ -249,7 +249,7 @@ async fn the_controller_knows_after_an_upgrade_what_a_failed_disk_takes_with_it(
         cluster_id: "c".to_owned(),
         node_id: NodeId(1),
         quorum: NewQuorum::Standalone(Endpoints::single("CONTROLLER", "localhost", 9093)),
-        bootstrap_records: records_at(old, &Default::default()).expect("a release"),
+        bootstrap: Bootstrap::InFile(records_at(old, &Default::default()).expect("a release")),
     };
     let mut directories =
         ["/one", "/two"].map(|path| DataDirectory::lock(disk.clone(), Path::new(path)).expect("free"));

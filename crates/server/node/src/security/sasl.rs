@@ -112,8 +112,10 @@ fn signed_tokens(
     let defaults = TokenRules::default();
     let audience = get("sasl.oauthbearer.expected.audience").unwrap_or_default();
     let audience = audience.split(',').map(str::trim).filter(|name| !name.is_empty());
+    let is_true = |key| get(key).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
     let rules = TokenRules {
         audience: audience.map(str::to_owned).collect(),
+        allows_any_audience: is_true("sasl.oauthbearer.allow.unverified.audience"),
         issuer: get("sasl.oauthbearer.expected.issuer"),
         clock_skew_s: match get(SKEW) {
             Some(text) => {
@@ -124,6 +126,21 @@ fn signed_tokens(
         scope_claim: get("sasl.oauthbearer.scope.claim.name").unwrap_or(defaults.scope_claim),
         sub_claim: get("sasl.oauthbearer.sub.claim.name").unwrap_or(defaults.sub_claim),
     };
+    // Kafka 4.4 refuses to start in these cases; earlier files are to start here.
+    if rules.audience.is_empty() && !rules.allows_any_audience {
+        tracing::warn!(
+            listener,
+            "only tokens without an audience are accepted: set sasl.oauthbearer.expected.audience, or \
+             sasl.oauthbearer.allow.unverified.audience=true"
+        );
+    }
+    if rules.issuer.is_none() && !is_true("sasl.oauthbearer.allow.unverified.issuer") {
+        tracing::warn!(
+            listener,
+            "tokens of every issuer with these keys are accepted: set sasl.oauthbearer.expected.issuer, or \
+             sasl.oauthbearer.allow.unverified.issuer=true"
+        );
+    }
     let settings = Settings { get: &get, jaas, proxy: &ProxySettings::of_process() };
     let keys = SigningKeys::new(&settings, rules, environment.clock.clone(), environment.blocking);
     Ok(Some(keys.map_err(|invalid| error(invalid.key, invalid.reason))?))

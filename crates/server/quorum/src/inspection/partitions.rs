@@ -52,8 +52,8 @@ pub(super) fn topic_id(disk: &Disk, partition: &Path) -> Option<Uuid> {
 /// Whether the metadata log is older than the partition and has since removed records before `shortened_at_ms`: then it
 /// contained the topic, and the topic was deleted. A disk that returns after a long time has such partitions.
 ///
-/// A partition's metadata file is written once, when the log is created, and `bootstrap.checkpoint` when the directory
-/// is formatted. A copy of either is younger, which proves nothing.
+/// The metadata file of a partition, also that of the metadata log, is written once, when the log is created, and
+/// `bootstrap.checkpoint`, if there is one, when the directory is formatted. A copy is younger, which proves nothing.
 pub(super) fn was_forgotten(
     disk: &Disk,
     metadata_directory: &Path,
@@ -61,7 +61,8 @@ pub(super) fn was_forgotten(
     shortened_at_ms: Option<i64>,
 ) -> bool {
     let written = |path: PathBuf| disk.modified_ms(&path).ok();
-    let formatted_at_ms = written(metadata_directory.join("bootstrap.checkpoint"));
+    let formatted_at_ms = written(metadata_directory.join("bootstrap.checkpoint"))
+        .or_else(|| written(metadata_directory.join(METADATA_LOG_DIRECTORY).join("partition.metadata")));
     let made_at_ms = written(partition.join("partition.metadata"));
     match (formatted_at_ms, made_at_ms, shortened_at_ms) {
         (Some(formatted), Some(made), Some(shortened)) => formatted <= made && made < shortened,
@@ -95,5 +96,7 @@ mod tests {
         let by_a_new_log =
             super::was_forgotten(&disk, Path::new("/new"), Path::new("/returned/t-0"), Some(300));
         assert!(!by_a_new_log, "it never knew the topic");
+        write("/newer/__cluster_metadata-0/partition.metadata", 100);
+        assert!(super::was_forgotten(&disk, Path::new("/newer"), Path::new("/returned/t-0"), Some(300)));
     }
 }

@@ -42,8 +42,8 @@ mod tests {
     }
 
     #[test]
-    fn every_metadata_version_from_3_9_on_is_followed() {
-        for served in 21..=MetadataVersion::LATEST_PRODUCTION.level() {
+    fn every_metadata_version_from_3_3_on_is_followed() {
+        for served in 7..=MetadataVersion::LATEST_PRODUCTION.level() {
             assert!(check_level("metadata.version", served).is_ok(), "{served}");
         }
         assert!(check_level("group.version", 0).is_ok() && check_level("of.the.future", 0).is_ok());
@@ -54,7 +54,7 @@ mod tests {
     fn a_level_that_is_too_new_is_refused_in_clear_words() {
         let newer = MetadataVersion::LATEST_PRODUCTION.level() + 1;
         let told = check_level("metadata.version", newer).expect_err("too new").to_string();
-        assert!(told.contains("metadata.version at level 31") && told.contains("7 to 30"), "{told}");
+        assert!(told.contains("metadata.version at level 34") && told.contains("7 to 33"), "{told}");
         let told = check_level("of.the.future", 1).expect_err("not known").to_string();
         assert!(told.contains("of.the.future at level 1") && told.contains("0 to 0"), "{told}");
     }

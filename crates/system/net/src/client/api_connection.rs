@@ -12,7 +12,7 @@ use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::api_versions_response::ApiVersionsResponse;
 use protocol::{Message, Reader, Request, Writer};
 use tokio::time::Instant;
-use types::ErrorCode;
+use types::{ErrorCode, NodeId};
 
 use super::{Connection, ConnectionError, ConnectionSettings, Connector, SaslLogin, Traffic};
 use crate::tls::TlsHandshakeError;
@@ -31,6 +31,15 @@ pub struct ApiConnectionSettings {
     pub connector: Connector,
     /// How this node authenticates, at listeners with SASL.
     pub login: Option<SaslLogin>,
+}
+
+/// The broker that a client expects at an address (KIP-1242).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExpectedBroker {
+    /// Its cluster.
+    pub cluster_id: String,
+    /// Its `node.id`.
+    pub node_id: NodeId,
 }
 
 /// Why a call got no answer. Error codes inside an answer are the caller's.
@@ -78,6 +87,12 @@ pub enum CallError {
         /// What it says, or why there was no login.
         reason: String,
     },
+    /// Another broker than the expected one listens at the address: the caller's metadata is outdated.
+    #[error("the broker at {address} is not the expected one")]
+    OtherBroker {
+        /// host:port.
+        address: String,
+    },
     /// This node and the other one have no version of the API in common.
     #[error("{address} and this node have no version of {api} in common")]
     UnsupportedApi {
@@ -117,6 +132,18 @@ impl ApiConnection {
     /// # Errors
     /// `Unreachable` and `TlsFailed` if the connection cannot be opened, and those of [`Self::call`].
     pub async fn open(address: &str, settings: &ApiConnectionSettings) -> Result<Self, CallError> {
+        Self::open_to(None, address, settings).await
+    }
+
+    /// As [`Self::open`]. Brokers since Kafka 4.4 compare themselves with `expected`.
+    ///
+    /// # Errors
+    /// `OtherBroker`, and those of [`Self::open`].
+    pub async fn open_to(
+        expected: Option<ExpectedBroker>,
+        address: &str,
+        settings: &ApiConnectionSettings,
+    ) -> Result<Self, CallError> {
         let refused = |reason| CallError::NotAuthenticated { address: address.to_owned(), reason };
         let login = match &settings.login {
             Some(login) => Some(login.begin().await.map_err(refused)?),
@@ -142,7 +169,7 @@ impl ApiConnection {
             given_up: AtomicBool::new(false),
             session_end: None,
         };
-        let served = this.ask_versions().await.map_err(|error| match error {
+        let served = this.ask_versions(expected).await.map_err(|error| match error {
             // Every broker answers the first request, unless it expects TLS.
             CallError::Disconnected { address, reason }
                 if matches!(this.connection.failure(), Some(ConnectionError::Closed))
@@ -189,6 +216,11 @@ impl ApiConnection {
     /// What went over the connection since the last call, the requests that opened it included.
     pub fn take_traffic(&self) -> Traffic {
         self.connection.take_traffic()
+    }
+
+    /// The newest version of an API that the node serves; `None` if it lacks the API.
+    pub fn newest_served(&self, api_key: i16) -> Option<i16> {
+        self.versions.get(&api_key).map(|(_, newest)| *newest)
     }
 
     /// The newest stable version of an API that both sides speak, no newer than `newest`.
@@ -272,15 +304,20 @@ impl ApiConnection {
     }
 
     /// A node that does not know our version of ApiVersions answers in the oldest one, with an error (KIP-511).
-    async fn ask_versions(&self) -> Result<ApiVersionsResponse, CallError> {
+    async fn ask_versions(&self, expected: Option<ExpectedBroker>) -> Result<ApiVersionsResponse, CallError> {
         let request = ApiVersionsRequest {
             client_software_name: "milena".to_owned(),
             client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
+            node_id: expected.as_ref().map_or(-1, |expected| expected.node_id.0),
+            cluster_id: expected.map(|expected| expected.cluster_id),
             ..ApiVersionsRequest::default()
         };
-        for version in [ApiVersionsRequest::MAX_VERSION, 3, 0] {
+        for version in [ApiVersionsRequest::MAX_VERSION, 4, 3, 0] {
             match self.call_at(&request, version).await {
                 Ok(served) if served.error_code == ErrorCode::None.code() => return Ok(served),
+                Ok(refusal) if refusal.error_code == ErrorCode::RebootstrapRequired.code() => {
+                    return Err(CallError::OtherBroker { address: self.address.clone() });
+                }
                 // What such an answer says at our version is in the oldest encoding.
                 Ok(_) | Err(CallError::Malformed { .. }) => {}
                 Err(error) => return Err(error),

@@ -10,7 +10,7 @@ mod error;
 mod patient_connector;
 mod sasl;
 
-pub use api_connection::{ApiConnection, ApiConnectionSettings, CallError};
+pub use api_connection::{ApiConnection, ApiConnectionSettings, CallError, ExpectedBroker};
 pub use connection::{Connection, ConnectionSettings, PendingResponse, Traffic};
 pub use connector::{Connector, OpeningStream, Stream, TlsConnector};
 pub use error::ConnectionError;

@@ -336,7 +336,7 @@ impl Cleaning {
         let retention = Retention {
             map: &self.map,
             producers: &self.producers,
-            end: self.range.first_uncleanable,
+            high_watermark: self.view.high_watermark,
             now_ms: self.now_ms,
             delete_retention_ms: config.delete_retention_ms,
             limits: limits::of_stored(&config),

@@ -28,8 +28,8 @@ pub(super) enum LastOfProducer {
 pub(super) struct Retention<'a> {
     pub(super) map: &'a OffsetMap,
     pub(super) producers: &'a BTreeMap<ProducerId, LastOfProducer>,
-    /// The batch that ends here stays, empty if necessary: it marks the end of the cleaned part.
-    pub(super) end: Offset,
+    /// The batch that ends here stays, empty if necessary: a new replica learns from it where the log ends.
+    pub(super) high_watermark: Offset,
     pub(super) now_ms: i64,
     /// `delete.retention.ms`.
     pub(super) delete_retention_ms: i64,
@@ -135,8 +135,8 @@ impl Retention<'_> {
 
     /// Whether a batch stays even without records.
     fn must_stay(&self, batch: &AnyBatch) -> bool {
-        let ends_the_round = batch.last_offset().plus(1) == self.end;
-        let AnyBatch::Batch(current) = batch else { return ends_the_round };
+        let is_last = batch.last_offset().plus(1) == self.high_watermark;
+        let AnyBatch::Batch(current) = batch else { return is_last };
         let header = current.header();
         let is_last_of_producer = match self.producers.get(&header.producer_id) {
             Some(LastOfProducer::Data(offset)) => header.last_offset() == *offset,
@@ -145,7 +145,7 @@ impl Retention<'_> {
             }
             None => false,
         };
-        ends_the_round || (header.has_producer_id() && is_last_of_producer)
+        is_last || (header.has_producer_id() && is_last_of_producer)
     }
 
     fn count(&self, batch: &AnyBatch) -> Result<Count, RecordError> {

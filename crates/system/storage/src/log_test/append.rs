@@ -132,6 +132,30 @@ fn epochs_are_written_down_with_the_first_flush_and_found_in_the_batches_until_t
 }
 
 #[test]
+fn the_limit_of_decompressed_records_holds_for_new_compressed_batches_only() {
+    let batch = |compression, value_bytes| {
+        let mut builder =
+            BatchBuilder::new(BatchOptions { compression, ..BatchOptions::default() }).expect("it exists");
+        builder.append(NOW_MS, Some(b"k"), Some(&vec![0; value_bytes]), &[]).expect("appended");
+        builder.build().expect("built").expect("not empty")
+    };
+    let (mut place, zstd) = (simulated(), Compression::Zstd { level: 1 });
+    let context = AppendContext::client(LeaderEpoch(0), NOW_MS);
+    let log = place.open();
+    log.append_as_leader(batch(zstd, 5_000), context).expect("there is no limit yet");
+    place.configure(|config| config.max_decompressed_message_bytes = 1_000);
+    log.update_config(place.options.config.clone());
+    // Eight bytes of the record are not its value.
+    log.append_as_leader(batch(zstd, 992), context).expect("it is at the limit");
+    let refused = log.append_as_leader(batch(zstd, 993), context);
+    let Err(AppendError::Invalid(ValidateError::Records(error))) = refused else { panic!("{refused:?}") };
+    assert!(matches!(error, record::RecordError::InvalidSize { size: 1_001, limit: 1_000 }), "{error:?}");
+    log.append_as_leader(batch(Compression::None, 5_000), context).expect("it is not compressed");
+    let found = log.find_offset(OffsetQuery::AtOrAfter(NOW_MS)).expect("what is stored stays readable");
+    assert_eq!(found.map(|found| found.offset), Some(Offset(0)));
+}
+
+#[test]
 fn a_record_that_no_cleaning_could_read_is_refused_where_logs_are_cleaned() {
     let mut place = simulated();
     let options = BatchOptions { compression: Compression::Zstd { level: 1 }, ..BatchOptions::default() };

@@ -222,7 +222,6 @@ impl TransactionalProducer {
             group_id: self.id.clone(),
             producer_id: producer.id,
             producer_epoch: producer.epoch,
-            generation_id: -1,
             topics: vec![TxnOffsetCommitRequestTopic {
                 name: TOPICS[0].to_owned(),
                 partitions: vec![TxnOffsetCommitRequestPartition {

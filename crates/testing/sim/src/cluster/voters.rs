@@ -9,7 +9,7 @@ use io::Disk;
 use protocol::Request;
 use protocol::messages::add_raft_voter_request::{AddRaftVoterRequest, Listener};
 use protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
-use quorum::format::{FormatOptions, NewQuorum, Voters, format_if_fresh};
+use quorum::format::{Bootstrap, FormatOptions, NewQuorum, Voters, format_if_fresh};
 use quorum::{Endpoints, ReplicaKey};
 use storage::log_dirs::DataDirectory;
 use tokio::time::sleep;
@@ -52,7 +52,7 @@ pub(super) fn format(cluster: &Cluster) {
             cluster_id: CLUSTER_ID.to_owned(),
             node_id: NodeId(id),
             quorum: NewQuorum::Voters(voters.clone()),
-            bootstrap_records: controller_node::default_records(),
+            bootstrap: Bootstrap::InSnapshot(controller_node::default_records()),
         };
         let directory = DataDirectory::lock(disk.clone(), Path::new("/data")).expect("the disk is empty");
         format_if_fresh(&disk, &mut [directory], &options, &cluster.entropy, BEGIN_MS)

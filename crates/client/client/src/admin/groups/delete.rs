@@ -27,6 +27,6 @@ impl Admin {
         let answer = self.ask_coordinator(group, &request, first_error).await?;
         let result = answer.results.into_iter().next();
         let result = result.ok_or_else(|| not_answered("DeleteGroups", group))?;
-        Ok(group_outcome(group, result.error_code, None, "DELETE"))
+        Ok(group_outcome(group, result.error_code, result.error_message, "DELETE"))
     }
 }

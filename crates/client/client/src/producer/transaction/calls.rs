@@ -19,6 +19,8 @@ use crate::find_coordinator::{self, CoordinatorKey};
 /// epoch increases with every transaction.
 const END_TXN_BEFORE_VERSION_2: i16 = 4;
 const TXN_OFFSET_COMMIT_BEFORE_VERSION_2: i16 = 4;
+/// Later versions need the ids of topics, which a producer does not have for those that its consumer reads.
+const TXN_OFFSET_COMMIT_WITH_NAMES: i16 = 5;
 
 impl TransactionMachine {
     /// The next request, if one is due. Its response must be passed to [`Self::handle`]. A transaction is not
@@ -158,14 +160,14 @@ impl TransactionMachine {
             group_id: group.group_id.clone(),
             producer_id,
             producer_epoch,
-            generation_id: group.generation_id,
+            generation_id_or_member_epoch: group.generation_id,
             member_id: group.member_id.clone(),
             group_instance_id: group.group_instance_id.clone(),
             topics: topics.collect(),
             ..TxnOffsetCommitRequest::default()
         };
         let newest = match self.is_version_2 {
-            true => TxnOffsetCommitRequest::MAX_VERSION,
+            true => TXN_OFFSET_COMMIT_WITH_NAMES,
             false => TXN_OFFSET_COMMIT_BEFORE_VERSION_2,
         };
         TransactionCall::CommitOffsets(coordinator.clone(), request, newest)

@@ -16,6 +16,8 @@ pub struct TokenRules {
     /// `expected.audience`: one of these has to be in `aud`. If it is empty, tokens with `aud` are refused, because they are
     /// for somebody.
     pub audience: Vec<String>,
+    /// `allow.unverified.audience`: if `audience` is empty, `aud` is ignored.
+    pub allows_any_audience: bool,
     /// `expected.issuer`.
     pub issuer: Option<String>,
     /// `clock.skew.seconds`.
@@ -30,6 +32,7 @@ impl Default for TokenRules {
     fn default() -> Self {
         Self {
             audience: Vec::new(),
+            allows_any_audience: false,
             issuer: None,
             clock_skew_s: 30,
             scope_claim: "scope".to_owned(),
@@ -110,11 +113,11 @@ impl TokenRules {
 
     /// Who made the token, and for whom.
     fn check_parties(&self, claims: &Claims) -> Result<(), TokenError> {
-        let audience = claims.texts("aud")?;
-        let is_for_us = match &audience {
-            None => self.audience.is_empty(),
-            Some(named) => named.iter().any(|name| self.audience.iter().any(|expected| expected == name)),
-        };
+        let is_for_us = (self.audience.is_empty() && self.allows_any_audience)
+            || match claims.texts("aud")? {
+                None => self.audience.is_empty(),
+                Some(named) => named.iter().any(|name| self.audience.iter().any(|expected| expected == name)),
+            };
         if !is_for_us {
             return Err(TokenError::Audience);
         }

@@ -39,7 +39,7 @@ fn at(claims: &str) -> String {
 }
 
 fn signed(settings: &str) -> SignedTokens {
-    let mut rules = TokenRules::default();
+    let mut rules = TokenRules { allows_any_audience: true, ..TokenRules::default() };
     match settings.split_once('=') {
         None => {}
         Some(("audience", value)) => rules.audience = value.split(',').map(str::to_owned).collect(),
@@ -50,6 +50,18 @@ fn signed(settings: &str) -> SignedTokens {
         Some((other, _)) => panic!("{other} is no setting"),
     }
     SignedTokens { rules, keys: Jwks::parse(KEYS.as_bytes()).expect("keys"), check: Arc::new(Signed) }
+}
+
+/// Kafka 4.4 does not start with such settings; 4.3 decides in this way.
+#[test]
+fn a_token_for_somebody_is_refused_if_no_audience_is_expected_or_waived() {
+    let tokens = SignedTokens { rules: TokenRules::default(), ..signed("") };
+    let verdict = |audience: &str| {
+        let claims = at(&format!(r#"{{"sub":"ann","iat":@-9,"exp":@99{audience}}}"#));
+        let token = format!("{}.{}.c2lnbmVk", url(r#"{"alg":"RS256","kid":"k"}"#), url(&claims));
+        tokens.validate(&token, NOW_S * 1000).map(drop)
+    };
+    assert_eq!([verdict(""), verdict(r#","aud":"kafka""#)], [Ok(()), Err(TokenError::Audience)]);
 }
 
 #[test]

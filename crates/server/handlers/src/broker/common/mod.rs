@@ -1,6 +1,7 @@
 //! What the handlers of several APIs of brokers share.
 
 pub(crate) mod auto_create_topics;
+pub(crate) mod commits;
 pub(crate) mod consumer_quota;
 pub(crate) mod doubled;
 pub(crate) mod errors;

@@ -31,6 +31,7 @@ pub(crate) fn all(request: &Request, refusal: Refusal) -> Handled {
         api::ADD_RAFT_VOTER => crate::controller::add_raft_voter::refuse(request, refusal),
         api::REMOVE_RAFT_VOTER => crate::controller::remove_raft_voter::refuse(request, refusal),
         api::UNREGISTER_BROKER => crate::controller::unregister_broker::refuse(request, refusal),
+        api::UNREGISTER_CONTROLLER => crate::controller::unregister_controller::refuse(request, refusal),
         key => Err(routes::unserved(key)),
     }
 }

@@ -1,0 +1,33 @@
+"""What Kafka 4.4 added to the answers of 4.3: it is taken out of Milena's answers before they are compared with 4.3's."""
+
+import re
+
+# The highest versions of APIs in 4.3, by key; None: it lacks the API.
+API_VERSIONS = {18: 4, 28: 5, 42: 2, 94: None}
+FEATURE_LEVELS = {"metadata.version": 30, "share.version": 1}
+SETTINGS = re.compile(
+    r"errors\.deadletterqueue\..*|max\.decompressed\.message\.bytes|(log\.)?remote\.copy\.lag\..*"
+    r"|sasl\.oauthbearer\.allow\.unverified\..*|(group\.)?streams\.(assignor\.name|assignors|rack\..*|topology\..*)"
+)
+
+
+def without_additions(api: str, answer: object) -> object:
+    """The answer of a node of 4.4 to a request of this API, as one of 4.3 would give it."""
+    if isinstance(answer, list):
+        return [without_additions(api, each) for each in answer if not is_added(api, each)]
+    if not isinstance(answer, dict):
+        return answer
+    earlier = {key: without_additions(api, value) for key, value in answer.items()}
+    if api == "API_VERSIONS" and "maxVersion" in earlier:
+        highest = API_VERSIONS.get(earlier.get("apiKey")) or FEATURE_LEVELS.get(earlier.get("name"))
+        earlier["maxVersion"] = highest or earlier["maxVersion"]
+    return earlier
+
+
+def is_added(api: str, entry: object) -> bool:
+    """Whether an entry of a list is an API or a setting that 4.3 does not have."""
+    if not isinstance(entry, dict):
+        return False
+    if api == "API_VERSIONS":
+        return API_VERSIONS.get(entry.get("apiKey"), 0) is None
+    return api in ("DESCRIBE_CONFIGS", "CREATE_TOPICS") and SETTINGS.fullmatch(str(entry.get("name"))) is not None
