@@ -73,6 +73,7 @@ SUITES = [
     "cluster_switched",
     "cluster_migrated",
     "cluster_upgraded",
+    "kafka_releases",
     "cluster_flights",
     "cluster_disks",
     "cluster_power",

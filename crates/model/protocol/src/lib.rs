@@ -16,6 +16,7 @@ mod error_counts;
 mod field_value;
 pub mod frame;
 mod message;
+mod older_nodes;
 mod reader;
 mod records_field;
 mod tagged_fields;

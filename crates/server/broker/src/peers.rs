@@ -52,11 +52,29 @@ impl Peers {
         node: NodeId,
         request: &R,
     ) -> Result<R::Response, CallError> {
+        self.call_since(R::MIN_VERSION, image, node, request).await
+    }
+
+    /// As [`Self::call`], for a request that needs the version `oldest` or a newer one.
+    ///
+    /// # Errors
+    /// `UnsupportedApi` if the broker serves none of them, and those of [`Self::call`].
+    pub async fn call_since<R: Request>(
+        &self,
+        oldest: i16,
+        image: &MetadataImage,
+        node: NodeId,
+        request: &R,
+    ) -> Result<R::Response, CallError> {
         let address = self.address(image, node).ok_or_else(|| CallError::Unreachable {
             address: format!("broker {node}"),
             reason: format!("it has no listener {}", self.listener),
         })?;
-        self.connection(node, &address).await?.call(request).await
+        let connection = self.connection(node, &address).await?;
+        match connection.version::<R>(R::MAX_VERSION)? {
+            version if version < oldest => Err(CallError::UnsupportedApi { address, api: R::API }),
+            version => connection.call_at(request, version).await,
+        }
     }
 
     async fn connection(&self, node: NodeId, address: &str) -> Result<Arc<ApiConnection>, CallError> {

@@ -257,7 +257,9 @@ impl ControllerChannel {
         address: &str,
         request: &R,
     ) -> Result<R::Response, CallError> {
-        self.connection(by, address).await?.call(request).await
+        let connection = self.connection(by, address).await?;
+        let version = connection.version::<R>(R::MAX_VERSION)?;
+        connection.call_at(request.converted(version).as_ref().unwrap_or(request), version).await
     }
 
     fn active(&self) -> Option<Active> {

@@ -18,14 +18,23 @@ use types::ErrorCode;
 pub trait ControllerRequest: Request {
     /// The error of the whole response.
     fn error(response: &Self::Response) -> ErrorCode;
+
+    /// What is sent in its place to a controller whose newest version is `version`; `None`: the request as it is.
+    fn converted(&self, _version: i16) -> Option<Self> {
+        None
+    }
 }
 
 macro_rules! controller_requests {
-    ($($request:ident),+ $(,)?) => {
+    ($($request:ident $(by $convert:ident)?),+ $(,)?) => {
         $(impl ControllerRequest for $request {
             fn error(response: &Self::Response) -> ErrorCode {
                 ErrorCode::from_code(response.error_code).unwrap_or(ErrorCode::UnknownServerError)
             }
+
+            $(fn converted(&self, version: i16) -> Option<Self> {
+                (version < Self::MAX_VERSION).then(|| self.clone().$convert(version))
+            })?
         })+
     };
 }
@@ -33,10 +42,10 @@ macro_rules! controller_requests {
 controller_requests! {
     AllocateProducerIdsRequest,
     AlterPartitionReassignmentsRequest,
-    AlterPartitionRequest,
+    AlterPartitionRequest by in_version,
     AssignReplicasToDirsRequest,
     BrokerHeartbeatRequest,
-    BrokerRegistrationRequest,
+    BrokerRegistrationRequest by in_version,
     ControllerRegistrationRequest,
     ElectLeadersRequest,
     EnvelopeRequest,

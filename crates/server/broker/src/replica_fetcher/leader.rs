@@ -71,7 +71,7 @@ impl Leader {
             let address = connection.address().to_owned();
             return Err(CallError::UnsupportedApi { address, api: FetchRequest::API }.into());
         }
-        let response = connection.call_at(&request, version).await?;
+        let response = connection.call_at(&request.in_version(version), version).await?;
         match error_code(response.error_code) {
             ErrorCode::None => {}
             ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch if is_in_session => {}

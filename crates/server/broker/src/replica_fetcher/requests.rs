@@ -11,9 +11,8 @@ use types::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, Offset, TopicPartition}
 
 use super::leader::Asked;
 
-/// First version that names topics by id and carries the broker's epoch (KIP-516, KIP-903). Every broker of a cluster
-/// with a supported `metadata.version` speaks it.
-pub(super) const FETCH_VERSION_MIN: i16 = 15;
+/// First version that names topics by id (KIP-516). Every broker of a cluster with a supported `metadata.version` speaks it.
+pub(super) const FETCH_VERSION_MIN: i16 = 13;
 
 /// The end of the log in ListOffsets. Replicas receive the log end offset, consumers the high watermark.
 pub(super) const LATEST: i64 = -1;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use coordinator::Unavailable;
 use metadata::MetadataImage;
+use net::client::CallError;
 use protocol::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnRequest, AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
@@ -13,6 +14,8 @@ use transaction_coordinator::{Producer, TransactionError};
 use types::{ErrorCode, NodeId, TopicPartition};
 
 use super::{Joining, TransactionVerifier, VerificationError};
+
+const VERSION_OF_BROKERS: i16 = 4;
 
 impl TransactionVerifier {
     /// Asks the broker `coordinator` whether each of the partitions is in the transaction, or makes them join it.
@@ -26,8 +29,10 @@ impl TransactionVerifier {
         joining: Joining,
     ) -> Result<Vec<bool>, VerificationError> {
         let request = request(transactional_id, producer, names, joining);
-        match self.peers.call(image, coordinator, &request).await {
+        match self.peers.call_since(VERSION_OF_BROKERS, image, coordinator, &request).await {
             Ok(response) => verified(&response, transactional_id, names),
+            // Before Kafka 3.6 a coordinator cannot be asked, and no broker verifies (KIP-890).
+            Err(CallError::UnsupportedApi { .. }) if joining == Joining::Never => Ok(vec![true; names.len()]),
             Err(error) => {
                 tracing::debug!(transactional_id, %coordinator, %error, "a transaction is not verified now");
                 Err(Unavailable::NotAvailable.into())

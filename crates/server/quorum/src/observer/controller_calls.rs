@@ -7,6 +7,7 @@ use std::time::Duration;
 use net::client::{
     ApiConnection, ApiConnectionSettings, CallError, ConnectionSettings, Connector, SaslLogin,
 };
+use protocol::messages::fetch_request::FetchRequest;
 use raft::{Endpoint, QuorumRequest, QuorumResponse};
 use types::NodeId;
 
@@ -67,7 +68,10 @@ impl ControllerCalls {
 
 async fn call(connection: &ApiConnection, request: QuorumRequest) -> Result<QuorumResponse, CallError> {
     Ok(match request {
-        QuorumRequest::Fetch(request) => QuorumResponse::Fetch(connection.call(&request).await?),
+        QuorumRequest::Fetch(request) => {
+            let version = connection.version::<FetchRequest>(i16::MAX)?;
+            QuorumResponse::Fetch(connection.call_at(&request.in_version(version), version).await?)
+        }
         QuorumRequest::FetchSnapshot(request) => {
             QuorumResponse::FetchSnapshot(connection.call(&request).await?)
         }
