@@ -30,6 +30,11 @@ pub trait Cluster: fmt::Debug + Send + Sync {
 
     /// The settings of a group of the consumer protocol: the group's own override the broker's.
     fn consumer_group_settings(&self, group_id: &str) -> ConsumerGroupSettings;
+
+    /// Whether every broker reads committed offsets with tagged fields (KIP-915). Kafka 3.3 loses all groups of a log with one.
+    fn has_flexible_offset_records(&self) -> bool {
+        true
+    }
 }
 
 /// A topic, with the properties that matter to its consumers.

@@ -56,6 +56,11 @@ impl MetadataVersion {
         RECORDS_CHANGED_AT.iter().any(|level| older.0 < *level && *level <= self.0)
     }
 
+    /// All brokers read committed offsets with tagged fields (KIP-915).
+    pub const fn has_flexible_offset_records(self) -> bool {
+        self.0 >= 9
+    }
+
     /// Records may be put into a transaction of the metadata log (KIP-868).
     pub const fn has_transactions(self) -> bool {
         self.0 >= 13

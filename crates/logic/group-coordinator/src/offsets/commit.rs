@@ -54,6 +54,7 @@ impl Accepted {
         now: Now,
     ) -> Self {
         let metadata_max = groups.settings.offset_metadata_bytes_max;
+        let is_flexible = groups.topics.cluster().has_flexible_offset_records();
         let mut accepted = Self {
             records: Vec::with_capacity(offsets.len()),
             kept: Vec::with_capacity(offsets.len()),
@@ -70,7 +71,7 @@ impl Accepted {
             let committed_at_ms = now.clock_ms;
             let value =
                 CommittedOffset { offset, leader_epoch, metadata, committed_at_ms, expires_at_ms, topic_id };
-            accepted.records.push(offset_commit_record(group_id, &partition, &value));
+            accepted.records.push(offset_commit_record(group_id, &partition, &value, is_flexible));
             accepted.kept.push((partition.clone(), value));
             accepted.told.push(CommittedPartition { partition, error: None });
         }

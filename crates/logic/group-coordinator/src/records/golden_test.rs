@@ -109,7 +109,11 @@ fn offsets_are_read_at_every_version_and_written_as_kafka_writes_them() {
         versions[version] += 1;
         // Kafka writes these two: version 1 if the offset has its own expiry time.
         if is_of_today && version == if expected.expires_at_ms.is_some() { 1 } else { 4 } {
-            assert_eq!(offset_commit_record(&text(group_id), &partition, &expected), record, "{columns:?}");
+            assert_eq!(
+                offset_commit_record(&text(group_id), &partition, &expected, true),
+                record,
+                "{columns:?}"
+            );
             written_again += 1;
         }
     }

@@ -1,8 +1,8 @@
 //! OffsetCommit: a committed offset in the log.
 //!
-//! Written at version 4, or at 1 if the commit has its own expiry time, as in Kafka. Read at 0 to 4, and with the key
-//! of Kafka before 0.9 (type 0), whose values Kafka 4.4 only reads at version 0. 1 has the expiry time, 3 the leader
-//! epoch (KIP-320), 4 the topic's id.
+//! Written at version 4, or at 1 if the commit has its own expiry time, as in Kafka; at 3 while brokers may not read 4.
+//! Read at 0 to 4, and with the key of Kafka before 0.9 (type 0), whose values Kafka 4.4 only reads at version 0. 1 has the
+//! expiry time, 3 the leader epoch (KIP-320), 4 the topic's id.
 
 use bytes::Bytes;
 use coordinator::{CoordinatorRecord, MalformedRecord};
@@ -18,6 +18,8 @@ const KIND: &str = "OffsetCommit";
 /// The start of keys of the older type.
 const OLD_KEY: [u8; 2] = [0, 0];
 const VALUE_VERSION: i16 = 4;
+/// The last version without tagged fields.
+const VALUE_VERSION_RIGID: i16 = 3;
 /// The only version with an expiry time.
 const VALUE_VERSION_WITH_END: i16 = 1;
 /// An unknown leader epoch or time.
@@ -50,13 +52,18 @@ pub(crate) fn read_offset_commit_value(
     })
 }
 
-/// The record of an offset.
+/// The record of an offset. Only a flexible one has the topic's id.
 pub(crate) fn offset_commit_record(
     group_id: &str,
     partition: &TopicPartition,
     committed: &CommittedOffset,
+    is_flexible: bool,
 ) -> CoordinatorRecord {
-    let version = if committed.expires_at_ms.is_some() { VALUE_VERSION_WITH_END } else { VALUE_VERSION };
+    let version = match committed.expires_at_ms {
+        Some(_) => VALUE_VERSION_WITH_END,
+        None if is_flexible => VALUE_VERSION,
+        None => VALUE_VERSION_RIGID,
+    };
     let value = OffsetCommitValue {
         offset: committed.offset.0,
         leader_epoch: committed.leader_epoch.map_or(-1, |epoch| epoch.0),
@@ -105,7 +112,7 @@ mod tests {
     #[test]
     fn what_is_written_is_read() {
         let partition = TopicPartition::new("topic", 3);
-        let record = offset_commit_record("g", &partition, &committed());
+        let record = offset_commit_record("g", &partition, &committed(), true);
         let key = read_offset_commit_key(&record.key).expect("a key");
         assert_eq!((&*key.group, &*key.topic, key.partition), ("g", "topic", 3));
         let value = record.value.expect("a value");
@@ -115,10 +122,19 @@ mod tests {
     #[test]
     fn an_offset_with_an_end_of_its_own_keeps_it_and_not_its_epoch() {
         let ending = CommittedOffset { expires_at_ms: Some(9), ..committed() };
-        let record = offset_commit_record("g", &TopicPartition::new("topic", 3), &ending);
+        let record = offset_commit_record("g", &TopicPartition::new("topic", 3), &ending, true);
         let value = record.value.expect("a value");
         let read = read_offset_commit_value(&record.key, &value).expect("a value");
         assert_eq!(read, CommittedOffset { leader_epoch: None, topic_id: None, ..ending });
+    }
+
+    #[test]
+    fn for_older_brokers_an_offset_has_version_3() {
+        let record = offset_commit_record("g", &TopicPartition::new("topic", 3), &committed(), false);
+        let value = record.value.expect("a value");
+        assert_eq!(value[..2], [0, 3]);
+        let read = read_offset_commit_value(&record.key, &value);
+        assert_eq!(read, Ok(CommittedOffset { topic_id: None, ..committed() }));
     }
 
     #[test]

@@ -83,6 +83,10 @@ impl Cluster for BrokerCluster {
         let own = self.image.configs.of(&resource);
         if own.is_empty() { self.defaults } else { self.resolve(own) }
     }
+
+    fn has_flexible_offset_records(&self) -> bool {
+        self.image.metadata_version().has_flexible_offset_records()
+    }
 }
 
 pub(super) fn changed_name(change: &TopicChange) -> TopicName {
