@@ -24,6 +24,13 @@ def without_additions(api: str, answer: object) -> object:
     return earlier
 
 
+def without_printed_additions(printed: str) -> str:
+    """What Kafka's commands print, without added settings, APIs with added versions, and the highest levels that have risen."""
+    printed = re.sub(rf"(?m)^\s*({SETTINGS.pattern})=.*\n", "", printed)
+    printed = re.sub(rf"(?m)^\t\w+\(({'|'.join(map(str, API_VERSIONS))})\): .*\n", "", printed)
+    return re.sub(rf"(Feature: ({'|'.join(FEATURE_LEVELS)}) .*SupportedMaxVersion: ).*(?=Finalized)", r"\1LEVEL ", printed)
+
+
 def is_added(api: str, entry: object) -> bool:
     """Whether an entry of a list is an API or a setting that 4.3 does not have."""
     if not isinstance(entry, dict):

@@ -6,7 +6,7 @@ Lines are compared in sorted order, for the tools print what they keep in hash m
 import re
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import kafka
+from harness import kafka, later_release
 from harness.checks import equal
 
 
@@ -35,6 +35,8 @@ class SideBySide:
 
 def masked(text, node):
     """Text without what differs from run to run: addresses, topic ids, times, stack traces and log lines."""
+    if kafka.VERSION != kafka.NEWEST:
+        text = later_release.without_printed_additions(text)
     text = kafka.sorted_settings(text.replace(node.bootstrap, "SERVER"))
     text = re.sub(r"TopicId: \S{22}", "TopicId: ID", text)
     text = re.sub(r"CreateTime:\d+", "CreateTime:TIME", text)

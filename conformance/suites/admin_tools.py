@@ -8,7 +8,7 @@ import json
 import re
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import kafka, processes
+from harness import kafka, later_release, processes
 from harness.checks import case, equal, true
 from harness.clusters import random_id
 
@@ -90,6 +90,8 @@ def output(node, tool, arguments, stdin):
         .replace(str(node.data), "DATA")
         .replace(str(node.scratch), "SCRATCH")
     )
+    if kafka.VERSION != kafka.NEWEST:
+        text = later_release.without_printed_additions(text)
     return re.sub(r"\[20\d\d-[^\]]*\] ", "", text)
 
 

@@ -24,4 +24,17 @@ def large_deletions(question, found, expected):
     return question[2] == "of more than a batch"
 
 
-DIFFERENCES = [("large-deletions", large_deletions)]
+def later_epochs(question: tuple, found: object, expected: object) -> bool:
+    """Since Kafka 4.4 a change of the assignor begins an epoch, and a group that becomes empty gets its assignment at once."""
+    if kafka.VERSION == kafka.NEWEST or not question[0].startswith("CONSUMER_GROUP_"):
+        return False
+    if question[2] in ("empty", "static, gone"):
+        epochs = ["assignmentEpoch"]
+    elif question[2] in ("uniform", "no word of it", "range, again", "of three"):
+        epochs = ["assignmentEpoch", "groupEpoch", "memberEpoch"]
+    else:
+        return False
+    return wire.without(found, *epochs) == wire.without(expected, *epochs)
+
+
+DIFFERENCES = [("large-deletions", large_deletions), ("later-release", later_epochs)]
