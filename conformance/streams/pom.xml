@@ -39,6 +39,32 @@
       <version>1.7.36</version>
     </dependency>
   </dependencies>
+  <profiles>
+    <!-- Since 4.4 the drivers of the tests are in jars of their own. -->
+    <profile>
+      <id>fixtures</id>
+      <activation>
+        <property>
+          <name>oracle.version</name>
+          <value>!4.3.1</value>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-streams</artifactId>
+          <version>${oracle.version}</version>
+          <classifier>test-fixtures</classifier>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-clients</artifactId>
+          <version>${oracle.version}</version>
+          <classifier>test-fixtures</classifier>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
   <build>
     <directory>${built}</directory>
     <plugins>
