@@ -28,17 +28,24 @@ pub fn write(disk: &Disk, data_directory: &Path, values: &[Bytes], now_ms: i64) 
     Ok(())
 }
 
-/// Reads the records of a data directory; `None` if it has none: then the cluster starts with the defaults.
+/// Removes `bootstrap.checkpoint` of a data directory, if there is one. The caller syncs the directory.
+pub(crate) fn remove(disk: &Disk, data_directory: &Path) -> std::io::Result<()> {
+    let path = data_directory.join(NAME);
+    if disk.exists(&path) { disk.remove_file(&path) } else { Ok(()) }
+}
+
+/// Reads the records of a data directory; `None` if it has none: then the cluster starts with the defaults. The file overrides
+/// the snapshot: scripts write their own one after they have formatted the directory.
 ///
 /// # Errors
 /// If their file cannot be read or is damaged.
 pub fn read(disk: &Disk, data_directory: &Path) -> Result<Option<Vec<Bytes>>, SnapshotError> {
+    if let Some(values) = read_file(disk, data_directory)? {
+        return Ok(Some(values));
+    }
     let first_snapshot =
         Snapshot::path(&data_directory.join(METADATA_LOG_DIRECTORY), OffsetAndEpoch::default());
-    match values(disk, first_snapshot)? {
-        Some(values) if !values.is_empty() => Ok(Some(values)),
-        _ => read_file(disk, data_directory),
-    }
+    Ok(values(disk, first_snapshot)?.filter(|values| !values.is_empty()))
 }
 
 /// Reads only `bootstrap.checkpoint`; `None` if there is none.

@@ -174,6 +174,10 @@ pub fn format_fresh(
         if !in_file.is_empty() {
             bootstrap_file::write(disk, &path, &in_file, now_ms).map_err(failed(path.clone()))?;
         }
+        if index == 0 && !in_snapshot.is_empty() {
+            // One that is left of an earlier cluster would override the snapshot.
+            bootstrap_file::remove(disk, &path).map_err(failed(path.clone()))?;
+        }
         if index == 0 && (voters.is_some() || !in_snapshot.is_empty()) {
             let log_directory = path.join(METADATA_LOG_DIRECTORY);
             write_first_snapshot(disk, &log_directory, &options.quorum, voters, &in_snapshot, now_ms)

@@ -165,6 +165,19 @@ fn since_kafka_4_4_the_first_records_are_in_the_first_snapshot_and_not_committed
 }
 
 #[test]
+fn a_bootstrap_file_overrides_the_first_snapshot_unless_it_is_older() {
+    let (disk, directory) = (Disk::Simulated(SimulatedDisk::default()), Path::new("/a"));
+    let own = vec![bytes::Bytes::from_static(b"of a script")];
+    disk.create_directory(directory).expect("created");
+    bootstrap_file::write(&disk, directory, &own, 0).expect("written");
+    let bootstrap = Bootstrap::InSnapshot(controller::bootstrap::default_records());
+    assert!(format(&disk, &["/a"], &FormatOptions { bootstrap, ..options() }).expect("formatted"));
+    assert_eq!(bootstrap_file::read(&disk, directory).expect("readable"), Some(snapshot(OF_4_4).values));
+    bootstrap_file::write(&disk, directory, &own, 0).expect("written");
+    assert_eq!(bootstrap_file::read(&disk, directory).expect("readable"), Some(own));
+}
+
+#[test]
 fn a_static_quorum_leaves_no_voters() {
     let disk = Disk::Simulated(SimulatedDisk::default());
     let options = FormatOptions { quorum: NewQuorum::Static, ..options() };
