@@ -15,7 +15,7 @@ const SERVERS: &str = "bootstrap.servers";
 /// left out.
 pub(crate) fn read(path: Option<&Path>, kind: ClientKind) -> Result<Vec<(String, String)>, Failure> {
     // The id comes from the command.
-    let is_ours = |key: &str| [SERVERS, "client.id"].contains(&key);
+    let is_ours = |key: &str| [SERVERS, "bootstrap.controllers", "client.id"].contains(&key);
     let mut settings = path.map(all).transpose()?.unwrap_or_default();
     settings.retain(|(key, value)| !is_ours(key) && is_for(kind, key, value));
     Ok(settings)
@@ -33,11 +33,26 @@ fn all(path: &Path) -> Result<Vec<(String, String)>, Failure> {
         Failure::usage("setting", format!("cannot read the settings in {}: {error}", path.display()))
     };
     let bytes = std::fs::read(path).map_err(|error| unreadable(&error))?;
-    let mut properties = Properties::parse(&bytes).map_err(|error| unreadable(&error))?;
+    let properties = Properties::parse(&bytes).map_err(|error| unreadable(&error))?;
+    resolved(properties).map_err(|error| unreadable(&error))
+}
+
+/// The settings for a client of this kind, of all that a command has collected.
+///
+/// # Errors
+/// If a value cannot be fetched from its provider, or a key of librdkafka has no counterpart.
+pub fn of_kind(properties: Properties, kind: ClientKind) -> Result<Vec<(String, String)>, String> {
+    let mut settings = resolved(properties)?;
+    settings.retain(|(key, value)| is_for(kind, key, value));
+    Ok(settings)
+}
+
+/// With the values of providers, and by the names of Kafka's clients.
+fn resolved(mut properties: Properties) -> Result<Vec<(String, String)>, String> {
     config_providers::resolve(&mut properties, &std::env::vars_os().collect())
-        .map_err(|error| unreadable(&error))?;
+        .map_err(|error| error.to_string())?;
     let settings = properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
-    librdkafka::renamed(settings).map_err(|error| unreadable(&error))
+    librdkafka::renamed(settings).map_err(|error| error.to_string())
 }
 
 /// Whether a client of this kind gets the setting. The file may be that of an application: what only its other clients, its

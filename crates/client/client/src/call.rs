@@ -3,6 +3,7 @@
 use protocol::Request;
 use protocol::messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 use protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnRequest;
+use protocol::messages::add_raft_voter_request::AddRaftVoterRequest;
 use protocol::messages::alter_client_quotas_request::AlterClientQuotasRequest;
 use protocol::messages::alter_partition_reassignments_request::AlterPartitionReassignmentsRequest;
 use protocol::messages::alter_user_scram_credentials_request::AlterUserScramCredentialsRequest;
@@ -47,6 +48,7 @@ use protocol::messages::offset_delete_request::OffsetDeleteRequest;
 use protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest;
 use protocol::messages::produce_request::ProduceRequest;
+use protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
 use protocol::messages::sync_group_request::SyncGroupRequest;
 use protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
 use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
@@ -129,6 +131,8 @@ calls! {
     UpdateFeaturesRequest,
     DescribeClusterRequest,
     DescribeProducersRequest,
+    AddRaftVoterRequest,
+    RemoveRaftVoterRequest,
     UnregisterBrokerRequest throttled since 0,
     UnregisterControllerRequest throttled since 0,
     ConsumerGroupHeartbeatRequest,

@@ -56,6 +56,9 @@ pub struct ClientConfig {
     /// How long a call waits for the metadata of a topic: `max.block.ms` of producers,
     /// `default.api.timeout.ms` of other clients. Default: 60 seconds.
     pub metadata_timeout: Duration,
+    /// Whether `bootstrap_servers` are those of `bootstrap.controllers`: the client then talks to controllers only
+    /// (KIP-919).
+    pub(crate) asks_controllers: bool,
     /// TLS and SASL.
     pub(crate) security: ClientSecurity,
     /// Varies retry pauses and the choice of brokers between clients; `None`: there is no variation.
@@ -112,6 +115,7 @@ impl ClientConfig {
             connection_setup_timeout: Duration::from_secs(10),
             connections_max_idle: Some(Duration::from_secs(540)),
             metadata_timeout: Duration::from_secs(60),
+            asks_controllers: false,
             security: ClientSecurity::default(),
             entropy: io::Entropy::from_system().ok(),
         }

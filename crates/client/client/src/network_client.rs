@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use net::client::ExpectedBroker;
 use protocol::Request;
+use protocol::messages::describe_cluster_request::DescribeClusterRequest;
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use protocol::messages::metadata_response::MetadataResponse;
 use tokio::sync::OnceCell;
@@ -20,8 +21,12 @@ use crate::connections::Connections;
 use crate::error::{ClientError, error_code};
 use crate::first_connection;
 use crate::leader_hints::LeaderHints;
-use crate::metadata::{ClusterMetadata, TopicMetadata};
+use crate::metadata::{self, ClusterMetadata, TopicMetadata};
 use crate::retry_timer::RetryTimer;
+
+/// The field `endpoint_type` of DescribeCluster.
+pub(crate) const OF_BROKERS: i8 = 1;
+pub(crate) const OF_CONTROLLERS: i8 = 2;
 
 /// A client of a cluster, which producers, consumers and admin clients use. It is cheap to clone; clones
 /// share connections and metadata.
@@ -259,6 +264,9 @@ impl NetworkClient {
         topics: Option<Vec<MetadataRequestTopic>>,
         auto_create: AutoCreate,
     ) -> Result<(Vec<TopicName>, Vec<(TopicName, ErrorCode)>), ClientError> {
+        if self.config().asks_controllers && topics.as_ref().is_some_and(Vec::is_empty) {
+            return self.refresh_controllers().await.map(|_| (Vec::new(), Vec::new()));
+        }
         let request = MetadataRequest {
             topics,
             allow_auto_topic_creation: auto_create == AutoCreate::Allowed,
@@ -284,6 +292,25 @@ impl NetworkClient {
         let errors = Arc::make_mut(&mut metadata).update(response, Instant::now());
         self.shared.metadata.version.fetch_add(1, Ordering::Release);
         Ok((names, errors))
+    }
+
+    /// Learns the controllers, which take the place of brokers in the metadata (KIP-919). Returns the active one, if
+    /// there is one.
+    pub(crate) async fn refresh_controllers(&self) -> Result<Option<NodeId>, ClientError> {
+        let request = DescribeClusterRequest { endpoint_type: OF_CONTROLLERS, ..Default::default() };
+        let response = self.call_any(&request).await?;
+        let code = error_code(response.error_code);
+        if code != ErrorCode::None {
+            let subject = DescribeClusterRequest::API.to_owned();
+            return Err(ClientError::Topic { subject, code, message: response.error_message });
+        }
+        let nodes = response.brokers.iter();
+        let nodes = nodes.map(|node| (NodeId(node.broker_id), metadata::address(&node.host, node.port)));
+        let mut known = self.shared.metadata.lock();
+        let known = Arc::make_mut(&mut known);
+        (known.nodes, known.cluster_id) = (nodes.collect(), Some(response.cluster_id));
+        self.shared.metadata.version.fetch_add(1, Ordering::Release);
+        Ok(Some(NodeId(response.controller_id)).filter(|active| known.nodes.contains_key(active)))
     }
 
     /// Updates the metadata with the new leaders in a response.

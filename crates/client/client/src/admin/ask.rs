@@ -18,7 +18,8 @@ pub(crate) const RESTART_TIME: Duration = Duration::from_secs(1);
 /// The broker that a request is sent to.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Target {
-    /// Any broker. This includes changes: brokers forward them to the controller (KIP-590).
+    /// Any broker. This includes changes: brokers forward them to the controller (KIP-590). With
+    /// `bootstrap.controllers`, the active controller.
     Any,
     /// This broker, because no other one can answer the request.
     Node(NodeId),
@@ -136,6 +137,12 @@ impl Admin {
     ) -> Result<R::Response, ClientError> {
         let asking = async {
             match whom {
+                Target::Any if self.client.config().asks_controllers => {
+                    match self.client.refresh_controllers().await? {
+                        Some(active) => self.client.node(active).await?.call(request, R::MAX_VERSION).await,
+                        None => self.client.call_any(request).await,
+                    }
+                }
                 Target::Any => self.client.call_any(request).await,
                 Target::Node(node) => {
                     if !self.client.snapshot().nodes.contains_key(&node) {

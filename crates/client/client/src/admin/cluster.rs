@@ -8,6 +8,7 @@ use super::ask::Target;
 use super::{Admin, whole};
 use crate::error::ClientError;
 use crate::metadata;
+use crate::network_client::{OF_BROKERS, OF_CONTROLLERS};
 
 /// A cluster and its brokers.
 ///
@@ -59,7 +60,7 @@ pub enum FencedBrokers {
 }
 
 impl Admin {
-    /// Describes the cluster.
+    /// Describes the cluster. With `bootstrap.controllers`, its nodes are the controllers (KIP-919).
     ///
     /// ```
     /// # use client as milena_client;
@@ -81,8 +82,9 @@ impl Admin {
     /// # Errors
     /// If no broker answers; CLUSTER_AUTHORIZATION_FAILED.
     pub async fn describe_cluster(&self, fenced: FencedBrokers) -> Result<ClusterDescription, ClientError> {
+        let endpoint_type = if self.client.config().asks_controllers { OF_CONTROLLERS } else { OF_BROKERS };
         let request = |fenced| DescribeClusterRequest {
-            endpoint_type: 1,
+            endpoint_type,
             include_fenced_brokers: fenced == FencedBrokers::Included,
             ..DescribeClusterRequest::default()
         };

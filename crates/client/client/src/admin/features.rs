@@ -5,10 +5,25 @@ use std::collections::BTreeMap;
 use protocol::Request;
 use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
+use types::NodeId;
 
 use super::ask::Target;
 use super::{Admin, Effect, Outcomes, outcome};
 use crate::error::{ClientError, error_code};
+
+/// What a node supports.
+///
+/// Example: [`Admin::describe_versions`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NodeVersions {
+    /// The lowest and the highest version of each API, by its key.
+    pub apis: BTreeMap<i16, (i16, i16)>,
+    /// The features, by name.
+    pub features: BTreeMap<String, FeatureDescription>,
+    /// The offset in the metadata log at which the finalized levels hold; `None` if the node knows none yet.
+    pub features_epoch: Option<i64>,
+}
 
 /// The levels of a feature.
 ///
@@ -68,12 +83,37 @@ impl Admin {
     /// # Errors
     /// If no broker answers.
     pub async fn describe_features(&self) -> Result<BTreeMap<String, FeatureDescription>, ClientError> {
+        Ok(self.describe_versions(None).await?.features)
+    }
+
+    /// Returns the API versions and the features of a node; `None`: of any.
+    ///
+    /// ```
+    /// # use client as milena_client;
+    /// use milena_client::admin::Admin;
+    ///
+    /// #[tokio::main]
+    /// async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    ///     let servers = "localhost:9092";
+    ///     # let node = embedded::Milena::builder().start()?;
+    ///     # let servers = node.bootstrap();
+    ///     let admin = Admin::builder(servers).build()?;
+    ///     let versions = admin.describe_versions(None).await?;
+    ///     println!("Fetch: {:?}", versions.apis.get(&1));
+    ///     Ok(())
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    /// If the node does not answer.
+    pub async fn describe_versions(&self, node: Option<NodeId>) -> Result<NodeVersions, ClientError> {
         let request = ApiVersionsRequest {
             client_software_name: "milena".to_owned(),
             client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
             ..ApiVersionsRequest::default()
         };
-        let answer = self.ask(Target::Any, &request, |answer| answer.error_code).await?;
+        let answer =
+            self.ask(node.map_or(Target::Any, Target::Node), &request, |answer| answer.error_code).await?;
         let mut features: BTreeMap<String, FeatureDescription> = BTreeMap::new();
         for feature in answer.supported_features {
             features.entry(feature.name).or_default().supported =
@@ -82,7 +122,9 @@ impl Admin {
         for feature in answer.finalized_features {
             features.entry(feature.name).or_default().finalized = Some(feature.max_version_level);
         }
-        Ok(features)
+        let apis = answer.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version)));
+        let features_epoch = Some(answer.finalized_features_epoch).filter(|epoch| *epoch >= 0);
+        Ok(NodeVersions { apis: apis.collect(), features, features_epoch })
     }
 
     /// Changes the finalized levels of features. Either all updates are made or none.

@@ -45,6 +45,7 @@ mod scram;
 pub mod topics;
 pub mod transactions;
 mod unregister;
+mod voters;
 mod why;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -63,7 +64,7 @@ pub use cluster::{ClusterDescription, FencedBrokers, NodeDescription};
 pub use configs::{
     ConfigChange, ConfigEntry, ConfigOperation, ConfigResource, ConfigSource, ConfigSynonym, ResourceType,
 };
-pub use features::{FeatureDescription, FeatureDirection, FeatureUpdate};
+pub use features::{FeatureDescription, FeatureDirection, FeatureUpdate, NodeVersions};
 pub use groups::{
     CommittedOffset, CommittedOffsets, GroupDescription, GroupEpochs, GroupListing, GroupMember,
     GroupsFilter, MemberTarget, OffsetToCommit,
@@ -73,7 +74,10 @@ pub use partitions::{ElectionType, ListedOffset, OffsetSpec, ProducerDescription
 pub use quorum::{ControllerDescription, ControllerListener, QuorumDescription, QuorumReplica};
 pub use quotas::{QuotaEntity, QuotaFilter, QuotaMatch};
 pub use scram::{ScramAlteration, ScramCredential, ScramMechanism, ScramPassword};
-pub use topics::{CreatedTopic, NewTopic, PartitionDescription, TopicDescription, TopicListing};
+pub use topics::{
+    CreatedTopic, DescribedTopics, NewPartitions, NewTopic, PartitionDescription, TopicDescription,
+    TopicListing,
+};
 pub use transactions::{TransactionDescription, TransactionListing, TransactionsFilter};
 
 // Earlier names, which remain valid.

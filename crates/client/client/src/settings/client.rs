@@ -7,6 +7,9 @@ use super::{ClientKind, SettingError};
 use crate::config::{ClientConfig, MetadataRecovery};
 use crate::security::ClientSecurity;
 
+const SERVERS: &str = "bootstrap.servers";
+const CONTROLLERS: &str = "bootstrap.controllers";
+
 impl ClientConfig {
     /// Creates the configuration of an admin client from settings with Kafka's names.
     ///
@@ -26,10 +29,15 @@ impl ClientConfig {
 
     /// The settings that all clients have.
     pub(super) fn of(values: &Values) -> Result<Self, SettingError> {
+        let asks_controllers = values.list(CONTROLLERS).next().is_some();
+        if asks_controllers && values.list(SERVERS).next().is_some() {
+            return Err(values.invalid(CONTROLLERS, &"cannot be set together with bootstrap.servers"));
+        }
+        let key = if asks_controllers { CONTROLLERS } else { SERVERS };
         let bootstrap_servers: Vec<String> =
-            values.list("bootstrap.servers").map(|server| without_protocol(server).to_owned()).collect();
+            values.list(key).map(|server| without_protocol(server).to_owned()).collect();
         if bootstrap_servers.is_empty() {
-            return Err(SettingError::Missing { key: "bootstrap.servers" });
+            return Err(SettingError::Missing { key });
         }
         let has_port = |server: &String| {
             server
@@ -37,7 +45,7 @@ impl ClientConfig {
                 .is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok())
         };
         if let Some(server) = bootstrap_servers.iter().find(|server| !has_port(server)) {
-            return Err(values.invalid("bootstrap.servers", &format_args!("{server} is not HOST:PORT")));
+            return Err(values.invalid(key, &format_args!("{server} is not HOST:PORT")));
         }
         let recoveries = [("none", MetadataRecovery::None), ("rebootstrap", MetadataRecovery::Rebootstrap)];
         let idle_max_ms: i64 = values.number("connections.max.idle.ms", i64::MIN)?;
@@ -48,6 +56,7 @@ impl ClientConfig {
                 reason: error.reason,
             })?;
         Ok(Self {
+            asks_controllers,
             security,
             connections_max_idle: u64::try_from(idle_max_ms).ok().map(Duration::from_millis),
             request_timeout: values.millis("request.timeout.ms")?,

@@ -1,9 +1,11 @@
 //! DescribeProducers (KIP-664).
 
 use protocol::messages::describe_producers_request::{DescribeProducersRequest, TopicRequest};
-use types::{Offset, PartitionIndex, TopicPartition};
+use protocol::messages::describe_producers_response::DescribeProducersResponse;
+use types::{NodeId, Offset, PartitionIndex, TopicPartition};
 
 use super::ask_leaders::by_topic;
+use crate::admin::ask::Target;
 use crate::admin::{Admin, Outcomes, outcome};
 use crate::error::ClientError;
 
@@ -57,40 +59,53 @@ impl Admin {
         &self,
         partitions: &[TopicPartition],
     ) -> Result<Outcomes<TopicPartition, Vec<ProducerDescription>>, ClientError> {
-        let request = |partitions: &[TopicPartition]| DescribeProducersRequest {
-            topics: by_topic(partitions)
-                .into_iter()
-                .map(|(name, indexes)| TopicRequest {
-                    name: name.to_owned(),
-                    partition_indexes: indexes,
-                    ..TopicRequest::default()
-                })
-                .collect(),
-            ..DescribeProducersRequest::default()
-        };
-        self.ask_leaders(partitions.iter().cloned(), request, |answer| {
-            let topics = answer.topics.into_iter();
-            let described = topics.flat_map(|topic| {
-                topic.partitions.into_iter().map(move |described| {
-                    let partition =
-                        TopicPartition::new(topic.name.as_str(), PartitionIndex(described.partition_index));
-                    let producers = described.active_producers.iter().map(|producer| ProducerDescription {
-                        producer_id: producer.producer_id,
-                        epoch: producer.producer_epoch,
-                        coordinator_epoch: Some(producer.coordinator_epoch).filter(|epoch| *epoch >= 0),
-                        last_sequence: producer.last_sequence,
-                        last_timestamp_ms: producer.last_timestamp,
-                        transaction_start: Some(Offset(producer.current_txn_start_offset))
-                            .filter(|start| start.0 >= 0),
-                    });
-                    let producers = producers.collect();
-                    let code = described.error_code;
-                    let outcome = outcome(&partition.to_string(), code, described.error_message, "READ");
-                    (partition, outcome.map(|()| producers))
-                })
-            });
-            described.collect()
-        })
-        .await
+        self.ask_leaders(partitions.iter().cloned(), request, outcomes).await
     }
+
+    /// Same as [`Admin::describe_producers`], for the replicas on this broker, which need not lead them.
+    ///
+    /// # Errors
+    /// If the broker does not answer. For a partition: NOT_LEADER_OR_FOLLOWER if it has no replica there.
+    pub async fn describe_producers_at(
+        &self,
+        node: NodeId,
+        partitions: &[TopicPartition],
+    ) -> Result<Outcomes<TopicPartition, Vec<ProducerDescription>>, ClientError> {
+        let answer = self.ask(Target::Node(node), &request(partitions), |_| 0).await?;
+        Ok(outcomes(answer).into_iter().collect())
+    }
+}
+
+fn request(partitions: &[TopicPartition]) -> DescribeProducersRequest {
+    let topics = by_topic(partitions).into_iter().map(|(name, indexes)| TopicRequest {
+        name: name.to_owned(),
+        partition_indexes: indexes,
+        ..TopicRequest::default()
+    });
+    DescribeProducersRequest { topics: topics.collect(), ..DescribeProducersRequest::default() }
+}
+
+fn outcomes(
+    answer: DescribeProducersResponse,
+) -> Vec<(TopicPartition, Result<Vec<ProducerDescription>, ClientError>)> {
+    let described = answer.topics.into_iter().flat_map(|topic| {
+        topic.partitions.into_iter().map(move |described| {
+            let partition =
+                TopicPartition::new(topic.name.as_str(), PartitionIndex(described.partition_index));
+            let producers = described.active_producers.iter().map(|producer| ProducerDescription {
+                producer_id: producer.producer_id,
+                epoch: producer.producer_epoch,
+                coordinator_epoch: Some(producer.coordinator_epoch).filter(|epoch| *epoch >= 0),
+                last_sequence: producer.last_sequence,
+                last_timestamp_ms: producer.last_timestamp,
+                transaction_start: Some(Offset(producer.current_txn_start_offset))
+                    .filter(|start| start.0 >= 0),
+            });
+            let producers = producers.collect();
+            let outcome =
+                outcome(&partition.to_string(), described.error_code, described.error_message, "READ");
+            (partition, outcome.map(|()| producers))
+        })
+    });
+    described.collect()
 }

@@ -40,6 +40,30 @@ impl Admin {
         &self,
         moves: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
     ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
+        self.reassign(moves, AlterPartitionReassignmentsRequest::default()).await
+    }
+
+    /// Same as [`Admin::alter_reassignments`], but the number of replicas must not change (KIP-860).
+    ///
+    /// # Errors
+    /// As there; also if the brokers are older than Kafka 4.1. For a partition: INVALID_REPLICATION_FACTOR.
+    pub async fn alter_reassignments_keeping_factor(
+        &self,
+        moves: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
+    ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
+        let rules = AlterPartitionReassignmentsRequest {
+            allow_replication_factor_change: false,
+            ..Default::default()
+        };
+        self.reassign(moves, rules).await
+    }
+
+    /// `rules` is the request without its partitions.
+    async fn reassign(
+        &self,
+        moves: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
+        rules: AlterPartitionReassignmentsRequest,
+    ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
         let mut topics: BTreeMap<&str, Vec<ReassignablePartition>> = BTreeMap::new();
         for (partition, replicas) in moves {
             topics.entry(&partition.topic).or_default().push(ReassignablePartition {
@@ -56,7 +80,7 @@ impl Admin {
         let request = AlterPartitionReassignmentsRequest {
             timeout_ms: self.timeout_ms(),
             topics: topics.collect(),
-            ..AlterPartitionReassignmentsRequest::default()
+            ..rules
         };
         let answer = self.ask(Target::Any, &request, |answer| answer.error_code).await?;
         whole(AlterPartitionReassignmentsRequest::API, answer.error_code)?;

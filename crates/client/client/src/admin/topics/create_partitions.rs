@@ -2,11 +2,25 @@
 
 use std::collections::BTreeMap;
 
-use protocol::messages::create_partitions_request::{CreatePartitionsRequest, CreatePartitionsTopic};
+use protocol::messages::create_partitions_request::{
+    CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic,
+};
+use types::NodeId;
 
 use crate::admin::ask::Target;
 use crate::admin::{Admin, Effect, Outcomes, outcome};
 use crate::error::ClientError;
+
+/// More partitions for a topic.
+///
+/// Example: [`Admin::add_partitions`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NewPartitions {
+    /// The number of partitions afterwards.
+    pub total: i32,
+    /// The replicas of each new partition, the preferred leader first; `None`: the controller chooses them.
+    pub assignments: Option<Vec<Vec<NodeId>>>,
+}
 
 impl Admin {
     /// Increases the number of partitions of each topic to the given total.
@@ -19,10 +33,48 @@ impl Admin {
         counts: &BTreeMap<String, i32>,
         effect: Effect,
     ) -> Result<Outcomes<String, ()>, ClientError> {
-        let topics = counts.iter().map(|(name, count)| CreatePartitionsTopic {
+        let anywhere = |count: &i32| NewPartitions { total: *count, assignments: None };
+        let topics = counts.iter().map(|(name, count)| (name.clone(), anywhere(count)));
+        self.add_partitions(&topics.collect(), effect).await
+    }
+
+    /// Same as [`Admin::create_partitions`], but the replicas of the new partitions can be chosen.
+    ///
+    /// ```
+    /// # use client as milena_client;
+    /// use milena_client::NodeId;
+    /// use milena_client::admin::{Admin, Effect, NewPartitions};
+    ///
+    /// #[tokio::main]
+    /// async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    ///     let servers = "localhost:9092";
+    ///     # let node = embedded::Milena::builder().start()?;
+    ///     # let servers = node.bootstrap();
+    ///     # node.client("setup").topic("orders", milena_client::AutoCreate::Allowed).await?;
+    ///     let admin = Admin::builder(servers).build()?;
+    ///     let more = NewPartitions { total: 2, assignments: Some(vec![vec![NodeId(1)]]) };
+    ///     for (_, added) in admin.add_partitions(&[("orders".to_owned(), more)].into(), Effect::Apply).await? {
+    ///         added?;
+    ///     }
+    ///     Ok(())
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    /// As there; and INVALID_REPLICA_ASSIGNMENT.
+    pub async fn add_partitions(
+        &self,
+        topics: &BTreeMap<String, NewPartitions>,
+        effect: Effect,
+    ) -> Result<Outcomes<String, ()>, ClientError> {
+        let assignment = |replicas: &Vec<NodeId>| CreatePartitionsAssignment {
+            broker_ids: replicas.iter().map(|node| node.0).collect(),
+            ..CreatePartitionsAssignment::default()
+        };
+        let topics = topics.iter().map(|(name, new)| CreatePartitionsTopic {
             name: name.clone(),
-            count: *count,
-            assignments: None,
+            count: new.total,
+            assignments: new.assignments.as_ref().map(|all| all.iter().map(assignment).collect()),
             ..CreatePartitionsTopic::default()
         });
         let request = CreatePartitionsRequest {

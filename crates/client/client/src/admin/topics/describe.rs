@@ -1,13 +1,15 @@
 //! Describes topics and their partitions with DescribeTopicPartitions, page by page. Older brokers are asked
 //! with Metadata, which has no eligible leader replicas (KIP-966).
 
+use std::collections::BTreeMap;
+
 use protocol::messages::describe_topic_partitions_request::{
     Cursor, DescribeTopicPartitionsRequest, TopicRequest,
 };
 use protocol::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponsePartition;
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use protocol::messages::metadata_response::MetadataResponsePartition;
-use types::{LeaderEpoch, NodeId, PartitionIndex, Uuid};
+use types::{LeaderEpoch, NodeId, PartitionIndex, TopicPartition, Uuid};
 
 use crate::admin::ask::Target;
 use crate::admin::{Admin, Outcomes, outcome};
@@ -15,6 +17,19 @@ use crate::error::ClientError;
 
 /// The most partitions in one response. Brokers may return fewer (`max.request.partition.size.limit`).
 const PAGE: i32 = 2000;
+
+/// Topics, with all that brokers tell of them.
+///
+/// Example: [`Admin::describe_topic_partitions`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DescribedTopics {
+    /// The topics, by name.
+    pub topics: Outcomes<String, TopicDescription>,
+    /// Replicas that were eligible leaders before they stopped uncleanly (KIP-966); no entry if the brokers do not
+    /// return them.
+    pub last_known_eligible: BTreeMap<TopicPartition, Vec<NodeId>>,
+}
 
 /// A topic and its partitions.
 ///
@@ -83,23 +98,53 @@ impl Admin {
         &self,
         names: &[String],
     ) -> Result<Outcomes<String, TopicDescription>, ClientError> {
-        match self.describe_by_pages(names).await {
-            Err(ClientError::UnsupportedApi { .. }) => self.describe_by_metadata(names).await,
+        Ok(self.describe_topic_partitions(names, PAGE).await?.topics)
+    }
+
+    /// Same as [`Admin::describe_topics`], with all that brokers tell, and at most `page` partitions in one response.
+    ///
+    /// ```
+    /// # use client as milena_client;
+    /// use milena_client::admin::Admin;
+    ///
+    /// #[tokio::main]
+    /// async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    ///     let servers = "localhost:9092";
+    ///     # let node = embedded::Milena::builder().start()?;
+    ///     # let servers = node.bootstrap();
+    ///     # node.client("setup").topic("orders", milena_client::AutoCreate::Allowed).await?;
+    ///     let admin = Admin::builder(servers).build()?;
+    ///     let described = admin.describe_topic_partitions(&["orders".to_owned()], 100).await?;
+    ///     println!("{:?}", described.last_known_eligible);
+    ///     Ok(())
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn describe_topic_partitions(
+        &self,
+        names: &[String],
+        page: i32,
+    ) -> Result<DescribedTopics, ClientError> {
+        match self.describe_by_pages(names, page).await {
+            Err(ClientError::UnsupportedApi { .. }) => {
+                let topics = self.describe_by_metadata(names).await?;
+                Ok(DescribedTopics { topics, last_known_eligible: BTreeMap::new() })
+            }
             described => described,
         }
     }
 
-    async fn describe_by_pages(
-        &self,
-        names: &[String],
-    ) -> Result<Outcomes<String, TopicDescription>, ClientError> {
+    async fn describe_by_pages(&self, names: &[String], page: i32) -> Result<DescribedTopics, ClientError> {
         let mut described: Outcomes<String, TopicDescription> = Outcomes::new();
+        let mut last_known_eligible = BTreeMap::new();
         let mut request = DescribeTopicPartitionsRequest {
             topics: names
                 .iter()
                 .map(|name| TopicRequest { name: name.clone(), ..TopicRequest::default() })
                 .collect(),
-            response_partition_limit: PAGE,
+            response_partition_limit: page,
             ..DescribeTopicPartitionsRequest::default()
         };
         loop {
@@ -110,6 +155,10 @@ impl Admin {
                     described.insert(name, Err(error));
                     continue;
                 }
+                last_known_eligible.extend(topic.partitions.iter().filter_map(|partition| {
+                    let replicas = nodes(partition.last_known_elr.clone()?);
+                    Some((TopicPartition::new(name.as_str(), partition.partition_index), replicas))
+                }));
                 let partitions = topic.partitions.into_iter().map(PartitionDescription::from);
                 match described.get_mut(&name) {
                     Some(Ok(begun)) => begun.partitions.extend(partitions),
@@ -138,7 +187,7 @@ impl Admin {
                 ..Cursor::default()
             }));
         }
-        Ok(described)
+        Ok(DescribedTopics { topics: described, last_known_eligible })
     }
 
     async fn describe_by_metadata(

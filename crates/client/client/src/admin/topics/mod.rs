@@ -7,5 +7,6 @@ mod describe;
 mod list;
 
 pub use create::{CreatedTopic, NewTopic};
-pub use describe::{PartitionDescription, TopicDescription};
+pub use create_partitions::NewPartitions;
+pub use describe::{DescribedTopics, PartitionDescription, TopicDescription};
 pub use list::TopicListing;
