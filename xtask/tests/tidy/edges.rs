@@ -144,6 +144,11 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         ],
     ),
     (
+        "kafka-commands",
+        7,
+        &["types", "protocol", "config", "metadata", "controller", "io", "client", "terminal", "commands"],
+    ),
+    (
         "command-line",
         7,
         &[
@@ -160,6 +165,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "client",
             "terminal",
             "commands",
+            "kafka-commands",
         ],
     ),
     ("milena", 7, &["command-line"]),

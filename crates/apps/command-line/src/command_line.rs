@@ -23,6 +23,7 @@ use commands::why::WhyVerb;
 use crate::completions::CompletionsArguments;
 use crate::doctor::DoctorArguments;
 use crate::explain::ExplainArguments;
+use crate::kafka::KafkaArguments;
 use crate::log::LogVerb;
 use crate::man::ManArguments;
 use crate::start_arguments::StartArguments;
@@ -148,6 +149,8 @@ pub enum Command {
         #[command(subcommand)]
         verb: PerfVerb,
     },
+    /// Apache Kafka's commands, as in milena kafka topics --list; or links with their names
+    Kafka(KafkaArguments),
     /// Names for clusters
     Ctx {
         /// The verb.

@@ -1,7 +1,7 @@
 //! The command line: settings, start and stop of a node, and all verbs.
 //!
 //! `main` → [`run`] → the verb of the command line: `start` (no verb) resolves settings and runs a [`node`]; the verbs of the crate [`commands`]
-//! are clients of a cluster, and the others read files.
+//! are clients of a cluster, and the others read files. Called by the name of one of Kafka's commands, the program is that command.
 
 // `eprintln!` panics when standard error is closed or full; `log_output::print` does not.
 #![warn(clippy::print_stderr)]
@@ -17,6 +17,7 @@ mod image_variables;
 mod installed_node;
 mod join;
 mod joined_directory;
+mod kafka;
 mod librdkafka_errors;
 mod licenses;
 mod log;
@@ -46,6 +47,9 @@ use crate::command_line::CommandLine;
 
 /// Runs the command line, and returns the exit code: 0 on success, otherwise the class of the error (docs/commands.md).
 pub fn run() -> ExitCode {
+    if let Some(ended) = kafka::run_if_named() {
+        return ended;
+    }
     // A shell that requests completions gets its answer here, and the process ends.
     CompleteEnv::with_factory(CommandLine::command).complete();
     match parse().and_then(|command_line| verbs::perform(command_line.into_command())) {

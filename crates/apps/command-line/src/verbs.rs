@@ -8,7 +8,7 @@ use commands::{
 use terminal::failure::Failure;
 
 use crate::command_line::{Command, CommandLine};
-use crate::{completions, doctor, explain, licenses, log, man, start, storage};
+use crate::{completions, doctor, explain, kafka, licenses, log, man, start, storage};
 
 /// Runs a command.
 pub(crate) fn perform(command: Command) -> Result<(), Failure> {
@@ -34,6 +34,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Doctor(arguments) => doctor::doctor(&arguments),
         Command::Top(arguments) => top::top(&arguments),
         Command::Perf { verb } => perf::perform(&verb),
+        Command::Kafka(arguments) => kafka::perform(&arguments),
         Command::Ctx { verb } => ctx::perform(&verb),
         Command::Explain(arguments) => explain::explain(&arguments),
         Command::Licenses => licenses::licenses(),

@@ -12,7 +12,7 @@ const NANOSECONDS_DIGITS: usize = 19;
 ///
 /// # Errors
 /// Describes the expected form.
-pub(crate) fn parse_ms(text: &str) -> Result<i64, String> {
+pub fn parse_ms(text: &str) -> Result<i64, String> {
     let expected = || {
         format!(
             "expected a time such as 2026-11-21T15:04:05Z, or seconds or milliseconds since 1970, not {text:?}"

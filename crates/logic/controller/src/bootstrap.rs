@@ -71,6 +71,12 @@ pub fn release_levels(version: MetadataVersion) -> BTreeMap<String, i16> {
     levels
 }
 
+/// The features that a level of a feature requires, each with its lowest level.
+pub fn dependencies(feature: &str, level: i16) -> impl Iterator<Item = (&'static str, i16)> {
+    let rules = DEPENDENCIES.iter().filter(move |(name, since, ..)| *name == feature && level >= *since);
+    rules.map(|(.., needed, needed_level)| (*needed, *needed_level))
+}
+
 /// [`default_records`] for a cluster at another metadata version, with these levels instead of its defaults; 0 omits a feature.
 /// `kraft.version` has no record here: it is in the voters' snapshot.
 ///

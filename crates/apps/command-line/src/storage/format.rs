@@ -1,7 +1,7 @@
 //! `milena storage format`: writes the same files as `kafka-storage format` of Apache Kafka, except for times and ids.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use commands::arguments::OutputArguments;
@@ -71,14 +71,48 @@ pub struct FormatArguments {
     pub output: OutputArguments,
 }
 
+/// What formatting has done, or would do.
+pub(crate) struct Formatted {
+    pub(crate) options: FormatOptions,
+    pub(crate) version: MetadataVersion,
+    /// The directories that were not formatted before.
+    pub(crate) fresh: Vec<PathBuf>,
+}
+
 pub(crate) fn format(arguments: &FormatArguments) -> Result<(), Failure> {
     let settings = arguments.node.settings()?;
+    let Formatted { options, version, fresh } = format_directories(arguments, &settings)?;
+    let outcome = |path: &Path| match (fresh.iter().any(|fresh| fresh == path), arguments.dry_run) {
+        (false, _) => "is formatted already",
+        (true, false) => "formatted",
+        (true, true) => "would be formatted",
+    };
+    let item = |path: &Path| {
+        Value::object([
+            ("name", path.display().to_string().into()),
+            ("outcome", outcome(path).into()),
+            ("cluster_id", options.cluster_id.as_str().into()),
+            ("node_id", options.node_id.into()),
+            ("metadata_version", version.name().into()),
+        ])
+    };
+    let items = directories(&settings).iter().map(|path| item(path)).collect();
+    let sentence =
+        "{name} {outcome}: node {node_id} of cluster {cluster_id}, metadata.version {metadata_version}";
+    Report::many(items, View::Sentences(sentence)).print(&arguments.output.output)
+}
+
+/// Formats the directories of a node, unless this is a dry run.
+pub(crate) fn format_directories(
+    arguments: &FormatArguments,
+    settings: &NodeSettings,
+) -> Result<Formatted, Failure> {
     let entropy = connect::entropy()?;
     let (version, chosen) = features(arguments)?;
     let mut bootstrap_records =
         controller_node::records_at(version, &chosen).map_err(|error| Failure::usage("feature", error))?;
     bootstrap_records.extend(users(arguments, version, &entropy)?);
-    let paths = directories(&settings);
+    let paths = directories(settings);
     let found: Vec<FoundDirectory> = paths.iter().map(|path| FoundDirectory::look(path)).collect();
     let owner = found.iter().find_map(|directory| match &directory.state {
         DirectoryState::Formatted(meta) => Some(meta.cluster_id.clone()),
@@ -93,7 +127,7 @@ pub(crate) fn format(arguments: &FormatArguments) -> Result<(), Failure> {
     let cluster_id = named.unwrap_or_else(|| entropy.new_id().to_string());
     let options = FormatOptions {
         node_id: settings.config.node_id,
-        quorum: quorum(arguments, &settings, &chosen)?,
+        quorum: quorum(arguments, settings, &chosen)?,
         bootstrap: Bootstrap::of_release(version, settings.config.roles.controller, bootstrap_records),
         cluster_id,
     };
@@ -106,24 +140,7 @@ pub(crate) fn format(arguments: &FormatArguments) -> Result<(), Failure> {
         format_fresh(&disk, &mut locked, &options, &entropy, Clock::System.now_ms())
             .map_err(|error| Failure::runtime("data-directory", error))?;
     }
-    let outcome = |path: &Path| match (fresh.contains(&path), arguments.dry_run) {
-        (false, _) => "is formatted already",
-        (true, false) => "formatted",
-        (true, true) => "would be formatted",
-    };
-    let item = |path: &Path| {
-        Value::object([
-            ("name", path.display().to_string().into()),
-            ("outcome", outcome(path).into()),
-            ("cluster_id", options.cluster_id.as_str().into()),
-            ("node_id", options.node_id.into()),
-            ("metadata_version", version.name().into()),
-        ])
-    };
-    let items = paths.iter().map(|path| item(path)).collect();
-    let sentence =
-        "{name} {outcome}: node {node_id} of cluster {cluster_id}, metadata.version {metadata_version}";
-    Report::many(items, View::Sentences(sentence)).print(&arguments.output.output)
+    Ok(Formatted { options, version, fresh })
 }
 
 /// The metadata version of the new cluster, and the requested levels of other features.
@@ -215,11 +232,11 @@ fn quorum(
 }
 
 /// The directories to format. Refuses if formatting may be a mistake.
-fn fresh<'a>(
+fn fresh(
     arguments: &FormatArguments,
-    found: &'a [FoundDirectory],
+    found: &[FoundDirectory],
     options: &FormatOptions,
-) -> Result<Vec<&'a Path>, Failure> {
+) -> Result<Vec<PathBuf>, Failure> {
     let mut fresh = Vec::new();
     for directory in found {
         let path = directory.path.display();
@@ -231,7 +248,7 @@ fn fresh<'a>(
                 let reason = "contains data but no meta.properties: milena explain meta-properties-missing";
                 return Err(Failure::runtime("data-directory", format!("{path} {reason}")));
             }
-            DirectoryState::Missing | DirectoryState::NotFormatted => fresh.push(directory.path.as_path()),
+            DirectoryState::Missing | DirectoryState::NotFormatted => fresh.push(directory.path.clone()),
             DirectoryState::NotADirectory => {
                 return Err(Failure::runtime("data-directory", format!("{path} is not a directory")));
             }

@@ -3,7 +3,7 @@
 mod add_scram;
 pub(crate) mod directory;
 mod forget;
-mod format;
+pub(crate) mod format;
 pub(crate) mod info;
 mod initial_controllers;
 mod random_uuid;

@@ -50,7 +50,7 @@ pub(crate) fn find_hanging(arguments: &FindHangingArguments) -> Result<(), Failu
                 topic.partitions.iter().map(|it| TopicPartition::new(name.as_str(), it.index))
             })
             .collect();
-        let found = hanging(admin, &partitions, Clock::System.now_ms(), arguments.silent_for).await;
+        let found = hanging(admin, &partitions, None, Clock::System.now_ms(), arguments.silent_for).await;
         Ok((found?, failures))
     })?;
     let items = found.iter().map(item).collect();

@@ -8,34 +8,40 @@ use std::time::Duration;
 
 use client::ClientError;
 use client::admin::{Admin, ProducerDescription, TransactionsFilter};
-use types::{ErrorCode, TopicPartition};
+use types::{ErrorCode, NodeId, TopicPartition};
 
 /// The number of partitions in a request.
 const PARTITIONS_AT_ONCE: usize = 500;
 
 /// A transaction that is open in a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct OpenTransaction {
+pub struct OpenTransaction {
     /// Where.
-    pub(super) partition: TopicPartition,
+    pub partition: TopicPartition,
     /// Its producer.
-    pub(super) producer: ProducerDescription,
+    pub producer: ProducerDescription,
 }
 
-/// The hanging transactions of these partitions whose producers have been inactive for longer than `silence`.
+/// The hanging transactions of these partitions whose producers have been inactive for longer than `silence`: in the
+/// replicas of `broker`, or else in those of the leaders.
 ///
 /// # Errors
 /// If no broker answers.
-pub(super) async fn hanging(
+pub async fn hanging(
     admin: &Admin,
     partitions: &[TopicPartition],
+    broker: Option<NodeId>,
     now_ms: i64,
     silence: Duration,
 ) -> Result<Vec<OpenTransaction>, ClientError> {
     let silence_ms = i64::try_from(silence.as_millis()).unwrap_or(i64::MAX);
     let mut open = Vec::new();
     for some in partitions.chunks(PARTITIONS_AT_ONCE) {
-        for (partition, producers) in admin.describe_producers(some).await? {
+        let described = match broker {
+            Some(broker) => admin.describe_producers_at(broker, some).await?,
+            None => admin.describe_producers(some).await?,
+        };
+        for (partition, producers) in described {
             let is_old = |it: &ProducerDescription| {
                 it.transaction_start.is_some() && now_ms.saturating_sub(it.last_timestamp_ms) > silence_ms
             };

@@ -11,6 +11,7 @@ mod doctor;
 mod files;
 mod groups;
 mod joining;
+mod kafka_commands;
 mod kubernetes;
 mod lone_controller;
 mod measures;

@@ -1,0 +1,104 @@
+//! Texts and numbers as Java reads and writes them.
+
+use std::collections::BTreeSet;
+use std::str::FromStr;
+
+use types::{ErrorCode, Uuid};
+
+use crate::exception::{Exception, NUMBER_FORMAT, Outcome, illegal};
+
+/// The parts between separators, without empty ones at the end; an empty text is one part.
+pub(crate) fn split(text: &str, separator: char) -> Vec<&str> {
+    without_empty_end(text.split(separator).collect())
+}
+
+/// The parts that Java's `split` keeps.
+pub(crate) fn without_empty_end(mut parts: Vec<&str>) -> Vec<&str> {
+    if parts.len() > 1 {
+        parts.truncate(parts.iter().rposition(|part| !part.is_empty()).map_or(0, |last| last + 1));
+    }
+    parts
+}
+
+/// A whole number.
+pub(crate) fn number<T: FromStr>(text: &str) -> Outcome<T> {
+    text.parse().map_err(|_| Exception::new(NUMBER_FORMAT, format!("For input string: \"{text}\"")).into())
+}
+
+/// Whether a property is switched on.
+pub(crate) fn is_true(value: Option<&str>) -> bool {
+    value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+}
+
+/// A fractional number: with at least one decimal, and with an exponent outside of 0.001 to 10,000,000.
+pub(crate) fn decimal<T: Copy + Into<f64> + std::fmt::Debug + std::fmt::LowerExp>(value: T) -> String {
+    let wide: f64 = value.into();
+    if wide.is_infinite() {
+        return if wide > 0.0 { "Infinity" } else { "-Infinity" }.to_owned();
+    }
+    if wide.is_nan() || wide == 0.0 || (1e-3..1e7).contains(&wide.abs()) {
+        return format!("{value:?}");
+    }
+    let text = format!("{value:e}");
+    text.replace('e', if text.contains('.') { "E" } else { ".0E" })
+}
+
+/// An id of a topic or a directory.
+pub(crate) fn uuid(text: &str) -> Outcome<Uuid> {
+    let bare = text.trim_end_matches('=');
+    let foreign = bare.bytes().find(|byte| !byte.is_ascii_alphanumeric() && !b"-_".contains(byte));
+    bare.parse().map_err(|_| match (text.char_indices().nth(24), foreign) {
+        (Some((end, _)), _) => {
+            illegal(format!("Input string with prefix `{}` is too long to be decoded as a base64 UUID", &text[..end]))
+        }
+        (None, Some(byte)) => illegal(format!("Illegal base64 character {byte:x}")),
+        (None, None) if bare.len() % 4 == 1 => illegal("Last unit does not have enough valid bits"),
+        (None, None) => illegal(format!(
+            "Input string `{text}` decoded as {} bytes, which is not equal to the expected 16 bytes of a base64-encoded UUID",
+            bare.len() * 3 / 4
+        )),
+    })
+}
+
+/// Refuses what cannot be the name of a topic.
+pub(crate) fn check_topic_name(name: &str) -> Outcome {
+    let reason = match name {
+        "" => "the empty string is not allowed".to_owned(),
+        "." | ".." => format!("'{name}' is not allowed"),
+        _ if name.len() > 249 => format!("the length of '{name}' is longer than the max allowed length 249"),
+        _ if name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte)) => return Ok(()),
+        _ => format!(
+            "'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"
+        ),
+    };
+    Err(Exception::of_code(
+        ErrorCode::InvalidTopicException,
+        Some(format!("Topic name is invalid: {reason}")),
+    )
+    .into())
+}
+
+/// The items that occur more than once.
+pub(crate) fn duplicates<T: Ord + Copy>(items: impl IntoIterator<Item = T>) -> BTreeSet<T> {
+    let mut seen = BTreeSet::new();
+    items.into_iter().filter(|item| !seen.insert(*item)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn empty_parts_at_the_end_are_dropped() {
+        assert_eq!(split(",a,,b,,", ','), ["", "a", "", "b"]);
+        assert_eq!(split("", ','), [""]);
+        assert_eq!(split(",", ','), [""; 0]);
+    }
+
+    #[test]
+    fn large_and_small_fractions_have_an_exponent() {
+        let written = [1024.0, 9_999_999.5, 1e7, 10_485_760.0, 0.001, -0.0001, 0.0, f64::NAN].map(decimal);
+        assert_eq!(written, ["1024.0", "9999999.5", "1.0E7", "1.048576E7", "0.001", "-1.0E-4", "0.0", "NaN"]);
+        assert_eq!(decimal(0.1_f32), "0.1");
+    }
+}

@@ -1,0 +1,137 @@
+//! The scripts in the folder `bin` of Apache Kafka, and what each of them is here.
+
+use crate::exception::Outcome;
+use crate::tools;
+
+/// A script of Kafka.
+pub struct Script {
+    /// Its name without `.sh`.
+    pub name: &'static str,
+    /// The last part of the name of the class that it runs.
+    class: &'static str,
+    /// What carries it out.
+    pub served: Served,
+}
+
+/// What carries a script out.
+#[derive(Clone, Copy)]
+pub enum Served {
+    /// A client of a cluster, which takes the arguments.
+    Client(fn(&[String]) -> Outcome),
+    /// `kafka-server-start`.
+    ServerStart,
+    /// `kafka-storage`.
+    Storage,
+    /// `kafka-run-class`.
+    RunClass,
+    /// Nothing; the text says why, and what to use.
+    No(&'static str),
+}
+
+const OF_JAVA: Served = Served::No(
+    "it runs Java code. Take it from Apache Kafka (https://kafka.apache.org/downloads); it works with Milena's clusters",
+);
+const OF_JMX: Served = Served::No(
+    "a node has no JMX. Its metrics are at /metrics; for Java programs, take the command from https://kafka.apache.org/downloads",
+);
+const SHARE_GROUPS: Served = Served::No("there are no share groups yet");
+const MEASURING: Served = Served::No("use milena perf, or the command of Apache Kafka");
+const OF_KAFKA: Served = Served::No("use the command of Apache Kafka, which works with Milena's clusters");
+
+const fn script(name: &'static str, class: &'static str, served: Served) -> Script {
+    Script { name, class, served }
+}
+
+const fn client(name: &'static str, class: &'static str, run: fn(&[String]) -> Outcome) -> Script {
+    script(name, class, Served::Client(run))
+}
+
+/// All scripts, sorted by name.
+pub const SCRIPTS: [Script; 44] = [
+    script("connect-distributed", "ConnectDistributed", OF_JAVA),
+    script("connect-internal-topics", "ConnectInternalTopics", OF_JAVA),
+    script("connect-mirror-maker", "MirrorMaker", OF_JAVA),
+    script("connect-plugin-path", "ConnectPluginPath", OF_JAVA),
+    script("connect-standalone", "ConnectStandalone", OF_JAVA),
+    client("kafka-acls", "AclCommand", tools::acls::run),
+    client("kafka-broker-api-versions", "BrokerApiVersionsCommand", tools::broker_api_versions::run),
+    client("kafka-client-metrics", "ClientMetricsCommand", tools::client_metrics::run),
+    client("kafka-cluster", "ClusterTool", tools::cluster::run),
+    client("kafka-configs", "ConfigCommand", tools::configs::run),
+    client("kafka-console-consumer", "ConsoleConsumer", tools::console_consumer::run),
+    client("kafka-console-producer", "ConsoleProducer", tools::console_producer::run),
+    script("kafka-console-share-consumer", "ConsoleShareConsumer", SHARE_GROUPS),
+    client("kafka-consumer-groups", "ConsumerGroupCommand", tools::consumer_groups::run),
+    script("kafka-consumer-perf-test", "ConsumerPerformance", MEASURING),
+    script(
+        "kafka-delegation-tokens",
+        "DelegationTokenCommand",
+        Served::No("there are no delegation tokens yet"),
+    ),
+    client("kafka-delete-records", "DeleteRecordsCommand", tools::delete_records::run),
+    script(
+        "kafka-dump-log",
+        "DumpLogSegments",
+        Served::No("use milena log dump, or the command of Apache Kafka"),
+    ),
+    script("kafka-e2e-latency", "EndToEndLatency", MEASURING),
+    client("kafka-features", "FeatureCommand", tools::features::run),
+    client("kafka-get-offsets", "GetOffsetShell", tools::get_offsets::run),
+    client("kafka-groups", "GroupsCommand", tools::groups::run),
+    script("kafka-jmx", "JmxTool", OF_JMX),
+    client("kafka-leader-election", "LeaderElectionCommand", tools::leader_election::run),
+    client("kafka-log-dirs", "LogDirsCommand", tools::log_dirs::run),
+    client("kafka-metadata-quorum", "MetadataQuorumCommand", tools::metadata_quorum::run),
+    script("kafka-metadata-shell", "MetadataShell", OF_KAFKA),
+    script("kafka-producer-perf-test", "ProducerPerformance", MEASURING),
+    client("kafka-reassign-partitions", "ReassignPartitionsCommand", tools::reassign_partitions::run),
+    script("kafka-replica-verification", "ReplicaVerificationTool", OF_KAFKA),
+    script("kafka-run-class", "", Served::RunClass),
+    script("kafka-server-start", "Kafka", Served::ServerStart),
+    script("kafka-server-stop", "", Served::No("send SIGTERM to the process of the node")),
+    script("kafka-share-consumer-perf-test", "ShareConsumerPerformance", SHARE_GROUPS),
+    script("kafka-share-groups", "ShareGroupCommand", SHARE_GROUPS),
+    script("kafka-storage", "StorageTool", Served::Storage),
+    script("kafka-streams-application-reset", "StreamsResetter", OF_KAFKA),
+    script("kafka-streams-groups", "StreamsGroupCommand", Served::No("there are no streams groups yet")),
+    client("kafka-topics", "TopicCommand", tools::topics::run),
+    client("kafka-transactions", "TransactionsCommand", tools::transactions::run),
+    script("kafka-verifiable-consumer", "VerifiableConsumer", OF_KAFKA),
+    script("kafka-verifiable-producer", "VerifiableProducer", OF_KAFKA),
+    script("kafka-verifiable-share-consumer", "VerifiableShareConsumer", SHARE_GROUPS),
+    script("trogdor", "", OF_JAVA),
+];
+
+impl Script {
+    /// The script of this name, with or without `.sh`.
+    pub fn named(name: &str) -> Option<&'static Self> {
+        SCRIPTS.iter().find(|script| script.name == name.strip_suffix(".sh").unwrap_or(name))
+    }
+
+    /// The script that runs this class. Classes have moved between Kafka's packages, so any of these is accepted.
+    pub fn of_class(class: &str) -> Option<&'static Self> {
+        let (package, name) = class.rsplit_once('.')?;
+        let is_of_kafka =
+            ["kafka.", "org.apache.kafka."].iter().any(|root| format!("{package}.").starts_with(root));
+        SCRIPTS.iter().find(|script| is_of_kafka && !name.is_empty() && script.class == name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scripts_are_found_by_their_names_and_by_old_and_new_classes() {
+        let name = |script: Option<&Script>| script.map(|script| script.name);
+        assert!(SCRIPTS.is_sorted_by_key(|script| script.name));
+        assert_eq!(name(Script::named("kafka-topics.sh")), Some("kafka-topics"));
+        assert_eq!(name(Script::of_class("kafka.Kafka")), Some("kafka-server-start"));
+        for class in ["kafka.tools.GetOffsetShell", "org.apache.kafka.tools.GetOffsetShell"] {
+            assert_eq!(name(Script::of_class(class)), Some("kafka-get-offsets"));
+        }
+        for class in ["com.example.GetOffsetShell", "kafka.", "GetOffsetShell"] {
+            assert_eq!(name(Script::of_class(class)), None);
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! A record as a line of `kafka-console-consumer`.
+
+use client::consumer::{BatchHeader, RecordView, TimestampType};
+use config::Properties;
+use types::TopicPartition;
+
+use crate::exception::{Outcome, not_served};
+use crate::java;
+
+/// The parts of a line in their order, by the property `print.NAME` of each.
+const PARTS: [(&str, Part); 8] = [
+    ("timestamp", Part::Timestamp),
+    ("partition", Part::Partition),
+    ("offset", Part::Offset),
+    ("delivery", Part::Delivery),
+    ("epoch", Part::Epoch),
+    ("headers", Part::Headers),
+    ("key", Part::Key),
+    ("value", Part::Value),
+];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Part {
+    Timestamp,
+    Partition,
+    Offset,
+    Delivery,
+    Epoch,
+    Headers,
+    Key,
+    Value,
+}
+
+/// The text for the bytes of a key, value or header, or why they have none.
+type Deserializer = fn(&[u8]) -> Result<String, String>;
+
+/// How records are printed.
+pub(super) struct Formatter {
+    parts: Vec<Part>,
+    between_parts: String,
+    between_headers: String,
+    line_end: String,
+    null: String,
+    /// Of keys, values and headers; without one, their bytes are printed.
+    deserializers: [Option<Deserializer>; 3],
+}
+
+impl Formatter {
+    /// The formatter of this class; the default one without a class.
+    pub(super) fn new(class: Option<&str>, properties: &Properties) -> Outcome<Self> {
+        let is_printed = |name: &str| {
+            properties
+                .get(&format!("print.{name}"))
+                .map_or(name == "value", |value| java::is_true(Some(value)))
+        };
+        let parts = match class.map(|class| (class, class.rsplit('.').next().unwrap_or_default())) {
+            None | Some((_, "DefaultMessageFormatter")) => {
+                PARTS.iter().filter(|(name, _)| is_printed(name)).map(|(_, part)| *part).collect()
+            }
+            Some((_, "NoOpMessageFormatter")) => Vec::new(),
+            Some((class, _)) => return Err(not_served(format!("The formatter {class}"))),
+        };
+        let text = |key: &str, default: &str| properties.get(key).unwrap_or(default).to_owned();
+        let of = |part: &str| properties.get(&format!("{part}.deserializer")).map(deserializer).transpose();
+        Ok(Self {
+            parts,
+            between_parts: text("key.separator", "\t"),
+            between_headers: text("headers.separator", ","),
+            line_end: text("line.separator", "\n"),
+            null: text("null.literal", "null"),
+            deserializers: [of("key")?, of("value")?, of("headers")?],
+        })
+    }
+
+    /// Appends the line of a record. After an error, the line is incomplete.
+    pub(super) fn write(
+        &self,
+        partition: &TopicPartition,
+        batch: Option<&BatchHeader>,
+        record: &RecordView<'_>,
+        line: &mut Vec<u8>,
+    ) -> Result<(), String> {
+        let [of_keys, of_values, of_headers] = self.deserializers;
+        for (at, part) in self.parts.iter().enumerate() {
+            match part {
+                Part::Timestamp => line.extend(
+                    match batch.map(|batch| batch.attributes.timestamp_type()) {
+                        Some(TimestampType::LogAppendTime) => format!("LogAppendTime:{}", record.timestamp),
+                        None if record.timestamp < 0 => "NO_TIMESTAMP".to_owned(),
+                        _ => format!("CreateTime:{}", record.timestamp),
+                    }
+                    .bytes(),
+                ),
+                Part::Partition => line.extend(format!("Partition:{}", partition.partition).bytes()),
+                Part::Offset => line.extend(format!("Offset:{}", record.offset).bytes()),
+                Part::Delivery => line.extend(b"Delivery:NOT_PRESENT"),
+                // Kafka's command does not pass the epoch on to its formatter.
+                Part::Epoch => line.extend(b"Epoch:NOT_PRESENT"),
+                Part::Headers if record.headers.is_empty() => line.extend(b"NO_HEADERS"),
+                Part::Headers => {
+                    for (at, header) in record.headers.iter().enumerate() {
+                        let separator = if at == 0 { "" } else { &self.between_headers };
+                        line.extend([separator.as_bytes(), header.key, b":"].concat());
+                        self.write_bytes(header.value, of_headers, line)?;
+                    }
+                }
+                Part::Key => self.write_bytes(record.key, of_keys, line)?,
+                Part::Value => self.write_bytes(record.value, of_values, line)?,
+            }
+            line.extend(if at + 1 < self.parts.len() { &self.between_parts } else { &self.line_end }.bytes());
+        }
+        Ok(())
+    }
+
+    /// As in Kafka, the deserializer gets the text that stands for null in place of null.
+    fn write_bytes(
+        &self,
+        bytes: Option<&[u8]>,
+        deserializer: Option<Deserializer>,
+        line: &mut Vec<u8>,
+    ) -> Result<(), String> {
+        let bytes = bytes.unwrap_or(self.null.as_bytes());
+        match deserializer {
+            Some(deserializer) => line.extend(deserializer(bytes)?.bytes()),
+            None => line.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
+}
+
+fn deserializer(class: &str) -> Outcome<Deserializer> {
+    let name = class
+        .strip_prefix("org.apache.kafka.common.serialization.")
+        .and_then(|name| name.strip_suffix("Deserializer"));
+    Ok(match name {
+        Some("String") => |bytes| Ok(String::from_utf8_lossy(bytes).into_owned()),
+        Some("Short") => |bytes| Ok(i16::from_be_bytes(exactly(bytes)?).to_string()),
+        Some("Integer") => |bytes| Ok(i32::from_be_bytes(exactly(bytes)?).to_string()),
+        Some("Long") => |bytes| Ok(i64::from_be_bytes(exactly(bytes)?).to_string()),
+        Some("Float") => |bytes| Ok(java::decimal(f32::from_be_bytes(exactly(bytes)?))),
+        Some("Double") => |bytes| Ok(java::decimal(f64::from_be_bytes(exactly(bytes)?))),
+        Some("Boolean") => |bytes| match exactly(bytes)? {
+            [byte @ 0..=1] => Ok((byte == 1).to_string()),
+            [other] => Err(format!("the byte {other} is no boolean")),
+        },
+        Some("UUID") => |bytes| match std::str::from_utf8(bytes) {
+            Ok(text)
+                if text.len() == 36
+                    && text.split('-').filter(|part| u64::from_str_radix(part, 16).is_ok()).count() == 5 =>
+            {
+                Ok(text.to_lowercase())
+            }
+            _ => Err("the bytes are no UUID".to_owned()),
+        },
+        _ => return Err(not_served(format!("The deserializer {class}"))),
+    })
+}
+
+fn exactly<const N: usize>(bytes: &[u8]) -> Result<[u8; N], String> {
+    bytes.try_into().map_err(|_| format!("expected {N} bytes, not {}", bytes.len()))
+}

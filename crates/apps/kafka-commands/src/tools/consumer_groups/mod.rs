@@ -1,0 +1,228 @@
+//! `kafka-consumer-groups`. Like Kafka's, it ends with 0 when a request fails.
+
+mod delete;
+mod describe;
+mod list;
+mod reset;
+
+use std::collections::BTreeSet;
+use std::fmt::Display;
+
+use client::admin::Admin;
+use types::TopicPartition;
+
+use crate::connect::{self, COMMAND_CONFIG, SERVER};
+use crate::exception::{Outcome, Stop, illegal};
+use crate::syntax::plain::Syntax;
+use crate::syntax::{Options, bracketed, switch, value, wrong};
+use crate::{complain, java, say};
+
+const SYNTAX: Syntax = Syntax {
+    name: "kafka-consumer-groups",
+    about: "Lists, describes and deletes consumer groups, and changes their committed offsets.",
+    flags: &[
+        SERVER,
+        COMMAND_CONFIG,
+        value("timeout", "MS", "How long a request may take; the default is 30000."),
+        switch("list", "Print the names of groups."),
+        switch("describe", "Print the offsets and the lag of groups."),
+        switch("delete", "Delete groups that have no members."),
+        switch("reset-offsets", "Change the offsets of groups that have no members."),
+        switch("delete-offsets", "Delete the offsets of a group in topics."),
+        value("validate-regex", "PATTERN", "Check a regular expression for subscriptions."),
+        value("group", "ID", "A group; may be repeated."),
+        switch("all-groups", "All consumer groups."),
+        value("topic", "NAME[:0,1,...]", "A topic, or some of its partitions; may be repeated."),
+        switch("all-topics", "All partitions in which the group has offsets."),
+        switch("offsets", "With --describe: a line for each partition. This is the default."),
+        switch("members", "With --describe: a line for each member."),
+        value("state", "STATES", "Print the states of groups; with --list, only the groups in these.")
+            .optional_value(),
+        value("type", "TYPES", "With --list: print the types of groups, or only the groups of these.")
+            .optional_value(),
+        switch("verbose", "With --describe: also print epochs and assignments."),
+        switch("to-earliest", "Reset to the first record."),
+        switch("to-latest", "Reset to the end."),
+        switch("to-current", "Reset to the committed offset, or else to the end."),
+        value("to-offset", "OFFSET", "Reset to this offset."),
+        value("shift-by", "COUNT", "Move the committed offset forward, or back with a negative number."),
+        value(
+            "to-datetime",
+            "TIME",
+            "Reset to the first record since a time such as 2026-11-21T15:04:05.000.",
+        ),
+        value("by-duration", "DURATION", "Reset to the first record within a duration such as PT1H."),
+        value("from-file", "FILE", "Reset to the offsets in a file that --export has printed."),
+        switch("dry-run", "Only print the new offsets. This is the default."),
+        switch("execute", "Commit the new offsets."),
+        switch("export", "Print the new offsets as CSV."),
+    ],
+};
+
+const ACTIONS: [&str; 6] =
+    ["list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"];
+
+/// The options that say where offsets are reset to.
+const TARGETS: [&str; 8] = [
+    "to-offset",
+    "to-datetime",
+    "by-duration",
+    "to-earliest",
+    "to-latest",
+    "to-current",
+    "shift-by",
+    "from-file",
+];
+
+pub(crate) fn run(words: &[String]) -> Outcome {
+    let options = SYNTAX.parse(words)?;
+    check(&options)?;
+    let action = options.action(
+        &ACTIONS,
+        "--list, --describe, --delete, --reset-offsets, --delete-offsets, --validate-regex",
+    )?;
+    if action == "validate-regex" {
+        validate(options.text(action)?);
+        return Ok(());
+    }
+    let done = connect::run(async {
+        let mut properties =
+            connect::load_properties(options.one(COMMAND_CONFIG.name)?).map_err(Stop::unchecked)?;
+        properties
+            .set("default.api.timeout.ms", options.number::<u32>("timeout")?.unwrap_or(30_000).to_string());
+        let admin = connect::admin_with(&options, properties)?;
+        match action {
+            "list" => list::list(&admin, &options).await,
+            "describe" => describe::describe(&admin, &options).await,
+            "delete" => delete::groups(&admin, &options).await,
+            "delete-offsets" => delete::offsets(&admin, &options).await,
+            _ => reset::reset(&admin, &options).await,
+        }
+    });
+    done.map_err(|stop| {
+        stop.caught(|exception| {
+            if exception.is_illegal_argument() && !exception.is_of_parser() {
+                return options.usage(exception.message);
+            }
+            print_error(format!("Executing consumer group command failed due to {}", exception.message));
+            complain!("{exception}");
+            Stop::Exit(0)
+        })
+    })
+}
+
+fn check(options: &Options) -> Outcome {
+    let with = [
+        ("members", "describe"),
+        ("verbose", "describe"),
+        ("offsets", "describe"),
+        ("state", "describe"),
+        ("type", "list"),
+    ];
+    let is_available =
+        |flag: &str, action: &str| options.has(action) || (flag == "state" && options.has("list"));
+    let unavailable =
+        with.into_iter().filter(|(flag, action)| options.has(flag) && !is_available(flag, action));
+    let unavailable: Vec<&str> = unavailable.map(|(flag, _)| flag).collect();
+    if !unavailable.is_empty() {
+        return Err(wrong(format!(
+            "Option(s) [{}] are unavailable given other options on the command line",
+            unavailable.join(", ")
+        )));
+    }
+    if !options.has("validate-regex") {
+        options.require(&[SERVER.name])?;
+    }
+    let refuse_if = |action: &str, is_wrong: bool, what: &str| match options.has(action) && is_wrong {
+        true => Err(options.usage(format!("Option [{action}] {what}"))),
+        false => Ok(()),
+    };
+    let needs_groups = |action| {
+        refuse_if(
+            action,
+            options.count(&["group", "all-groups"]) == 0,
+            "takes one of these options: [group], [all-groups]",
+        )
+    };
+    let views = ["members", "offsets", "state"];
+    needs_groups("describe")?;
+    refuse_if(
+        "describe",
+        options.count(&views) > 1,
+        &format!("takes at most one of these options: {}", bracketed(&views)),
+    )?;
+    refuse_if("describe", !options.all("state").is_empty(), "does not take a value for [state]")?;
+    needs_groups("delete")?;
+    if options.has("delete") && options.has("topic") {
+        return Err(options
+            .usage("The consumer does not support topic-specific offset deletion from a consumer group."));
+    }
+    refuse_if(
+        "delete-offsets",
+        options.count(&["group", "topic"]) < 2,
+        "takes the following options: [group], [topic]",
+    )?;
+    let modes = options.count(&["dry-run", "execute"]);
+    refuse_if("reset-offsets", modes == 2, "only accepts one of [execute] and [dry-run]")?;
+    if options.has("reset-offsets") {
+        if modes == 0 {
+            complain!(
+                "WARN: No action will be performed as the --execute option is missing. In version 5.0, this command will require \
+                 either --dry-run or --execute to be specified. You should add the --dry-run option explicitly if you are \
+                 scripting this command and want to keep the current default behavior without prompting."
+            );
+        }
+        needs_groups("reset-offsets")?;
+        TARGETS.iter().try_for_each(|target| options.exclude(target, &TARGETS))?;
+    }
+    options.exclude("group", &["all-groups", "list"])?;
+    options.exclude("topic", &["list", "describe"])
+}
+
+fn validate(pattern: &str) {
+    match regex::Regex::new(pattern) {
+        Ok(_) => say!("The regular expression `{pattern}` is valid."),
+        Err(error) => {
+            let error = error.to_string();
+            let reason = match error.rsplit("error: ").next().unwrap_or_default() {
+                "unclosed group" => "missing closing )",
+                "unclosed character class" => "missing closing ]",
+                "repetition operator missing expression" => "missing argument to repetition operator",
+                other => other,
+            };
+            say!("The regular expression `{pattern}` is invalid: {reason}.");
+        }
+    }
+}
+
+fn print_error(message: impl Display) {
+    say!("\nError: {message}");
+}
+
+/// The groups of `--group` or `--all-groups`, sorted.
+async fn chosen(admin: &Admin, options: &Options) -> Outcome<Vec<String>> {
+    if options.has("all-groups") {
+        return list::names(admin).await;
+    }
+    Ok(options.all("group").into_iter().map(str::to_owned).collect::<BTreeSet<_>>().into_iter().collect())
+}
+
+/// What `--topic` names: single partitions, and whole topics.
+fn named_partitions(options: &Options) -> Outcome<(BTreeSet<TopicPartition>, Vec<String>)> {
+    let (mut partitions, mut topics) = (BTreeSet::new(), BTreeSet::new());
+    for text in options.all("topic") {
+        if !text.contains(':') {
+            topics.insert(text.to_owned());
+            continue;
+        }
+        let [topic, indexes] = java::split(text, ':')[..] else {
+            return Err(illegal(format!("Invalid topic arg '{text}', expected topic name and partitions")));
+        };
+        for index in java::split(indexes, ',') {
+            let invalid =
+                |_| illegal(format!("Invalid partition '{index}' specified in topic arg '{text}''"));
+            partitions.insert(TopicPartition::new(topic, index.parse::<i32>().map_err(invalid)?));
+        }
+    }
+    Ok((partitions, topics.into_iter().collect()))
+}

@@ -1,0 +1,20 @@
+//! The commands that are clients of a cluster. Each has a table of its options, and `run`, which takes its arguments.
+
+pub(crate) mod acls;
+pub(crate) mod broker_api_versions;
+pub(crate) mod client_metrics;
+pub(crate) mod cluster;
+pub(crate) mod configs;
+pub(crate) mod console_consumer;
+pub(crate) mod console_producer;
+pub(crate) mod consumer_groups;
+pub(crate) mod delete_records;
+pub(crate) mod features;
+pub(crate) mod get_offsets;
+pub(crate) mod groups;
+pub(crate) mod leader_election;
+pub(crate) mod log_dirs;
+pub(crate) mod metadata_quorum;
+pub(crate) mod reassign_partitions;
+pub(crate) mod topics;
+pub(crate) mod transactions;
