@@ -41,6 +41,7 @@ SUITES = [
     "released",
     "java_tools",
     "admin_tools",
+    "kafka_commands",
     "secured",
     "quotas",
     "tokens",

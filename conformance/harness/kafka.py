@@ -30,7 +30,7 @@ TOOL_JVM = ["-Xmx256M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:
 TOOLS = {
     "kafka-acls": "org.apache.kafka.tools.AclCommand",
     "kafka-topics": "org.apache.kafka.tools.TopicCommand",
-    "kafka-configs": "org.apache.kafka.tools.ConfigCommand" if VERSION == NEWEST else "kafka.admin.ConfigCommand",
+    "kafka-configs": "org.apache.kafka.tools.ConfigCommand",
     "kafka-client-metrics": "org.apache.kafka.tools.ClientMetricsCommand",
     "kafka-console-producer": "org.apache.kafka.tools.ConsoleProducer",
     "kafka-console-consumer": "org.apache.kafka.tools.consumer.ConsoleConsumer",
@@ -56,6 +56,8 @@ TOOLS = {
     "kafka-storage": "kafka.tools.StorageTool",
     "kafka-server-start": "kafka.Kafka",
 }
+# The classes that they have in the earlier version.
+EARLIER_TOOLS = {"kafka-configs": "kafka.admin.ConfigCommand"}
 # Those of them that write and read records.
 CLIENTS = [
     "kafka-console-producer",
@@ -84,14 +86,14 @@ def jars(version: str = VERSION) -> pathlib.Path:
     return directory
 
 
-def jars_for(classes: pathlib.Path) -> pathlib.Path:
+def jars_for(classes: pathlib.Path, version: str = VERSION) -> pathlib.Path:
     """The jars that the program with this directory of classes is compiled and run with."""
-    return jars(NEWEST if classes.name in OF_NEWEST else VERSION)
+    return jars(NEWEST if classes.name in OF_NEWEST else version)
 
 
 def java(main, *arguments, jvm=TOOL_JVM, classes=None, version=VERSION):
     """The command line that runs a class with Kafka's jars (and a directory of further classes) on its path."""
-    path = f"{jars(version)}/*" if classes is None else f"{classes}:{jars_for(classes)}/*"
+    path = f"{jars(version)}/*" if classes is None else f"{classes}:{jars_for(classes, version)}/*"
     logging = f"-Dlog4j2.configurationFile={HERE / 'kafka/log4j2.yaml'}"
     return [
         "java",
@@ -155,7 +157,9 @@ def shared_tools():
 class Tools:
     """Kafka's commands, run one after the other in one Java process (java/Tools.java)."""
 
-    def __init__(self):
+    def __init__(self, version: str = VERSION):
+        self.version = version
+        self.classes = TOOLS if version == NEWEST else TOOLS | EARLIER_TOOLS
         self.process = None
         self.turn = threading.Lock()
 
@@ -164,14 +168,16 @@ class Tools:
         answer = self.ask(name, *arguments)
         return answer["text"], answer["exit"]
 
-    def ask(self, name, *arguments, seconds=180):
+    def ask(self, name, *arguments, seconds=180, stdin=""):
         """The answer of java/Tools.java to a command; one that takes longer ends the process."""
         await_changes(arguments)
-        line = json.dumps([TOOLS[name], *map(str, arguments)])
+        line = json.dumps({"words": [self.classes[name], *map(str, arguments)], "input": stdin})
         with self.turn:
             if self.process is None:
                 pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
-                self.process = processes.start(java("Tools", classes=compiled("Tools")), **pipes)
+                self.process = processes.start(
+                    java("Tools", classes=compiled("Tools", self.version), version=self.version), **pipes
+                )
             self.process.stdin.write(line.encode() + b"\n")
             self.process.stdin.flush()
             overdue = threading.Timer(seconds, self.process.kill)
@@ -196,17 +202,17 @@ def sorted_settings(text):
     return re.sub(r"(?<=Configs: )\S+", lambda found: ",".join(sorted(found.group().split(","))), text)
 
 
-def compiled(program):
+def compiled(program, version=VERSION):
     """The directory of the classes of a program in conformance/java, compiled against Kafka's jars when it changed.
 
     A program is one file, or a package: a directory of them.
     """
     package = HERE / "java" / program
     sources = sorted(package.glob("*.java")) if package.is_dir() else [package.with_suffix(".java")]
-    classes = CACHE / "classes" / program
+    classes = CACHES / f"milena-kafka-{version}" / "classes" / program
     mark = classes / "compiled"
     if not mark.exists() or mark.stat().st_mtime < max(source.stat().st_mtime for source in sources):
         classes.mkdir(parents=True, exist_ok=True)
-        processes.run(["javac", "-cp", f"{jars_for(classes)}/*", "-d", str(classes), *map(str, sources)], seconds=120)
+        processes.run(["javac", "-cp", f"{jars_for(classes, version)}/*", "-d", str(classes), *map(str, sources)], seconds=120)
         mark.touch()
     return classes

@@ -2,6 +2,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -17,10 +18,10 @@ import org.apache.kafka.common.utils.*;
 import org.apache.kafka.common.utils.internals.*;
 
 /**
- * Runs Kafka's commands one after the other in one process: a line of JSON in, [class, arguments...], and a line out,
- * {exit, text, output, leftovers}: text is what it prints on both outputs, output is the standard output alone. Starting a JVM
- * for each takes longer than what they do. Some commands leave a client, which looks for its broker for ever: leftovers is
- * how many there are, and who is told of many ends this process.
+ * Runs Kafka's commands one after the other in one process: a line of JSON in, {words: [class, arguments...], input}, and a line
+ * out, {exit, text, output, errors, leftovers}: text is what it prints on both outputs, output and errors are each of them alone.
+ * Starting a JVM for each takes longer than what they do. Some commands leave a client, which looks for its broker for ever:
+ * leftovers is how many there are, and who is told of many ends this process.
  */
 public class Tools {
     /** Stands for the end of a command's process. */
@@ -32,6 +33,9 @@ public class Tools {
 
     /** A command's exit code, once it has one. Some commands catch what ends them, and tell it as a failure. */
     private static volatile Integer code;
+
+    /** What the command wants to be done at the end of its process. */
+    private static final List<Runnable> hooks = new ArrayList<>();
 
     /** Writes to two streams until the command has ended. */
     private static class Both extends FilterOutputStream {
@@ -63,21 +67,26 @@ public class Tools {
             code = code == null ? told : code;
             throw new Ended();
         });
+        Exit.setShutdownHookAdder((name, hook) -> hooks.add(hook));
         BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             List<String> words = new ArrayList<>();
-            for (JsonNode word : json.readTree(line)) {
+            JsonNode call = json.readTree(line);
+            for (JsonNode word : call.get("words")) {
                 words.add(word.asText());
             }
             ByteArrayOutputStream printed = new ByteArrayOutputStream();
             ByteArrayOutputStream output = new ByteArrayOutputStream();
+            ByteArrayOutputStream errors = new ByteArrayOutputStream();
+            System.setIn(new ByteArrayInputStream(call.get("input").asText().getBytes(StandardCharsets.UTF_8)));
             System.setOut(new PrintStream(new Both(output, printed), true, StandardCharsets.UTF_8));
-            System.setErr(new PrintStream(new Both(OutputStream.nullOutputStream(), printed), true, StandardCharsets.UTF_8));
+            System.setErr(new PrintStream(new Both(errors, printed), true, StandardCharsets.UTF_8));
             code = null;
             run(words);
             ObjectNode answer = json.createObjectNode().put("exit", code);
             answer.put("text", printed.toString(StandardCharsets.UTF_8));
             answer.put("output", output.toString(StandardCharsets.UTF_8));
+            answer.put("errors", errors.toString(StandardCharsets.UTF_8));
             answer.put("leftovers", Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().startsWith("kafka-admin-client-thread")).count());
             answers.println(answer);
@@ -88,12 +97,14 @@ public class Tools {
         String[] arguments = words.subList(1, words.size()).toArray(String[]::new);
         try {
             Class.forName(words.get(0)).getMethod("main", String[].class).invoke(null, (Object) arguments);
-            code = code == null ? 0 : code;
         } catch (InvocationTargetException thrown) {
             if (code == null) {
                 thrown.getCause().printStackTrace();
                 code = 1;
             }
         }
+        hooks.forEach(Runnable::run);
+        hooks.clear();
+        code = code == null ? 0 : code;
     }
 }
