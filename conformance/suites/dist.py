@@ -18,7 +18,7 @@ import subprocess
 import tarfile
 import tempfile
 
-from harness import brokers, kcat, processes
+from harness import brokers, kafka, kcat, processes
 from harness.checks import case, equal, true
 
 UNIT = "/usr/lib/systemd/system/milena.service"
@@ -113,6 +113,13 @@ def debian(dist):
                 root.run("systemd-analyze", "security", "--offline=true", f"--threshold={EXPOSURE_MAX}", UNIT)
         with Installed(root) as node:
             serves(node, "the installed program, as the unit's user")
+        with case("a second package puts Kafka's commands into the PATH, and takes them away again"):
+            shutil.copy(next(dist.glob("milena-kafka-commands_*.deb")), root.directory / "upper/commands.deb")
+            root.run("dpkg", "--install", "/commands.deb")
+            for name in ("kafka-topics", "kafka-topics.sh"):
+                equal(root.run(name, "--version"), f"{kafka.NEWEST}\n", name)
+            root.run("dpkg", "--purge", "milena-kafka-commands")
+            equal(root.run("find", "/usr/bin", "-lname", "/usr/bin/milena"), "", "links that are left")
         with case("settings that were changed outlive an upgrade, and the records a removal"):
             root.run("sh", "-c", f"echo num.partitions=7 >> {SETTINGS}")
             root.run("dpkg", "--install", "/milena.deb")
@@ -185,6 +192,9 @@ def image(dist):
                 equal(archive.extractfile(name).read(), (layout / name).read_bytes(), name)
     with Contained(config["config"], layer) as node:
         serves(node, "the container, with KAFKA_ variables")
+        with case("Kafka's commands work in the container, which has no shell"):
+            listed = node.inside("/opt/kafka/bin/kafka-topics.sh", "--bootstrap-server", node.bootstrap, "--list", "--topic", "t")
+            equal(listed, b"t\n", "topics")
         with case("the container's variables are settings, and a stop is clean"):
             kcat.produce(node, "of-five", [b"x"])
             listed = processes.run([dist / "milena", "topic", "list", "-b", node.bootstrap, "-o", "template={name} {partitions}"])
@@ -388,6 +398,11 @@ class Contained(brokers.Milena):
 
     def started(self):
         """It writes no ready file."""
+
+    def inside(self, *command):
+        """Runs a command in the container, as a health check does."""
+        chroot = ["/usr/sbin/chroot", f"--userspec={self.config['User']}", str(self.root)]
+        return processes.run([*as_root(), "env", "-i", *self.config["Env"], *chroot, *command])
 
 
 class Mounted(Contained):

@@ -126,7 +126,7 @@ def run(world):
             if module.line:
                 with case("the log has the line for which the module waits"):
                     true(re.search(module.line, node.log.read_text()), f"{module.line} in {node.log.read_text()[-500:]}")
-    with Composed(config["config"], layer) as node:
+    with dist.Contained(config["config"], layer) as node:
         dist.serves(node, "the image with a shell, with the command of Kafka's image,")
         with case("commands for topics and health checks work as in compose files"):
             server = ("--bootstrap-server", node.bootstrap)
@@ -134,7 +134,7 @@ def run(world):
             for _ in range(2):
                 node.inside("/opt/kafka/bin/kafka-topics.sh", *create, *server)
             equal(node.inside("/opt/kafka/bin/kafka-topics.sh", "--list", *server).split(), [b"made", b"t"], "topics")
-            true(b"in service" in node.inside("/opt/kafka/bin/kafka-broker-api-versions.sh", *server), "the broker")
+            true(b"Produce(0): " in node.inside("/opt/kafka/bin/kafka-broker-api-versions.sh", *server), "the broker")
 
 
 def unpacked(archive):
@@ -175,12 +175,3 @@ class Started(dist.Contained):
         # The node is a child of the shell that waited for the script.
         processes.finish([*dist.as_root(), "kill", "-KILL", "--", f"-{self.pid}"])
         super().close()
-
-
-class Composed(dist.Contained):
-    """A container as a compose file for Kafka's image describes it."""
-
-    def inside(self, *command):
-        """Runs a command in the container, as a health check does."""
-        chroot = ["/usr/sbin/chroot", f"--userspec={self.config['User']}", str(self.root)]
-        return processes.run([*dist.as_root(), "env", "-i", *self.config["Env"], *chroot, *command])

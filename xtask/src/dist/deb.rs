@@ -4,13 +4,20 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use super::Release;
 use super::archive::gzip;
 use super::calendar::rfc5322;
 use super::md5::md5;
-use super::tar::tree;
+use super::tar::{Entry, archive, tree};
+use super::{Release, kafka_commands};
 
 const MAINTAINER: &str = "The Milena project <packages@milena.invalid>";
+
+/// The name of the package with Kafka's commands.
+pub const COMMANDS: &str = "milena-kafka-commands";
+
+/// The packages that have these commands in `/usr/bin`, too.
+const OWNERS_OF_COMMANDS: &str =
+    "confluent-kafka, confluent-kafka-2.11, confluent-kafka-2.12, confluent-kafka-2.13, confluent-server";
 
 /// Configuration files: an upgrade keeps the administrator's changes.
 const CONFFILES: &str = "/etc/default/milena\n/etc/milena/server.properties\n";
@@ -48,14 +55,50 @@ pub fn package(release: &Release) -> anyhow::Result<Vec<u8>> {
         ("./postrm", 0o755, &postrm),
         ("./prerm", 0o755, &prerm),
     ];
-    Ok(ar(
+    Ok(packaged(&control_files, &tree(&files, release.epoch), release.epoch))
+}
+
+/// The package with Kafka's commands.
+pub fn commands_package(release: &Release) -> Vec<u8> {
+    let (links, documents) =
+        (kafka_commands::paths("./usr/bin/", &release.kafka_commands), format!("./usr/share/doc/{COMMANDS}"));
+    let directories =
+        ["./", "./usr/", "./usr/bin/", "./usr/share/", "./usr/share/doc/"].map(Entry::directory);
+    let entries = directories
+        .into_iter()
+        .chain(kafka_commands::links(&links))
+        .chain([Entry::link(&documents, "milena")]);
+    let (version, architecture) = (&release.version, release.architecture);
+    let control = format!(
+        "Package: {COMMANDS}
+Source: milena
+Version: {version}
+Architecture: {architecture}
+Maintainer: {MAINTAINER}
+Installed-Size: {}
+Depends: milena (= {version})
+Conflicts: {OWNERS_OF_COMMANDS}
+Section: net
+Priority: optional
+Description: Apache Kafka's commands, without Java
+ kafka-topics, kafka-configs, kafka-consumer-groups and the others, as links to
+ milena. They take the same options and print the same as Kafka's, and work with
+ clusters of both.
+",
+        links.len()
+    );
+    packaged(&[("./control", 0o644, control.as_bytes())], &archive(entries, release.epoch), release.epoch)
+}
+
+fn packaged(control_files: &[(&str, u32, &[u8])], data: &[u8], epoch: u64) -> Vec<u8> {
+    ar(
         &[
             ("debian-binary", b"2.0\n"),
-            ("control.tar.gz", &gzip(&tree(&control_files, release.epoch))),
-            ("data.tar.gz", &gzip(&tree(&files, release.epoch))),
+            ("control.tar.gz", &gzip(&tree(control_files, epoch))),
+            ("data.tar.gz", &gzip(data)),
         ],
-        release.epoch,
-    ))
+        epoch,
+    )
 }
 
 /// With these, `dpkg --verify` and debsums find damaged files. Configuration files may change.
@@ -123,7 +166,14 @@ mod tests {
     fn the_same_input_gives_the_same_package() {
         let share = [("./usr/share/man/man1/milena.1".to_owned(), b"page".to_vec())].into();
         let (version, binary) = ("1.2.3".to_owned(), b"program".to_vec());
-        let release = Release { version, architecture: Architecture::Arm64, binary, share, epoch: 1 };
+        let release = Release {
+            version,
+            architecture: Architecture::Arm64,
+            binary,
+            share,
+            kafka_commands: Vec::new(),
+            epoch: 1,
+        };
         let made = package(&release).expect("made");
         assert_eq!(made, package(&release).expect("made again"));
         assert!(

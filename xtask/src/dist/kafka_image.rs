@@ -5,7 +5,6 @@
 //! |---|---|
 //! | `/etc/kafka/docker/run` | Testcontainers for Java; compose files for `apache/kafka` |
 //! | `/etc/confluent/docker/` | Testcontainers for Go, Python and Node.js, which change its files before they call them |
-//! | `/opt/kafka/bin/kafka-topics.sh`, `kafka-broker-api-versions.sh` | health checks, and services that create topics |
 
 use super::Release;
 use super::busybox::Busybox;
@@ -27,7 +26,7 @@ struct Script {
     paths: &'static [&'static str],
 }
 
-const SCRIPTS: [Script; 5] = [
+const SCRIPTS: [Script; 3] = [
     Script { source: "bash", paths: &["bin/bash"] },
     Script {
         source: "run",
@@ -40,14 +39,6 @@ const SCRIPTS: [Script; 5] = [
             "etc/confluent/docker/configure",
             "etc/confluent/docker/ensure",
         ],
-    },
-    Script {
-        source: "kafka-topics.sh",
-        paths: &["opt/kafka/bin/kafka-topics.sh", "opt/kafka/bin/kafka-topics"],
-    },
-    Script {
-        source: "kafka-broker-api-versions.sh",
-        paths: &["opt/kafka/bin/kafka-broker-api-versions.sh", "opt/kafka/bin/kafka-broker-api-versions"],
     },
 ];
 
@@ -81,16 +72,8 @@ impl KafkaImage {
 
     /// The entries of the image's layer. `user` runs the node: the scripts of Testcontainers replace files as this user.
     pub fn entries(&self, user: u32) -> impl Iterator<Item = Entry<'_>> {
-        const DIRECTORIES: [&str; 8] = [
-            "bin/",
-            "etc/confluent/",
-            "etc/kafka/",
-            "etc/kafka/docker/",
-            "opt/",
-            "opt/kafka/",
-            "opt/kafka/bin/",
-            "usr/share/doc/busybox/",
-        ];
+        const DIRECTORIES: [&str; 5] =
+            ["bin/", "etc/confluent/", "etc/kafka/", "etc/kafka/docker/", "usr/share/doc/busybox/"];
         let directories = DIRECTORIES.map(Entry::directory).into_iter();
         // Testcontainers for Go copies its script to /usr/sbin.
         let changed = Entry { owner: user, ..Entry::directory("etc/confluent/docker/") };

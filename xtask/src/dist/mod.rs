@@ -6,7 +6,8 @@
 //! | `share/` | documentation, man pages and completions for shells, in the layout of `/usr/share` |
 //! | `milena-VERSION-linux-x86_64.tar.gz` | both of these, settings and a unit for systemd, in one folder |
 //! | `milena_VERSION_amd64.deb` | for Debian and distributions based on it: the same, installed as a service |
-//! | `SHA256SUMS` | the digests of the archive and the package, for `sha256sum --check` |
+//! | `milena-kafka-commands_VERSION_amd64.deb` | links with the names of Kafka's commands in `/usr/bin` |
+//! | `SHA256SUMS` | the digests of the archive and the packages, for `sha256sum --check` |
 //! | `oci/` | an image from scratch, as a directory in the OCI image layout |
 //! | `milena-oci.tar` | the same as one file, for `docker load`, `podman load` or `skopeo copy oci-archive:…` |
 //! | `milena-shell-oci.tar` | an image with a shell and the commands of Kafka's images, for Testcontainers and compose files |
@@ -25,6 +26,7 @@ mod build;
 mod busybox;
 mod calendar;
 mod deb;
+mod kafka_commands;
 mod kafka_image;
 mod md5;
 mod oci;
@@ -73,6 +75,8 @@ pub struct Release {
     pub binary: Vec<u8>,
     /// The files in `/usr/share`, by their paths from the root, which begin with a dot.
     pub share: BTreeMap<String, Vec<u8>>,
+    /// The names of Kafka's commands, which are links to the program.
+    pub kafka_commands: Vec<String>,
     /// The modification time of every file, in seconds since 1970.
     pub epoch: u64,
 }
@@ -114,6 +118,7 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
         architecture,
         binary: read(&binary)?,
         share: BTreeMap::new(),
+        kafka_commands: kafka_commands::names(&binary, architecture.emulator())?,
         epoch: build::epoch()?,
     };
     if out.exists() {
@@ -126,6 +131,10 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
     let downloads = [
         (format!("{}.tar.gz", portable::name(&release)), portable::archive(&release)?),
         (format!("milena_{}_{}.deb", release.version, release.architecture), deb::package(&release)?),
+        (
+            format!("{}_{}_{}.deb", deb::COMMANDS, release.version, release.architecture),
+            deb::commands_package(&release),
+        ),
     ];
     let sums = ("SHA256SUMS".to_owned(), archive::sums(&downloads).into_bytes());
     let mut files = vec![program.clone()];

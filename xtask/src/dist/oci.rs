@@ -1,4 +1,4 @@
-//! The images: one layer with the program, the user that runs it and the directories that it needs (OCI image specification 1.1).
+//! The images: one layer with the program, Kafka's commands as links to it, the user that runs it and the directories that it needs (OCI image specification 1.1).
 //! The image `milena:VERSION` contains nothing else; `milena:VERSION-shell` also has what [`super::kafka_image`] lists.
 //!
 //! Both work as Kafka's official image does: `KAFKA_…` variables are keys, port 9092, data in `/var/lib/kafka/data`, a
@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::Release;
 use super::archive::{gzip, sha256};
 use super::calendar::rfc3339;
 use super::kafka_image::{self, KafkaImage};
 use super::tar::{self, Entry};
+use super::{Release, kafka_commands};
 
 /// The user id of the program, the same as in the official image.
 const USER: u32 = 1000;
@@ -43,6 +43,9 @@ pub fn image(release: &Release, shell: Option<&KafkaImage>) -> anyhow::Result<BT
         Entry::directory("mnt/"),
         Entry::directory("mnt/shared/"),
         Entry::directory("mnt/shared/config/"),
+        Entry::directory("opt/"),
+        Entry::directory("opt/kafka/"),
+        Entry::directory("opt/kafka/bin/"),
         Entry { mode: 0o1777, ..Entry::directory("tmp/") },
         Entry::directory("usr/"),
         Entry::directory("usr/bin/"),
@@ -57,10 +60,14 @@ pub fn image(release: &Release, shell: Option<&KafkaImage>) -> anyhow::Result<BT
         Entry { owner: USER, ..Entry::directory("var/lib/kafka/") },
         Entry { owner: USER, ..Entry::directory("var/lib/kafka/data/") },
     ];
+    let commands = kafka_commands::paths("opt/kafka/bin/", &release.kafka_commands);
     let additional = shell.into_iter().flat_map(|shell| shell.entries(USER));
-    let layer = tar::archive(common.into_iter().chain(additional), release.epoch);
+    let layer = tar::archive(
+        common.into_iter().chain(kafka_commands::links(&commands)).chain(additional),
+        release.epoch,
+    );
     let (tag, path, licences) = match shell {
-        None => (release.version.clone(), "PATH=/usr/bin", "Apache-2.0"),
+        None => (release.version.clone(), "PATH=/usr/bin:/opt/kafka/bin", "Apache-2.0"),
         Some(_) => (format!("{}-shell", release.version), kafka_image::PATH, "Apache-2.0 AND GPL-2.0-only"),
     };
     // Compose files and Testcontainers replace the command of Kafka's image, and expect no entry point before it.
@@ -144,7 +151,14 @@ mod tests {
     fn release() -> Release {
         let (version, binary) = ("1.2.3".to_owned(), b"program".to_vec());
         let (architecture, share) = (Architecture::Amd64, BTreeMap::new());
-        Release { version, architecture, binary, share, epoch: 1_795_288_881 }
+        Release {
+            version,
+            architecture,
+            binary,
+            share,
+            kafka_commands: vec!["kafka-topics".to_owned()],
+            epoch: 1_795_288_881,
+        }
     }
 
     fn parsed(bytes: &[u8]) -> Value {

@@ -54,7 +54,14 @@ mod tests {
         let share = ["doc/milena/licenses.txt", "man/man1/milena.1"];
         let share = share.map(|path| (format!("./usr/share/{path}"), b"page".to_vec())).into();
         let (version, binary) = ("1.2.3".to_owned(), b"program".to_vec());
-        let release = Release { version, architecture: Architecture::Arm64, binary, share, epoch: 1 };
+        let release = Release {
+            version,
+            architecture: Architecture::Arm64,
+            binary,
+            share,
+            kafka_commands: Vec::new(),
+            epoch: 1,
+        };
         let made = archive(&release).expect("made");
         assert_eq!(made, archive(&release).expect("made again"));
         let mut tar = Command::new("tar")

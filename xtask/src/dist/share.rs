@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 16] = [
+const PAGES: [&str; 17] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -21,6 +21,7 @@ const PAGES: [&str; 16] = [
     "dynamic-settings.md",
     "errors.md",
     "install.md",
+    "kafka-commands.md",
     "metrics.md",
     "migrate.md",
     "operating.md",
@@ -58,10 +59,6 @@ pub fn make(
     program: &Path,
     emulator: Option<&str>,
 ) -> anyhow::Result<BTreeMap<String, Vec<u8>>> {
-    let said_by = |program: &Path, arguments: &[&OsStr]| match emulator {
-        None => output_of(program, arguments),
-        Some(emulator) => output_of(Path::new(emulator), &[&[program.as_os_str()], arguments].concat()),
-    };
     for page in PAGES {
         write(&share.join("doc/milena").join(page), &read(&root().join("docs").join(page))?)?;
     }
@@ -69,12 +66,31 @@ pub fn make(
         write(&share.join("doc/milena").join(file), &read(&root().join("packaging").join(file))?)?;
     }
     for (shell, path) in COMPLETIONS {
-        write(&share.join(path), &said_by(program, &[OsStr::new("completions"), OsStr::new(shell)])?)?;
+        write(
+            &share.join(path),
+            &said_by(program, emulator, &[OsStr::new("completions"), OsStr::new(shell)])?,
+        )?;
     }
-    said_by(program, &[OsStr::new("man"), OsStr::new("--dir"), share.join("man/man1").as_os_str()])?;
+    said_by(
+        program,
+        emulator,
+        &[OsStr::new("man"), OsStr::new("--dir"), share.join("man/man1").as_os_str()],
+    )?;
     let mut files = BTreeMap::new();
     collect(share, "./usr/share", &mut files)?;
     Ok(files)
+}
+
+/// What the program prints with these arguments.
+pub(super) fn said_by(
+    program: &Path,
+    emulator: Option<&str>,
+    arguments: &[&OsStr],
+) -> anyhow::Result<Vec<u8>> {
+    match emulator {
+        None => output_of(program, arguments),
+        Some(emulator) => output_of(Path::new(emulator), &[&[program.as_os_str()], arguments].concat()),
+    }
 }
 
 fn output_of(program: &Path, arguments: &[&OsStr]) -> anyhow::Result<Vec<u8>> {
