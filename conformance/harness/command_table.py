@@ -7,8 +7,10 @@ A line that begins with `#` is the title of the calls below it. Every other line
     setup COMMAND ARGUMENT... [<<< INPUT]        Milena's command alone; it has to succeed
     start COMMAND ARGUMENT... [<<< INPUT]        the same in the background, until the table ends; its input stays open
     until TEXT COMMAND ARGUMENT...               repeats Milena's command until it prints the text
+    down                                         kills the second broker; it is back when the table ends
 
-`$S` is the address of a broker and `$Q` that of the controller; `$B` and `$C` are the options with them. `$D` is a directory.
+`$S` is the address of a broker and `$Q` that of the controller; `$B` and `$C` are the options with them. `$D` is a directory, and
+`$ID` the first id in the last output that had one.
 Both programs use one cluster, so each has names of its own: `@` stands for their beginning, `@@` for itself. In inputs and
 files, `\\n`, `\\r` and `\\t` are what they are in Python.
 
@@ -31,7 +33,7 @@ from harness import kafka
 
 TABLES = kafka.HERE / "commands"
 MARKS = {"lines", "words", "numbers", "errors", "apart", "help"}
-DIRECTIVES = {"file", "setup", "start", "until"}
+DIRECTIVES = {"file", "setup", "start", "until", "down"}
 
 CLASS = r"(?:[a-z]\w*\.)+[A-Z][\w$]*"
 # What an exception has below its first line.
@@ -77,7 +79,7 @@ def sections(table: str) -> Iterator[tuple[str, list[Line]]]:
 def parsed(text: str) -> Line:
     words, marks, typed = shlex.split(text), set(), ""
     directive = words.pop(0) if words[0] in DIRECTIVES else None
-    while words[0] in MARKS:
+    while words and words[0] in MARKS:
         marks.add(words.pop(0))
     if "<<<" in words:
         *words, _, typed = words

@@ -56,6 +56,7 @@ class Pair:
 
     def __init__(self, cluster: Cluster, java: kafka.Tools):
         self.cluster, self.java, self.compared = cluster, java, 0
+        self.last_id = ""
         self.links = cluster.scratch / "bin"
         processes.run([brokers.Milena.binary(), "kafka", "--link", str(self.links)])
         self.kafka, self.milena = (Side(prefix, cluster.scratch / prefix) for prefix in ("jq", "mq"))
@@ -66,6 +67,9 @@ class Pair:
         """Does what a line says; returns how the outputs differ, if they do."""
         if line.directive is None:
             return self.difference(line)
+        if line.directive == "down":
+            background.callback(self.cluster.await_replicas)
+            return background.enter_context(self.cluster.down(self.cluster.broker(2)))
         for side in (self.kafka, self.milena) if "@" in line.text or line.directive == "file" else (self.milena,):
             first, *others = words = self.words(line, side)
             if line.directive == "file":
@@ -89,6 +93,7 @@ class Pair:
         values = {
             "$S": self.cluster.brokers[0].bootstrap,
             "$Q": f"127.0.0.1:{self.cluster.controllers[0].controller_port}",
+            "$ID": self.last_id,
             "$D": str(side.directory),
             "@@": "\0",
             "@": side.prefix,
@@ -101,7 +106,8 @@ class Pair:
 
     def command(self, words: list[str]) -> list[str]:
         name, *arguments = words
-        return [str(self.links / f"{name}.sh") if name.startswith("kafka-") else name, *arguments]
+        programs = {"milena": brokers.Milena.binary(), "sh": "sh"}
+        return [programs.get(name) or str(self.links / f"{name}.sh"), *arguments]
 
     def of_milena(self, words: list[str], typed: str) -> Result:
         kafka.await_changes(["--bootstrap-server", self.cluster.bootstrap])
@@ -127,6 +133,7 @@ class Pair:
             if "@" in line.text or "$D" in line.text:
                 output, errors = output.replace(side.prefix, "@"), errors.replace(side.prefix, "@")
             results.append(Result(output, errors, code))
+        self.last_id = next(iter(command_table.ID.findall(results[1].output)), self.last_id)
         if "help" in line.marks:
             return difference_of_help(line, *results)
         expected, found = (command_table.comparable(result, line.marks) for result in results)
