@@ -31,6 +31,11 @@ def without_printed_additions(printed: str) -> str:
     return re.sub(rf"(Feature: ({'|'.join(FEATURE_LEVELS)}) .*SupportedMaxVersion: ).*(?=Finalized)", r"\1LEVEL ", printed)
 
 
+def without_added_levels(features: dict[str, list]) -> dict[str, list]:
+    """The supported range and the finalized level of each feature, with the highest levels of 4.3."""
+    return {name: [[low, FEATURE_LEVELS.get(name, high)], level] for name, ((low, high), level) in features.items()}
+
+
 def is_added(api: str, entry: object) -> bool:
     """Whether an entry of a list is an API or a setting that 4.3 does not have."""
     if not isinstance(entry, dict):

@@ -8,7 +8,7 @@ is known beforehand it stands beside its step, so that two nodes that both answe
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import processes
+from harness import kafka, later_release, processes
 from harness.checks import case, equal, true
 from harness.clients import CLIENTS
 from harness.scenario import HEARTBEAT_MS, SESSION_MS, Member, Scene, numbered, shared_out
@@ -89,6 +89,8 @@ class Both:
                 answers, overdue = list(map(answer, told)), time.monotonic() + 10
                 while not alike(answers, wanted) and step["do"] in ASKING and time.monotonic() < overdue:
                     answers = [answer(told) for (told,) in self.run("admin", {"steps": [step]})]
+                if step["do"] == "features" and kafka.VERSION != kafka.NEWEST:
+                    answers[0] = later_release.without_added_levels(answers[0])
                 equal(answers[0], answers[1], f"answer of {step}")
                 true(alike(answers, wanted), f"answer of {step}: {answers[0]} instead of {wanted}")
 
