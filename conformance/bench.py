@@ -25,6 +25,7 @@ transactions  CPU of the broker process for a transaction of Java's producer tha
             the other, every third aborted, in rounds of 5,000
 list        guest instructions of a command that lists the names of 100 topics, `milena topic list` beside kafka-topics, each
             of its own broker, counted by valgrind's lackey; and its user and system time without valgrind
+describe    the same for kafka-topics --describe: Milena's command beside Kafka's
 cluster     three nodes of each, the first with the controller: CPU-seconds of all for a gigabyte produced with three replicas and
             acks=all, in rounds of N megabytes; CPU-seconds of a broker that was killed and copies a gigabyte that it missed,
             its start included; CPU and memory with 3,000 partitions of three replicas that nobody uses
@@ -77,7 +78,8 @@ from harness import (
 )
 
 MEASUREMENTS = [
-    *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "cluster", "many"),
+    *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
+    *("cluster", "many"),
     *("failover", "synced", "acls", "silent", "quota", "metrics", "clients"),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
@@ -316,14 +318,24 @@ def transactions(kind, _):
 
 def list(kind, _):
     """What it costs to ask for the names of topics."""
+    return command_costs(kind, "list", listing)
+
+
+def describe(kind, _):
+    """What kafka-topics --describe costs, as Milena's command and as Kafka's."""
+    return command_costs(kind, "describe", lambda kind, node: kafka_topics(kind, node, "--describe"))
+
+
+def command_costs(kind, verb, command_of):
+    """The instructions and the time of a command that prints the names of all topics."""
     with kind() as node:
         for number in range(LISTED_TOPICS):
             kcat.produce(node, f"topic-{number:03}", [b"x"])
-        command = listing(kind, node)
+        command = command_of(kind, node)
         before = resource.getrusage(resource.RUSAGE_CHILDREN)
         names = processes.run(command).split()
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
-        if sum(name.startswith(b"topic-") for name in names) != LISTED_TOPICS:
+        if len({name for name in names if name.startswith(b"topic-")}) != LISTED_TOPICS:
             raise SystemExit(f"{node.name}: topics are missing in {names}")
         seconds = after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
         counted = [
@@ -336,17 +348,27 @@ def list(kind, _):
         processes.run([*counted, *command], seconds=1_800)
         told = (node.scratch / "lackey").read_text()
         instructions = int(re.search(r"guest instrs:\s+([\d,]+)", told).group(1).replace(",", ""))
-        yield f"instructions to list {LISTED_TOPICS} topics", instructions / 1e6, "million"
-        yield f"CPU time to list {LISTED_TOPICS} topics", seconds * 1000, "ms"
+        yield f"instructions to {verb} {LISTED_TOPICS} topics", instructions / 1e6, "million"
+        yield f"CPU time to {verb} {LISTED_TOPICS} topics", seconds * 1000, "ms"
 
 
 def listing(kind, node):
     """The command that lists topics, by their names alone."""
     if kind is brokers.Milena:
         return [node.binary(), "topic", "list", "-b", node.bootstrap, "-o", "name", "--timeout", "10m"]
+    return kafka_topics(kind, node, "--list")
+
+
+def kafka_topics(kind, node, action):
+    """The command kafka-topics of this kind of node."""
     patience = node.scratch / "patience.properties"
     patience.write_text("".join(f"{key}={value}\n" for key, value in PATIENCE.items()))
-    return kafka.java(kafka.TOOLS["kafka-topics"], "--bootstrap-server", node.bootstrap, "--command-config", patience, "--list")
+    options = ["--bootstrap-server", node.bootstrap, "--command-config", str(patience), action]
+    return (
+        [node.binary(), "kafka", "topics", *options]
+        if kind is brokers.Milena
+        else kafka.java(kafka.TOOLS["kafka-topics"], *options)
+    )
 
 
 def clients(name, megabytes):
