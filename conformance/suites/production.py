@@ -82,15 +82,20 @@ def run(world) -> None:
 
 
 def replaced_by_kafka(machines: "Machines", name: str) -> None:
-    """Apache Kafka formats the directories itself: it does not know the key with the id of the cluster."""
+    """Apache Kafka formats the directories itself: it does not know the key with the id of the cluster.
+
+    It is the newest version: a new cluster has feature levels that earlier ones do not support.
+    """
     place, settings = machines.places[name], "/etc/milena/server.properties"
     text = machines.type(f"cat security/{name}.properties")
     (place.root / settings[1:]).write_text(text)
     cluster = re.search("^milena.cluster.id=(.*)$", text, re.MULTILINE)[1]
-    formatting = kafka.java(kafka.TOOLS["kafka-storage"], "format", f"--cluster-id={cluster}", "--config", settings)
+    formatting = kafka.java(
+        kafka.TOOLS["kafka-storage"], "format", f"--cluster-id={cluster}", "--config", settings, version=kafka.NEWEST
+    )
     processes.run([*place.within, *formatting])
     with open(place.root / "var/milena.log", "wb") as log:
-        command = [*place.within, *kafka.java(kafka.TOOLS["kafka-server-start"], settings)]
+        command = [*place.within, *kafka.java(kafka.TOOLS["kafka-server-start"], settings, version=kafka.NEWEST)]
         node = processes.start(command, stdout=log, stderr=log)
     machines.await_nodes(4)
     processes.stop(node, 120)
