@@ -59,7 +59,7 @@ class Pair:
         self.last_id = ""
         self.links = cluster.scratch / "bin"
         processes.run([brokers.Milena.binary(), "kafka", "--link", str(self.links)])
-        self.kafka, self.milena = (Side(prefix, cluster.scratch / prefix) for prefix in ("jq", "mq"))
+        self.kafka, self.milena = (Side(prefix, cluster.scratch / prefix) for prefix in ("jqxz", "mqxz"))
         for side in (self.kafka, self.milena):
             side.directory.mkdir()
 
