@@ -17,7 +17,10 @@ const LOGGERS: &[(&str, &[&str])] = &[
     ("kafka.log", &["broker::log_maintenance", "broker::log_sync_driver", "storage::log_dirs"]),
     ("kafka.network", &["net"]),
     ("kafka.raft", &["quorum"]),
-    ("kafka.server", &["broker", "handlers", "web", "node", "command_line", "commands", "terminal"]),
+    (
+        "kafka.server",
+        &["broker", "handlers", "web", "node", "command_line", "commands", "kafka_commands", "terminal"],
+    ),
     ("kafka.server.metadata", &["broker::metadata_applier"]),
     ("org.apache.kafka", &[]),
     ("org.apache.kafka.clients", &["client"]),
@@ -40,7 +43,7 @@ const LOGGERS: &[(&str, &[&str])] = &[
 const RENAMED: &[(&str, &[&str])] = &[
     ("log", &["storage"]),
     ("http_server", &["web"]),
-    ("command_line", &["command_line", "commands", "terminal"]),
+    ("command_line", &["command_line", "commands", "kafka_commands", "terminal"]),
 ];
 
 /// Replaces the filter of the log by a new one, in the notation of `RUST_LOG`.

@@ -277,7 +277,7 @@ impl Printer {
             self.count += 1;
             match self.formatter.write(&records.partition, batch, &record, &mut text) {
                 Err(reason) if self.skips_errors => {
-                    tracing::error!(reason, offset = record.offset.0, "a record is skipped")
+                    tracing::warn!(reason, offset = record.offset.0, "a record is skipped")
                 }
                 written => failure = written.err(),
             }
@@ -295,7 +295,7 @@ impl Printer {
             complain!("Unable to write to standard out, closing consumer.");
         }
         if let Some(reason) = failure {
-            tracing::error!(
+            tracing::warn!(
                 reason,
                 "a record cannot be deserialized; --skip-message-on-error continues after it"
             );
@@ -307,5 +307,5 @@ impl Printer {
 }
 
 fn report(error: &ClientError) {
-    tracing::error!(%error, exception = Exception::from(error).class(), "the consumer ends");
+    tracing::warn!(%error, exception = Exception::from(error).class(), "the consumer ends");
 }

@@ -224,5 +224,5 @@ async fn report_failures(mut sent: mpsc::UnboundedReceiver<Delivery>) {
 }
 
 fn report(error: &ClientError) {
-    tracing::error!(%error, exception = Exception::from(error).class(), "a record was not sent");
+    tracing::warn!(%error, exception = Exception::from(error).class(), "a record was not sent");
 }
