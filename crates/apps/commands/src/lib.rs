@@ -47,6 +47,6 @@ pub mod top;
 pub mod topic;
 mod topic_partition;
 pub mod txn;
-mod under_way;
+pub mod under_way;
 pub mod user;
 pub mod why;

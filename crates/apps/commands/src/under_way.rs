@@ -9,7 +9,7 @@ use client::producer::Delivery;
 const OPEN_BATCHES_MAX: usize = 64;
 
 /// The batches in the order of their first records, each with a note of the verb.
-pub(crate) struct UnderWay<T> {
+pub struct UnderWay<T> {
     batches: VecDeque<(T, Delivery)>,
 }
 
@@ -20,28 +20,29 @@ impl<T> Default for UnderWay<T> {
 }
 
 impl<T> UnderWay<T> {
-    pub(crate) const fn new() -> Self {
+    /// Without batches.
+    pub const fn new() -> Self {
         Self { batches: VecDeque::new() }
     }
 
     /// The note for the batch of a record, if it is open.
-    pub(crate) fn batch_of(&mut self, delivery: &Delivery) -> Option<&mut T> {
+    pub fn batch_of(&mut self, delivery: &Delivery) -> Option<&mut T> {
         let mut recent = self.batches.iter_mut().rev().take(OPEN_BATCHES_MAX);
         recent.find(|(_, batch)| batch.shares_batch_with(delivery)).map(|(memory, _)| memory)
     }
 
     /// Adds a batch after its first record was sent.
-    pub(crate) fn push(&mut self, memory: T, delivery: Delivery) {
+    pub fn push(&mut self, memory: T, delivery: Delivery) {
         self.batches.push_back((memory, delivery));
     }
 
-    /// Waits for the result of the oldest batch.
-    pub(crate) fn pop_done(&mut self) -> Option<(T, Delivery)> {
+    /// Takes the oldest batch out if its result is known.
+    pub fn pop_done(&mut self) -> Option<(T, Delivery)> {
         self.batches.pop_front_if(|(_, delivery)| delivery.is_done())
     }
 
     /// All remaining batches, the oldest first.
-    pub(crate) fn into_rest(self) -> impl Iterator<Item = (T, Delivery)> {
+    pub fn into_rest(self) -> impl Iterator<Item = (T, Delivery)> {
         self.batches.into_iter()
     }
 }

@@ -4,6 +4,8 @@ use std::io::ErrorKind;
 use std::time::Duration;
 
 use client::admin::Admin;
+use client::consumer::{Consumer, ConsumerConfig};
+use client::producer::{Producer, ProducerConfig};
 use client::settings::{ClientKind, SettingError};
 use client::{AutoCreate, ClientConfig, ClientError, NetworkClient};
 use config::Properties;
@@ -66,6 +68,13 @@ pub(crate) fn layered(file: Option<&str>, assignments: &[&str]) -> Outcome<Prope
     Ok(properties)
 }
 
+/// Sets a key unless it has a value.
+pub(crate) fn set_default(properties: &mut Properties, key: &str, value: &str) {
+    if properties.get(key).is_none() {
+        properties.set(key, value);
+    }
+}
+
 /// Refuses a list of brokers of which one has no port.
 pub(crate) fn check_servers(options: &Options) -> Outcome {
     let has_port =
@@ -93,17 +102,38 @@ pub(crate) fn admin(options: &Options) -> Outcome<Admin> {
 
 /// An admin client with these settings.
 pub(crate) fn admin_with(options: &Options, mut properties: Properties) -> Outcome<Admin> {
-    if properties.get("client.id").is_none() {
-        properties.set("client.id", "adminclient-1");
-    }
+    set_default(&mut properties, "client.id", "adminclient-1");
     let config = configured(options, properties, ClientKind::Admin, |all| {
         ClientConfig::from_settings(all.iter().copied())
     })?;
     Ok(Admin::new(NetworkClient::new(config)))
 }
 
+/// A producer with these settings, which has to be created in a runtime. It has transactions only if the command names an id.
+pub(crate) fn producer(
+    options: &Options,
+    properties: Properties,
+    transactional_id: Option<&str>,
+) -> Outcome<Producer> {
+    let parse = |all: &[(&str, &str)]| {
+        ProducerConfig::from_settings(
+            all.iter().copied().chain(transactional_id.map(|id| ("transactional.id", id))),
+        )
+    };
+    let (client, config) = configured(options, properties, ClientKind::Producer, parse)?;
+    let entropy = commands::connect::entropy().map_err(failed)?;
+    Ok(Producer::new(NetworkClient::new(client), config, io::Clock::System, entropy))
+}
+
+/// A consumer with these settings, which has to be created in a runtime.
+pub(crate) fn consumer(options: &Options, properties: Properties) -> Outcome<Consumer> {
+    let parse = |all: &[(&str, &str)]| ConsumerConfig::from_settings(all.iter().copied());
+    let (client, config) = configured(options, properties, ClientKind::Consumer, parse)?;
+    Ok(Consumer::new(&NetworkClient::new(client), config))
+}
+
 /// The configuration of a client for the cluster of the options, as `parse` reads it.
-pub(crate) fn configured<T>(
+fn configured<T>(
     options: &Options,
     mut properties: Properties,
     kind: ClientKind,

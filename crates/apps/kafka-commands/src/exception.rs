@@ -3,6 +3,7 @@
 use std::fmt;
 
 use client::ClientError;
+use client::producer::TransactionError;
 use types::ErrorCode;
 
 /// Of each error code: its number, its class below `org.apache.kafka.common`, and its message if the broker sends none.
@@ -77,12 +78,12 @@ impl Exception {
 
     /// Whether an option or its value cannot be read.
     pub fn is_of_parser(&self) -> bool {
-        self.class == OPTION
+        [OPTION, OPTION_VALUE].contains(&self.class.as_str())
     }
 
     /// Whether it comes from [`illegal`], or from a number or an option that cannot be read.
     pub fn is_illegal_argument(&self) -> bool {
-        [ILLEGAL_ARGUMENT, NUMBER_FORMAT, OPTION].contains(&self.class.as_str())
+        [ILLEGAL_ARGUMENT, NUMBER_FORMAT].contains(&self.class.as_str()) || self.is_of_parser()
     }
 }
 
@@ -97,8 +98,11 @@ impl From<&ClientError> for Exception {
         let of_kafka = |class: &str| Self::new(format!("org.apache.kafka.common.{class}"), error);
         match error {
             // The client library has its own words for missing rights.
-            ClientError::Topic { code, .. } if code.name().ends_with("AUTHORIZATION_FAILED") => {
-                Self::of_code(*code, None)
+            ClientError::Topic { subject, code, message }
+                if code.name().ends_with("AUTHORIZATION_FAILED") =>
+            {
+                let is_hidden = message.as_ref().is_some_and(|message| message.contains(" DESCRIBE "));
+                Self::of_code(*code, without_coordinator(subject).filter(|_| is_hidden))
             }
             ClientError::Topic { code, message, .. } => Self::of_code(*code, message.clone()),
             ClientError::NoSuchPartition { .. } => Self::of_code(ErrorCode::UnknownTopicOrPartition, None),
@@ -108,7 +112,9 @@ impl From<&ClientError> for Exception {
             ),
             _ if error.is_tls_failure() => of_kafka("errors.SslAuthenticationException"),
             _ if error.is_login_refused() => {
-                Self::of_code(ErrorCode::SaslAuthenticationFailed, Some(error.to_string()))
+                let of_broker =
+                    error.to_string().split_once("the login: ").map(|(_, reason)| reason.to_owned());
+                Self::of_code(ErrorCode::SaslAuthenticationFailed, of_broker)
             }
             _ if error.is_about_connection() => {
                 Self::of_code(ErrorCode::RequestTimedOut, Some(error.to_string()))
@@ -116,6 +122,15 @@ impl From<&ClientError> for Exception {
             _ => error.code().map_or_else(|| of_kafka("KafkaException"), |code| Self::of_code(code, None)),
         }
     }
+}
+
+/// What Java's admin client says of a group or a transactional id that the user may not describe.
+fn without_coordinator(subject: &str) -> Option<String> {
+    let kinds = [("group ", "groupId", "GROUP"), ("transactional id ", "transactionalId", "TRANSACTION")];
+    kinds.into_iter().find_map(|(prefix, name, kind)| {
+        let key = format!("CoordinatorKey(idValue='{}', type={kind})", subject.strip_prefix(prefix)?);
+        Some(format!("FindCoordinator request for {name} `{key}` failed due to authorization failure"))
+    })
 }
 
 /// `CreateTopics` as `CREATE_TOPICS`.
@@ -139,6 +154,18 @@ impl From<ClientError> for Stop {
     }
 }
 
+impl From<TransactionError> for Stop {
+    fn from(error: TransactionError) -> Self {
+        match &error {
+            TransactionError::Abortable(cause) | TransactionError::Fatal(cause) => Exception::from(cause),
+            TransactionError::Unfinished { .. } => {
+                Exception::of_code(ErrorCode::RequestTimedOut, Some(error.to_string()))
+            }
+        }
+        .into()
+    }
+}
+
 impl Stop {
     /// Handles an exception; an exit stays as it is.
     #[must_use]
@@ -147,6 +174,15 @@ impl Stop {
             Self::Thrown(exception) => handle(exception),
             exit @ Self::Exit(_) => exit,
         }
+    }
+
+    /// With this message if the result of a call is the error `code`.
+    #[must_use]
+    pub(crate) fn worded(self, code: ErrorCode, message: impl Into<String>) -> Self {
+        self.caught(|exception| match exception.code == Some(code) {
+            true => Exception::of_code(code, Some(message.into())).of_call().into(),
+            false => exception.into(),
+        })
     }
 
     /// With an exception as the cause of an unchecked one.
@@ -168,6 +204,7 @@ impl Stop {
 const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
 pub(crate) const NUMBER_FORMAT: &str = "java.lang.NumberFormatException";
 pub(crate) const OPTION: &str = "joptsimple.OptionException";
+pub(crate) const OPTION_VALUE: &str = "joptsimple.OptionArgumentConversionException";
 
 /// An argument is wrong.
 pub fn illegal(message: impl fmt::Display) -> Stop {

@@ -43,6 +43,11 @@ pub(crate) fn decimal<T: Copy + Into<f64> + std::fmt::Debug + std::fmt::LowerExp
     text.replace('e', if text.contains('.') { "E" } else { ".0E" })
 }
 
+/// A fractional number with this many decimals.
+pub(crate) fn fixed(value: f64, decimals: usize) -> String {
+    if value.is_finite() { format!("{value:.decimals$}") } else { decimal(value) }
+}
+
 /// An id of a topic or a directory.
 pub(crate) fn uuid(text: &str) -> Outcome<Uuid> {
     let bare = text.trim_end_matches('=');

@@ -13,14 +13,19 @@
 //! files are in `command-line`.
 
 mod connect;
+mod date_format;
 pub mod exception;
 mod java;
 mod json_file;
+mod metrics;
+mod offsets;
 pub mod print;
+mod random;
 pub mod releases;
 pub mod scripts;
 mod signals;
 pub mod syntax;
+mod throttle;
 mod tools;
 mod topic_filter;
 

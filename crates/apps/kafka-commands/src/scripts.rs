@@ -20,6 +20,8 @@ pub enum Served {
     Client(fn(&[String]) -> Outcome),
     /// `kafka-server-start`.
     ServerStart,
+    /// `kafka-server-stop`.
+    ServerStop,
     /// `kafka-storage`.
     Storage,
     /// `kafka-run-class`.
@@ -35,7 +37,6 @@ const OF_JMX: Served = Served::No(
     "a node has no JMX. Its metrics are at /metrics; for Java programs, take the command from https://kafka.apache.org/downloads",
 );
 const SHARE_GROUPS: Served = Served::No("there are no share groups yet");
-const MEASURING: Served = Served::No("use milena perf, or the command of Apache Kafka");
 const OF_KAFKA: Served = Served::No("use the command of Apache Kafka, which works with Milena's clusters");
 
 const fn script(name: &'static str, class: &'static str, served: Served) -> Script {
@@ -62,7 +63,7 @@ pub const SCRIPTS: [Script; 44] = [
     client("kafka-console-producer", "ConsoleProducer", tools::console_producer::run),
     script("kafka-console-share-consumer", "ConsoleShareConsumer", SHARE_GROUPS),
     client("kafka-consumer-groups", "ConsumerGroupCommand", tools::consumer_groups::run),
-    script("kafka-consumer-perf-test", "ConsumerPerformance", MEASURING),
+    client("kafka-consumer-perf-test", "ConsumerPerformance", tools::consumer_perf_test::run),
     script(
         "kafka-delegation-tokens",
         "DelegationTokenCommand",
@@ -74,7 +75,7 @@ pub const SCRIPTS: [Script; 44] = [
         "DumpLogSegments",
         Served::No("use milena log dump, or the command of Apache Kafka"),
     ),
-    script("kafka-e2e-latency", "EndToEndLatency", MEASURING),
+    client("kafka-e2e-latency", "EndToEndLatency", tools::e2e_latency::run),
     client("kafka-features", "FeatureCommand", tools::features::run),
     client("kafka-get-offsets", "GetOffsetShell", tools::get_offsets::run),
     client("kafka-groups", "GroupsCommand", tools::groups::run),
@@ -83,21 +84,21 @@ pub const SCRIPTS: [Script; 44] = [
     client("kafka-log-dirs", "LogDirsCommand", tools::log_dirs::run),
     client("kafka-metadata-quorum", "MetadataQuorumCommand", tools::metadata_quorum::run),
     script("kafka-metadata-shell", "MetadataShell", OF_KAFKA),
-    script("kafka-producer-perf-test", "ProducerPerformance", MEASURING),
+    client("kafka-producer-perf-test", "ProducerPerformance", tools::producer_perf_test::run),
     client("kafka-reassign-partitions", "ReassignPartitionsCommand", tools::reassign_partitions::run),
-    script("kafka-replica-verification", "ReplicaVerificationTool", OF_KAFKA),
+    client("kafka-replica-verification", "ReplicaVerificationTool", tools::replica_verification::run),
     script("kafka-run-class", "", Served::RunClass),
     script("kafka-server-start", "Kafka", Served::ServerStart),
-    script("kafka-server-stop", "", Served::No("send SIGTERM to the process of the node")),
+    script("kafka-server-stop", "", Served::ServerStop),
     script("kafka-share-consumer-perf-test", "ShareConsumerPerformance", SHARE_GROUPS),
     script("kafka-share-groups", "ShareGroupCommand", SHARE_GROUPS),
     script("kafka-storage", "StorageTool", Served::Storage),
-    script("kafka-streams-application-reset", "StreamsResetter", OF_KAFKA),
+    client("kafka-streams-application-reset", "StreamsResetter", tools::streams_application_reset::run),
     script("kafka-streams-groups", "StreamsGroupCommand", Served::No("there are no streams groups yet")),
     client("kafka-topics", "TopicCommand", tools::topics::run),
     client("kafka-transactions", "TransactionsCommand", tools::transactions::run),
-    script("kafka-verifiable-consumer", "VerifiableConsumer", OF_KAFKA),
-    script("kafka-verifiable-producer", "VerifiableProducer", OF_KAFKA),
+    client("kafka-verifiable-consumer", "VerifiableConsumer", tools::verifiable::consumer::run),
+    client("kafka-verifiable-producer", "VerifiableProducer", tools::verifiable::producer::run),
     script("kafka-verifiable-share-consumer", "VerifiableShareConsumer", SHARE_GROUPS),
     script("trogdor", "", OF_JAVA),
 ];

@@ -1,30 +1,35 @@
 //! Topics by a regular expression, as `--topic` takes it.
 
 use client::admin::{Admin, TopicListing};
-use regex::Regex;
+use fancy_regex::Regex;
 
 use crate::connect;
-use crate::exception::{Outcome, failed, not_served};
+use crate::exception::{Outcome, failed};
 
-/// A pattern for whole names. Commas separate alternatives; spaces, and quotes around it, are ignored.
+/// A pattern for whole names. As in Java, it may look ahead and behind.
 pub(crate) struct TopicFilter(Regex);
 
 impl TopicFilter {
+    /// Commas separate alternatives; spaces, and quotes around the pattern, are ignored.
     pub(crate) fn new(text: &str) -> Outcome<Self> {
         let pattern = text.trim().replace(',', "|").replace(' ', "");
-        let pattern = pattern.trim_matches(['"', '\'']);
+        Self::verbatim(pattern.trim_matches(['"', '\'']))
+    }
+
+    /// Every character is part of the pattern.
+    pub(crate) fn verbatim(pattern: &str) -> Outcome<Self> {
         // Within the brackets, `a)(b` would be valid.
         match Regex::new(pattern).and_then(|_| Regex::new(&format!("^(?:{pattern})$"))) {
             Ok(regex) => Ok(Self(regex)),
-            Err(_) if ["(?=", "(?!", "(?<=", "(?<!"].iter().any(|look| pattern.contains(look)) => {
-                Err(not_served(format!("Look-ahead or look-behind, as in {pattern},")))
-            }
             Err(_) => Err(failed(format!("{pattern} is an invalid regex."))),
         }
     }
 
+    /// A name for which the pattern needs more than a million steps is not allowed.
     pub(crate) fn allows(&self, topic: &str) -> bool {
-        self.0.is_match(topic)
+        let told =
+            |error: &_| tracing::warn!(topic, %error, "the topic is left out: the pattern takes too long");
+        self.0.is_match(topic).inspect_err(told).unwrap_or(false)
     }
 }
 
@@ -47,4 +52,18 @@ pub(crate) async fn listed(admin: &Admin, internal: Internal) -> Outcome<Vec<Top
     let mut topics = admin.list_topics().await?;
     topics.retain(|topic| internal == Internal::Included || !topic.is_internal);
     Ok(topics)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_may_look_around_and_end_for_every_name() {
+        let allowed = |pattern, name: &str| TopicFilter::new(pattern).unwrap().allows(name);
+        assert!(allowed("(?!__).*(?<!-dlq)", "orders"));
+        assert!(!allowed("(?!__).*(?<!-dlq)", "orders-dlq"));
+        assert!(!allowed("(?!__).*", "__consumer_offsets"));
+        assert!(!allowed(r"((?=a)a+)+\1b", &"a".repeat(249)));
+    }
 }

@@ -2,6 +2,7 @@
 //! in the crate [`kafka_commands`]; those for a node and its files are here.
 
 mod server_start;
+mod server_stop;
 mod storage;
 
 use std::ffi::OsString;
@@ -64,6 +65,7 @@ fn run(script: &Script, words: &[String]) -> Outcome {
             run(words)
         }
         Served::ServerStart => server_start::run(words),
+        Served::ServerStop => server_stop::run(words),
         Served::Storage => storage::run(words),
         Served::RunClass => run_class(words),
         Served::No(reason) => Err(failed(format!("{} is not part of Milena: {reason}.", script.name))),

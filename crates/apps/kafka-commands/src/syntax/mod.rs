@@ -10,7 +10,7 @@ use std::fmt::{Display, Write};
 use std::str::FromStr;
 
 use crate::complain;
-use crate::exception::{Exception, OPTION, Outcome, Stop};
+use crate::exception::{Exception, OPTION, OPTION_VALUE, Outcome, Stop};
 use crate::print::joined;
 
 /// An option of a command.
@@ -24,6 +24,8 @@ pub struct Flag {
     /// What the help calls the value.
     label: &'static str,
     is_required: bool,
+    /// The values that [`verbs`] accepts; all if there is none.
+    choices: &'static [&'static str],
     help: &'static str,
 }
 
@@ -36,11 +38,15 @@ enum Takes {
     TextOrNothing,
     /// A number of this many bits. Only [`verbs`] checks it before the command asks for it.
     Integer(u32),
+    /// A number that may have a fraction; it is checked in the same way.
+    Decimal,
+    /// One value or more, up to the next option. Only in [`verbs`].
+    Texts,
 }
 
 /// An option without a value.
 pub const fn switch(name: &'static str, help: &'static str) -> Flag {
-    Flag { name, alias: None, takes: Takes::Nothing, label: "", is_required: false, help }
+    Flag { name, alias: None, takes: Takes::Nothing, label: "", is_required: false, choices: &[], help }
 }
 
 /// An option with a value.
@@ -53,6 +59,11 @@ impl Flag {
     #[must_use]
     pub const fn alias(self, alias: &'static str) -> Self {
         Self { alias: Some(alias), ..self }
+    }
+
+    /// Its second name, if that is a letter.
+    fn letter(&self) -> Option<&'static str> {
+        self.alias.filter(|alias| alias.len() == 1)
     }
 
     /// The parser refuses a command line without it.
@@ -72,17 +83,36 @@ impl Flag {
     pub const fn integer(self, bits: u32) -> Self {
         Self { takes: Takes::Integer(bits), ..self }
     }
+
+    /// The value is a number that may have a fraction.
+    #[must_use]
+    pub const fn decimal(self) -> Self {
+        Self { takes: Takes::Decimal, ..self }
+    }
+
+    /// Several values may follow it.
+    #[must_use]
+    pub const fn several(self) -> Self {
+        Self { takes: Takes::Texts, ..self }
+    }
+
+    /// The value is one of these.
+    #[must_use]
+    pub const fn one_of(self, choices: &'static [&'static str]) -> Self {
+        Self { choices, ..self }
+    }
 }
 
 /// The lines of a help text about these options.
 fn described(flags: &[Flag]) -> String {
     let mut text = String::new();
     for flag in flags {
-        let short = flag.alias.filter(|alias| alias.len() == 1).map(|letter| format!("-{letter}, "));
+        let short = flag.letter().map(|letter| format!("-{letter}, "));
         let label = match flag.takes {
             Takes::Nothing => String::new(),
             Takes::TextOrNothing => format!(" [{}]", flag.label),
-            Takes::Text | Takes::Integer(_) => format!(" {}", flag.label),
+            Takes::Text | Takes::Integer(_) | Takes::Decimal => format!(" {}", flag.label),
+            Takes::Texts => format!(" {} ...", flag.label),
         };
         let _ = writeln!(text, "  {}--{}{label}\n      {}", short.unwrap_or_default(), flag.name, flag.help);
     }
@@ -108,6 +138,11 @@ impl Options {
     /// How many of these options are there.
     pub fn count(&self, names: &[&str]) -> usize {
         names.iter().filter(|name| self.has(name)).count()
+    }
+
+    /// Gives an option the name of another one, which means the same.
+    pub(crate) fn rename(&mut self, old: &str, new: &'static str) {
+        self.given.iter_mut().filter(|(name, _)| *name == old).for_each(|(name, _)| *name = new);
     }
 
     /// All options with their values, in their order.
@@ -199,7 +234,7 @@ pub(crate) fn bracketed(names: &[&str]) -> String {
 
 /// The value is not one of those that the option takes.
 pub(crate) fn unparsed(name: &str, text: &str) -> Stop {
-    wrong(format!("Cannot parse argument '{text}' of option {name}"))
+    Exception::new(OPTION_VALUE, format!("Cannot parse argument '{text}' of option {name}")).into()
 }
 
 /// An error of the parser.

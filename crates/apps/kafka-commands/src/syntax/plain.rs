@@ -44,6 +44,12 @@ impl Syntax {
         }
     }
 
+    /// Same as [`Self::parse`], for commands that print the help after a mistake.
+    pub(crate) fn parse_with_usage(&self, words: &[String]) -> Outcome<Options> {
+        let none = Options { command: self.name, given: Vec::new(), last_wins: false };
+        self.parse(words).map_err(|stop| stop.caught(|exception| none.usage(exception.message)))
+    }
+
     fn read(&self, words: &[String]) -> Outcome<Options> {
         let is_option = |word: &str| word.starts_with('-') && word != "-";
         let mut given = Vec::new();
@@ -64,8 +70,10 @@ impl Syntax {
             };
             let value = match flag.takes {
                 Takes::Nothing => None,
-                Takes::TextOrNothing => attached.or_else(|| words.next_if(|next| !is_option(next))),
-                Takes::Text | Takes::Integer(_) => {
+                Takes::TextOrNothing => {
+                    attached.or_else(|| words.next_if(|next| !is_option(next) || next.parse::<i64>().is_ok()))
+                }
+                Takes::Text | Takes::Integer(_) | Takes::Decimal | Takes::Texts => {
                     let missing = || wrong(format!("Option {} requires an argument", flag.name));
                     Some(attached.or_else(|| words.next()).ok_or_else(missing)?)
                 }

@@ -68,6 +68,23 @@ impl Verb {
         self.try_parse(words).map_err(|refusal| self.refuse(refusal))
     }
 
+    /// Reads the command line of a command without verbs. An empty one asks for the help; `--help` ends with 1.
+    pub(crate) fn options(&self, words: &[String]) -> Outcome<Options> {
+        match words {
+            [] => Err(self.refuse(self.print_help(self.name))),
+            _ => match self.try_parse(words) {
+                Ok((_, options)) => Ok(options),
+                Err(Refusal::Help) => Err(Stop::Exit(1)),
+                Err(refusal) => Err(self.refuse(refusal)),
+            },
+        }
+    }
+
+    /// Ends the command because of a mistake that the parser cannot see.
+    pub(crate) fn mistake(&self, mistake: impl Into<String>) -> Stop {
+        self.refuse(Refusal::Mistake(mistake.into()))
+    }
+
     /// Ends the command as most of them do.
     pub fn refuse(&self, refusal: Refusal) -> Stop {
         let Refusal::Mistake(mistake) = refusal else { return Stop::Exit(0) };
@@ -107,7 +124,15 @@ impl Verb {
             if let Some(rival) = rivals.next().filter(|_| self.exclusive.contains(&flag.name)) {
                 return Err(mistake_of(flag, &format!("not allowed with argument {}", spelled(rival))));
             }
+            if flag.takes == Takes::Texts {
+                options.given.retain(|(name, _)| *name != flag.name);
+            }
             options.given.push((flag.name, value.map(str::to_owned)));
+            while flag.takes == Takes::Texts
+                && let Some(further) = words.next_if(|next| !is_option(next))
+            {
+                options.given.push((flag.name, Some(further.to_owned())));
+            }
         }
         let Some(word) = words.next() else {
             self.check_required(options)?;
@@ -147,11 +172,14 @@ impl Verb {
         let flags = || self.flags.iter().chain([&HELP]);
         let unknown = || Refusal::Mistake(format!("unrecognized arguments: '{name}'{}", replacement(name)));
         let Some(long) = name.strip_prefix("--") else {
-            let flag = flags().find(|flag| flag.alias.is_some_and(|letter| name[1..].starts_with(letter)));
+            let flag = flags().find(|flag| flag.letter().is_some_and(|letter| name[1..].starts_with(letter)));
             return Ok((flag.ok_or_else(unknown)?, if name.len() > 2 { word.get(2..) } else { attached }));
         };
         match abbreviated(flags(), long, |flag| flag.name)[..] {
-            [] => Err(unknown()),
+            [] => Ok((
+                flags().find(|flag| flag.alias == Some(long) && long.len() > 1).ok_or_else(unknown)?,
+                attached,
+            )),
             [flag] => Ok((flag, attached)),
             ref several => {
                 let names = joined(several.iter().map(|flag| format!("--{}", flag.name)), ", ");
@@ -215,7 +243,9 @@ fn value_of<'a>(
             .map_or(Ok(None), |value| Err(mistake_of(flag, &format!("ignore implicit argument '{value}'"))));
     }
     let value = attached.or_else(|| words.next_if(|next| !is_option(next)));
-    let value = value.ok_or_else(|| mistake_of(flag, "expected one argument"))?;
+    let expected =
+        if flag.takes == Takes::Texts { "expected 1 argument(s)" } else { "expected one argument" };
+    let value = value.ok_or_else(|| mistake_of(flag, expected))?;
     let fits = |bits: u32| value.parse::<i64>().is_ok_and(|number| matches!(number >> (bits - 1), 0 | -1));
     match flag.takes {
         Takes::Integer(bits) if !fits(bits) => {
@@ -230,6 +260,14 @@ fn value_of<'a>(
             };
             Err(mistake_of(flag, &format!("could not convert '{value}' to {class} ({reason})")))
         }
+        Takes::Decimal if !value.parse().is_ok_and(f64::is_finite) => Err(mistake_of(
+            flag,
+            &format!("could not convert '{value}' to Double (For input string: \"{value}\")"),
+        )),
+        _ if !flag.choices.is_empty() && !flag.choices.contains(&value) => Err(mistake_of(
+            flag,
+            &format!("invalid choice: '{value}' (choose from {{{}}})", flag.choices.join(",")),
+        )),
         _ => Ok(Some(value)),
     }
 }
@@ -239,7 +277,7 @@ fn mistake_of(flag: &Flag, what: &str) -> Refusal {
 }
 
 fn spelled(flag: &Flag) -> String {
-    format!("--{}{}", flag.name, flag.alias.map(|letter| format!("/-{letter}")).unwrap_or_default())
+    format!("--{}{}", flag.name, flag.letter().map(|letter| format!("/-{letter}")).unwrap_or_default())
 }
 
 #[cfg(test)]

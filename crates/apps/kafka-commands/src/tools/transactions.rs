@@ -5,7 +5,7 @@ use std::time::Duration;
 use client::admin::{Admin, ProducerDescription, TransactionsFilter};
 use commands::txn::hanging::{OpenTransaction, hanging};
 use io::Clock;
-use types::{NodeId, Offset, TopicPartition};
+use types::{ErrorCode, NodeId, Offset, TopicPartition};
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, Stop, all, failed};
@@ -191,7 +191,13 @@ async fn producers(
         Some(broker) => admin.describe_producers_at(broker, partitions).await?,
         None => admin.describe_producers(partitions).await?,
     };
-    Ok(all(described)?.into_iter().flat_map(|(_, producers)| producers).collect())
+    let denied = format!(
+        "Failed to describe active producers for partition {partition} due to authorization failure on topic `{}`",
+        partition.topic
+    );
+    let described =
+        all(described).map_err(|stop| stop.worded(ErrorCode::TopicAuthorizationFailed, denied))?;
+    Ok(described.into_iter().flat_map(|(_, producers)| producers).collect())
 }
 
 async fn describe_producers(admin: &Admin, options: &Options) -> Outcome {

@@ -1,8 +1,9 @@
 //! Kafka's commands as the program has them. The suite `kafka_commands` compares their output with that of Kafka's.
 
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use rustix::process::Signal;
 
@@ -69,7 +70,7 @@ fn what_is_not_there_is_refused_by_its_name() {
         ("kafka-share-groups --list", "there are no share groups"),
         ("kafka-run-class com.example.Tool", "com.example.Tool"),
         ("kafka-topics --zookeeper localhost:2181 --list", "--bootstrap-server"),
-        ("kafka-get-offsets --bootstrap-server localhost:1 --topic (?!_).*", "Look-ahead"),
+        ("kafka-server-stop --node-id 1", "--node-id is not expected"),
         ("kafka-server-start server.properties --daemon", "--daemon is not expected"),
         (&format!("{consumer} --formatter com.example.Avro"), "The formatter com.example.Avro"),
         (&format!("{consumer} --value-deserializer com.example.Avro"), "The deserializer com.example.Avro"),
@@ -135,4 +136,63 @@ fn a_command_waits_for_a_node_that_kafkas_commands_format_and_start() {
     assert!(node.wait().unwrap().success());
     assert_eq!(String::from_utf8_lossy(&created.stdout), "Created topic early.\n");
     assert_eq!((offsets.out.as_str(), cluster.out), ("early:0:0\nearly:1:0\n", format!("Cluster ID: {id}")));
+}
+
+#[test]
+fn a_daemon_is_stopped_by_its_id_and_other_nodes_go_on() {
+    let (directory, other) = (tempfile::tempdir().unwrap(), Node::start());
+    let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    // No other node on the machine has this id.
+    let id = 1_000_000_000 + std::process::id();
+    let settings = format!("node.id={id}\nlog.dirs=data\nlisteners=PLAINTEXT://{address}\n");
+    std::fs::write(directory.path().join("server.properties"), settings).unwrap();
+    let started = run(command("kafka-server-start.sh -daemon server.properties").current_dir(&directory));
+    assert_eq!((started.code, started.err.as_str()), (Some(0), ""));
+    let listed = run(&mut command(&format!("kafka-topics --bootstrap-server {address} --list")));
+    let connection = std::net::TcpStream::connect(address);
+
+    let stopped = run(&mut command(&format!("kafka-server-stop.sh --node-id={id}")));
+    assert_eq!((listed.code, stopped.code, stopped.out.as_str()), (Some(0), Some(0), ""));
+    let mut connection = connection.unwrap();
+    connection.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+    let end = connection.read(&mut [0]).map_err(|error| error.kind());
+    assert!(matches!(end, Ok(0) | Err(ErrorKind::ConnectionReset)), "{end:?}");
+    assert!(directory.path().join("logs/kafkaServer.out").exists());
+    assert_eq!(done(&other, "kafka-topics --bootstrap-server BROKER --list"), "\n");
+}
+
+#[test]
+fn a_measurement_keeps_its_rate_and_prints_progress_and_metrics() {
+    let node = Node::start();
+    let sent = done(
+        &node,
+        "kafka-producer-perf-test --bootstrap-server BROKER --topic load --num-records 41 --record-size 10 --throughput 200 \
+         --reporting-interval 1 --warmup-records 1 --print-metrics",
+    );
+    let total = sent
+        .lines()
+        .find(|line| line.starts_with("41 records sent") && line.ends_with("99.9th."))
+        .expect(&sent);
+    assert!(total.split(' ').nth(3).unwrap().parse::<f64>().unwrap() < 210.0, "{sent}");
+    for part in [
+        "In steady state.\n",
+        "ms max latency.\n",
+        "40 steady state records sent",
+        "=perf-producer-client}  : 41.000\n",
+    ] {
+        assert!(sent.contains(part), "{part}: {sent}");
+    }
+    let read = done(
+        &node,
+        "kafka-consumer-perf-test --bootstrap-server BROKER --topic load --num-records 41 --timeout 60000 --print-metrics",
+    );
+    assert!(read.ends_with("records-consumed-total:{client-id=perf-consumer-client} : 41.000\n"), "{read}");
+}
+
+#[test]
+fn times_are_those_of_the_zone() {
+    let node = Node::start();
+    let line = "kafka-consumer-perf-test --bootstrap-server BROKER --topic none --num-records 0 --hide-header --date-format XXX";
+    let told = run(at(&node, line).env("TZ", "IST-5:30"));
+    assert!(told.out.starts_with("+05:30, +05:30, 0.0000, "), "{told:?}");
 }

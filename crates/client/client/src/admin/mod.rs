@@ -70,7 +70,9 @@ pub use groups::{
     GroupsFilter, MemberTarget, OffsetToCommit,
 };
 pub use log_dirs::{LogDirDescription, ReplicaDescription, ReplicaFilter};
-pub use partitions::{ElectionType, ListedOffset, OffsetSpec, ProducerDescription, Reassignment};
+pub use partitions::{
+    ElectionType, ListedOffset, OffsetSpec, ProducerDescription, Reassignment, ReplicaBatches,
+};
 pub use quorum::{ControllerDescription, ControllerListener, QuorumDescription, QuorumReplica};
 pub use quotas::{QuotaEntity, QuotaFilter, QuotaMatch};
 pub use scram::{ScramAlteration, ScramCredential, ScramMechanism, ScramPassword};

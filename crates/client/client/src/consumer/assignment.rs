@@ -54,7 +54,20 @@ impl Consumer {
             pattern: pattern.to_owned(),
             reason: error.to_string(),
         })?;
-        self.changed(|consumer| consumer.shared.machine().subscribe_pattern(pattern))
+        self.subscribe_matching(move |name| pattern.is_match(name))
+    }
+
+    /// Subscribes to all topics for whose names `matches` returns true, except Kafka's internal topics. The
+    /// consumer asks it with both protocols of groups; it must return quickly, and must not use the consumer.
+    /// New topics are found within `metadata.max.age.ms`.
+    ///
+    /// # Errors
+    /// The errors of [`Self::subscribe`].
+    pub fn subscribe_matching(
+        &self,
+        matches: impl Fn(&str) -> bool + Send + Sync + 'static,
+    ) -> Result<(), ClientError> {
+        self.changed(|consumer| consumer.shared.machine().subscribe_pattern(matches))
     }
 
     /// Replaces the listener that is called when partitions are assigned or revoked.

@@ -7,9 +7,8 @@ use std::io::Write;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use client::consumer::{Consumer, ConsumerConfig, PartitionRecords};
-use client::settings::ClientKind;
-use client::{ClientError, NetworkClient};
+use client::ClientError;
+use client::consumer::{Consumer, PartitionRecords};
 use config::Properties;
 use types::{Offset, TopicPartition};
 
@@ -20,6 +19,7 @@ use crate::print::joined;
 use crate::signals::Signals;
 use crate::syntax::plain::Syntax;
 use crate::syntax::{Options, switch, value};
+use crate::topic_filter::TopicFilter;
 use crate::{complain, say};
 
 const SYNTAX: Syntax = Syntax {
@@ -102,17 +102,15 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         Printer { formatter, count: 0, count_max, skips_errors: options.has("skip-message-on-error") };
     let is_classic =
         properties.get("group.protocol").is_none_or(|protocol| protocol.eq_ignore_ascii_case("classic"));
-    let parse = |all: &[(&str, &str)]| ConsumerConfig::from_settings(all.iter().copied());
-    let (client, config) = connect::configured(&options, properties, ClientKind::Consumer, parse)?;
-    if is_classic && !options.has("partition") {
-        complain!(
-            "The consumer rebalance protocol (KIP-848) is production-ready! Set group.protocol=consumer to try it out. See \
-             https://kafka.apache.org/documentation/#consumer_rebalance_protocol"
-        );
-    }
     connect::run_beside_network(async {
         let mut signals = Signals::listen()?;
-        let consumer = Consumer::new(&NetworkClient::new(client), config);
+        let consumer = connect::consumer(&options, properties)?;
+        if is_classic && !options.has("partition") {
+            complain!(
+                "The consumer rebalance protocol (KIP-848) is production-ready! Set group.protocol=consumer to try it out. See \
+             https://kafka.apache.org/documentation/#consumer_rebalance_protocol"
+            );
+        }
         subscribe(&consumer, &options, start)?;
         let ended = tokio::select! {
             biased;
@@ -230,7 +228,10 @@ fn formatter(options: &Options) -> Outcome<Formatter> {
 
 fn subscribe(consumer: &Consumer, options: &Options, start: Start) -> Outcome {
     let subscribed = match (options.one("include")?, options.number::<i32>("partition")?) {
-        (Some(pattern), _) => consumer.subscribe_pattern(pattern),
+        (Some(pattern), _) => {
+            let filter = TopicFilter::verbatim(pattern)?;
+            consumer.subscribe_matching(move |topic| filter.allows(topic))
+        }
         (None, None) => consumer.subscribe([options.text("topic")?]),
         (None, Some(index)) => {
             let partitions = [TopicPartition::new(options.text("topic")?, index)];

@@ -4,11 +4,11 @@ mod line_reader;
 
 use std::io::{BufRead, IsTerminal};
 
-use client::producer::{Delivery, HeaderRef, Producer, ProducerConfig, ProducerRecord};
-use client::settings::ClientKind;
-use client::{ClientError, NetworkClient};
+use client::ClientError;
+use client::producer::{Delivery, HeaderRef, Producer, ProducerRecord};
 use config::Properties;
 use tokio::sync::mpsc;
+use types::ErrorCode;
 
 use self::line_reader::LineReader;
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
@@ -88,11 +88,8 @@ pub(crate) fn run(words: &[String]) -> Outcome {
     let file = options.one(COMMAND_CONFIG.name)?.or(options.one("producer.config")?);
     let properties =
         with_options(connect::layered(file, &repeated("command-property", "producer-property"))?, &options)?;
-    let parse = |all: &[(&str, &str)]| ProducerConfig::from_settings(all.iter().copied());
-    let (client, config) = connect::configured(&options, properties, ClientKind::Producer, parse)?;
-    let entropy = commands::connect::entropy().map_err(failed)?;
     connect::run_beside_network(async {
-        let producer = Producer::new(NetworkClient::new(client), config, io::Clock::System, entropy);
+        let producer = connect::producer(&options, properties, None)?;
         let mut signals = Signals::listen()?;
         let (deliveries, sent) = mpsc::unbounded_channel();
         let watcher = tokio::spawn(report_failures(sent));
@@ -189,7 +186,10 @@ async fn send_lines(
             match (sent, watched) {
                 (Ok(delivery), Some(watched)) => drop(watched.send(delivery)),
                 (Err(error), Some(_)) => report(&error),
-                (sent, None) => drop(sent?.wait().await?),
+                (sent, None) => drop(async { sent?.wait().await }.await.map_err(|error| {
+                    let denied = format!("Not authorized to access topics: [{topic}]");
+                    Stop::from(error).worded(ErrorCode::TopicAuthorizationFailed, denied)
+                })?),
             }
         }
     }

@@ -1,20 +1,18 @@
 //! `kafka-consumer-groups --reset-offsets`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use client::admin::{Admin, OffsetSpec, OffsetToCommit};
-use client::consumer::IsolationLevel;
-use io::Clock;
-use types::{ErrorCode, Offset, TopicPartition};
+use client::admin::{Admin, OffsetSpec};
+use types::{ErrorCode, TopicPartition};
 
 use super::{TARGETS, chosen, named_partitions, print_error};
-use crate::exception::{Exception, Outcome, Stop, all, failed, illegal};
+use crate::exception::{Exception, Outcome, Stop, failed, illegal};
+use crate::offsets::{Offsets, commit, listed, partitions_of, time_ms, time_ms_before};
 use crate::print::Column::{Fitted, Fixed};
 use crate::print::{aligned, joined, length, row};
 use crate::syntax::{Options, bracketed};
 use crate::{connect, say};
 
-type Offsets = BTreeMap<TopicPartition, i64>;
 type Partitions = BTreeSet<TopicPartition>;
 
 pub(super) async fn reset(admin: &Admin, options: &Options) -> Outcome {
@@ -85,32 +83,9 @@ async fn of_group(admin: &Admin, options: &Options, group: &str) -> Outcome<Offs
     check_partitions(admin, &partitions).await?;
     let offsets = planned(admin, options, group, &partitions, &committed).await?;
     if options.has("execute") && !offsets.is_empty() {
-        let to_commit = |offset: &i64| OffsetToCommit {
-            offset: Offset(*offset),
-            leader_epoch: None,
-            metadata: String::new(),
-        };
-        let commits =
-            offsets.iter().map(|(partition, offset)| (partition.clone(), to_commit(offset))).collect();
-        all(admin.alter_group_offsets(group, &commits).await?)?;
+        commit(admin, group, &offsets).await?;
     }
     Ok(offsets)
-}
-
-/// The partitions of topics, and whether each has a leader.
-async fn partitions_of(admin: &Admin, topics: Vec<String>) -> Outcome<BTreeMap<TopicPartition, bool>> {
-    let mut partitions = BTreeMap::new();
-    if !topics.is_empty() {
-        for (name, topic) in all(admin.describe_topics(&topics).await?)? {
-            partitions.extend(
-                topic
-                    .partitions
-                    .iter()
-                    .map(|it| (TopicPartition::new(name.as_str(), it.index), it.leader.is_some())),
-            );
-        }
-    }
-    Ok(partitions)
 }
 
 async fn check_partitions(admin: &Admin, partitions: &Partitions) -> Outcome {
@@ -166,18 +141,10 @@ async fn planned(
             });
             within_logs(admin, shifted.collect::<Outcome<_>>()?).await
         }
-        "to-datetime" => since(admin, partitions, time_ms(options.text(target)?)?).await,
-        "by-duration" => {
-            let duration = client::settings::iso_duration(options.text(target)?);
-            let duration = duration.ok_or_else(|| {
-                Exception::new(
-                    "java.time.format.DateTimeParseException",
-                    "Text cannot be parsed to a Duration",
-                )
-            })?;
-            let ago_ms = i64::try_from(duration.as_millis()).unwrap_or(i64::MAX);
-            since(admin, partitions, Clock::System.now_ms().saturating_sub(ago_ms).max(0)).await
+        "to-datetime" => {
+            since(admin, partitions, time_ms(options.text(target)?).map_err(Stop::unchecked)?).await
         }
+        "by-duration" => since(admin, partitions, time_ms_before(options.text(target)?)?).await,
         _ => {
             let offsets = of_file(options, group).map_err(Stop::unchecked)?;
             if offsets.is_empty() {
@@ -186,20 +153,6 @@ async fn planned(
             within_logs(admin, offsets).await
         }
     }
-}
-
-/// Milliseconds since 1970 of `2026-11-21T15:04:05.000`, in UTC unless a zone follows.
-fn time_ms(text: &str) -> Outcome<i64> {
-    let unparsed =
-        |message: String| Stop::from(Exception::new("java.text.ParseException", message).unchecked());
-    let Some((_, time)) = text.split_once('T') else {
-        return Err(unparsed(
-            "Error parsing timestamp. It does not contain a 'T' according to ISO8601 format".to_owned(),
-        ));
-    };
-    let zone = if time.contains(['+', '-', 'Z']) { "" } else { "Z" };
-    let parsed = commands::datetime::parse_ms(text).ok().filter(|_| time.contains('.'));
-    parsed.ok_or_else(|| unparsed(format!("Unparseable date: \"{text}{zone}\"")))
 }
 
 /// The offsets of a group in the file of `--from-file`. Rows without a group belong to the only `--group`.
@@ -226,18 +179,6 @@ fn of_file(options: &Options, group: &str) -> Outcome<Offsets> {
         }
     }
     Ok(offsets)
-}
-
-/// The offsets of those partitions that have such a one.
-async fn listed(
-    admin: &Admin,
-    partitions: impl Iterator<Item = &TopicPartition>,
-    spec: OffsetSpec,
-) -> Outcome<Offsets> {
-    let queries = partitions.map(|partition| (partition.clone(), spec)).collect();
-    let found = async { all(admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?) };
-    let found = found.await.map_err(Stop::unchecked)?;
-    Ok(found.into_iter().filter_map(|(partition, it)| Some((partition, it.offset?.0))).collect())
 }
 
 /// The first offsets since a time, or else the ends.

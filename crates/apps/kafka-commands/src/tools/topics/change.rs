@@ -7,7 +7,7 @@ use config::{KeyType, TopicKey, Valid};
 use types::{ErrorCode, NodeId};
 
 use super::existing;
-use crate::exception::{Outcome, all, failed, illegal};
+use crate::exception::{Outcome, Stop, all, failed, illegal};
 use crate::print::joined;
 use crate::syntax::Options;
 use crate::{connect, java, say};
@@ -40,7 +40,11 @@ pub(super) async fn create(admin: &Admin, options: &Options) -> Outcome {
             Ok(_) => say!("Created topic {name}."),
             Err(error)
                 if error.code() == Some(ErrorCode::TopicAlreadyExists) && options.has("if-not-exists") => {}
-            Err(error) => return Err(error.into()),
+            Err(error) => {
+                return Err(
+                    Stop::from(error).worded(ErrorCode::TopicAuthorizationFailed, "Authorization failed.")
+                );
+            }
         }
     }
     Ok(())

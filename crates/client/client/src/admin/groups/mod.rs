@@ -1,4 +1,4 @@
-//! Groups: lists, describes and deletes them; lists, changes and deletes their committed offsets.
+//! Groups: lists, describes and deletes them; removes members; lists, changes and deletes their committed offsets.
 
 mod alter_offsets;
 mod coordinator;
@@ -7,6 +7,7 @@ mod delete_offsets;
 mod describe;
 mod list;
 mod list_offsets;
+mod remove_members;
 
 pub use alter_offsets::OffsetToCommit;
 pub use describe::{GroupDescription, GroupEpochs, GroupMember, MemberTarget};

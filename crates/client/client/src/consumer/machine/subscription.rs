@@ -1,12 +1,22 @@
 //! The subscription of a consumer.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use regex::Regex;
 use types::{TopicName, TopicPartition};
 
 use super::ConsumerMachine;
 use crate::error::ClientError;
+
+/// Tells by its name whether a topic is subscribed to.
+#[derive(Clone)]
+pub(super) struct Pattern(Arc<dyn Fn(&str) -> bool + Send + Sync>);
+
+impl std::fmt::Debug for Pattern {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Pattern")
+    }
+}
 
 /// What a consumer reads.
 #[derive(Clone, Debug)]
@@ -16,7 +26,7 @@ pub(super) enum Subscription {
     Topics(BTreeSet<TopicName>),
     /// Topics whose whole name matches the pattern. `topics` are the matching ones that are known so far.
     Pattern {
-        pattern: Regex,
+        pattern: Pattern,
         topics: BTreeSet<TopicName>,
     },
     /// Topics that match a pattern in the syntax of RE2. The group coordinator evaluates it (KIP-848).
@@ -55,7 +65,7 @@ impl Subscription {
     /// Sets the matching topics from a list of all topics.
     pub(super) fn match_pattern(&mut self, all: &[TopicName]) {
         if let Self::Pattern { pattern, topics } = self {
-            *topics = all.iter().filter(|name| pattern.is_match(name)).cloned().collect();
+            *topics = all.iter().filter(|name| pattern.0(name)).cloned().collect();
         }
     }
 }
@@ -67,9 +77,13 @@ impl ConsumerMachine {
         Ok(())
     }
 
-    pub(crate) fn subscribe_pattern(&mut self, pattern: Regex) -> Result<(), ClientError> {
+    pub(crate) fn subscribe_pattern(
+        &mut self,
+        matches: impl Fn(&str) -> bool + Send + Sync + 'static,
+    ) -> Result<(), ClientError> {
         self.may_subscribe()?;
-        self.subscription = Subscription::Pattern { pattern, topics: BTreeSet::new() };
+        self.subscription =
+            Subscription::Pattern { pattern: Pattern(Arc::new(matches)), topics: BTreeSet::new() };
         // Causes a request for the names of all topics.
         self.metadata.forget_answer();
         Ok(())
