@@ -1,10 +1,12 @@
-//! Turns the tables of facts in `schemas/` into the modules `messages`, `records` and the table of `api`.
+//! Turns the tables of facts in `schemas/` into the modules `messages`, `records` and the tables of `api` and `layout`.
 
 use std::path::Path;
 use std::{env, fs};
 
 use anyhow::{Context, Result};
-use protocol_generator::{Kind, Message, emit_apis, emit_list, emit_messages, parse_apis, parse_messages};
+use protocol_generator::{
+    Kind, Message, emit_apis, emit_layouts, emit_list, emit_messages, parse_apis, parse_messages,
+};
 
 fn main() -> Result<()> {
     println!("cargo::rerun-if-changed=schemas");
@@ -19,6 +21,7 @@ fn main() -> Result<()> {
         messages.into_iter().partition(|message| message.kind.is_on_the_wire());
     write("messages.rs", &emit_messages(&on_the_wire))?;
     write("records.rs", &emit_messages(&in_logs))?;
+    write("layouts.rs", &emit_layouts(&in_logs))?;
     write("list.rs", &list)?;
     write("apis.rs", &emit_apis(&parse_apis(&read("apis.tsv")?)?))?;
     // Our own APIs, apart from Kafka's.

@@ -8,7 +8,7 @@ use types::{ErrorCode, Uuid};
 use crate::exception::{Exception, NUMBER_FORMAT, Outcome, illegal};
 
 /// The parts between separators, without empty ones at the end; an empty text is one part.
-pub(crate) fn split(text: &str, separator: char) -> Vec<&str> {
+pub fn split(text: &str, separator: char) -> Vec<&str> {
     without_empty_end(text.split(separator).collect())
 }
 
@@ -21,7 +21,7 @@ pub(crate) fn without_empty_end(mut parts: Vec<&str>) -> Vec<&str> {
 }
 
 /// A whole number.
-pub(crate) fn number<T: FromStr>(text: &str) -> Outcome<T> {
+pub fn number<T: FromStr>(text: &str) -> Outcome<T> {
     text.parse().map_err(|_| Exception::new(NUMBER_FORMAT, format!("For input string: \"{text}\"")).into())
 }
 
@@ -31,7 +31,7 @@ pub(crate) fn is_true(value: Option<&str>) -> bool {
 }
 
 /// A fractional number: with at least one decimal, and with an exponent outside of 0.001 to 10,000,000.
-pub(crate) fn decimal<T: Copy + Into<f64> + std::fmt::Debug + std::fmt::LowerExp>(value: T) -> String {
+pub fn decimal<T: Copy + Into<f64> + std::fmt::Debug + std::fmt::LowerExp>(value: T) -> String {
     let wide: f64 = value.into();
     if wide.is_infinite() {
         return if wide > 0.0 { "Infinity" } else { "-Infinity" }.to_owned();

@@ -15,7 +15,8 @@
 mod connect;
 mod date_format;
 pub mod exception;
-mod java;
+pub mod internal_records;
+pub mod java;
 mod json_file;
 mod metrics;
 mod offsets;

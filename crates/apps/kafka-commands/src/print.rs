@@ -84,7 +84,7 @@ pub(crate) fn tabbed(titles: &[&'static str], rows: &[Vec<String>]) {
 }
 
 /// The length of a text for Java.
-pub(crate) fn length(text: &str) -> usize {
+pub fn length(text: &str) -> usize {
     text.encode_utf16().count()
 }
 

@@ -29,5 +29,5 @@ pub use image_loader::ImageLoader;
 pub use metadata_version::MetadataVersion;
 pub use protocol::FieldValue;
 pub use record::MetadataRecord;
-pub use record_framing::{decode_record, encode_record};
+pub use record_framing::{decode_fields, decode_record, encode_record};
 pub use supported_features::supported_features;

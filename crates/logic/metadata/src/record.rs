@@ -27,7 +27,7 @@ use protocol::records::unregister_broker_record::UnregisterBrokerRecord;
 use protocol::records::unregister_controller_record::UnregisterControllerRecord;
 use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
 use protocol::records::zk_migration_state_record::ZkMigrationStateRecord;
-use protocol::{DecodeError, EncodeError, FieldValue, Reader, Writer};
+use protocol::{DecodeError, EncodeError, Reader, Writer};
 
 use crate::{MetadataVersion, RecordError};
 
@@ -70,15 +70,6 @@ macro_rules! metadata_records {
             pub(crate) fn encode_body(&self, writer: &mut Writer, version: i16) -> Result<(), EncodeError> {
                 match self {
                     $(Self::$variant(record) => record.encode(writer, version),)*
-                }
-            }
-        }
-
-        /// The content of the record, without its type.
-        impl From<MetadataRecord> for FieldValue {
-            fn from(record: MetadataRecord) -> Self {
-                match record {
-                    $(MetadataRecord::$variant(record) => record.into(),)*
                 }
             }
         }
@@ -179,6 +170,7 @@ fn registration_change_version(record: &BrokerRegistrationChangeRecord) -> i16 {
 
 #[cfg(test)]
 mod tests {
+    use protocol::FieldValue;
     use types::Uuid;
 
     use super::*;
@@ -191,7 +183,8 @@ mod tests {
             replicas: vec![1, 2],
             ..PartitionRecord::default()
         };
-        let record: FieldValue = MetadataRecord::from(partition).into();
+        let bytes = crate::encode_record(&partition.into(), MetadataVersion::MIN).unwrap();
+        let record = crate::decode_fields(bytes).unwrap();
         let FieldValue::Struct(fields) = record else { panic!("a record has fields") };
         let told = |name: &str| fields.iter().find(|(field, _)| *field == name).map(|(_, value)| value);
         assert_eq!(told("partitionId"), Some(&FieldValue::Integer(3)));

@@ -1,20 +1,6 @@
 //! Base64 (RFC 4648): with padding in SCRAM messages and records, without it and with another alphabet in tokens.
 
-const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-/// Four letters for three bytes, padded.
-pub fn encode(bytes: &[u8]) -> String {
-    let mut text = String::with_capacity(bytes.len().div_ceil(3) * 4);
-    for chunk in bytes.chunks(3) {
-        let at = |index: usize| u32::from(chunk.get(index).copied().unwrap_or(0));
-        let group = at(0) << 16 | at(1) << 8 | at(2);
-        for place in 0..4 {
-            let index = group >> (18 - 6 * place) & 63;
-            text.push(if place <= chunk.len() { char::from(ALPHABET[index as usize]) } else { '=' });
-        }
-    }
-    text
-}
+pub use types::base64::encode;
 
 /// A text for URLs without padding, as tokens have it (RFC 7515).
 pub fn encode_url(bytes: &[u8]) -> String {

@@ -4,7 +4,6 @@ pub(crate) use bytes::Bytes;
 pub(crate) use types::Uuid;
 
 pub(crate) use crate::error::{DecodeError, EncodeError};
-pub(crate) use crate::field_value::FieldValue;
 pub(crate) use crate::reader::Reader;
 pub(crate) use crate::records_field::Records;
 pub(crate) use crate::tagged_fields::{TagReader, TagWriter, TaggedFields};

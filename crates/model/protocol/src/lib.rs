@@ -1,11 +1,11 @@
 //! Frames, headers and every message of the Kafka protocol, generated from tables of facts.
 //!
 //! Entry points: [`frame`] for headers, [`api`] for the table of APIs, [`messages`] and [`records`] for the structs,
-//! each with `decode` and `encode`; [`Reader`] and [`Writer`] for primitive types. The tables are in `schemas/`, the
-//! generator is the crate `protocol-generator`.
+//! each with `decode` and `encode`; [`Reader`] and [`Writer`] for primitive types; [`layout`] shows records of any type. The
+//! tables are in `schemas/`, the generator is the crate `protocol-generator`.
 //!
 //! *Invariant:* for all input, decoding ends in a value or a [`DecodeError`], never in a panic, and allocates at most
-//! [`DecodeBudget::PER_BYTE`] times the length of the input.
+//! [`DecodeBudget::PER_BYTE`] times the length of the input; [`layout`] has a fixed limit.
 //! *Boundary:* no IO, no clock, no randomness; wire types stay in the crates that translate between wire and domain.
 
 pub mod api;
@@ -15,6 +15,7 @@ mod error;
 mod error_counts;
 mod field_value;
 pub mod frame;
+pub mod layout;
 mod message;
 mod older_nodes;
 mod reader;

@@ -188,15 +188,15 @@ impl Reader {
         Ok(self.unsigned_varint()?.checked_sub(1).map(|length| length as usize))
     }
 
-    fn string_length(&mut self, flexible: bool) -> Result<Option<usize>> {
+    pub(crate) fn string_length(&mut self, flexible: bool) -> Result<Option<usize>> {
         if flexible { self.compact_length() } else { Ok(usize::try_from(self.i16()?).ok()) }
     }
 
-    fn bytes_length(&mut self, flexible: bool) -> Result<Option<usize>> {
+    pub(crate) fn bytes_length(&mut self, flexible: bool) -> Result<Option<usize>> {
         if flexible { self.compact_length() } else { Ok(usize::try_from(self.i32()?).ok()) }
     }
 
-    fn null<T>(&self) -> Result<T> {
+    pub(crate) fn null<T>(&self) -> Result<T> {
         Err(DecodeError::UnexpectedNull { at: self.position })
     }
 
@@ -218,7 +218,7 @@ impl Reader {
         }
     }
 
-    fn string_of(&mut self, length: usize) -> Result<String> {
+    pub(crate) fn string_of(&mut self, length: usize) -> Result<String> {
         let mut budget = self.budget;
         let at = self.position;
         let too_long = |length| DecodeError::StringTooLong { at, length };
@@ -330,7 +330,7 @@ impl Reader {
         }
     }
 
-    fn array_length(&mut self, flexible: bool, minimum: usize) -> Result<Option<usize>> {
+    pub(crate) fn array_length(&mut self, flexible: bool, minimum: usize) -> Result<Option<usize>> {
         let Some(count) = self.bytes_length(flexible)? else { return Ok(None) };
         let left = self.remaining();
         if count > left / minimum {

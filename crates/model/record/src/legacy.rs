@@ -216,6 +216,13 @@ impl LegacyRecords<'_> {
             Source::Wrapped(inner) => inner.next(self.limits),
         }
     }
+
+    /// The checksum of the message that was returned last, and whether it matches; `None` unless it is in a wrapper.
+    pub fn inner_crc(&self) -> Option<(u32, bool)> {
+        let Source::Wrapped(inner) = &self.source else { return None };
+        let stored = LegacyHeader::parse(&inner.buffer).ok()?.crc;
+        Some((stored, stored == crc32(&inner.buffer[CRC_AT + 4..])))
+    }
 }
 
 impl Inner<'_> {

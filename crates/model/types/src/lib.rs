@@ -3,6 +3,7 @@
 //! *Invariant:* no IO, no clock, no randomness; this crate depends on no other crate of the project.
 
 mod append;
+pub mod base64;
 mod durability;
 mod error_code;
 pub mod measures;

@@ -46,6 +46,7 @@ pub use log::{FlushedBytes, Log, LogOffsets, LogSettings};
 pub use open::{OpenOptions, RecoveryProgress};
 pub use open_files::OpenFiles;
 pub use patience::Patience;
+pub use producer_snapshot::decode as decode_producer_snapshot;
 pub use read::{ReadError, ReadRequest, ReadSlice, ReadUpTo};
 pub use replication::producer_state::{AppendOrigin, ProducerEntry, ProducerStateError, VerificationGuard};
 pub use switch::Switch;

@@ -47,8 +47,8 @@ pub(crate) fn encode<'a>(producers: impl ExactSizeIterator<Item = &'a ProducerEn
     bytes
 }
 
-/// Decodes what [`encode`] or Apache Kafka wrote; `None` if the bytes are invalid.
-pub(crate) fn decode(bytes: &[u8]) -> Option<Vec<ProducerEntry>> {
+/// The producers of a `.snapshot` file of Milena or Apache Kafka; `None` if the bytes are invalid.
+pub fn decode(bytes: &[u8]) -> Option<Vec<ProducerEntry>> {
     let (version, rest) = bytes.split_first_chunk::<2>()?;
     let (checksum, rest) = rest.split_first_chunk::<4>()?;
     let (count, entries) = rest.split_first_chunk::<4>()?;

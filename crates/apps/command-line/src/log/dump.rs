@@ -1,8 +1,8 @@
 //! `milena log dump`: prints the batches or records of `.log` files, and verifies all checksums.
 
 use std::fmt::Display;
-use std::fs::{DirEntry, File};
-use std::io::{self, BufReader, BufWriter, Read, Write};
+use std::fs::DirEntry;
+use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
@@ -12,6 +12,7 @@ use terminal::failure::Failure;
 
 use super::batch::{self, JsonBatch};
 use super::metadata_record;
+use super::segment_file::SegmentFile;
 
 /// The topic and the partition in the output are the name of the file and the number of its directory.
 const RECORD: &str = "  %o\\t%T\\tkey %K\\tvalue %S\\theaders %H\\n";
@@ -98,8 +99,8 @@ fn dump_file(
     let unreadable = |error: io::Error| Failure::unreadable("log-file", &error);
     let no_log =
         |reason: &dyn Display| Failure::usage("log-file", format!("not a .log file of a segment: {reason}"));
-    let mut file = BufReader::new(File::open(path).map_err(unreadable)?);
-    let size = file.get_ref().metadata().map_err(unreadable)?.len();
+    let file = SegmentFile::open(path).map_err(unreadable)?;
+    let size = file.size;
     // A new log is empty, so only its name distinguishes it from an index.
     if size == 0 && !is_named_log(path) {
         return Err(no_log(&"it is empty"));
@@ -119,10 +120,8 @@ fn dump_file(
             true => no_log(reason),
             false => Failure::runtime("log-damaged", format!("damaged at byte {position}: {reason}")),
         };
-        let mut bytes = vec![0; PREFIX_SIZE];
-        file.read_exact(&mut bytes).map_err(|error| damaged(&error))?;
-        let declared = i32::from_be_bytes([bytes[8], bytes[9], bytes[10], bytes[11]]);
-        let batch_size = u64::try_from(declared).map_or(0, |length| length + 12);
+        let declared = file.declared_size(position).map_err(|error| damaged(&error))?;
+        let batch_size = u64::try_from(declared).unwrap_or(0);
         // This also limits the allocated memory to the size of the file.
         if batch_size < PREFIX_SIZE as u64 || batch_size > size - position {
             return Err(damaged(&format!(
@@ -130,8 +129,7 @@ fn dump_file(
                 size - position
             )));
         }
-        bytes.resize(batch_size as usize, 0);
-        file.read_exact(&mut bytes[PREFIX_SIZE..]).map_err(unreadable)?;
+        let bytes = file.read(position, batch_size).map_err(unreadable)?;
         let batch = AnyBatch::new(bytes.into()).map_err(|error| damaged(&error))?;
         if arguments.format.is_none() && arguments.layout == DumpLayout::Table {
             batch::write_line(output, position, &batch).map_err(|error| Failure::output(&error))?;

@@ -5,7 +5,8 @@ use std::fmt;
 use std::path::Path;
 
 use config::NodeKey;
-use metadata::{ConfigResourceType, FieldValue, MetadataRecord, decode_record};
+use kafka_commands::internal_records::constant;
+use metadata::{ConfigResourceType, FieldValue, MetadataRecord, decode_fields, decode_record};
 use quorum::METADATA_LOG_DIRECTORY;
 use record::{AnyBatch, RecordView};
 use security::base64;
@@ -45,8 +46,9 @@ fn metadata<'a>(record: RecordView<'a>, value: &[u8]) -> (RecordView<'a>, Option
     let hidden = RecordView { value: Some(HIDDEN.as_bytes()), ..record };
     // A record of a newer Kafka may have secrets that are unknown here.
     let Ok(decoded) = decode_record(value.to_vec().into()) else { return (hidden, None) };
+    let Ok(fields) = decode_fields(value.to_vec().into()) else { return (hidden, None) };
     let secrets = secrets(&decoded);
-    let mut fields = TypeAndFields::from(decoded);
+    let mut fields = TypeAndFields { name: constant(decoded.name()), fields };
     if secrets.is_empty() {
         return (record, Some(fields));
     }
@@ -77,24 +79,6 @@ impl TypeAndFields {
     }
 }
 
-impl From<MetadataRecord> for TypeAndFields {
-    fn from(record: MetadataRecord) -> Self {
-        Self { name: constant(record.name()), fields: record.into() }
-    }
-}
-
-/// The name of a type as `kafka-dump-log` prints it: `TOPIC_RECORD` for `TopicRecord`.
-fn constant(name: &str) -> String {
-    let mut constant = String::new();
-    for sign in name.chars() {
-        if sign.is_ascii_uppercase() && !constant.is_empty() {
-            constant.push('_');
-        }
-        constant.push(sign.to_ascii_uppercase());
-    }
-    constant
-}
-
 impl fmt::Display for TypeAndFields {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let fields = serde_json::to_string(&Borrowed(&self.fields)).map_err(|_| fmt::Error)?;
@@ -122,13 +106,6 @@ fn serialize<S: Serializer>(value: &FieldValue, serializer: S) -> Result<S::Ok, 
         FieldValue::Struct(fields) => {
             serializer.collect_map(fields.iter().map(|(name, value)| (*name, Borrowed(value))))
         }
-    }
-}
-
-#[test]
-fn types_bear_the_names_that_kafkas_tool_prints() {
-    for (name, printed) in [("TopicRecord", "TOPIC_RECORD"), ("NoOpRecord", "NO_OP_RECORD")] {
-        assert_eq!(constant(name), printed);
     }
 }
 

@@ -3,6 +3,7 @@
 mod batch;
 mod dump;
 mod metadata_record;
+pub(crate) mod segment_file;
 
 use clap::Subcommand;
 use terminal::failure::Failure;

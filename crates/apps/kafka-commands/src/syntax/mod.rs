@@ -192,7 +192,7 @@ impl Options {
     }
 
     /// Refuses a command line that lacks one of these options.
-    pub(crate) fn require(&self, names: &[&str]) -> Outcome {
+    pub fn require(&self, names: &[&str]) -> Outcome {
         match names.iter().find(|name| !self.has(name)) {
             Some(missing) => Err(self.usage(format!("Missing required argument \"[{missing}]\""))),
             None => Ok(()),

@@ -1,9 +1,8 @@
-//! Prints one struct: its definition, defaults, decoder and encoder, and for the metadata log its fields.
+//! Prints one struct: its definition, defaults, decoder and encoder.
 
 mod decoder;
 mod definition;
 mod encoder;
-mod fields;
 
 use std::fmt::Write;
 
@@ -17,7 +16,6 @@ pub(crate) fn emit_struct(message: &Message, found: &Struct) -> String {
     out += &emitter.decoder();
     out += &emitter.encoder();
     out += "}\n";
-    out += &emitter.fields();
     out
 }
 

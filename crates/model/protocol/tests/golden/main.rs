@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use cases::Case;
-use protocol::{DecodeError, Message, Reader, Writer};
+use protocol::layout::{Layout, Shown};
+use protocol::{DecodeError, FieldValue, Message, Reader, Writer};
 use protocol_generator::Message as Schema;
 
 /// The functions of one message type, so that a line of the file can select it by name.
@@ -109,4 +110,41 @@ fn every_message_at_every_version_agrees_with_kafka() {
         }
     }
     assert_eq!((versions, seen.len()), (744, 744));
+}
+
+#[test]
+fn layouts_give_the_fields_of_kafkas_json() {
+    let mut types = std::collections::BTreeSet::new();
+    for case in cases::read() {
+        let Some(layout) = Layout::named(&case.name) else { continue };
+        let read = |bytes: &[u8]| {
+            layout.read(&mut Reader::new(Bytes::copy_from_slice(bytes)), case.version, Shown::AsInKafka)
+        };
+        assert_eq!(
+            read(&case.bytes).map(json),
+            Ok(case.values),
+            "{} {} {}",
+            case.name,
+            case.version,
+            case.shape
+        );
+        for end in 0..case.bytes.len().min(100) {
+            assert!(read(&case.bytes[..end]).is_err(), "{} of {end} bytes", case.name);
+        }
+        types.insert(case.name);
+    }
+    assert_eq!(types.len(), 86);
+}
+
+fn json(value: FieldValue) -> serde_json::Value {
+    match value {
+        FieldValue::Null => serde_json::Value::Null,
+        FieldValue::Bool(flag) => flag.into(),
+        FieldValue::Integer(number) => number.into(),
+        FieldValue::Float(number) => number.into(),
+        FieldValue::Text(text) => text.into(),
+        FieldValue::Bytes(bytes) => types::base64::encode(&bytes).into(),
+        FieldValue::List(values) => values.into_iter().map(json).collect(),
+        FieldValue::Struct(fields) => fields.into_iter().map(|(name, value)| (name, json(value))).collect(),
+    }
 }

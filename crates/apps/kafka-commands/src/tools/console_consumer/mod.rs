@@ -42,7 +42,12 @@ const SYNTAX: Syntax = Syntax {
         value("isolation-level", "LEVEL", "read_committed, or read_uncommitted (the default)."),
         COMMAND_CONFIG,
         value("command-property", "KEY=VALUE", "A setting of the consumer; may be repeated."),
-        value("formatter", "CLASS", "Kafka's DefaultMessageFormatter (the default) or NoOpMessageFormatter."),
+        value(
+            "formatter",
+            "CLASS",
+            "One of org.apache.kafka.tools.consumer: DefaultMessageFormatter (the default), LoggingMessageFormatter, \
+             NoOpMessageFormatter, OffsetsMessageFormatter, GroupMetadataMessageFormatter, TransactionLogMessageFormatter.",
+        ),
         value(
             "formatter-property",
             "KEY=VALUE",
@@ -54,7 +59,7 @@ const SYNTAX: Syntax = Syntax {
         value(
             "key-deserializer",
             "CLASS",
-            "One of Kafka's deserializers for texts, numbers, booleans and UUIDs.",
+            "One of Kafka's deserializers for texts, numbers, booleans, UUIDs, Bytes and lists.",
         ),
         value("value-deserializer", "CLASS", "The same for values."),
         switch("skip-message-on-error", "Continue after a record that cannot be deserialized."),

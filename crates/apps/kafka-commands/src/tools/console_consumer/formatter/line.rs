@@ -1,10 +1,11 @@
-//! A record as a line of `kafka-console-consumer`.
+//! `DefaultMessageFormatter`: a record as a line.
 
 use client::consumer::{BatchHeader, RecordView, TimestampType};
 use config::Properties;
 use types::TopicPartition;
 
-use crate::exception::{Outcome, not_served};
+use super::deserializer::Deserializer;
+use crate::exception::Outcome;
 use crate::java;
 
 /// The parts of a line in their order, by the property `print.NAME` of each.
@@ -31,11 +32,8 @@ enum Part {
     Value,
 }
 
-/// The text for the bytes of a key, value or header, or why they have none.
-type Deserializer = fn(&[u8]) -> Result<String, String>;
-
 /// How records are printed.
-pub(super) struct Formatter {
+pub(super) struct Line {
     parts: Vec<Part>,
     between_parts: String,
     between_headers: String,
@@ -45,23 +43,16 @@ pub(super) struct Formatter {
     deserializers: [Option<Deserializer>; 3],
 }
 
-impl Formatter {
-    /// The formatter of this class; the default one without a class.
-    pub(super) fn new(class: Option<&str>, properties: &Properties) -> Outcome<Self> {
+impl Line {
+    pub(super) fn new(properties: &Properties) -> Outcome<Self> {
         let is_printed = |name: &str| {
             properties
                 .get(&format!("print.{name}"))
                 .map_or(name == "value", |value| java::is_true(Some(value)))
         };
-        let parts = match class.map(|class| (class, class.rsplit('.').next().unwrap_or_default())) {
-            None | Some((_, "DefaultMessageFormatter")) => {
-                PARTS.iter().filter(|(name, _)| is_printed(name)).map(|(_, part)| *part).collect()
-            }
-            Some((_, "NoOpMessageFormatter")) => Vec::new(),
-            Some((class, _)) => return Err(not_served(format!("The formatter {class}"))),
-        };
+        let parts = PARTS.iter().filter(|(name, _)| is_printed(name)).map(|(_, part)| *part).collect();
         let text = |key: &str, default: &str| properties.get(key).unwrap_or(default).to_owned();
-        let of = |part: &str| properties.get(&format!("{part}.deserializer")).map(deserializer).transpose();
+        let of = |part: &str| Deserializer::of(part, properties);
         Ok(Self {
             parts,
             between_parts: text("key.separator", "\t"),
@@ -80,7 +71,7 @@ impl Formatter {
         record: &RecordView<'_>,
         line: &mut Vec<u8>,
     ) -> Result<(), String> {
-        let [of_keys, of_values, of_headers] = self.deserializers;
+        let [of_keys, of_values, of_headers] = self.deserializers.each_ref().map(Option::as_ref);
         for (at, part) in self.parts.iter().enumerate() {
             match part {
                 Part::Timestamp => line.extend(
@@ -116,46 +107,14 @@ impl Formatter {
     fn write_bytes(
         &self,
         bytes: Option<&[u8]>,
-        deserializer: Option<Deserializer>,
+        deserializer: Option<&Deserializer>,
         line: &mut Vec<u8>,
     ) -> Result<(), String> {
         let bytes = bytes.unwrap_or(self.null.as_bytes());
         match deserializer {
-            Some(deserializer) => line.extend(deserializer(bytes)?.bytes()),
+            Some(deserializer) => line.extend(deserializer.text(bytes)?.bytes()),
             None => line.extend_from_slice(bytes),
         }
         Ok(())
     }
-}
-
-fn deserializer(class: &str) -> Outcome<Deserializer> {
-    let name = class
-        .strip_prefix("org.apache.kafka.common.serialization.")
-        .and_then(|name| name.strip_suffix("Deserializer"));
-    Ok(match name {
-        Some("String") => |bytes| Ok(String::from_utf8_lossy(bytes).into_owned()),
-        Some("Short") => |bytes| Ok(i16::from_be_bytes(exactly(bytes)?).to_string()),
-        Some("Integer") => |bytes| Ok(i32::from_be_bytes(exactly(bytes)?).to_string()),
-        Some("Long") => |bytes| Ok(i64::from_be_bytes(exactly(bytes)?).to_string()),
-        Some("Float") => |bytes| Ok(java::decimal(f32::from_be_bytes(exactly(bytes)?))),
-        Some("Double") => |bytes| Ok(java::decimal(f64::from_be_bytes(exactly(bytes)?))),
-        Some("Boolean") => |bytes| match exactly(bytes)? {
-            [byte @ 0..=1] => Ok((byte == 1).to_string()),
-            [other] => Err(format!("the byte {other} is no boolean")),
-        },
-        Some("UUID") => |bytes| match std::str::from_utf8(bytes) {
-            Ok(text)
-                if text.len() == 36
-                    && text.split('-').filter(|part| u64::from_str_radix(part, 16).is_ok()).count() == 5 =>
-            {
-                Ok(text.to_lowercase())
-            }
-            _ => Err("the bytes are no UUID".to_owned()),
-        },
-        _ => return Err(not_served(format!("The deserializer {class}"))),
-    })
-}
-
-fn exactly<const N: usize>(bytes: &[u8]) -> Result<[u8; N], String> {
-    bytes.try_into().map_err(|_| format!("expected {N} bytes, not {}", bytes.len()))
 }
