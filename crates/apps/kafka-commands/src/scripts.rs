@@ -22,6 +22,10 @@ pub enum Served {
     ServerStart,
     /// `kafka-server-stop`.
     ServerStop,
+    /// `kafka-dump-log`.
+    DumpLog,
+    /// `kafka-metadata-shell`.
+    MetadataShell,
     /// `kafka-storage`.
     Storage,
     /// `kafka-run-class`.
@@ -70,11 +74,7 @@ pub const SCRIPTS: [Script; 44] = [
         Served::No("there are no delegation tokens yet"),
     ),
     client("kafka-delete-records", "DeleteRecordsCommand", tools::delete_records::run),
-    script(
-        "kafka-dump-log",
-        "DumpLogSegments",
-        Served::No("use milena log dump, or the command of Apache Kafka"),
-    ),
+    script("kafka-dump-log", "DumpLogSegments", Served::DumpLog),
     client("kafka-e2e-latency", "EndToEndLatency", tools::e2e_latency::run),
     client("kafka-features", "FeatureCommand", tools::features::run),
     client("kafka-get-offsets", "GetOffsetShell", tools::get_offsets::run),
@@ -83,7 +83,7 @@ pub const SCRIPTS: [Script; 44] = [
     client("kafka-leader-election", "LeaderElectionCommand", tools::leader_election::run),
     client("kafka-log-dirs", "LogDirsCommand", tools::log_dirs::run),
     client("kafka-metadata-quorum", "MetadataQuorumCommand", tools::metadata_quorum::run),
-    script("kafka-metadata-shell", "MetadataShell", OF_KAFKA),
+    script("kafka-metadata-shell", "MetadataShell", Served::MetadataShell),
     client("kafka-producer-perf-test", "ProducerPerformance", tools::producer_perf_test::run),
     client("kafka-reassign-partitions", "ReassignPartitionsCommand", tools::reassign_partitions::run),
     client("kafka-replica-verification", "ReplicaVerificationTool", tools::replica_verification::run),

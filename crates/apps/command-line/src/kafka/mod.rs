@@ -1,6 +1,8 @@
 //! Apache Kafka's commands: by a link with the name of one, or as `milena kafka NAME`. Those that are clients of a cluster are
 //! in the crate [`kafka_commands`]; those for a node and its files are here.
 
+mod dump_log;
+mod metadata_shell;
 mod server_start;
 mod server_stop;
 mod storage;
@@ -66,6 +68,8 @@ fn run(script: &Script, words: &[String]) -> Outcome {
         }
         Served::ServerStart => server_start::run(words),
         Served::ServerStop => server_stop::run(words),
+        Served::DumpLog => dump_log::run(words),
+        Served::MetadataShell => metadata_shell::run(words),
         Served::Storage => storage::run(words),
         Served::RunClass => run_class(words),
         Served::No(reason) => Err(failed(format!("{} is not part of Milena: {reason}.", script.name))),
