@@ -7,10 +7,12 @@ A line that begins with `#` is the title of the calls below it. Every other line
     setup COMMAND ARGUMENT... [<<< INPUT]        Milena's command alone; it has to succeed
     start COMMAND ARGUMENT... [<<< INPUT]        the same in the background, until the table ends; its input stays open
     until TEXT COMMAND ARGUMENT...               repeats Milena's command until it prints the text
+    samples                                      writes the files of harness/sample_files.py to $F/samples
     down                                         kills the second broker; it is back when the table ends
 
 `$S` is the address of a broker and `$Q` that of the controller; `$B` and `$C` are the options with them. `$D` is a directory, and
-`$ID` the first id in the last output that had one.
+`$ID` the first id in the last output that had one. `$N` is the data directory of the first node, and `$F` a directory for files
+that both programs read: the ids in the outputs of such a call have to be equal, too.
 Both programs use one cluster, so each has names of its own: `@` stands for their beginning, `@@` for itself. In inputs and
 files, `\\n`, `\\r` and `\\t` are what they are in Python.
 
@@ -33,7 +35,7 @@ from harness import kafka
 
 TABLES = kafka.HERE / "commands"
 MARKS = {"lines", "words", "numbers", "errors", "apart", "help"}
-DIRECTIVES = {"file", "setup", "start", "until", "down"}
+DIRECTIVES = {"file", "setup", "start", "until", "samples", "down"}
 
 CLASS = r"(?:[a-z]\w*\.)+[A-Z][\w$]*"
 # What an exception has below its first line.
@@ -43,7 +45,8 @@ TRACE = re.compile(rf"(?m)^{CLASS}(?:: (.*))?\n(?:{FRAMES}\n?|\n)")
 OTHER_CLASSES = re.compile(rf"(?m)^(?:(?!org\.apache\.kafka\.common\.errors\.){CLASS}: )+")
 # The beginning of a help text after a mistake: of JOpt Simple, of argparse4j, and of Milena.
 HELP = re.compile(r"(?ms)^Option(?: \(\* = required\))? +Description.*|^usage: .*?(?=^\S+: +error: )|^Usage: .*|^Did you mean:.*")
-LOG_LINE = re.compile(r"(?m)^\d{4}-\d\d-\d\dT.*\n")
+# Of Milena, and of Kafka.
+LOG_LINE = re.compile(r"(?m)^(?:\d{4}-\d\d-\d\dT|\d\d:\d\d:\d\d,\d{3} [A-Z]+ ).*\n")
 # Kafka prints Java's objects in this line of kafka-storage.
 BOOTSTRAP = re.compile(r"(?m)^Bootstrap metadata: .*\n")
 ID = re.compile(
@@ -81,6 +84,8 @@ def parsed(text: str) -> Line:
     directive = words.pop(0) if words[0] in DIRECTIVES else None
     while words and words[0] in MARKS:
         marks.add(words.pop(0))
+    if "$F" in text:
+        marks.add("ids")
     if "<<<" in words:
         *words, _, typed = words
     return Line(text, directive, marks, words, unescaped(typed))
@@ -106,7 +111,7 @@ def comparable(result: Result, marks: set[str]) -> Result:
 
 
 def masked(text: str, marks: set[str]) -> str:
-    text = re.sub(r"\(Commit:\w+\)", "(Commit:ID)", ID.sub("ID", text))
+    text = re.sub(r"\(Commit:\w+\)", "(Commit:ID)", text if "ids" in marks else ID.sub("ID", text))
     if "numbers" in marks:
         text = re.sub(r" +\t", "\t", re.sub(r"-?\d+ *", "N", text))
     lines = text.split("\n")

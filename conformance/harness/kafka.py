@@ -1,6 +1,7 @@
 """Apache Kafka on this machine: its jars, resolved once by Maven, and its classes run by Java."""
 
 import functools
+import hashlib
 import itertools
 import json
 import os
@@ -79,14 +80,19 @@ LEFTOVERS = 10
 
 
 def jars(version: str = VERSION) -> pathlib.Path:
-    """The directory of Kafka's jars; Maven fetches them the first time."""
+    """The directory of Kafka's jars; Maven fetches them the first time, and adds to them when kafka/pom.xml has changed."""
     cache = CACHES / f"milena-kafka-{version}"
     directory = cache / "jars"
-    if not (cache / "complete").exists():
+    complete = cache / f"complete-{hashlib.sha256((HERE / 'kafka/pom.xml').read_bytes()).hexdigest()[:12]}"
+    if not complete.exists():
         cache.mkdir(parents=True, exist_ok=True)
+        before = set(directory.glob("*.jar"))
         goal = ["dependency:copy-dependencies", f"-Dkafka.version={version}", f"-DoutputDirectory={directory}"]
         processes.run(["mvn", "--quiet", "--batch-mode", "--file", str(HERE / "kafka/pom.xml"), *goal], seconds=900)
-        (cache / "complete").touch()
+        if set(directory.glob("*.jar")) != before:
+            # Java refuses an archive of classes (brokers.py) that was written with another class path.
+            (cache / "classes.jsa").unlink(missing_ok=True)
+        complete.touch()
     return directory
 
 

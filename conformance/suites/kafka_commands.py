@@ -10,7 +10,7 @@ import pathlib
 import subprocess
 from typing import NamedTuple
 
-from harness import brokers, command_table, kafka, processes
+from harness import brokers, command_table, kafka, processes, sample_files
 from harness.checks import Mismatch, case, equal, titled, true
 from harness.clusters import Cluster
 from harness.command_table import Line, Result
@@ -21,6 +21,8 @@ SETTINGS = {
     "auto.leader.rebalance.enable": "false",
     "log.cleaner.enable": "false",
 }
+# Kafka's shell may answer before its tree has the metadata, in about one call of ten.
+TRIES = {"kafka-metadata-shell": 6}
 
 
 class Side(NamedTuple):
@@ -60,13 +62,20 @@ class Pair:
         self.links = cluster.scratch / "bin"
         processes.run([brokers.Milena.binary(), "kafka", "--link", str(self.links)])
         self.kafka, self.milena = (Side(prefix, cluster.scratch / prefix) for prefix in ("jqxz", "mqxz"))
-        for side in (self.kafka, self.milena):
-            side.directory.mkdir()
+        self.files = cluster.scratch / "files"
+        for directory in (self.kafka.directory, self.milena.directory, self.files):
+            directory.mkdir()
 
     def perform(self, line: Line, background: contextlib.ExitStack) -> str | None:
         """Does what a line says; returns how the outputs differ, if they do."""
         if line.directive is None:
-            return self.difference(line)
+            self.compared += 1
+            for _ in range(TRIES.get(line.words[0], 1)):
+                if not (found := self.difference(line)):
+                    break
+            return found
+        if line.directive == "samples":
+            return sample_files.write(self.files / "samples")
         if line.directive == "down":
             background.callback(self.cluster.await_replicas)
             return background.enter_context(self.cluster.down(self.cluster.broker(2)))
@@ -95,6 +104,8 @@ class Pair:
             "$Q": f"127.0.0.1:{self.cluster.controllers[0].controller_port}",
             "$ID": self.last_id,
             "$D": str(side.directory),
+            "$N": str(self.cluster.brokers[0].data),
+            "$F": str(self.files),
             "@@": "\0",
             "@": side.prefix,
             "\0": "@",
@@ -122,7 +133,6 @@ class Pair:
         return Result(answer["output"], answer["errors"], answer["exit"])
 
     def difference(self, line: Line) -> str | None:
-        self.compared += 1
         results = []
         of_kafka = self.of_kafka_apart if "apart" in line.marks else self.of_kafka
         for side, call in ((self.kafka, of_kafka), (self.milena, self.of_milena)):
