@@ -42,6 +42,7 @@ SUITES = [
     "java_tools",
     "admin_tools",
     "kafka_commands",
+    "kcat_command",
     "secured",
     "quotas",
     "tokens",

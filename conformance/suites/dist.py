@@ -115,7 +115,12 @@ def debian(dist):
             serves(node, "the installed program, as the unit's user")
         with case("a second package puts Kafka's commands into the PATH, and takes them away again"):
             shutil.copy(next(dist.glob("milena-kafka-commands_*.deb")), root.directory / "upper/commands.deb")
+            # The view has the real kcat of this machine, whose name the package needs.
+            conflicts = root.run("dpkg-deb", "--field", "/commands.deb", "Conflicts")
+            true("kcat" in conflicts.strip().split(", "), f"it conflicts with kcat: {conflicts}")
+            root.run("dpkg", "--purge", "--force-depends", "kcat", "kafkacat")
             root.run("dpkg", "--install", "/commands.deb")
+            true("kcat of Milena" in root.run("kcat", "-V"), "kcat is Milena's")
             for name in ("kafka-topics", "kafka-topics.sh"):
                 equal(root.run(name, "--version"), f"{kafka.NEWEST}\n", name)
             root.run("dpkg", "--purge", "milena-kafka-commands")
@@ -195,6 +200,7 @@ def image(dist):
         with case("Kafka's commands work in the container, which has no shell"):
             listed = node.inside("/opt/kafka/bin/kafka-topics.sh", "--bootstrap-server", node.bootstrap, "--list", "--topic", "t")
             equal(listed, b"t\n", "topics")
+            true(b'topic "t" with' in node.inside("/opt/kafka/bin/kcat", "-b", node.bootstrap, "-L"), "kcat lists the topic")
         with case("the container's variables are settings, and a stop is clean"):
             kcat.produce(node, "of-five", [b"x"])
             listed = processes.run([dist / "milena", "topic", "list", "-b", node.bootstrap, "-o", "template={name} {partitions}"])

@@ -16,8 +16,8 @@ const MAINTAINER: &str = "The Milena project <packages@milena.invalid>";
 pub const COMMANDS: &str = "milena-kafka-commands";
 
 /// The packages that have these commands in `/usr/bin`, too.
-const OWNERS_OF_COMMANDS: &str =
-    "confluent-kafka, confluent-kafka-2.11, confluent-kafka-2.12, confluent-kafka-2.13, confluent-server";
+const OWNERS_OF_COMMANDS: &str = "confluent-kafka, confluent-kafka-2.11, confluent-kafka-2.12, confluent-kafka-2.13, confluent-server, \
+     kafkacat, kcat";
 
 /// Configuration files: an upgrade keeps the administrator's changes.
 const CONFFILES: &str = "/etc/default/milena\n/etc/milena/server.properties\n";
@@ -83,7 +83,7 @@ Priority: optional
 Description: Apache Kafka's commands, without Java
  kafka-topics, kafka-configs, kafka-consumer-groups and the others, as links to
  milena. They take the same options and print the same as Kafka's, and work with
- clusters of both.
+ clusters of both. kcat is such a link, too.
 ",
         links.len()
     );

@@ -1,4 +1,4 @@
-//! The names of Kafka's commands, which the images and the package `milena-kafka-commands` have as links to the program.
+//! The names of Kafka's commands and of kcat, which the images and the package `milena-kafka-commands` have as links to the program.
 
 use std::path::Path;
 
@@ -8,14 +8,18 @@ use super::tar::Entry;
 /// Where the links lead.
 const PROGRAM: &str = "/usr/bin/milena";
 
-/// The names that `program` answers to, each with and without `.sh`. `emulator` runs it if this machine cannot.
+/// kcat is not one of Kafka's scripts, so `milena kafka` does not list it.
+const OF_KCAT: [&str; 2] = ["kafkacat", "kcat"];
+
+/// The names that `program` answers to, Kafka's with and without `.sh`. `emulator` runs it if this machine cannot.
 ///
 /// # Errors
 /// When the program does not run.
 pub fn names(program: &Path, emulator: Option<&str>) -> anyhow::Result<Vec<String>> {
     let listed =
         String::from_utf8(said_by(program, emulator, &["kafka", "--output", "name"].map(AsRef::as_ref))?)?;
-    Ok(listed.lines().flat_map(|name| [name.to_owned(), format!("{name}.sh")]).collect())
+    let of_kafka = listed.lines().flat_map(|name| [name.to_owned(), format!("{name}.sh")]);
+    Ok(of_kafka.chain(OF_KCAT.map(str::to_owned)).collect())
 }
 
 /// The paths of the links in a directory, whose path ends with a slash.

@@ -6,7 +6,7 @@
 //! | `share/` | documentation, man pages and completions for shells, in the layout of `/usr/share` |
 //! | `milena-VERSION-linux-x86_64.tar.gz` | both of these, settings and a unit for systemd, in one folder |
 //! | `milena_VERSION_amd64.deb` | for Debian and distributions based on it: the same, installed as a service |
-//! | `milena-kafka-commands_VERSION_amd64.deb` | links with the names of Kafka's commands in `/usr/bin` |
+//! | `milena-kafka-commands_VERSION_amd64.deb` | links with the names of Kafka's commands and of kcat in `/usr/bin` |
 //! | `SHA256SUMS` | the digests of the archive and the packages, for `sha256sum --check` |
 //! | `oci/` | an image from scratch, as a directory in the OCI image layout |
 //! | `milena-oci.tar` | the same as one file, for `docker load`, `podman load` or `skopeo copy oci-archive:…` |

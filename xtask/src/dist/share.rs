@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 17] = [
+const PAGES: [&str; 18] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -22,6 +22,7 @@ const PAGES: [&str; 17] = [
     "errors.md",
     "install.md",
     "kafka-commands.md",
+    "kcat.md",
     "metrics.md",
     "migrate.md",
     "operating.md",

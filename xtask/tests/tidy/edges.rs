@@ -148,6 +148,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         7,
         &["types", "protocol", "config", "metadata", "controller", "io", "client", "terminal", "commands"],
     ),
+    ("kcat", 7, &["types", "config", "io", "client", "terminal", "commands"]),
     (
         "command-line",
         7,
@@ -166,6 +167,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "terminal",
             "commands",
             "kafka-commands",
+            "kcat",
         ],
     ),
     ("milena", 7, &["command-line"]),

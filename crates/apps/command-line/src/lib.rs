@@ -1,7 +1,7 @@
 //! The command line: settings, start and stop of a node, and all verbs.
 //!
 //! `main` → [`run`] → the verb of the command line: `start` (no verb) resolves settings and runs a [`node`]; the verbs of the crate [`commands`]
-//! are clients of a cluster, and the others read files. Called by the name of one of Kafka's commands, the program is that command.
+//! are clients of a cluster, and the others read files. Called by the name of one of Kafka's commands, or of kcat, the program is that command.
 
 // `eprintln!` panics when standard error is closed or full; `log_output::print` does not.
 #![warn(clippy::print_stderr)]
@@ -47,7 +47,7 @@ use crate::command_line::CommandLine;
 
 /// Runs the command line, and returns the exit code: 0 on success, otherwise the class of the error (docs/commands.md).
 pub fn run() -> ExitCode {
-    if let Some(ended) = kafka::run_if_named() {
+    if let Some(ended) = kcat::run_if_named().or_else(kafka::run_if_named) {
         return ended;
     }
     // A shell that requests completions gets its answer here, and the process ends.

@@ -47,7 +47,7 @@ pub(super) fn renamed(settings: Vec<(String, String)>) -> Result<Vec<(String, St
         if let Some(path) = value(theirs) {
             let content = std::fs::read(path);
             let content = content.map_err(|error| format!("{theirs}={path}: it cannot be read: {error}"))?;
-            found.push((ours, String::from_utf8_lossy(&content).into_owned()));
+            found.push((ours, blocks_for(theirs, &String::from_utf8_lossy(&content))));
         }
     }
     for (store, form) in [("ssl.truststore.", "ssl.truststore.type"), ("ssl.keystore.", "ssl.keystore.type")]
@@ -66,6 +66,19 @@ pub(super) fn renamed(settings: Vec<(String, String)>) -> Result<Vec<(String, St
         (key, if is_none { String::new() } else { value })
     });
     Ok(kept.chain(found).collect())
+}
+
+/// What a setting takes from a file in PEM. One file may have both the key and its certificates.
+fn blocks_for(name: &str, content: &str) -> String {
+    let wants_certificates = name == "ssl.certificate.location";
+    let mut is_wanted = true;
+    let lines = content.split_inclusive('\n').filter(|line| {
+        if line.starts_with("-----BEGIN ") {
+            is_wanted = line.contains("CERTIFICATE") == wants_certificates;
+        }
+        is_wanted
+    });
+    lines.collect()
 }
 
 /// The login module for these values.
@@ -118,6 +131,14 @@ mod tests {
     fn names_of_kafkas_clients_count_first() {
         let settings = [("sasl.mechanism", "PLAIN"), ("sasl.mechanisms", "GSSAPI"), ("linger.ms", "5")];
         assert_eq!(names(&settings), ["sasl.mechanism=PLAIN", "linger.ms=5"]);
+    }
+
+    #[test]
+    fn one_file_may_have_a_key_and_its_certificate() {
+        let block = |label| format!("-----BEGIN {label}-----\nAA==\n-----END {label}-----\n");
+        let (key, certificate) = (block("PRIVATE KEY"), block("CERTIFICATE"));
+        let both = format!("{key}{certificate}");
+        assert_eq!(FILES.map(|(name, _)| blocks_for(name, &both)), [certificate, key]);
     }
 
     #[test]

@@ -41,7 +41,6 @@ const OF_JMX: Served = Served::No(
     "a node has no JMX. Its metrics are at /metrics; for Java programs, take the command from https://kafka.apache.org/downloads",
 );
 const SHARE_GROUPS: Served = Served::No("there are no share groups yet");
-const OF_KAFKA: Served = Served::No("use the command of Apache Kafka, which works with Milena's clusters");
 
 const fn script(name: &'static str, class: &'static str, served: Served) -> Script {
     Script { name, class, served }

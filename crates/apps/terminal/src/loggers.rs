@@ -19,7 +19,17 @@ const LOGGERS: &[(&str, &[&str])] = &[
     ("kafka.raft", &["quorum"]),
     (
         "kafka.server",
-        &["broker", "handlers", "web", "node", "command_line", "commands", "kafka_commands", "terminal"],
+        &[
+            "broker",
+            "handlers",
+            "web",
+            "node",
+            "command_line",
+            "commands",
+            "kafka_commands",
+            "kcat",
+            "terminal",
+        ],
     ),
     ("kafka.server.metadata", &["broker::metadata_applier"]),
     ("org.apache.kafka", &[]),
@@ -43,7 +53,7 @@ const LOGGERS: &[(&str, &[&str])] = &[
 const RENAMED: &[(&str, &[&str])] = &[
     ("log", &["storage"]),
     ("http_server", &["web"]),
-    ("command_line", &["command_line", "commands", "kafka_commands", "terminal"]),
+    ("command_line", &["command_line", "commands", "kafka_commands", "kcat", "terminal"]),
 ];
 
 /// Replaces the filter of the log by a new one, in the notation of `RUST_LOG`.

@@ -38,6 +38,7 @@ mod coordinator;
 mod features;
 pub mod groups;
 mod log_dirs;
+mod metadata_listing;
 pub mod partitions;
 mod quorum;
 mod quotas;
@@ -70,6 +71,7 @@ pub use groups::{
     GroupsFilter, MemberTarget, OffsetToCommit,
 };
 pub use log_dirs::{LogDirDescription, ReplicaDescription, ReplicaFilter};
+pub use metadata_listing::{ListedPartition, ListedTopic, MetadataListing};
 pub use partitions::{
     ElectionType, ListedOffset, OffsetSpec, ProducerDescription, Reassignment, ReplicaBatches,
 };

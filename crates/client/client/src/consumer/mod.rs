@@ -50,6 +50,7 @@ mod interceptor;
 mod listener;
 mod machine;
 mod offset_lookup;
+mod partition_ends;
 mod partition_records;
 mod record_stream;
 mod seeking;

@@ -72,8 +72,12 @@ impl Sender {
 
     /// Runs until the accumulator is closed and all its batches have a result.
     pub(crate) async fn run(mut self) {
-        while !self.accumulator.is_finished() || self.awaits_the_end() {
+        while !self.is_done() {
             let wake_at = self.send_what_is_ready();
+            // The last batch may just have expired, and then nothing would wake the task.
+            if self.is_done() {
+                return;
+            }
             let sleep = async {
                 match wake_at {
                     Some(at) => tokio::time::sleep_until(at).await,
@@ -207,6 +211,10 @@ impl Sender {
         if let Some((id, epoch)) = producer.filter(|producer| !self.sequences.are_of(*producer)) {
             self.sequences.begin(id, epoch);
         }
+    }
+
+    fn is_done(&mut self) -> bool {
+        self.accumulator.is_finished() && !self.awaits_the_end()
     }
 
     /// Whether the task must still wait for the end of a transaction. It waits for at most `max.block.ms`.

@@ -74,6 +74,20 @@ async fn a_partition_without_a_leader_is_asked_about_with_patience() {
 }
 
 #[tokio::test]
+async fn closing_ends_when_the_last_batch_has_expired() {
+    let broker = Broker::start().await;
+    broker.state().is_leaderless = true;
+    let client = NetworkClient::new(ClientConfig::new(vec![broker.address.clone()], "test"));
+    let config = ProducerConfig { delivery_timeout: Duration::from_secs(1), ..ProducerConfig::default() };
+    let producer = Producer::new(client, config, io::Clock::simulated(0), io::Entropy::from_seed(1));
+    let delivery = send(&producer, "a").await;
+    tokio::time::timeout(Duration::from_secs(10), producer.close())
+        .await
+        .expect("nothing is left to wait for");
+    assert!(matches!(delivery.wait().await, Err(ClientError::DeliveryTimeout { .. })));
+}
+
+#[tokio::test]
 async fn after_a_batch_of_unknown_fate_a_new_producer_id_begins_at_zero() {
     let broker = Broker::start().await;
     broker.state().on_produce = [Act::ServeAndHangUp].into();

@@ -55,6 +55,15 @@ impl ConsumerMachine {
         self.positions.high_watermark(partition)
     }
 
+    /// The partitions whose position is their end in the last Fetch response, with this offset.
+    pub(crate) fn reached_ends(&self) -> Vec<(TopicPartition, Offset)> {
+        let reached = self.positions.states().filter_map(|(partition, state)| {
+            let end = state.readable_end?;
+            (state.position?.offset == end).then(|| (partition.clone(), end))
+        });
+        reached.collect()
+    }
+
     /// The offsets after the last records that `poll` has returned.
     pub(crate) fn positions(&self) -> Offsets {
         self.positions.returned()

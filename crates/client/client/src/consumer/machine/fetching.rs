@@ -293,6 +293,12 @@ impl Fetches {
         state.failures = 0;
         state.not_before = None;
         state.high_watermark = Some(Offset(data.high_watermark));
+        state.readable_end = match self.config.isolation_level {
+            IsolationLevel::ReadCommitted if data.last_stable_offset >= 0 => {
+                Some(Offset(data.last_stable_offset))
+            }
+            _ => state.high_watermark,
+        };
         let Some(Records::Bytes(batches)) = data.records.filter(|records| !records.is_empty()) else {
             return;
         };

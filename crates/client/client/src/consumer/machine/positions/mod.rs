@@ -66,6 +66,8 @@ pub(super) struct PartitionState {
     /// The epoch of the leader for which the position was last validated.
     leader_epoch: LeaderEpoch,
     pub(super) high_watermark: Option<Offset>,
+    /// The end for this consumer in the last Fetch response: with `read_committed`, the last stable offset.
+    pub(super) readable_end: Option<Offset>,
     /// The follower to read from instead of the leader, and until when (KIP-392).
     pub(super) read_replica: Option<(NodeId, Instant)>,
     /// The topic id. If it changes, the topic was deleted and created again.
@@ -88,6 +90,7 @@ impl PartitionState {
             is_held: false,
             leader_epoch: LeaderEpoch::NONE,
             high_watermark: None,
+            readable_end: None,
             read_replica: None,
             topic_id: Uuid::ZERO,
         }
