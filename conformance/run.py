@@ -42,6 +42,7 @@ SUITES = [
     "java_tools",
     "admin_tools",
     "kafka_commands",
+    "kafka_commands_secured",
     "kcat_command",
     "secured",
     "quotas",

@@ -21,8 +21,11 @@ Outputs and exit codes have to be equal, except for drawn ids, stack traces, log
     lines      lines may have any order
     words      so may the words of a line
     numbers    numbers may differ, and the spaces after them
+    times      so may only dates, durations, rates, and all other numbers with a fraction
+    denied     the broker's words for a missing right may be replaced by the usual ones of the error code
     errors     standard error may have other words (docs/differences.md)
     apart      Kafka's command needs a process of its own, because it ends Java
+    until=TEXT the command gets SIGTERM when it has printed the text; repeated lines count once
     help       the text is Milena's own: both use the same output, and Milena's has every option of Kafka's
 """
 
@@ -34,7 +37,7 @@ from typing import NamedTuple
 from harness import kafka
 
 TABLES = kafka.HERE / "commands"
-MARKS = {"lines", "words", "numbers", "errors", "apart", "help"}
+MARKS = {"lines", "words", "numbers", "times", "denied", "errors", "apart", "help"}
 DIRECTIVES = {"file", "setup", "start", "until", "samples", "down"}
 
 CLASS = r"(?:[a-z]\w*\.)+[A-Z][\w$]*"
@@ -45,12 +48,17 @@ TRACE = re.compile(rf"(?m)^{CLASS}(?:: (.*))?\n(?:{FRAMES}\n?|\n)")
 OTHER_CLASSES = re.compile(rf"(?m)^(?:(?!org\.apache\.kafka\.common\.errors\.){CLASS}: )+")
 # The beginning of a help text after a mistake: of JOpt Simple, of argparse4j, and of Milena.
 HELP = re.compile(r"(?ms)^Option(?: \(\* = required\))? +Description.*|^usage: .*?(?=^\S+: +error: )|^Usage: .*|^Did you mean:.*")
-# Of Milena, and of Kafka.
-LOG_LINE = re.compile(r"(?m)^(?:\d{4}-\d\d-\d\dT|\d\d:\d\d:\d\d,\d{3} [A-Z]+ ).*\n")
+# Of Milena and of Kafka, and what Java puts before an exception that ends it.
+LOG_LINE = re.compile(r'(?m)^(?:\d{4}-\d\d-\d\dT|\d\d:\d\d:\d\d,\d{3} [A-Z]+ ).*\n|^Exception in thread "main" ')
 # Kafka prints Java's objects in this line of kafka-storage.
 BOOTSTRAP = re.compile(r"(?m)^Bootstrap metadata: .*\n")
 ID = re.compile(
     r"(?<![\w-])(?=[\w-]{0,21}[A-Z])(?=[\w-]{1,21}[A-Z0-9][a-z]*[A-Z0-9])(?=[\w-]{0,21}[a-z])[\w-]{21}[AQgw](?![\w-])"
+)
+DENIED = re.compile(r"not allowed on this \w+|Request Request\(.*|\w+ authorization failed\.")
+TIMES = re.compile(
+    r"""(?x) \d{4}-\d\d-\d\d\ [\d:,]{12} | (?<="timestamp":)\d+ | (?<![\w".])\d+\.\d+(?:E-?\d+)?(?!th) | \d+(?=\ ms\ ) | (?<=th\ =\ )\d+
+    | (?<=\.\d{4},\ )-?\d+,\ -?\d+(?=,) | \w{3}\ at\ \d+\ [AP]M"""
 )
 
 
@@ -82,7 +90,7 @@ def sections(table: str) -> Iterator[tuple[str, list[Line]]]:
 def parsed(text: str) -> Line:
     words, marks, typed = shlex.split(text), set(), ""
     directive = words.pop(0) if words[0] in DIRECTIVES else None
-    while words and words[0] in MARKS:
+    while words and (words[0] in MARKS or words[0].startswith("until=")):
         marks.add(words.pop(0))
     if "$F" in text:
         marks.add("ids")
@@ -114,6 +122,10 @@ def masked(text: str, marks: set[str]) -> str:
     text = re.sub(r"\(Commit:\w+\)", "(Commit:ID)", text if "ids" in marks else ID.sub("ID", text))
     if "numbers" in marks:
         text = re.sub(r" +\t", "\t", re.sub(r"-?\d+ *", "N", text))
+    if "denied" in marks:
+        text = DENIED.sub("DENIED", text)
+    if "times" in marks:
+        text = TIMES.sub("T", text)
     lines = text.split("\n")
     if "words" in marks:
         lines = ["|".join(sorted(re.split(r"([\s,;\[\]{}()\"])", line.strip()))) for line in lines]

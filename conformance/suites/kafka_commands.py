@@ -5,9 +5,12 @@ The calls are in conformance/commands; harness/command_table.py describes their 
 
 import contextlib
 import difflib
+import itertools
 import os
 import pathlib
 import subprocess
+import tempfile
+from collections.abc import Callable
 from typing import NamedTuple
 
 from harness import brokers, command_table, kafka, processes, sample_files
@@ -23,6 +26,8 @@ SETTINGS = {
 }
 # Kafka's shell may answer before its tree has the metadata, in about one call of ten.
 TRIES = {"kafka-metadata-shell": 6}
+
+Call = Callable[[list[str], str], Result]
 
 
 class Side(NamedTuple):
@@ -125,17 +130,25 @@ class Pair:
         return finished(self.command(words), typed)
 
     def of_kafka_apart(self, words: list[str], typed: str) -> Result:
-        return finished(kafka.java(kafka.TOOLS[words[0]], *words[1:], version=kafka.NEWEST), typed)
+        return finished(of_java(words), typed)
 
     def of_kafka(self, words: list[str], typed: str) -> Result:
         kafka.await_changes(["--bootstrap-server", self.cluster.bootstrap])
         answer = self.java.ask(*words, stdin=typed, seconds=90)
         return Result(answer["output"], answer["errors"], answer["exit"])
 
+    def calls(self, marks: set[str]) -> tuple[Call, Call]:
+        """How Kafka's command and Milena's are run."""
+        for text in (mark.removeprefix("until=") for mark in marks if mark.startswith("until=")):
+            return (
+                lambda words, _, text=text: signalled(of_java(words), text),
+                lambda words, _, text=text: signalled(self.command(words), text),
+            )
+        return self.of_kafka_apart if "apart" in marks else self.of_kafka, self.of_milena
+
     def difference(self, line: Line) -> str | None:
         results = []
-        of_kafka = self.of_kafka_apart if "apart" in line.marks else self.of_kafka
-        for side, call in ((self.kafka, of_kafka), (self.milena, self.of_milena)):
+        for side, call in zip((self.kafka, self.milena), self.calls(line.marks)):
             try:
                 output, errors, code = call(self.words(line, side), line.input)
             except processes.Overdue as overdue:
@@ -155,6 +168,25 @@ class Pair:
         )
         lines = [each[:300] for each in difflib.unified_diff(*shown, n=0, lineterm="") if not each.startswith(("--", "++", "@@"))]
         return "\n         ".join([f"       {line.text}", *lines[:12]])
+
+
+def of_java(words: list[str]) -> list[str]:
+    return kafka.java(kafka.TOOLS[words[0]], *words[1:], version=kafka.NEWEST)
+
+
+def signalled(command: list[str], text: str) -> Result:
+    """Runs a command until it has printed a text, and ends it with SIGTERM."""
+    with tempfile.NamedTemporaryFile() as output, tempfile.NamedTemporaryFile() as errors:
+        printed = lambda file: pathlib.Path(file.name).read_text()
+        process = processes.start(command, stdin=subprocess.DEVNULL, stdout=output, stderr=errors)
+        try:
+            processes.wait_until(lambda: text in printed(output) or process.poll() is not None, 90, text, pause=0.05)
+            process.terminate()
+            code = process.wait(60)
+        finally:
+            processes.kill(process)
+        lines = itertools.groupby(command_table.masked(printed(output), {"times"}).splitlines())
+        return Result("\n".join(line for line, _ in lines), printed(errors), code)
 
 
 def finished(command: list[str], typed: str) -> Result:

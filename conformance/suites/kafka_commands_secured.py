@@ -1,7 +1,5 @@
 """The suite kafka_commands at a cluster with TLS, logins and ACLs: an administrator, a wrong password, a guest without rights."""
 
-
-
 from harness import kafka, processes, protection
 from harness.checks import case, equal, titled
 from harness.secured_clusters import USERS, SecuredCluster

@@ -11,7 +11,7 @@ impl Random {
     #[inline]
     fn next(&mut self) -> u32 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 33)).wrapping_mul(0x62a9_d9ed_7799_705f);
+        let mixed = (self.0 ^ (self.0 >> 33)).wrapping_mul(0x62a9_d9ed_7997_05f5);
         ((mixed ^ (mixed >> 28)).wrapping_mul(0xcb24_d0a5_c88c_35b3) >> 32) as u32
     }
 
@@ -34,5 +34,16 @@ impl Random {
     #[inline]
     pub(crate) fn letter(&mut self) -> u8 {
         b'A' + self.below(26) as u8
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_letters_are_those_of_kafkas_command() {
+        let mut random = Random::new(0);
+        assert_eq!([(); 10].map(|()| random.letter()), *b"YQHHNEBSEP");
     }
 }

@@ -25,8 +25,8 @@ const COMMAND: Verb = verb(
     &[
         SERVER,
         value("throughput", "RATE", "Records per second; -1 for no limit.").decimal().required(),
-        value("topic", "NAME", "The topic.").required(),
         value("num-records", "COUNT", "How many records are sent.").integer(64).required(),
+        value("topic", "NAME", "The topic.").required(),
         value("record-size", "BYTES", "Values are this many random letters.").integer(32),
         value("payload-file", "FILE", "Values are drawn from the lines of this file."),
         switch("payload-monotonic", "Values are the numbers from 0 on."),
