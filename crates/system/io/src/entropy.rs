@@ -61,9 +61,26 @@ impl Entropy {
     }
 }
 
+/// 128 random bits of the operating system as hex digits, for passwords and tokens. [`Entropy`] is not for these: one of its
+/// numbers tells all others.
+///
+/// # Errors
+/// When the operating system provides no randomness.
+pub fn random_secret() -> std::io::Result<String> {
+    let mut bytes = [0; 16];
+    system::fill_random(&mut bytes)?;
+    Ok(format!("{:032x}", u128::from_be_bytes(bytes)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn secrets_have_all_their_digits_and_differ() {
+        let [one, other] = [(); 2].map(|()| random_secret().expect("randomness"));
+        assert!(one != other && one.len() == 32 && other.len() == 32, "{one} {other}");
+    }
 
     #[test]
     fn one_seed_gives_one_sequence() {

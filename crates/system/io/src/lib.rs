@@ -19,7 +19,7 @@ mod system;
 pub use blocking::Blocking;
 pub use clock::Clock;
 pub use disk::{Disk, DiskFile, FileRegion};
-pub use entropy::Entropy;
+pub use entropy::{Entropy, random_secret};
 pub use host_name::qualified_host_name;
 pub use large_buffer::LargeBuffer;
 pub use local_time::LocalTime;

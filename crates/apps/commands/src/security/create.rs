@@ -202,7 +202,7 @@ fn begin(
     written: &mut Vec<(PathBuf, String)>,
 ) -> Result<(Authority, String, Passwords), Failure> {
     let (authority, identity) = Authority::new(now_ms).map_err(|error| failed(directory, &error))?;
-    let passwords = Passwords::new(&connect::entropy()?);
+    let passwords = Passwords::new()?;
     let administrator = settings::of_administrator(&identity.certificate, &passwords);
     let kept = "Passwords of the users that every node of this cluster knows.";
     let client = "Settings of an administrator's commands: --command-config.";

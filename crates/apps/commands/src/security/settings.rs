@@ -3,8 +3,10 @@
 use std::net::IpAddr;
 
 use config::{HostPort, Properties};
+use terminal::failure::Failure;
 
 use super::authority::Identity;
+use crate::connect;
 
 /// The user as whom nodes reach each other.
 const NODE: &str = "node";
@@ -25,8 +27,8 @@ pub(super) struct Passwords {
 
 impl Passwords {
     /// Random ones.
-    pub(super) fn new(entropy: &io::Entropy) -> Self {
-        Self { node: random(entropy), administrator: random(entropy) }
+    pub(super) fn new() -> Result<Self, Failure> {
+        Ok(Self { node: connect::secret()?, administrator: connect::secret()? })
     }
 
     /// Those in the text of [`Passwords::file`].
@@ -39,11 +41,6 @@ impl Passwords {
     pub(super) fn file(&self) -> Properties {
         collect([(NODE, self.node.clone()), (ADMINISTRATOR, self.administrator.clone())])
     }
-}
-
-/// 128 random bits.
-pub(crate) fn random(entropy: &io::Entropy) -> String {
-    entropy.bytes16().iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Whether only programs on the same machine reach a node by this name.

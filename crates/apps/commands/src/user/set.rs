@@ -13,7 +13,6 @@ use terminal::output::{Report, Value, View};
 
 use super::password;
 use crate::arguments::ChangeArguments;
-use crate::security::settings;
 use crate::{completion, connect, missing};
 
 #[derive(Args, Clone, Debug)]
@@ -63,7 +62,7 @@ pub enum MechanismArgument {
 
 pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
     let text = match &arguments.client_config {
-        Some(_) if arguments.password_file.is_none() => Secret::from(settings::random(&connect::entropy()?)),
+        Some(_) if arguments.password_file.is_none() => Secret::from(connect::secret()?),
         _ => password::read(arguments.password_file.as_deref(), &arguments.user)?,
     };
     let alteration = |mechanism: &MechanismArgument| ScramAlteration {
