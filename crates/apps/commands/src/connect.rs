@@ -10,7 +10,7 @@ use client::{ClientConfig, NetworkClient};
 use terminal::cluster_failure::DEFAULT_SERVER;
 use terminal::failure::Failure;
 use terminal::logging;
-use tokio::runtime::Runtime;
+use tokio::runtime::{Handle, Runtime};
 
 use super::arguments::{AskArguments, ClusterArguments};
 use super::broker_address;
@@ -107,15 +107,16 @@ fn settings_file(arguments: &ClusterArguments) -> Result<Option<PathBuf>, Failur
 }
 
 /// How a command connects.
-pub(crate) struct Connection {
+pub struct Connection {
     /// Where: host:port.
-    pub(crate) servers: Vec<String>,
+    pub servers: Vec<String>,
     /// The settings of `--command-config`, or of the context.
-    pub(crate) settings: Vec<(String, String)>,
+    pub settings: Vec<(String, String)>,
 }
 
 impl Connection {
-    pub(crate) fn of(arguments: &ClusterArguments) -> Result<Self, Failure> {
+    /// That of the command line or the context.
+    pub fn of(arguments: &ClusterArguments) -> Result<Self, Failure> {
         let file = settings_file(arguments)?;
         let settings = client_settings::read(file.as_deref(), ClientKind::Admin)?;
         Ok(Self { servers: addresses(arguments)?, settings })
@@ -156,6 +157,14 @@ pub fn runtime() -> Result<Runtime, Failure> {
 /// Runs a command's work to its end. The future is boxed, so that the program contains the code of the runtime once, and not once
 /// for each command.
 pub fn block_on<T>(runtime: &Runtime, work: impl Future<Output = T>) -> T {
+    let mut done = None;
+    let work: Pin<Box<dyn Future<Output = ()> + '_>> = Box::pin(async { done = Some(work.await) });
+    runtime.block_on(work);
+    done.expect("a runtime returns when the work is done")
+}
+
+/// The same as [`block_on`], for a runtime that another thread drives.
+pub fn block_in<T>(runtime: &Handle, work: impl Future<Output = T>) -> T {
     let mut done = None;
     let work: Pin<Box<dyn Future<Output = ()> + '_>> = Box::pin(async { done = Some(work.await) });
     runtime.block_on(work);

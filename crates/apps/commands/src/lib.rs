@@ -1,7 +1,8 @@
 //! The commands that are clients of a cluster: a file for each, with its options.
 //!
 //! A command that reads flattens [`arguments::AskArguments`] and returns a [`terminal::output::Report`]. One that changes something
-//! flattens [`arguments::ChangeArguments`], which adds `--dry-run`.
+//! flattens [`arguments::ChangeArguments`], which adds `--dry-run`. Both leave it to their [`caller::Caller`] which client they use,
+//! and where the report goes.
 //!
 //! *Boundary:* a cluster is reached only over the wire, like any other client does. Nothing here starts a node, or reads its files.
 
@@ -12,6 +13,7 @@ pub mod acl;
 pub mod arguments;
 pub mod broker_address;
 mod by_broker;
+pub mod caller;
 pub mod checks;
 pub mod client_settings;
 pub mod cluster;
@@ -37,12 +39,13 @@ mod patterns;
 pub mod perf;
 pub mod produce;
 pub mod quota;
-mod reached;
+pub mod reached;
 pub mod record_format;
 pub mod record_json;
 mod replicas;
 pub mod security;
 mod separator;
+pub mod snapshot;
 pub mod top;
 pub mod topic;
 mod topic_partition;

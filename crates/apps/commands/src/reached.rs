@@ -17,7 +17,7 @@ const ANSWER_PATIENCE: Duration = Duration::from_secs(3);
 
 /// What answers at the address of a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Reached {
+pub enum Reached {
     /// A broker of this cluster.
     Answers,
     /// Nothing that a client could use, for this reason.

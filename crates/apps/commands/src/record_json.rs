@@ -46,11 +46,15 @@ struct JsonHeader {
 
 /// A record that was read from JSON.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct RecordToProduce {
-    pub(crate) key: Option<Vec<u8>>,
-    pub(crate) value: Option<Vec<u8>>,
-    pub(crate) headers: Vec<(String, Option<Vec<u8>>)>,
-    pub(crate) timestamp: Option<i64>,
+pub struct RecordToProduce {
+    /// `None` is null.
+    pub key: Option<Vec<u8>>,
+    /// `None` is null.
+    pub value: Option<Vec<u8>>,
+    /// Their names and values.
+    pub headers: Vec<(String, Option<Vec<u8>>)>,
+    /// Milliseconds since 1970.
+    pub timestamp: Option<i64>,
 }
 
 impl JsonRecord {
@@ -73,7 +77,7 @@ impl JsonRecord {
 }
 
 /// Writes a record and a line feed.
-pub(crate) fn write(
+pub fn write(
     output: &mut impl Write,
     topic: &str,
     partition: i32,
@@ -89,7 +93,7 @@ pub(crate) fn write(
 ///
 /// # Errors
 /// Describes the error.
-pub(crate) fn parse(text: &[u8]) -> Result<RecordToProduce, String> {
+pub fn parse(text: &[u8]) -> Result<RecordToProduce, String> {
     let mut parts = Parts::default();
     each_field(text, |name, rest| match FIELDS.contains(&name) {
         true => parts.read(name, rest).map_err(|reason| format!("{name}: {reason}")),

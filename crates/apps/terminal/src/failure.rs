@@ -8,7 +8,7 @@ use tracing::Level;
 use crate::log_format::{JsonLine, LogFormat};
 
 /// The error of a command.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Failure {
     /// The code, which does not change between versions.
     code: &'static str,
@@ -109,6 +109,17 @@ impl Failure {
     /// The same as a line of the log in this format.
     pub fn in_format(self, format: LogFormat) -> Self {
         Self { format, ..self }
+    }
+
+    /// The kind of error.
+    pub fn class(&self) -> FailureClass {
+        self.class
+    }
+
+    /// The code and the message of this error, and of the further ones.
+    pub fn each(&self) -> Vec<(&'static str, &str)> {
+        let others = self.others.iter().flat_map(Self::each);
+        [(self.code, self.message.as_str())].into_iter().chain(others).collect()
     }
 
     /// Whether something does not exist.

@@ -10,6 +10,7 @@ use super::principal;
 use super::report::{fields, text};
 use super::resource::ResourceArguments;
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::completion;
 
 #[derive(Args, Clone, Debug)]
@@ -35,7 +36,11 @@ pub struct AddArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn add(arguments: &AddArguments, permission_type: PermissionType) -> Result<(), Failure> {
+pub(crate) fn add(
+    arguments: &AddArguments,
+    caller: &Caller<'_>,
+    permission_type: PermissionType,
+) -> Result<(), Failure> {
     let resources = &arguments.resources;
     let of_resource = |(resource_type, name): (_, &str)| {
         let name = name.to_owned();
@@ -53,14 +58,14 @@ pub(crate) fn add(arguments: &AddArguments, permission_type: PermissionType) -> 
     let change = &arguments.change;
     let (mut added, mut failures) = (acls.clone(), Vec::new());
     if !change.dry_run {
-        let outcomes = change.ask.ask(async |admin| Ok(admin.create_acls(&acls).await?))?;
+        let outcomes = caller.ask(&change.ask, async |admin| Ok(admin.create_acls(&acls).await?))?;
         added.retain(|acl| outcomes.get(acl).is_some_and(Result::is_ok));
         failures.extend(
             outcomes.values().filter_map(|outcome| outcome.as_ref().err()).map(cluster_failure::failure),
         );
     }
     let outcome = change.done("added");
-    report(&added, &outcome).print(&change.ask.output.output)?;
+    caller.show(&change.ask, report(&added, &outcome))?;
     Failure::of_all(failures)
 }
 

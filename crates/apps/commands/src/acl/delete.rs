@@ -9,6 +9,7 @@ use super::add::report;
 use super::principal;
 use super::resource::ResourceArguments;
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::completion;
 
 #[derive(Args, Clone, Debug)]
@@ -29,13 +30,13 @@ pub struct DeleteArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn delete(arguments: &DeleteArguments) -> Result<(), Failure> {
+pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let operations = match &arguments.operations[..] {
         [] => &[AclOperation::Any],
         named => named,
     };
     let change = &arguments.change;
-    let deleted = change.ask.ask(async |admin| {
+    let deleted = caller.ask(&change.ask, async |admin| {
         let mut deleted = Vec::new();
         for mut filter in arguments.resources.filters(|kind| arguments.resources.pattern_type(kind)) {
             filter.principal = Some(arguments.principal.clone());
@@ -54,5 +55,5 @@ pub(crate) fn delete(arguments: &DeleteArguments) -> Result<(), Failure> {
             format!("{} does not have this ACL; milena acl list shows those that exist", arguments.principal);
         return Err(Failure::not_found(ErrorCode::ResourceNotFound.name(), text));
     }
-    report(&deleted, &change.done("deleted")).print(&change.ask.output.output)
+    caller.show(&change.ask, report(&deleted, &change.done("deleted")))
 }

@@ -11,6 +11,7 @@ use super::principal;
 use super::report::{COLUMNS, fields};
 use super::resource::ResourceArguments;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::completion;
 
 #[derive(Args, Clone, Debug)]
@@ -27,10 +28,10 @@ pub struct ListArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
+pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let names = if arguments.resources.prefix { PatternType::Prefixed } else { PatternType::Match };
     let mut filters = arguments.resources.filters(|_| names);
-    let found = arguments.ask.ask(async |admin| {
+    let found = caller.ask(&arguments.ask, async |admin| {
         let mut found = BTreeSet::new();
         for filter in &mut filters {
             filter.principal.clone_from(&arguments.principal);
@@ -39,5 +40,5 @@ pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
         Ok(found)
     })?;
     let items = found.iter().map(|acl| Value::object(fields(acl))).collect();
-    Report::many(items, View::Table(COLUMNS)).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items, View::Table(COLUMNS)))
 }

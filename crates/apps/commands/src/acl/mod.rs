@@ -12,6 +12,8 @@ use clap::Subcommand;
 use client::admin::acls::PermissionType;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum AclVerb {
@@ -30,12 +32,12 @@ pub enum AclVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &AclVerb) -> Result<(), Failure> {
+pub fn perform(verb: &AclVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        AclVerb::List(arguments) => list::list(arguments),
-        AclVerb::Allow(arguments) => add::add(arguments, PermissionType::Allow),
-        AclVerb::Deny(arguments) => add::add(arguments, PermissionType::Deny),
-        AclVerb::Delete(arguments) => delete::delete(arguments),
-        AclVerb::Why(arguments) => why::why(arguments),
+        AclVerb::List(arguments) => list::list(arguments, caller),
+        AclVerb::Allow(arguments) => add::add(arguments, caller, PermissionType::Allow),
+        AclVerb::Deny(arguments) => add::add(arguments, caller, PermissionType::Deny),
+        AclVerb::Delete(arguments) => delete::delete(arguments, caller),
+        AclVerb::Why(arguments) => why::why(arguments, caller),
     }
 }

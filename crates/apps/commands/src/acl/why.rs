@@ -14,6 +14,7 @@ use super::principal;
 use super::report::text;
 use super::resource::ResourceArguments;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::completion;
 
 #[derive(Args, Clone, Debug)]
@@ -39,11 +40,11 @@ pub struct WhyArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn why(arguments: &WhyArguments) -> Result<(), Failure> {
+pub(crate) fn why(arguments: &WhyArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let user: Principal =
         arguments.principal.parse().map_err(|error| Failure::usage("usage", format!("{error}")))?;
     let resources = arguments.resources.named();
-    let acls = arguments.ask.ask(async |admin| {
+    let acls = caller.ask(&arguments.ask, async |admin| {
         let mut acls = Vec::new();
         for (resource_type, name) in &resources {
             let filter = AclFilter {
@@ -71,8 +72,13 @@ pub(crate) fn why(arguments: &WhyArguments) -> Result<(), Failure> {
             ("reason", reason.into()),
         ])
     });
-    Report::many(items.collect(), View::Sentences("{principal} {answer} {operation} {kind} {name}: {reason}"))
-        .print(&arguments.ask.output.output)
+    caller.show(
+        &arguments.ask,
+        Report::many(
+            items.collect(),
+            View::Sentences("{principal} {answer} {operation} {kind} {name}: {reason}"),
+        ),
+    )
 }
 
 fn authorizer(acls: Vec<Acl>) -> StandardAuthorizer {

@@ -34,7 +34,8 @@ pub enum State {
 }
 
 impl State {
-    fn name(self) -> &'static str {
+    /// Its name for programs.
+    pub fn name(self) -> &'static str {
         match self {
             Self::Fine => "fine",
             Self::Skipped => "skipped",

@@ -8,6 +8,7 @@ use types::NodeId;
 use super::cluster_state::ClusterState;
 use super::stop_effects::{EffectKind, StopEffect};
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{completion, missing};
 
 const FACTS: &[Column] = &[column("node", "name"), column("can restart", "can_restart")];
@@ -29,9 +30,9 @@ pub struct CanRestartArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn can_restart(arguments: &CanRestartArguments) -> Result<(), Failure> {
+pub(crate) fn can_restart(arguments: &CanRestartArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let node = NodeId(arguments.node);
-    let mut effects = arguments.ask.ask(async |admin| {
+    let mut effects = caller.ask(&arguments.ask, async |admin| {
         let state = ClusterState::ask(admin).await?;
         let is_controller =
             state.quorum.as_ref().is_ok_and(|quorum| quorum.voters.iter().any(|voter| voter.node == node));
@@ -48,7 +49,7 @@ pub(crate) fn can_restart(arguments: &CanRestartArguments) -> Result<(), Failure
         ("effects", Value::List(effects.iter().map(StopEffect::item).collect())),
     ]);
     let view = View::Pages { facts: FACTS, tables: &[("effects", EFFECTS)] };
-    Report::one(item, view).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::one(item, view))?;
     if can_restart { Ok(()) } else { Err(refusal(node, &effects)) }
 }
 

@@ -9,6 +9,7 @@ use terminal::output::{Column, Report, Value, View, column};
 use types::NodeId;
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::reached::{self, Reached};
 use crate::replicas;
 
@@ -31,8 +32,8 @@ pub struct DescribeArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
-    let (cluster, reached, topics) = arguments.ask.ask(async |admin| {
+pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (cluster, reached, topics) = caller.ask(&arguments.ask, async |admin| {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
         let reached = reached::brokers(admin, &cluster).await;
         Ok((cluster, reached, replicas::of_cluster(admin).await?))
@@ -49,7 +50,7 @@ pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
         ("nodes", Value::List(cluster.nodes.iter().map(|it| node(it, &reached)).collect())),
     ]);
     let view = View::Pages { facts: FACTS, tables: &[("nodes", NODES)] };
-    Report::one(item, view).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::one(item, view))
 }
 
 fn node(node: &NodeDescription, reached: &BTreeMap<NodeId, Reached>) -> Value {

@@ -11,6 +11,8 @@ mod stop_effects;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// What is done with the cluster.
 #[derive(Clone, Debug, Subcommand)]
 pub enum ClusterVerb {
@@ -28,12 +30,12 @@ pub enum ClusterVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &ClusterVerb) -> Result<(), Failure> {
+pub fn perform(verb: &ClusterVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        ClusterVerb::Describe(arguments) => describe::describe(arguments),
-        ClusterVerb::Status(arguments) => status::status(arguments),
-        ClusterVerb::CanRestart(arguments) => can_restart::can_restart(arguments),
-        ClusterVerb::Restart(arguments) => restart::restart(arguments),
-        ClusterVerb::Quorum(arguments) => quorum::quorum(arguments),
+        ClusterVerb::Describe(arguments) => describe::describe(arguments, caller),
+        ClusterVerb::Status(arguments) => status::status(arguments, caller),
+        ClusterVerb::CanRestart(arguments) => can_restart::can_restart(arguments, caller),
+        ClusterVerb::Restart(arguments) => restart::restart(arguments, caller),
+        ClusterVerb::Quorum(arguments) => quorum::quorum(arguments, caller),
     }
 }

@@ -6,6 +6,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::connect::impatient;
 use crate::controllers::{self, TriedController, is_heard_of};
 
@@ -29,8 +30,8 @@ pub struct QuorumArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn quorum(arguments: &QuorumArguments) -> Result<(), Failure> {
-    let (item, leaderless) = arguments.ask.ask(async |admin| {
+pub(crate) fn quorum(arguments: &QuorumArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (item, leaderless) = caller.ask(&arguments.ask, async |admin| {
         let error = match admin.describe_quorum().await {
             Ok(quorum) => return Ok((item(&quorum), None)),
             Err(error) => error,
@@ -46,7 +47,7 @@ pub(crate) fn quorum(arguments: &QuorumArguments) -> Result<(), Failure> {
         }
     })?;
     let view = View::Pages { facts: FACTS, tables: &[("replicas", REPLICAS)] };
-    Report::one(item, view).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::one(item, view))?;
     leaderless.map_or(Ok(()), |failure| Err(failure.about("no controller leads the quorum")))
 }
 

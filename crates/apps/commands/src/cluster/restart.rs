@@ -17,6 +17,7 @@ use types::NodeId;
 use super::can_restart::{refusal, summary};
 use super::cluster_state::{ClusterState, NodeAddress};
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::connect::impatient;
 use crate::{completion, duration, missing};
 
@@ -48,8 +49,8 @@ pub struct RestartArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn restart(arguments: &RestartArguments) -> Result<(), Failure> {
-    let (restarted, outcome) = arguments.change.ask.ask(async |admin| {
+pub(crate) fn restart(arguments: &RestartArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (restarted, outcome) = caller.ask(&arguments.change.ask, async |admin| {
         let state = ClusterState::ask(admin).await?;
         let nodes = chosen(&arguments.nodes, state.in_restart_order(admin).await?, &state)?;
         // Every command is complete before the first one runs.
@@ -78,7 +79,7 @@ pub(crate) fn restart(arguments: &RestartArguments) -> Result<(), Failure> {
         ])
     });
     let view = View::Sentences("node {name} {outcome}: {command}");
-    let printed = Report::many(items.collect(), view).print(&arguments.change.ask.output.output);
+    let printed = caller.show(&arguments.change.ask, Report::many(items.collect(), view));
     // A reader who has left must not hide that a node did not come back.
     outcome.and(printed)
 }

@@ -10,6 +10,7 @@ use super::can_restart::yes_or_no;
 use super::cluster_state::ClusterState;
 use super::stop_effects::is_voting;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::connect::impatient;
 use crate::controllers::{self, TriedController};
 use crate::reached;
@@ -43,8 +44,8 @@ pub struct StatusArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn status(arguments: &StatusArguments) -> Result<(), Failure> {
-    let (state, tried) = arguments.ask.ask(async |admin| {
+pub(crate) fn status(arguments: &StatusArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (state, tried) = caller.ask(&arguments.ask, async |admin| {
         let state = ClusterState::ask(admin).await?;
         let tried = match state.quorum {
             Ok(_) => Vec::new(),
@@ -53,7 +54,7 @@ pub(crate) fn status(arguments: &StatusArguments) -> Result<(), Failure> {
         Ok((state, tried))
     })?;
     let view = View::Pages { facts: FACTS, tables: &[("nodes", NODES)] };
-    Report::one(item(&state, &tried), view).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::one(item(&state, &tried), view))
 }
 
 /// `tried`: the controllers, if none of them leads.

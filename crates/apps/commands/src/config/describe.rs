@@ -8,6 +8,7 @@ use terminal::output::{Column, Report, Value, View, column, wide};
 use super::resource::{ResourceArgument, entries, unknown_key};
 use super::value;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::completion;
 
 const COLUMNS: &[Column] = &[
@@ -39,9 +40,9 @@ pub struct DescribeArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
+pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let resource = arguments.kind.named(&arguments.name)?;
-    let mut found = arguments.ask.ask(async |admin| entries(admin, &resource).await)?;
+    let mut found = caller.ask(&arguments.ask, async |admin| entries(admin, &resource).await)?;
     if arguments.keys.is_empty() {
         found.retain(|entry| arguments.all || entry.source != client::admin::ConfigSource::Default);
     } else {
@@ -52,7 +53,7 @@ pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
     }
     found.sort_by(|left, right| left.name.cmp(&right.name));
     let items = found.into_iter().map(item).collect();
-    Report::many(items, View::Table(COLUMNS)).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items, View::Table(COLUMNS)))
 }
 
 fn item(entry: ConfigEntry) -> Value {

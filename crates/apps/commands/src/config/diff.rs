@@ -10,6 +10,7 @@ use terminal::output::{Column, Report, Value, View, column};
 use super::resource::{ResourceArgument, entries};
 use super::value;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::completion;
 
 const COLUMNS: &[Column] = &[column("KEY", "name"), column("LEFT", "left"), column("RIGHT", "right")];
@@ -44,9 +45,9 @@ pub struct DiffArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn diff(arguments: &DiffArguments) -> Result<(), Failure> {
+pub(crate) fn diff(arguments: &DiffArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let resources = [arguments.kind.named(&arguments.left)?, arguments.kind.named(&arguments.right)?];
-    let [left, right] = arguments.ask.ask(async |admin| {
+    let [left, right] = caller.ask(&arguments.ask, async |admin| {
         let [left, right] = &resources;
         Ok([values(entries(admin, left).await?, right), values(entries(admin, right).await?, left)])
     })?;
@@ -55,7 +56,7 @@ pub(crate) fn diff(arguments: &DiffArguments) -> Result<(), Failure> {
         let value = |side: &Values| value::of_key(key, side.get(key).cloned().flatten());
         Value::object([("name", key.as_str().into()), ("left", value(&left)), ("right", value(&right))])
     });
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))
 }
 
 type Values = BTreeMap<String, Option<String>>;

@@ -11,6 +11,8 @@ pub mod value;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum ConfigVerb {
@@ -30,12 +32,12 @@ pub enum ConfigVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &ConfigVerb) -> Result<(), Failure> {
+pub fn perform(verb: &ConfigVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        ConfigVerb::Describe(arguments) => describe::describe(arguments),
-        ConfigVerb::Set(arguments) => set::set(arguments),
-        ConfigVerb::Unset(arguments) => unset::unset(arguments),
-        ConfigVerb::Diff(arguments) => diff::diff(arguments),
+        ConfigVerb::Describe(arguments) => describe::describe(arguments, caller),
+        ConfigVerb::Set(arguments) => set::set(arguments, caller),
+        ConfigVerb::Unset(arguments) => unset::unset(arguments, caller),
+        ConfigVerb::Diff(arguments) => diff::diff(arguments, caller),
         ConfigVerb::Explain(arguments) => explain::explain(arguments),
     }
 }

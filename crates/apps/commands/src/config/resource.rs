@@ -11,6 +11,7 @@ use terminal::output::{Report, Value, View};
 use types::NodeId;
 
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::missing;
 
 /// Means the defaults of all brokers, in place of a broker's id.
@@ -138,6 +139,7 @@ async fn refuse_unknown_loggers(
 
 /// Changes keys of one resource, and reports it.
 pub(super) fn alter(
+    caller: &Caller<'_>,
     resource: ConfigResource,
     changes: Vec<ConfigChange>,
     arguments: &ChangeArguments,
@@ -153,12 +155,12 @@ pub(super) fn alter(
         ])
     });
     let items = items.collect();
-    arguments.ask.ask(async |admin| {
+    caller.ask(&arguments.ask, async |admin| {
         expect_broker(admin, &resource).await?;
         refuse_slips(admin, &resource, &changes).await?;
         let changes = BTreeMap::from([(resource, changes)]);
         let altered = admin.incremental_alter_configs(&changes, arguments.effect()).await?;
         Failure::of_all(missing::settle(admin, altered).await.1)
     })?;
-    Report::many(items, View::Sentences("{resource}: {name} {outcome}")).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items, View::Sentences("{resource}: {name} {outcome}")))
 }

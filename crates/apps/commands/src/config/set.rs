@@ -6,6 +6,7 @@ use terminal::failure::Failure;
 
 use super::resource::{ResourceArgument, alter};
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::completion;
 use crate::config::value;
 
@@ -31,10 +32,10 @@ pub struct SetArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
+pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let resource = arguments.kind.named(&arguments.name)?;
     let changes = arguments.keys.iter().map(|(key, value)| change(key, value.clone())).collect();
-    alter(resource, changes, &arguments.change, "set")
+    alter(caller, resource, changes, &arguments.change, "set")
 }
 
 /// The sign before the `=` decides whether the value replaces, is added or is removed.

@@ -6,6 +6,7 @@ use terminal::failure::Failure;
 
 use super::resource::{ResourceArgument, alter};
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::completion;
 
 #[derive(Args, Clone, Debug)]
@@ -25,11 +26,11 @@ pub struct UnsetArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn unset(arguments: &UnsetArguments) -> Result<(), Failure> {
+pub(crate) fn unset(arguments: &UnsetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let resource = arguments.kind.named(&arguments.name)?;
     let changes = arguments
         .keys
         .iter()
         .map(|key| ConfigChange { name: key.clone(), operation: ConfigOperation::Delete });
-    alter(resource, changes.collect(), &arguments.change, "unset")
+    alter(caller, resource, changes.collect(), &arguments.change, "unset")
 }

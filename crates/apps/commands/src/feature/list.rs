@@ -5,6 +5,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 
 const COLUMNS: &[Column] =
     &[column("NAME", "name"), column("LEVEL", "level"), column("FROM", "min"), column("TO", "max")];
@@ -15,8 +16,8 @@ pub struct ListArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
-    let features = arguments.ask.ask(async |admin| Ok(admin.describe_features().await?))?;
+pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let features = caller.ask(&arguments.ask, async |admin| Ok(admin.describe_features().await?))?;
     let items = features.into_iter().map(|(name, feature)| {
         let level = |level: Option<i16>| level.map(i32::from).into();
         Value::object([
@@ -26,5 +27,5 @@ pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
             ("max", level(feature.supported.map(|(_, max)| max))),
         ])
     });
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))
 }

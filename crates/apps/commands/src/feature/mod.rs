@@ -6,6 +6,8 @@ mod set;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum FeatureVerb {
@@ -17,9 +19,9 @@ pub enum FeatureVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &FeatureVerb) -> Result<(), Failure> {
+pub fn perform(verb: &FeatureVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        FeatureVerb::List(arguments) => list::list(arguments),
-        FeatureVerb::Set(arguments) => set::set(arguments),
+        FeatureVerb::List(arguments) => list::list(arguments, caller),
+        FeatureVerb::Set(arguments) => set::set(arguments, caller),
     }
 }

@@ -10,6 +10,7 @@ use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
 
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, key_value, missing};
 
 #[derive(Args, Clone, Debug)]
@@ -39,7 +40,7 @@ pub struct SetArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
+pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let direction = match (arguments.downgrade, arguments.is_unsafe) {
         (false, _) => FeatureDirection::Upgrade,
         (true, false) => FeatureDirection::SafeDowngrade,
@@ -56,7 +57,7 @@ pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
     }
     let updates: BTreeMap<String, FeatureUpdate> =
         levels.iter().map(|(name, level)| (name.clone(), update(level))).collect();
-    arguments.change.ask.ask(async |admin| {
+    caller.ask(&arguments.change.ask, async |admin| {
         let known = admin.describe_features().await?;
         if let Some(name) = updates.keys().find(|name| !known.contains_key(*name)) {
             let nearest = nearest(name, known.keys().map(String::as_str));
@@ -76,7 +77,7 @@ pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
         ])
     });
     let view = View::Sentences("feature {name} {outcome} to {level}");
-    Report::many(items.collect(), view).print(&arguments.change.ask.output.output)
+    caller.show(&arguments.change.ask, Report::many(items.collect(), view))
 }
 
 fn one_level(text: &str) -> Result<(String, i16), String> {

@@ -8,6 +8,7 @@ use terminal::output::{Report, Value, View, words};
 use types::ErrorCode;
 
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, missing};
 
 #[derive(Args, Clone, Debug)]
@@ -20,8 +21,8 @@ pub struct DeleteArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn delete(arguments: &DeleteArguments) -> Result<(), Failure> {
-    let (names, failures) = arguments.change.ask.ask(async |admin| {
+pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (names, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let outcomes = match arguments.change.dry_run {
             false => admin.delete_groups(&arguments.groups).await,
             true => admin.describe_groups(&arguments.groups).await.map(deletable),
@@ -33,7 +34,7 @@ pub(crate) fn delete(arguments: &DeleteArguments) -> Result<(), Failure> {
         .into_iter()
         .map(|(name, ())| Value::object([("name", name.into()), ("outcome", outcome.as_str().into())]));
     let view = View::Sentences("group {name} {outcome}");
-    Report::many(items.collect(), view).print(&arguments.change.ask.output.output)?;
+    caller.show(&arguments.change.ask, Report::many(items.collect(), view))?;
     Failure::of_all(failures)
 }
 

@@ -11,6 +11,7 @@ use types::TopicPartition;
 use types::measures::lag;
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::connect::impatient;
 use crate::{completion, missing};
 
@@ -56,8 +57,8 @@ pub struct DescribeArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
-    let (items, failures) = arguments.ask.ask(async |admin| {
+pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (items, failures) = caller.ask(&arguments.ask, async |admin| {
         let described = admin.describe_groups(&arguments.groups).await?;
         let (found, failures) = missing::settle(admin, described).await;
         let mut items = Vec::new();
@@ -67,7 +68,7 @@ pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
         Ok((items, failures))
     })?;
     let view = View::Pages { facts: FACTS, tables: &[("offsets", OFFSETS), ("members", MEMBERS)] };
-    Report::many(items, view).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
 

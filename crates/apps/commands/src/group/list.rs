@@ -6,6 +6,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{by_broker, patterns};
 
 const COLUMNS: &[Column] = &[
@@ -50,9 +51,10 @@ pub struct ListArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
+pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let filter = GroupsFilter { states: arguments.state.clone(), types: arguments.group_type.clone() };
-    let answers = arguments.ask.ask(async |admin| Ok(admin.list_groups_by_broker(&filter).await?))?;
+    let answers =
+        caller.ask(&arguments.ask, async |admin| Ok(admin.list_groups_by_broker(&filter).await?))?;
     let (mut groups, failures) = by_broker::split(answers)?;
     groups.sort_by(|one, other| one.group.cmp(&other.group));
     // A group whose coordinator has just changed may be listed twice.
@@ -66,6 +68,6 @@ pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
             ("protocol_type", group.protocol_type.into()),
         ])
     });
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))?;
     Failure::of_all(failures)
 }

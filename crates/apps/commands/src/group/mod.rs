@@ -1,12 +1,15 @@
 //! `milena group`: consumer groups and the offsets they have committed.
 
 mod delete;
+mod delete_offsets;
 mod describe;
 mod list;
 mod reset;
 
 use clap::Subcommand;
 use terminal::failure::Failure;
+
+use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
@@ -22,14 +25,17 @@ pub enum GroupVerb {
     /// Delete groups without members, and their offsets
     #[command(visible_alias = "rm")]
     Delete(delete::DeleteArguments),
+    /// Delete the offsets that a group has committed for topics
+    DeleteOffsets(delete_offsets::DeleteOffsetsArguments),
 }
 
 /// Runs the command.
-pub fn perform(verb: &GroupVerb) -> Result<(), Failure> {
+pub fn perform(verb: &GroupVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        GroupVerb::List(arguments) => list::list(arguments),
-        GroupVerb::Describe(arguments) => describe::describe(arguments),
-        GroupVerb::Reset(arguments) => reset::reset(arguments),
-        GroupVerb::Delete(arguments) => delete::delete(arguments),
+        GroupVerb::List(arguments) => list::list(arguments, caller),
+        GroupVerb::Describe(arguments) => describe::describe(arguments, caller),
+        GroupVerb::Reset(arguments) => reset::reset(arguments, caller),
+        GroupVerb::Delete(arguments) => delete::delete(arguments, caller),
+        GroupVerb::DeleteOffsets(arguments) => delete_offsets::delete_offsets(arguments, caller),
     }
 }

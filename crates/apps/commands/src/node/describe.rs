@@ -7,6 +7,7 @@ use terminal::output::{Column, Report, Value, View, column, wide};
 use types::NodeId;
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{completion, missing};
 
 const FACTS: &[Column] = &[column("node", "name")];
@@ -30,8 +31,8 @@ pub struct DescribeArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
-    let directories = arguments.ask.ask(async |admin| {
+pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let directories = caller.ask(&arguments.ask, async |admin| {
         let node = NodeId(arguments.node);
         missing::expect_broker(admin, node).await?;
         Ok(admin.describe_log_dirs(node, ReplicaFilter::ALL).await?)
@@ -41,7 +42,7 @@ pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
         ("directories", Value::List(directories.iter().map(directory).collect())),
     ]);
     let view = View::Pages { facts: FACTS, tables: &[("directories", DIRECTORIES)] };
-    Report::one(item, view).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::one(item, view))
 }
 
 fn directory(directory: &LogDirDescription) -> Value {

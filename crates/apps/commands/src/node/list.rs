@@ -6,6 +6,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{reached, replicas};
 
 const COLUMNS: &[Column] = &[
@@ -24,8 +25,8 @@ pub struct ListArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
-    let (cluster, reached, topics) = arguments.ask.ask(async |admin| {
+pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (cluster, reached, topics) = caller.ask(&arguments.ask, async |admin| {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
         let reached = reached::brokers(admin, &cluster).await;
         Ok((cluster, reached, replicas::of_cluster(admin).await?))
@@ -43,5 +44,5 @@ pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
             ("in_sync_replicas", share.in_sync.into()),
         ])
     });
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))
 }

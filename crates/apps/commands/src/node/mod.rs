@@ -7,6 +7,8 @@ mod unregister;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum NodeVerb {
@@ -21,10 +23,10 @@ pub enum NodeVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &NodeVerb) -> Result<(), Failure> {
+pub fn perform(verb: &NodeVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        NodeVerb::List(arguments) => list::list(arguments),
-        NodeVerb::Describe(arguments) => describe::describe(arguments),
-        NodeVerb::Unregister(arguments) => unregister::unregister(arguments),
+        NodeVerb::List(arguments) => list::list(arguments, caller),
+        NodeVerb::Describe(arguments) => describe::describe(arguments, caller),
+        NodeVerb::Unregister(arguments) => unregister::unregister(arguments, caller),
     }
 }

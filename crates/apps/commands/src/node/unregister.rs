@@ -7,6 +7,7 @@ use terminal::output::{Report, Value, View};
 use types::NodeId;
 
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, missing};
 
 #[derive(Args, Clone, Debug)]
@@ -19,9 +20,9 @@ pub struct UnregisterArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn unregister(arguments: &UnregisterArguments) -> Result<(), Failure> {
+pub(crate) fn unregister(arguments: &UnregisterArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let node = NodeId(arguments.node);
-    arguments.change.ask.ask(async |admin| {
+    caller.ask(&arguments.change.ask, async |admin| {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
         // Kafka also removes running brokers, which then register again, or continue without a registration.
         match cluster.nodes.iter().find(|known| known.id == node) {
@@ -39,5 +40,5 @@ pub(crate) fn unregister(arguments: &UnregisterArguments) -> Result<(), Failure>
     })?;
     let outcome = arguments.change.done_in_words("struck from the list", "unregistered");
     let item = Value::object([("name", node.to_string().into()), ("outcome", outcome)]);
-    Report::one(item, View::Sentences("node {name} {outcome}")).print(&arguments.change.ask.output.output)
+    caller.show(&arguments.change.ask, Report::one(item, View::Sentences("node {name} {outcome}")))
 }

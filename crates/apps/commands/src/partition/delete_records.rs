@@ -12,6 +12,7 @@ use types::{ErrorCode, Offset, TopicPartition};
 
 use super::known;
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, missing, topic_partition};
 
 #[derive(Args, Clone, Debug)]
@@ -30,10 +31,10 @@ pub struct DeleteRecordsArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn delete_records(arguments: &DeleteRecordsArguments) -> Result<(), Failure> {
+pub(crate) fn delete_records(arguments: &DeleteRecordsArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let before: BTreeMap<TopicPartition, Option<i64>> = arguments.before.iter().cloned().collect();
     let outcome = arguments.change.done("deleted");
-    let (items, failures) = arguments.change.ask.ask(async |admin| {
+    let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let (known, mut failures) = known::split(admin, before.keys()).await?;
         let cut = |partition: &TopicPartition| before.get(partition).copied().flatten().map(Offset);
         let cuts = known.iter().map(|partition| (partition.clone(), cut(partition))).collect();
@@ -46,7 +47,7 @@ pub(crate) fn delete_records(arguments: &DeleteRecordsArguments) -> Result<(), F
         Ok((items, failures))
     })?;
     let view = View::Sentences("{name}: records before {begins} {outcome}");
-    Report::many(items, view).print(&arguments.change.ask.output.output)?;
+    caller.show(&arguments.change.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
 

@@ -9,6 +9,7 @@ use types::{ErrorCode, TopicPartition};
 
 use super::known;
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, missing, topic_partition};
 
 #[derive(Args, Clone, Debug)]
@@ -35,8 +36,8 @@ pub struct ElectArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn elect(arguments: &ElectArguments) -> Result<(), Failure> {
-    let (items, failures) = arguments.change.ask.ask(async |admin| {
+pub(crate) fn elect(arguments: &ElectArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let (known, mut failures) = match arguments.every {
             true => (every_partition(admin).await?, Vec::new()),
             false => known::split(admin, &arguments.partitions).await?,
@@ -62,7 +63,7 @@ pub(crate) fn elect(arguments: &ElectArguments) -> Result<(), Failure> {
         Ok((elected.chain(fine).collect(), failures))
     })?;
     let view = View::Sentences("leader of {name} {outcome}");
-    Report::many(items, view).print(&arguments.change.ask.output.output)?;
+    caller.show(&arguments.change.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
 

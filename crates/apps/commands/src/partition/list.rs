@@ -6,6 +6,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::replicas::{self, TopicReplicas, Trouble};
 use crate::{completion, missing};
 
@@ -32,8 +33,8 @@ pub struct ListArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
-    let topics = arguments.ask.ask(async |admin| {
+pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let topics = caller.ask(&arguments.ask, async |admin| {
         for name in &arguments.topics {
             missing::expect_topic(admin.client(), name).await?;
         }
@@ -47,7 +48,7 @@ pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
         let shown = with_trouble.filter(|(_, trouble)| trouble.is_some() || !arguments.troubled);
         shown.map(|(partition, trouble)| item(topic, partition, trouble)).collect::<Vec<_>>()
     });
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))
 }
 
 fn item(topic: &TopicReplicas, partition: &PartitionDescription, trouble: Option<Trouble>) -> Value {

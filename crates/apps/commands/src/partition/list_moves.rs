@@ -5,6 +5,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 
 const COLUMNS: &[Column] = &[
     column("PARTITION", "name"),
@@ -19,8 +20,8 @@ pub struct ListMovesArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn list_moves(arguments: &ListMovesArguments) -> Result<(), Failure> {
-    let under_way = arguments.ask.ask(async |admin| Ok(admin.list_reassignments(None).await?))?;
+pub(crate) fn list_moves(arguments: &ListMovesArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let under_way = caller.ask(&arguments.ask, async |admin| Ok(admin.list_reassignments(None).await?))?;
     let items = under_way.into_iter().map(|(partition, moving)| {
         Value::object([
             ("name", partition.to_string().into()),
@@ -29,5 +30,5 @@ pub(crate) fn list_moves(arguments: &ListMovesArguments) -> Result<(), Failure> 
             ("removing", Value::list(moving.removing)),
         ])
     });
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))
 }

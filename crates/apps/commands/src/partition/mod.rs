@@ -11,6 +11,8 @@ mod reassign;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum PartitionVerb {
@@ -30,13 +32,13 @@ pub enum PartitionVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &PartitionVerb) -> Result<(), Failure> {
+pub fn perform(verb: &PartitionVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        PartitionVerb::List(arguments) => list::list(arguments),
-        PartitionVerb::Reassign(arguments) => reassign::reassign(arguments),
-        PartitionVerb::ListMoves(arguments) => list_moves::list_moves(arguments),
-        PartitionVerb::Elect(arguments) => elect::elect(arguments),
-        PartitionVerb::DeleteRecords(arguments) => delete_records::delete_records(arguments),
-        PartitionVerb::Producers(arguments) => producers::producers(arguments),
+        PartitionVerb::List(arguments) => list::list(arguments, caller),
+        PartitionVerb::Reassign(arguments) => reassign::reassign(arguments, caller),
+        PartitionVerb::ListMoves(arguments) => list_moves::list_moves(arguments, caller),
+        PartitionVerb::Elect(arguments) => elect::elect(arguments, caller),
+        PartitionVerb::DeleteRecords(arguments) => delete_records::delete_records(arguments, caller),
+        PartitionVerb::Producers(arguments) => producers::producers(arguments, caller),
     }
 }

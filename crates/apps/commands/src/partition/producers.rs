@@ -8,6 +8,7 @@ use types::TopicPartition;
 
 use super::known;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{completion, missing, topic_partition};
 
 const COLUMNS: &[Column] = &[
@@ -34,8 +35,8 @@ pub struct ProducersArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn producers(arguments: &ProducersArguments) -> Result<(), Failure> {
-    let (found, failures) = arguments.ask.ask(async |admin| {
+pub(crate) fn producers(arguments: &ProducersArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (found, failures) = caller.ask(&arguments.ask, async |admin| {
         let (known, mut failures) = known::split(admin, &arguments.partitions).await?;
         let described = admin.describe_producers(&known).await?;
         let found = missing::done(admin, described, &mut failures).await;
@@ -43,7 +44,7 @@ pub(crate) fn producers(arguments: &ProducersArguments) -> Result<(), Failure> {
     })?;
     let items =
         found.iter().flat_map(|(partition, producers)| producers.iter().map(|it| item(partition, it)));
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))?;
     Failure::of_all(failures)
 }
 

@@ -11,6 +11,7 @@ use types::{ErrorCode, NodeId, TopicPartition};
 
 use super::known;
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, missing, topic_partition};
 
 /// The new replicas of each partition; `None` cancels the current move.
@@ -32,7 +33,7 @@ pub struct ReassignArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn reassign(arguments: &ReassignArguments) -> Result<(), Failure> {
+pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let moves: Moves = arguments
         .moves
         .iter()
@@ -41,7 +42,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments) -> Result<(), Failure> {
             (partition.clone(), nodes)
         })
         .collect();
-    let (items, failures) = arguments.change.ask.ask(async |admin| {
+    let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let (known, mut failures) = known::split(admin, moves.keys()).await?;
         if known.is_empty() {
             return Ok((Vec::new(), failures));
@@ -57,7 +58,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments) -> Result<(), Failure> {
         Ok((done.iter().map(|(partition, ())| item(arguments, &moves, partition)).collect(), failures))
     })?;
     let view = View::Sentences("partition {name} {outcome}");
-    Report::many(items, view).print(&arguments.change.ask.output.output)?;
+    caller.show(&arguments.change.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
 

@@ -7,6 +7,7 @@ use terminal::output::{Column, Report, Value, View, column};
 
 use super::entity::{EntityArguments, entity_name, matches};
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 
 const COLUMNS: &[Column] = &[column("FOR", "name"), column("QUOTA", "key"), column("VALUE", "value")];
 
@@ -20,10 +21,10 @@ pub struct DescribeArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
+pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let wanted = matches(&arguments.entity.parts());
-    let found =
-        arguments.ask.ask(async |admin| Ok(admin.describe_quotas(&wanted, QuotaFilter::Loose).await?))?;
+    let found = caller
+        .ask(&arguments.ask, async |admin| Ok(admin.describe_quotas(&wanted, QuotaFilter::Loose).await?))?;
     let items = found.iter().flat_map(|(entity, values)| {
         values.iter().map(|(key, value)| {
             let names = entity.iter().map(|(kind, name)| (kind.clone(), name.clone().into())).collect();
@@ -35,5 +36,5 @@ pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
             ])
         })
     });
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))
 }

@@ -9,6 +9,7 @@ use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
 
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::missing;
 
 /// The entity of a quota. The defaults have their own options and no special name, because any name may be the name of a user.
@@ -95,6 +96,7 @@ async fn refuse_absent(
 
 /// Changes quotas of one entity, and reports it.
 pub(super) fn alter(
+    caller: &Caller<'_>,
     entity: &EntityArguments,
     values: BTreeMap<String, Option<f64>>,
     arguments: &ChangeArguments,
@@ -115,14 +117,14 @@ pub(super) fn alter(
         ])
     };
     let items = values.keys().map(item).collect();
-    arguments.ask.ask(async |admin| {
+    caller.ask(&arguments.ask, async |admin| {
         refuse_absent(admin, &entity, &values).await?;
         let changes = BTreeMap::from([(entity, values)]);
         let altered = admin.alter_quotas(&changes, arguments.effect()).await?;
         let outcomes = altered.into_iter().map(|(entity, outcome)| (entity_name(&entity), outcome)).collect();
         Failure::of_all(missing::settle(admin, outcomes).await.1)
     })?;
-    Report::many(items, View::Sentences("{entity}: {name} {outcome}")).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items, View::Sentences("{entity}: {name} {outcome}")))
 }
 
 #[cfg(test)]

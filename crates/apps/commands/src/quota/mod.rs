@@ -8,6 +8,8 @@ mod unset;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// The quotas of Kafka.
 const QUOTAS: &[&str] = &[
     "connection_creation_rate",
@@ -30,10 +32,10 @@ pub enum QuotaVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &QuotaVerb) -> Result<(), Failure> {
+pub fn perform(verb: &QuotaVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        QuotaVerb::Describe(arguments) => describe::describe(arguments),
-        QuotaVerb::Set(arguments) => set::set(arguments),
-        QuotaVerb::Unset(arguments) => unset::unset(arguments),
+        QuotaVerb::Describe(arguments) => describe::describe(arguments, caller),
+        QuotaVerb::Set(arguments) => set::set(arguments, caller),
+        QuotaVerb::Unset(arguments) => unset::unset(arguments, caller),
     }
 }

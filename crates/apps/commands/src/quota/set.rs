@@ -7,6 +7,7 @@ use terminal::output::suggest::nearest;
 use super::QUOTAS;
 use super::entity::{EntityArguments, alter};
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::config::value;
 use crate::{completion, key_value};
 
@@ -26,9 +27,9 @@ pub struct SetArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
+pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let values = arguments.quotas.iter().map(|(key, value)| (key.clone(), Some(*value))).collect();
-    alter(&arguments.entity, values, &arguments.change, arguments.change.done("set").into())
+    alter(caller, &arguments.entity, values, &arguments.change, arguments.change.done("set").into())
 }
 
 fn one_quota(text: &str) -> Result<(String, f64), String> {

@@ -6,6 +6,7 @@ use terminal::failure::Failure;
 use super::QUOTAS;
 use super::entity::{EntityArguments, alter};
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::completion;
 
 #[derive(Args, Clone, Debug)]
@@ -22,9 +23,10 @@ pub struct UnsetArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn unset(arguments: &UnsetArguments) -> Result<(), Failure> {
+pub(crate) fn unset(arguments: &UnsetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let values = arguments.quotas.iter().map(|key| (key.clone(), None)).collect();
     alter(
+        caller,
         &arguments.entity,
         values,
         &arguments.change,

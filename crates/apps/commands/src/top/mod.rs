@@ -2,7 +2,6 @@
 //!
 //! | module | |
 //! |---|---|
-//! | `snapshot` | what was asked of the cluster at one moment |
 //! | `table` | two snapshots as rows: what changed between them is throughput |
 //! | `controls` | what the keys do; a machine without a terminal |
 //! | `screen` | table, controls and a size as lines of text |
@@ -10,7 +9,6 @@
 
 mod controls;
 mod screen;
-mod snapshot;
 mod table;
 mod terminal;
 
@@ -27,12 +25,12 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
 use self::controls::{Controls, Reaction, Tab};
-use self::snapshot::Snapshot;
 use self::table::Table;
 use self::terminal::Terminal;
 use super::arguments::AskArguments;
 use super::connect::impatient;
 use super::duration;
+use crate::snapshot::{Scope, Snapshot};
 
 /// Options of `milena top`.
 #[derive(Args, Clone, Debug)]
@@ -61,7 +59,7 @@ pub fn top(arguments: &TopArguments) -> Result<(), Failure> {
             let admin = impatient(admin);
             let before = look(arguments, &admin).await?;
             sleep(arguments.interval).await;
-            let after = Snapshot::take(&admin, arguments.internal, &before.silent).await?;
+            let after = Snapshot::take(&admin, scope(arguments), &before.silent).await?;
             Ok([before, after])
         })?;
         report(&before, &after).print(&arguments.ask.output.output)?;
@@ -76,7 +74,12 @@ pub fn top(arguments: &TopArguments) -> Result<(), Failure> {
 }
 
 async fn look(arguments: &TopArguments, admin: &Admin) -> Result<Snapshot, Failure> {
-    Ok(Snapshot::take(admin, arguments.internal, &BTreeMap::new()).await?)
+    Ok(Snapshot::take(admin, scope(arguments), &BTreeMap::new()).await?)
+}
+
+fn scope(arguments: &TopArguments) -> Scope {
+    // More would make an update take too long.
+    Scope { internal: arguments.internal, groups_max: 200 }
 }
 
 /// What is not known of the cluster, and why.

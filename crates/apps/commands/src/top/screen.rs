@@ -5,8 +5,8 @@ use std::cmp::Ordering;
 use terminal::output::words;
 
 use super::controls::{Controls, Tab};
-use super::snapshot::Snapshot;
 use super::table::{Cell, Table};
+use crate::snapshot::Snapshot;
 
 /// The size of a terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

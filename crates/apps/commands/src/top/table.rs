@@ -7,7 +7,7 @@ use types::Offset;
 use types::measures::lag;
 
 use super::controls::Tab;
-use super::snapshot::{NodeSnapshot, PartitionSnapshot, Snapshot};
+use crate::snapshot::{NodeSnapshot, PartitionSnapshot, Snapshot};
 
 /// A table. The first column contains the names, to which the filter applies.
 #[derive(Clone, Debug, PartialEq)]
@@ -260,7 +260,7 @@ fn partitions(before: &Snapshot, after: &Snapshot) -> Vec<Vec<Cell>> {
 }
 
 fn groups(before: &Snapshot, after: &Snapshot) -> Vec<Vec<Cell>> {
-    let row = |(name, group): (&String, &super::snapshot::GroupSnapshot)| {
+    let row = |(name, group): (&String, &crate::snapshot::GroupSnapshot)| {
         let total = |snapshot: &Snapshot| {
             let group = snapshot.groups.get(name)?;
             Some(group.committed.values().sum::<i64>())
@@ -310,8 +310,8 @@ pub(super) mod tests {
     use tokio::time::Instant;
     use types::TopicPartition;
 
-    use super::super::snapshot::GroupSnapshot;
     use super::*;
+    use crate::snapshot::GroupSnapshot;
 
     /// Two snapshots with two seconds between them: 10 records were written and 4 read, and a partition has lost its leader.
     pub(in super::super) fn looks() -> (Snapshot, Snapshot) {

@@ -10,6 +10,7 @@ use terminal::output::{Report, Value, View};
 
 use super::replication_factor;
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::config::resource::refuse_slips;
 use crate::config::value;
 use crate::{completion, missing};
@@ -49,8 +50,8 @@ pub struct AlterArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn alter(arguments: &AlterArguments) -> Result<(), Failure> {
-    let (items, failures) = arguments.change.ask.ask(async |admin| {
+pub(crate) fn alter(arguments: &AlterArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         for name in &arguments.topics {
             let topic = ConfigResource::new(ResourceType::Topic, name);
             refuse_slips(admin, &topic, &changes(arguments)).await?;
@@ -75,7 +76,7 @@ pub(crate) fn alter(arguments: &AlterArguments) -> Result<(), Failure> {
         Ok((items.collect(), failures))
     })?;
     let view = View::Sentences("topic {name} {outcome}");
-    Report::many(items, view).print(&arguments.change.ask.output.output)?;
+    caller.show(&arguments.change.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
 

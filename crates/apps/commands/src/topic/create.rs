@@ -9,6 +9,7 @@ use terminal::output::{Report, Value, View};
 use types::ErrorCode;
 
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::config::value;
 use crate::{completion, missing};
 
@@ -44,9 +45,9 @@ pub struct CreateArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn create(arguments: &CreateArguments) -> Result<(), Failure> {
+pub(crate) fn create(arguments: &CreateArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let topics: Vec<NewTopic> = arguments.topics.iter().map(|name| new_topic(arguments, name)).collect();
-    let (items, failures) = arguments.change.ask.ask(async |admin| {
+    let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let created = admin.create_topics(&topics, arguments.change.effect()).await?;
         let (existing, others): (Vec<_>, Vec<_>) = created.into_iter().partition(|(_, outcome)| {
             arguments.if_not_exists
@@ -59,7 +60,7 @@ pub(crate) fn create(arguments: &CreateArguments) -> Result<(), Failure> {
         Ok((created.chain(existing).collect(), failures))
     })?;
     let view = View::Sentences("topic {name} {outcome}");
-    Report::many(items, view).print(&arguments.change.ask.output.output)?;
+    caller.show(&arguments.change.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
 

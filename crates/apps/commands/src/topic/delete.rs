@@ -5,6 +5,7 @@ use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, missing, patterns};
 
 #[derive(Args, Clone, Debug)]
@@ -25,8 +26,8 @@ pub struct DeleteArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn delete(arguments: &DeleteArguments) -> Result<(), Failure> {
-    let (names, mut failures) = arguments.change.ask.ask(async |admin| {
+pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (names, mut failures) = caller.ask(&arguments.change.ask, async |admin| {
         let topics = patterns::resolve(admin, &arguments.topics).await?;
         let pattern = arguments.topics.iter().find(|name| patterns::is_pattern(name));
         if let Some(pattern) = pattern.filter(|_| !arguments.yes && !arguments.change.dry_run) {
@@ -52,6 +53,6 @@ pub(crate) fn delete(arguments: &DeleteArguments) -> Result<(), Failure> {
         .into_iter()
         .map(|(name, ())| Value::object([("name", name.into()), ("outcome", outcome.as_str().into())]));
     let view = View::Sentences("topic {name} {outcome}");
-    Report::many(items.collect(), view).print(&arguments.change.ask.output.output)?;
+    caller.show(&arguments.change.ask, Report::many(items.collect(), view))?;
     Failure::of_all(failures)
 }

@@ -12,6 +12,7 @@ use types::{PartitionIndex, TopicPartition};
 
 use super::extent;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::config::value;
 use crate::connect::impatient;
 use crate::replicas::{self, TopicReplicas, Trouble};
@@ -48,8 +49,8 @@ pub struct DescribeArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
-    let (items, failures) = arguments.ask.ask(async |admin| {
+pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (items, failures) = caller.ask(&arguments.ask, async |admin| {
         let names = patterns::resolve(admin, &arguments.topics).await?;
         let described = admin.describe_topics(&names).await?;
         let (found, mut failures) = missing::settle(admin, described).await;
@@ -72,7 +73,7 @@ pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
         Ok((items, failures))
     })?;
     let view = View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] };
-    Report::many(items, view).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
 

@@ -9,6 +9,7 @@ use types::TopicPartition;
 
 use super::extent;
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, missing, patterns};
 
 #[derive(Args, Clone, Debug)]
@@ -21,14 +22,14 @@ pub struct EmptyArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn empty(arguments: &EmptyArguments) -> Result<(), Failure> {
+pub(crate) fn empty(arguments: &EmptyArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     if let Some(pattern) = arguments.topics.iter().find(|name| patterns::is_pattern(name)) {
         return Err(Failure::usage(
             "topic",
             format!("{pattern} is a pattern: name each topic that is to be emptied"),
         ));
     }
-    let (items, failures) = arguments.change.ask.ask(async |admin| {
+    let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let described = admin.describe_topics(&arguments.topics).await?;
         let (topics, mut failures) = missing::settle(admin, described).await;
         let mut items = Vec::new();
@@ -56,6 +57,6 @@ pub(crate) fn empty(arguments: &EmptyArguments) -> Result<(), Failure> {
         Ok((items, failures))
     })?;
     let view = View::Sentences("topic {name} {outcome}, records: {records}");
-    Report::many(items, view).print(&arguments.change.ask.output.output)?;
+    caller.show(&arguments.change.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }

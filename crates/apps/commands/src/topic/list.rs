@@ -5,6 +5,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::patterns;
 
 const COLUMNS: &[Column] = &[
@@ -28,8 +29,8 @@ pub struct ListArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
-    let topics = arguments.ask.ask(async |admin| Ok(admin.list_topics().await?))?;
+pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let topics = caller.ask(&arguments.ask, async |admin| Ok(admin.list_topics().await?))?;
     let text = arguments.text.as_deref().unwrap_or_default();
     let items = topics
         .into_iter()
@@ -43,5 +44,5 @@ pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
                 ("internal", topic.is_internal.into()),
             ])
         });
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))
 }

@@ -12,6 +12,8 @@ mod replication_factor;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum TopicVerb {
@@ -33,13 +35,13 @@ pub enum TopicVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &TopicVerb) -> Result<(), Failure> {
+pub fn perform(verb: &TopicVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        TopicVerb::List(arguments) => list::list(arguments),
-        TopicVerb::Describe(arguments) => describe::describe(arguments),
-        TopicVerb::Create(arguments) => create::create(arguments),
-        TopicVerb::Delete(arguments) => delete::delete(arguments),
-        TopicVerb::Empty(arguments) => empty::empty(arguments),
-        TopicVerb::Alter(arguments) => alter::alter(arguments),
+        TopicVerb::List(arguments) => list::list(arguments, caller),
+        TopicVerb::Describe(arguments) => describe::describe(arguments, caller),
+        TopicVerb::Create(arguments) => create::create(arguments, caller),
+        TopicVerb::Delete(arguments) => delete::delete(arguments, caller),
+        TopicVerb::Empty(arguments) => empty::empty(arguments, caller),
+        TopicVerb::Alter(arguments) => alter::alter(arguments, caller),
     }
 }

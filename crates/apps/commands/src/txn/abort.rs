@@ -6,6 +6,7 @@ use terminal::output::{Report, Value, View};
 use types::{Offset, TopicPartition};
 
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, missing, topic_partition};
 
 #[derive(Args, Clone, Debug)]
@@ -23,9 +24,9 @@ pub struct AbortArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn abort(arguments: &AbortArguments) -> Result<(), Failure> {
+pub(crate) fn abort(arguments: &AbortArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let AbortArguments { partition, start_offset, change } = arguments;
-    let producer_id = change.ask.ask(async |admin| {
+    let producer_id = caller.ask(&change.ask, async |admin| {
         let asked = std::slice::from_ref(partition);
         let described = admin.describe_producers(asked).await?;
         let (found, failures) = missing::settle(admin, described).await;
@@ -49,5 +50,5 @@ pub(crate) fn abort(arguments: &AbortArguments) -> Result<(), Failure> {
         ("outcome", change.done("aborted").into()),
     ]);
     let view = View::Sentences("{name}: transaction of producer {producer_id} from {start_offset} {outcome}");
-    Report::many(vec![item], view).print(&change.ask.output.output)
+    caller.show(&change.ask, Report::many(vec![item], view))
 }

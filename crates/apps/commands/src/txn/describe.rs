@@ -7,6 +7,7 @@ use terminal::output::{Column, Report, Value, View, column};
 use types::TopicPartition;
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{completion, missing};
 
 const FACTS: &[Column] = &[
@@ -31,14 +32,14 @@ pub struct DescribeArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn describe(arguments: &DescribeArguments) -> Result<(), Failure> {
-    let (found, failures) = arguments.ask.ask(async |admin| {
+pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (found, failures) = caller.ask(&arguments.ask, async |admin| {
         let described = admin.describe_transactions(&arguments.transactional_ids).await?;
         Ok(missing::settle(admin, described).await)
     })?;
     let items = found.iter().map(|(_, described)| item(described)).collect();
     let view = View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] };
-    Report::many(items, view).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
 

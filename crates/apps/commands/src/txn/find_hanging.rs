@@ -10,6 +10,7 @@ use types::TopicPartition;
 
 use super::hanging::{OpenTransaction, hanging};
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{completion, duration, missing};
 
 const COLUMNS: &[Column] = &[
@@ -36,8 +37,8 @@ pub struct FindHangingArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn find_hanging(arguments: &FindHangingArguments) -> Result<(), Failure> {
-    let (found, failures) = arguments.ask.ask(async |admin| {
+pub(crate) fn find_hanging(arguments: &FindHangingArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (found, failures) = caller.ask(&arguments.ask, async |admin| {
         let mut topics = arguments.topics.clone();
         if topics.is_empty() {
             let listed = admin.list_topics().await?;
@@ -54,7 +55,7 @@ pub(crate) fn find_hanging(arguments: &FindHangingArguments) -> Result<(), Failu
         Ok((found?, failures))
     })?;
     let items = found.iter().map(item).collect();
-    Report::many(items, View::Table(COLUMNS)).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::many(items, View::Table(COLUMNS)))?;
     Failure::of_all(failures)
 }
 

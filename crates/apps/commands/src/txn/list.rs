@@ -8,6 +8,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{by_broker, duration};
 
 const COLUMNS: &[Column] = &[
@@ -46,14 +47,15 @@ pub struct ListArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
+pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let filter = TransactionsFilter {
         states: arguments.state.clone(),
         producer_ids: arguments.producer.clone(),
         longer_than_ms: arguments.longer_than.map(|it| i64::try_from(it.as_millis()).unwrap_or(i64::MAX)),
         id_pattern: arguments.pattern.clone(),
     };
-    let answers = arguments.ask.ask(async |admin| Ok(admin.list_transactions_by_broker(&filter).await?))?;
+    let answers =
+        caller.ask(&arguments.ask, async |admin| Ok(admin.list_transactions_by_broker(&filter).await?))?;
     let (mut listed, failures) = by_broker::split(answers)?;
     listed.sort_by(|one, other| one.transactional_id.cmp(&other.transactional_id));
     // An id whose coordinator has just changed may be listed twice.
@@ -67,6 +69,6 @@ pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
             ("coordinator", it.coordinator.into()),
         ])
     });
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))?;
     Failure::of_all(failures)
 }

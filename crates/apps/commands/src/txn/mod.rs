@@ -9,6 +9,8 @@ mod list;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum TxnVerb {
@@ -25,11 +27,11 @@ pub enum TxnVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &TxnVerb) -> Result<(), Failure> {
+pub fn perform(verb: &TxnVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        TxnVerb::List(arguments) => list::list(arguments),
-        TxnVerb::Describe(arguments) => describe::describe(arguments),
-        TxnVerb::FindHanging(arguments) => find_hanging::find_hanging(arguments),
-        TxnVerb::Abort(arguments) => abort::abort(arguments),
+        TxnVerb::List(arguments) => list::list(arguments, caller),
+        TxnVerb::Describe(arguments) => describe::describe(arguments, caller),
+        TxnVerb::FindHanging(arguments) => find_hanging::find_hanging(arguments, caller),
+        TxnVerb::Abort(arguments) => abort::abort(arguments, caller),
     }
 }

@@ -6,6 +6,7 @@ use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, missing};
 
 #[derive(Args, Clone, Debug)]
@@ -18,9 +19,9 @@ pub struct DeleteArguments {
     pub change: ChangeArguments,
 }
 
-pub(crate) fn delete(arguments: &DeleteArguments) -> Result<(), Failure> {
+pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let change = &arguments.change;
-    let (deleted, failures) = change.ask.ask(async |admin| {
+    let (deleted, failures) = caller.ask(&change.ask, async |admin| {
         let described = admin.describe_scram_credentials(Some(&arguments.users)).await?;
         let (found, mut failures) = missing::settle(admin, described).await;
         if change.dry_run || found.is_empty() {
@@ -37,7 +38,9 @@ pub(crate) fn delete(arguments: &DeleteArguments) -> Result<(), Failure> {
     let outcome = change.done("deleted");
     let item =
         |user: &String| Value::object([("name", user.as_str().into()), ("outcome", outcome.as_str().into())]);
-    Report::many(deleted.iter().map(item).collect(), View::Sentences("user {name} {outcome}"))
-        .print(&change.ask.output.output)?;
+    caller.show(
+        &change.ask,
+        Report::many(deleted.iter().map(item).collect(), View::Sentences("user {name} {outcome}")),
+    )?;
     Failure::of_all(failures)
 }

@@ -6,6 +6,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{completion, missing};
 
 const COLUMNS: &[Column] =
@@ -21,14 +22,14 @@ pub struct ListArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
+pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let named = Some(arguments.users.as_slice()).filter(|users| !users.is_empty());
-    let (found, failures) = arguments.ask.ask(async |admin| {
+    let (found, failures) = caller.ask(&arguments.ask, async |admin| {
         let described = admin.describe_scram_credentials(named).await?;
         Ok(missing::settle(admin, described).await)
     })?;
     let items = found.iter().flat_map(|(user, credentials)| credentials.iter().map(|it| item(user, *it)));
-    Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))?;
     Failure::of_all(failures)
 }
 

@@ -8,6 +8,8 @@ mod set;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
+
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum UserVerb {
@@ -22,10 +24,10 @@ pub enum UserVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &UserVerb) -> Result<(), Failure> {
+pub fn perform(verb: &UserVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        UserVerb::List(arguments) => list::list(arguments),
-        UserVerb::Set(arguments) => set::set(arguments),
-        UserVerb::Delete(arguments) => delete::delete(arguments),
+        UserVerb::List(arguments) => list::list(arguments, caller),
+        UserVerb::Set(arguments) => set::set(arguments, caller),
+        UserVerb::Delete(arguments) => delete::delete(arguments, caller),
     }
 }

@@ -13,6 +13,7 @@ use terminal::output::{Report, Value, View};
 
 use super::password;
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::{completion, connect, missing};
 
 #[derive(Args, Clone, Debug)]
@@ -60,9 +61,10 @@ pub enum MechanismArgument {
     Sha512,
 }
 
-pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
-    let text = match &arguments.client_config {
-        Some(_) if arguments.password_file.is_none() => Secret::from(connect::secret()?),
+pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let text = match (caller, &arguments.client_config) {
+        (Caller::Program(program), _) => program.password()?,
+        (_, Some(_)) if arguments.password_file.is_none() => Secret::from(connect::secret()?),
         _ => password::read(arguments.password_file.as_deref(), &arguments.user)?,
     };
     let alteration = |mechanism: &MechanismArgument| ScramAlteration {
@@ -79,7 +81,7 @@ pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
             .transpose()?;
         let changes =
             BTreeMap::from([(arguments.user.clone(), arguments.mechanism.iter().map(alteration).collect())]);
-        change.ask.ask(async |admin| {
+        caller.ask(&change.ask, async |admin| {
             let altered = admin.alter_scram_credentials(&changes).await?;
             Failure::of_all(missing::settle(admin, altered).await.1)
         })?;
@@ -89,6 +91,5 @@ pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
     }
     let item =
         Value::object([("name", arguments.user.as_str().into()), ("outcome", change.done("set").into())]);
-    Report::many(vec![item], View::Sentences("password of user {name} {outcome}"))
-        .print(&change.ask.output.output)
+    caller.show(&change.ask, Report::many(vec![item], View::Sentences("password of user {name} {outcome}")))
 }

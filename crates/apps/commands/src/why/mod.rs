@@ -9,6 +9,8 @@ use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use waits::{Explanation, FactValue, Report as Waits};
 
+use crate::caller::Caller;
+
 /// The subjects.
 #[derive(Clone, Debug, Subcommand)]
 pub enum WhyVerb {
@@ -22,11 +24,11 @@ pub enum WhyVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &WhyVerb) -> Result<(), Failure> {
+pub fn perform(verb: &WhyVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        WhyVerb::Group(arguments) => group::group(arguments),
-        WhyVerb::Partition(arguments) => partition::partition(arguments),
-        WhyVerb::Txn(arguments) => txn::txn(arguments),
+        WhyVerb::Group(arguments) => group::group(arguments, caller),
+        WhyVerb::Partition(arguments) => partition::partition(arguments, caller),
+        WhyVerb::Txn(arguments) => txn::txn(arguments, caller),
     }
 }
 

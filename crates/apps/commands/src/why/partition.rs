@@ -6,6 +6,7 @@ use types::TopicPartition;
 
 use super::report;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{completion, missing, topic_partition};
 
 #[derive(Args, Clone, Debug)]
@@ -18,9 +19,9 @@ pub struct PartitionArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn partition(arguments: &PartitionArguments) -> Result<(), Failure> {
-    let answer = arguments
-        .ask
-        .ask(async |admin| missing::answered(admin, admin.why_partition(&arguments.partition).await).await)?;
-    report("partition", &arguments.partition.to_string(), &answer).print(&arguments.ask.output.output)
+pub(crate) fn partition(arguments: &PartitionArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let answer = caller.ask(&arguments.ask, async |admin| {
+        missing::answered(admin, admin.why_partition(&arguments.partition).await).await
+    })?;
+    caller.show(&arguments.ask, report("partition", &arguments.partition.to_string(), &answer))
 }

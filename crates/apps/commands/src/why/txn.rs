@@ -5,6 +5,7 @@ use terminal::failure::Failure;
 
 use super::report;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{completion, missing};
 
 #[derive(Args, Clone, Debug)]
@@ -17,9 +18,9 @@ pub struct TxnArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn txn(arguments: &TxnArguments) -> Result<(), Failure> {
-    let answer = arguments
-        .ask
-        .ask(async |admin| missing::answered(admin, admin.why_transaction(&arguments.name).await).await)?;
-    report("transactional id", &arguments.name, &answer).print(&arguments.ask.output.output)
+pub(crate) fn txn(arguments: &TxnArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let answer = caller.ask(&arguments.ask, async |admin| {
+        missing::answered(admin, admin.why_transaction(&arguments.name).await).await
+    })?;
+    caller.show(&arguments.ask, report("transactional id", &arguments.name, &answer))
 }

@@ -47,6 +47,11 @@ impl Report {
         Self { items: vec![item], is_single: true, view }
     }
 
+    /// The layout for people.
+    pub fn view(&self) -> &View {
+        &self.view
+    }
+
     /// Prints the result on standard output.
     pub fn print(&self, format: &Format) -> Result<(), Failure> {
         let text = self.render(format)?;

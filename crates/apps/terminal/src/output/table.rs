@@ -6,9 +6,12 @@ use super::Value;
 /// A column of a table, or a line at the top of a page.
 #[derive(Clone, Copy, Debug)]
 pub struct Column {
-    title: &'static str,
-    key: &'static str,
-    is_wide: bool,
+    /// For people.
+    pub title: &'static str,
+    /// The field of an item that it shows.
+    pub key: &'static str,
+    /// Whether only `-o wide` shows it.
+    pub is_wide: bool,
 }
 
 /// A column that is always shown.

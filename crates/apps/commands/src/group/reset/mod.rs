@@ -17,13 +17,13 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args};
 use terminal::failure::Failure;
-use terminal::log_output;
 use terminal::output::{Column, Report, View, column};
 use types::PartitionIndex;
 
 use self::group::{Move, Outcome, Reset};
 use self::target::Target;
 use crate::arguments::AskArguments;
+use crate::caller::Caller;
 use crate::{completion, datetime, duration};
 
 const COLUMNS: &[Column] = &[
@@ -109,9 +109,9 @@ pub struct ResetArguments {
     pub ask: AskArguments,
 }
 
-pub(crate) fn reset(arguments: &ResetArguments) -> Result<(), Failure> {
+pub(crate) fn reset(arguments: &ResetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let target = target(arguments)?;
-    let Outcome { moves, active, failures } = arguments.ask.ask(async |admin| {
+    let Outcome { moves, active, failures } = caller.ask(&arguments.ask, async |admin| {
         let groups = scope::groups(arguments, &target, admin).await?;
         let named = scope::partitions(arguments, admin).await?;
         let reset = Reset { arguments, target: &target, admin, named };
@@ -133,13 +133,13 @@ pub(crate) fn reset(arguments: &ResetArguments) -> Result<(), Failure> {
         true => View::Texts(vec![exported(arguments, &moves)]),
         false => View::Table(COLUMNS),
     };
-    Report::many(moves.iter().map(Move::item).collect(), view).print(&arguments.ask.output.output)?;
+    caller.show(&arguments.ask, Report::many(moves.iter().map(Move::item).collect(), view))?;
     if is_plan {
         let condition = match active.is_empty() {
             true => String::new(),
             false => format!(" once the members of {} are stopped", active.join(", ")),
         };
-        log_output::print(format_args!("nothing was changed; --execute does it{condition}"));
+        caller.remark(format_args!("nothing was changed; --execute does it{condition}"));
     }
     Failure::of_all(failures)
 }

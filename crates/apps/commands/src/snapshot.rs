@@ -15,52 +15,65 @@ use types::{NodeId, TopicPartition};
 use crate::reached::{self, Reached};
 use crate::replicas;
 
-/// The maximum number of groups whose offsets are requested, because each needs a request.
-const GROUPS_MAX: usize = 200;
+/// What a snapshot includes.
+#[derive(Clone, Copy, Debug)]
+pub struct Scope {
+    /// Whether internal topics do.
+    pub internal: bool,
+    /// The maximum number of groups whose offsets are requested.
+    pub groups_max: usize,
+}
 
 /// The state of a cluster.
 #[derive(Clone, Debug)]
-pub(super) struct Snapshot {
-    pub(super) taken_at: Instant,
-    pub(super) cluster_id: String,
+pub struct Snapshot {
+    /// When the last answer came.
+    pub taken_at: Instant,
+    /// The id of the cluster.
+    pub cluster_id: String,
     /// The brokers by id.
-    pub(super) nodes: BTreeMap<i32, NodeSnapshot>,
-    pub(super) partitions: BTreeMap<TopicPartition, PartitionSnapshot>,
-    pub(super) groups: BTreeMap<String, GroupSnapshot>,
+    pub nodes: BTreeMap<i32, NodeSnapshot>,
+    /// The partitions of all topics in the scope.
+    pub partitions: BTreeMap<TopicPartition, PartitionSnapshot>,
+    /// The requested groups.
+    pub groups: BTreeMap<String, GroupSnapshot>,
     /// The number of groups in the cluster, which may be higher than the number of requested ones.
-    pub(super) group_count: usize,
+    pub group_count: usize,
     /// Why the groups or the ends of the logs are not known.
-    pub(super) problem: Option<ClientError>,
+    pub problem: Option<ClientError>,
     /// The brokers that did not answer: what they alone know is missing.
-    pub(super) silent: BTreeMap<NodeId, Reached>,
+    pub silent: BTreeMap<NodeId, Reached>,
 }
 
 /// A broker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct NodeSnapshot {
+pub struct NodeSnapshot {
     /// `in service`, `fenced`, `not reached` or `other cluster`.
-    pub(super) state: &'static str,
+    pub state: &'static str,
     /// The size of its replicas of the selected partitions in bytes, if it is known.
-    pub(super) bytes: Option<i64>,
+    pub bytes: Option<i64>,
 }
 
 /// A partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct PartitionSnapshot {
-    pub(super) leader: Option<i32>,
-    pub(super) replicas: Vec<i32>,
-    pub(super) in_sync: Vec<i32>,
+pub struct PartitionSnapshot {
+    /// `None` while it is offline.
+    pub leader: Option<i32>,
+    /// The brokers with a replica.
+    pub replicas: Vec<i32>,
+    /// Those that are in sync.
+    pub in_sync: Vec<i32>,
     /// The number of replicas that a reassignment adds.
-    pub(super) adding: usize,
+    pub adding: usize,
     /// `None` without a leader that answers.
-    pub(super) end: Option<i64>,
+    pub end: Option<i64>,
     /// The size of its log in bytes, if it is known.
-    pub(super) bytes: Option<i64>,
+    pub bytes: Option<i64>,
 }
 
 impl PartitionSnapshot {
     /// Its replicas in numbers. What producers need is not known.
-    pub(super) fn counts(&self) -> ReplicaCounts {
+    pub fn counts(&self) -> ReplicaCounts {
         ReplicaCounts {
             is_led: self.leader.is_some(),
             all: self.replicas.len(),
@@ -73,19 +86,21 @@ impl PartitionSnapshot {
 
 /// A group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct GroupSnapshot {
-    pub(super) state: String,
-    pub(super) committed: BTreeMap<TopicPartition, i64>,
+pub struct GroupSnapshot {
+    /// Such as `Stable`.
+    pub state: String,
+    /// Its offsets.
+    pub committed: BTreeMap<TopicPartition, i64>,
 }
 
 impl Snapshot {
-    /// Requests everything; internal topics are optional. The brokers that are known to be `silent` are not asked again.
+    /// Requests everything in the scope. The brokers that are known to be `silent` are not asked again.
     ///
     /// # Errors
     /// If no broker answers.
-    pub(super) async fn take(
+    pub async fn take(
         admin: &Admin,
-        internal: bool,
+        scope: Scope,
         silent: &BTreeMap<NodeId, Reached>,
     ) -> Result<Self, ClientError> {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
@@ -98,7 +113,7 @@ impl Snapshot {
         let listed = admin.list_topics().await?;
         let names: Vec<String> = listed
             .into_iter()
-            .filter(|topic| internal || !topic.is_internal)
+            .filter(|topic| scope.internal || !topic.is_internal)
             .map(|topic| topic.name)
             .collect();
         let mut partitions = BTreeMap::new();
@@ -126,7 +141,7 @@ impl Snapshot {
         let led = partitions.iter().filter(|(_, partition)| has_answer(partition));
         let specs = led.map(|(name, _)| (name.clone(), OffsetSpec::Latest)).collect();
         let (positions, directories) = tokio::join!(
-            Positions::take(admin, &specs),
+            Positions::take(admin, &specs, scope.groups_max),
             admin.describe_log_dirs_by_broker(ReplicaFilter::ALL),
         );
         let Positions { group_count, groups, ends, problem } = positions;
@@ -176,14 +191,15 @@ struct Positions {
 }
 
 impl Positions {
-    async fn take(admin: &Admin, specs: &BTreeMap<TopicPartition, OffsetSpec>) -> Self {
+    async fn take(admin: &Admin, specs: &BTreeMap<TopicPartition, OffsetSpec>, groups_max: usize) -> Self {
         let mut this = Self::default();
         // Before the ends of the logs: otherwise new commits could be after these ends.
         match admin.list_groups_by_broker(&GroupsFilter::default()).await {
             Ok(listed) => {
                 // The state of a broker shows that it does not answer.
-                let listed: Vec<GroupListing> = listed.into_values().flatten().flatten().collect();
+                let mut listed: Vec<GroupListing> = listed.into_values().flatten().flatten().collect();
                 this.group_count = listed.len();
+                listed.truncate(groups_max);
                 this.groups = groups(admin, listed).await;
             }
             Err(error) => this.problem = Some(error),
@@ -200,8 +216,7 @@ impl Positions {
     }
 }
 
-async fn groups(admin: &Admin, listed: Vec<GroupListing>) -> BTreeMap<String, GroupSnapshot> {
-    let asked: Vec<GroupListing> = listed.into_iter().take(GROUPS_MAX).collect();
+async fn groups(admin: &Admin, asked: Vec<GroupListing>) -> BTreeMap<String, GroupSnapshot> {
     let names: Vec<String> = asked.iter().map(|listed| listed.group.clone()).collect();
     let mut committed = admin.list_offsets_of_groups(&names).await.unwrap_or_default();
     let groups = asked.into_iter().map(|listed| {
