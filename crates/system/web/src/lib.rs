@@ -1,4 +1,6 @@
-//! HTTP: the [`server`] with the pages of a node, and the [`client`] for the services that a node asks.
+//! HTTP: the [`server`] with the pages of a node, the [`site`] for the console, and the [`client`] for the services that a node
+//! asks.
 
 pub mod client;
 pub mod server;
+pub mod site;

@@ -1,0 +1,122 @@
+//! One request and its answer, with their limits.
+
+use std::convert::Infallible;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use http_body_util::{BodyExt, LengthLimitError, Limited};
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Request, Response, StatusCode};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::net::TcpStream;
+use tokio::sync::Notify;
+use tokio::task::spawn_blocking;
+use tokio::time::{sleep, timeout};
+
+use super::Shared;
+use super::content::{Content, READ_TIME_MAX, Sending};
+
+/// The memory for the headers of a request. Its address may have an offset for each of thousands of partitions.
+const HEADER_BYTES_MAX: usize = 64 * 1024;
+
+/// A form with a record of 1 MB fits, although each byte may take three.
+const BODY_BYTES_MAX: usize = 4 << 20;
+
+/// How long a client may take for its headers, and again for its body.
+const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
+
+pub(super) struct Connection {
+    shared: Arc<Shared>,
+    peer: IpAddr,
+    has_asked: AtomicBool,
+    /// Told when nothing is left to do but for the client to read.
+    answered: Notify,
+}
+
+impl Connection {
+    pub(super) fn new(shared: Arc<Shared>, peer: IpAddr) -> Self {
+        Self { shared, peer, has_asked: AtomicBool::new(false), answered: Notify::new() }
+    }
+
+    /// Whether its whole request is there.
+    pub(super) fn has_asked(&self) -> bool {
+        self.has_asked.load(Ordering::Relaxed)
+    }
+
+    pub(super) async fn serve(self: Arc<Self>, stream: TcpStream) {
+        // Without this, a short part of a stream would wait for the next one.
+        let _ = stream.set_nodelay(true);
+        let service = service_fn(|request| {
+            let this = self.clone();
+            async move { Ok::<_, Infallible>(this.respond(request).await) }
+        });
+        let served = http1::Builder::new()
+            .timer(TokioTimer::new())
+            .header_read_timeout(REQUEST_TIME_MAX)
+            .max_buf_size(HEADER_BYTES_MAX)
+            .keep_alive(false)
+            .serve_connection(TokioIo::new(stream), service);
+        let unread = async {
+            self.answered.notified().await;
+            sleep(READ_TIME_MAX).await;
+        };
+        tokio::select! {
+            served = served => if let Err(error) = served {
+                tracing::debug!(%error, "an HTTP connection ended early");
+            },
+            () = unread => {}
+        }
+    }
+
+    async fn respond(self: Arc<Self>, request: Request<Incoming>) -> Response<Sending> {
+        let (head, content) = self.answer(request).await.unwrap_or_else(refusal).into_parts();
+        let writer = match content {
+            Content::Stream(writer) => writer,
+            Content::Whole(body) => {
+                self.answered.notify_one();
+                return Response::from_parts(head, Sending::Whole(Some(body)));
+            }
+        };
+        let Ok(turn) = self.shared.streams.clone().try_acquire_owned() else {
+            return refusal(StatusCode::SERVICE_UNAVAILABLE).map(|_| Sending::Whole(None));
+        };
+        let (body, write) = Sending::stream(writer);
+        spawn_blocking(move || {
+            write();
+            drop(turn);
+            self.answered.notify_one();
+        });
+        Response::from_parts(head, body)
+    }
+
+    async fn answer(&self, request: Request<Incoming>) -> Result<Response<Content>, StatusCode> {
+        let (head, body) = request.into_parts();
+        let body = match timeout(REQUEST_TIME_MAX, Limited::new(body, BODY_BYTES_MAX).collect()).await {
+            Ok(Ok(body)) => body.to_bytes(),
+            Ok(Err(error)) if error.is::<LengthLimitError>() => return Err(StatusCode::PAYLOAD_TOO_LARGE),
+            Ok(Err(_)) => return Err(StatusCode::BAD_REQUEST),
+            Err(_) => return Err(StatusCode::REQUEST_TIMEOUT),
+        };
+        self.has_asked.store(true, Ordering::Relaxed);
+        let (shared, peer) = (self.shared.clone(), self.peer);
+        let turn = shared.answers.clone().acquire_owned().await;
+        let answered = spawn_blocking(move || {
+            // The turn lasts until the work is done, also if the client has gone.
+            let _turn = turn;
+            (shared.answer)(Request::from_parts(head, body), peer)
+        });
+        // A panic was printed where it happened.
+        answered.await.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR)
+    }
+}
+
+fn refusal(status: StatusCode) -> Response<Content> {
+    let mut response = Response::new(Content::Whole(Bytes::from(format!("{status}\n"))));
+    *response.status_mut() = status;
+    response
+}
