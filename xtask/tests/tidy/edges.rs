@@ -28,6 +28,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("controller", 2, &["types", "protocol", "config", "security", "metadata"]),
     ("security", 2, &["types"]),
     ("quota", 2, &["types"]),
+    ("cel-filter", 2, &[]),
     ("telemetry", 2, &["types", "config", "security"]),
     ("io", 3, &["types"]),
     ("net", 3, &["types", "protocol", "metrics", "security", "quota", "io"]),

@@ -1,0 +1,145 @@
+//! Timestamps and durations: their ranges and their texts.
+
+const SECOND: i128 = 1_000_000_000;
+const DAY_SECONDS: i64 = 86_400;
+/// From 0001-01-01 to 1970-01-01.
+const EPOCH_DAYS: i64 = 719_162;
+
+/// Packed, because the alignment of an `i128` would make every value a third larger.
+#[derive(Clone, Copy)]
+#[repr(Rust, packed(8))]
+pub(crate) struct Nanoseconds(i128);
+
+impl Nanoseconds {
+    /// `None` outside the years 1 to 9999.
+    pub(crate) fn timestamp(count: i128) -> Option<Self> {
+        (-62_135_596_800 * SECOND..253_402_300_800 * SECOND).contains(&count).then_some(Self(count))
+    }
+
+    pub(crate) fn timestamp_of_seconds(seconds: i64) -> Option<Self> {
+        Self::timestamp(i128::from(seconds) * SECOND)
+    }
+
+    /// `None` beyond 64 bits, which are about 292 years.
+    pub(crate) fn duration(count: i128) -> Option<Self> {
+        i64::try_from(count).is_ok().then_some(Self(count))
+    }
+
+    pub(crate) fn get(self) -> i128 {
+        self.0
+    }
+
+    /// Rounded down.
+    pub(crate) fn seconds(self) -> i64 {
+        self.get().div_euclid(SECOND) as i64
+    }
+}
+
+/// Reads RFC 3339, such as `2024-05-01T12:00:00.5+02:00`.
+pub(crate) fn parse_timestamp(text: &str) -> Option<Nanoseconds> {
+    let (year, rest) = digits(text, "", 4, 9999)?;
+    let (month, rest) = digits(rest, "-", 2, 12)?;
+    let (day, rest) = digits(rest, "-", 2, 31)?;
+    let (hour, rest) = digits(rest, "T", 2, 23)?;
+    let (minute, rest) = digits(rest, ":", 2, 59)?;
+    let (second, rest) = digits(rest, ":", 2, 59)?;
+    let (billionths, zone) = fraction(rest);
+    let east_minutes = if zone == "Z" {
+        0
+    } else {
+        let (sign, factor) = if zone.starts_with('-') { ("-", -1) } else { ("+", 1) };
+        let (hours, rest) = digits(zone, sign, 2, 23)?;
+        let (minutes, "") = digits(rest, ":", 2, 59)? else { return None };
+        factor * (hours * 60 + minutes)
+    };
+    let days = first_day(year, month) + day - 1;
+    if month == 0 || day == 0 || days >= first_day(year, month + 1) {
+        return None;
+    }
+    let seconds = days * DAY_SECONDS + hour * 3600 + (minute - east_minutes) * 60 + second;
+    Nanoseconds::timestamp(i128::from(seconds) * SECOND + billionths)
+}
+
+/// Reads a signed sequence of numbers with units, such as `-1h30m` or `1.5s`.
+pub(crate) fn parse_duration(text: &str) -> Option<Nanoseconds> {
+    const UNITS: [(&str, i64); 6] = [
+        ("ns", 1),
+        ("us", 1000),
+        ("ms", 1_000_000),
+        ("s", 1_000_000_000),
+        ("m", 60_000_000_000),
+        ("h", 3_600_000_000_000),
+    ];
+    let mut rest = text.strip_prefix(['-', '+']).unwrap_or(text);
+    if rest == "0" {
+        return Nanoseconds::duration(0);
+    }
+    let mut sum = 0_i128;
+    loop {
+        let (whole, tail) = split_digits(rest);
+        let (billionths, tail) = fraction(tail);
+        let whole: u64 = if whole.is_empty() && tail.len() < rest.len() { 0 } else { whole.parse().ok()? };
+        let (name, unit) = UNITS.iter().find(|(name, _)| tail.starts_with(name))?;
+        let unit = i128::from(*unit);
+        sum = sum.checked_add(i128::from(whole) * unit + billionths * unit / SECOND)?;
+        rest = &tail[name.len()..];
+        if rest.is_empty() {
+            return Nanoseconds::duration(if text.starts_with('-') { -sum } else { sum });
+        }
+    }
+}
+
+pub(crate) fn timestamp_text(timestamp: Nanoseconds) -> String {
+    let seconds = timestamp.seconds();
+    let (days, time) = (seconds.div_euclid(DAY_SECONDS), seconds.rem_euclid(DAY_SECONDS));
+    let mut year = (days + EPOCH_DAYS) / 366 + 1;
+    while first_day(year + 1, 1) <= days {
+        year += 1;
+    }
+    let month = (1..=12).rfind(|month| first_day(year, *month) <= days).unwrap_or(1);
+    let day = days - first_day(year, month) + 1;
+    let (hour, minute, second) = (time / 3600, time / 60 % 60, time % 60);
+    let fraction = fraction_text(timestamp.get().rem_euclid(SECOND));
+    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}{fraction}Z")
+}
+
+pub(crate) fn duration_text(duration: Nanoseconds) -> String {
+    let sign = if duration.get() < 0 { "-" } else { "" };
+    let length = duration.get().abs();
+    format!("{sign}{}{}s", (length / SECOND) as i64, fraction_text(length % SECOND))
+}
+
+/// The first day of a month, in days since 1970. Month 13 is the next January.
+fn first_day(year: i64, month: i64) -> i64 {
+    let is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+    let lengths = [31, 28 + i64::from(is_leap), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
+    let in_year: i64 = lengths.iter().take((month as usize).saturating_sub(1)).sum();
+    let past = year - 1;
+    past * 365 + past.div_euclid(4) - past.div_euclid(100) + past.div_euclid(400) + in_year - EPOCH_DAYS
+}
+
+/// The number of `count` digits after `prefix`, and the text after it.
+fn digits<'a>(text: &'a str, prefix: &str, count: usize, max: i64) -> Option<(i64, &'a str)> {
+    let (digits, rest) = split_digits(text.strip_prefix(prefix)?);
+    let number = digits.parse().ok()?;
+    (digits.len() == count && number <= max).then_some((number, rest))
+}
+
+/// An optional point with digits, in billionths, and the text after it.
+fn fraction(text: &str) -> (i128, &str) {
+    match text.strip_prefix('.').map(split_digits) {
+        Some((digits, rest)) if !digits.is_empty() => {
+            let nine = digits.bytes().chain([b'0'; 9]).take(9);
+            (nine.fold(0, |sum, digit| sum * 10 + i128::from(digit - b'0')), rest)
+        }
+        _ => (0, text),
+    }
+}
+
+fn split_digits(text: &str) -> (&str, &str) {
+    text.split_at(text.bytes().take_while(u8::is_ascii_digit).count())
+}
+
+fn fraction_text(billionths: i128) -> String {
+    format!(".{:09}", billionths as i64).trim_end_matches('0').trim_end_matches('.').to_owned()
+}
