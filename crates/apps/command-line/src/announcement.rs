@@ -22,6 +22,8 @@ pub struct Announcement {
     pub bootstrap: String,
     /// The address of the pages of metrics and health, host:port; `None` if they are not served.
     pub monitoring: Option<String>,
+    /// The link to the console, if there is one.
+    pub console: Option<String>,
     /// Every data directory.
     pub log_dirs: Vec<PathBuf>,
     /// The time from the start of the process until they could connect.
@@ -38,6 +40,9 @@ impl Announcement {
         line.field(self.callers, &self.bootstrap);
         line.field("log_dirs", &self.directories());
         line.field("monitoring", &self.monitoring);
+        if let Some(link) = &self.console {
+            line.field("console", link);
+        }
         line.field("cluster_id", &self.cluster_id);
         line.field("is_cluster_new", &self.is_cluster_new);
         line.field("node_id", &self.node_id);
@@ -60,6 +65,9 @@ impl fmt::Display for Announcement {
         writeln!(f, "  data     {}", self.directories().join(", "))?;
         if let Some(address) = &self.monitoring {
             writeln!(f, "  metrics  http://{address}/metrics")?;
+        }
+        if let Some(link) = &self.console {
+            writeln!(f, "  console  {link}")?;
         }
         write!(f, "  cluster  {} (node {})", self.cluster_id, self.node_id)?;
         if self.is_cluster_new { f.write_str(", new") } else { Ok(()) }

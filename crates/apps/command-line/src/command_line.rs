@@ -21,6 +21,7 @@ use commands::user::UserVerb;
 use commands::why::WhyVerb;
 
 use crate::completions::CompletionsArguments;
+use crate::console::ConsoleArguments;
 use crate::doctor::DoctorArguments;
 use crate::explain::ExplainArguments;
 use crate::kafka::KafkaArguments;
@@ -58,6 +59,8 @@ pub enum Command {
     Doctor(Box<DoctorArguments>),
     /// Show live figures of a cluster: throughput, lag, partitions
     Top(TopArguments),
+    /// Show clusters in a browser: topics, records, groups and their lag
+    Console(ConsoleArguments),
     /// Topics and their partitions
     Topic {
         /// The verb.

@@ -9,6 +9,7 @@
 mod announcement;
 pub mod command_line;
 mod completions;
+mod console;
 mod doctor;
 mod ephemeral;
 mod error_names;

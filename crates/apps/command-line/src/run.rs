@@ -16,6 +16,7 @@ use terminal::stop_signals::StopSignals;
 use tokio::time::Instant;
 
 use crate::announcement::Announcement;
+use crate::console::NodeConsole;
 use crate::settings::NodeOptions;
 use crate::supervisor::{NOTIFY_SOCKET, Supervisor};
 use crate::{ephemeral, ready_file, same_node};
@@ -32,9 +33,10 @@ const READY_MESSAGE: &str = "MILENA_READY_MESSAGE";
 /// # Errors
 /// If it cannot start, cannot continue or does not stop cleanly, or if a signal comes before it has started, or a second one
 /// before it has stopped.
-pub async fn run(
+pub(crate) async fn run(
     config: NodeConfig,
     options: NodeOptions,
+    console: Option<NodeConsole>,
     format: LogFormat,
     loggers: Arc<dyn Loggers>,
 ) -> Result<(), NodeError> {
@@ -56,6 +58,11 @@ pub async fn run(
     };
     let bootstrap = node.bootstrap();
     let callers = if config.roles.broker { "clients" } else { "brokers" };
+    // Clients are served already, so the node goes on without it.
+    let console = console.and_then(|console| {
+        let served = tokio::task::block_in_place(|| console.serve(&config, &node));
+        served.inspect_err(|failure| tracing::warn!(%failure, "there is no console")).ok()
+    });
     let announcement = Announcement {
         cluster_id: node.cluster_id().to_owned(),
         is_cluster_new: node.is_cluster_new(),
@@ -63,6 +70,7 @@ pub async fn run(
         callers,
         bootstrap: bootstrap.clone(),
         monitoring: node.monitoring_address().map(str::to_owned),
+        console,
         log_dirs: config.log_dirs.clone(),
         time_to_ready: started_at.elapsed(),
     };

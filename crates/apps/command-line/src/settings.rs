@@ -133,7 +133,7 @@ fn with_host_name(properties: Properties) -> Result<(NodeConfig, Vec<ConfigWarni
     Ok((config, warnings))
 }
 
-fn host_name() -> String {
+pub(crate) fn host_name() -> String {
     let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
     if name.is_empty() { "localhost".to_owned() } else { name }
 }

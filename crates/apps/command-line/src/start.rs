@@ -13,6 +13,7 @@ use terminal::logging;
 use terminal::logging::LogArguments;
 use terminal::settings_error::Origin;
 
+use crate::console::NodeConsole;
 use crate::settings::{self, NodeSettings, SettingsError};
 use crate::start_arguments::StartArguments;
 use crate::{join, open_listeners, ready_file, run};
@@ -79,6 +80,7 @@ fn serve(
         .map_err(|error| Failure::usage(error.code(), with_help(error.code(), &error, &error.help())))?;
     warn(&warnings);
     open_listeners::warn(&config);
+    let console = NodeConsole::prepare(&config, arguments.console)?;
     if let Some(patience) = registration_patience {
         let patience_ms = i32::try_from(patience.as_millis()).unwrap_or(i32::MAX);
         config.lifecycle.initial_broker_registration_timeout_ms = patience_ms;
@@ -92,7 +94,7 @@ fn serve(
         .thread_name("milena")
         .build()
         .map_err(|error| failure(&error.into()))?;
-    let ended = runtime.block_on(run::run(config, options, format, log));
+    let ended = runtime.block_on(run::run(config, options, console, format, log));
     match &ended {
         // The next attempt needs the directory and the port.
         Err(error) if registration_patience.is_some() && error.is_id_taken() => {

@@ -51,6 +51,10 @@ pub struct StartArguments {
     #[arg(long, conflicts_with = "data_dir", help_heading = "Node")]
     pub ephemeral: bool,
 
+    /// Serve the console, and print its link; milena.console.listener says where.
+    #[arg(long, help_heading = "Node")]
+    pub console: bool,
+
     /// Stop when the process that started the node ends, however it ends: for tests.
     #[arg(long, help_heading = "Node")]
     pub end_with_parent: bool,

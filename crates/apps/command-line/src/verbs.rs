@@ -9,7 +9,7 @@ use commands::{
 use terminal::failure::Failure;
 
 use crate::command_line::{Command, CommandLine};
-use crate::{completions, doctor, explain, kafka, licenses, log, man, start, storage};
+use crate::{completions, console, doctor, explain, kafka, licenses, log, man, start, storage};
 
 /// Runs a command.
 pub(crate) fn perform(command: Command) -> Result<(), Failure> {
@@ -33,6 +33,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Log { verb } => log::perform(&verb),
         Command::Cluster { verb } => cluster::perform(&verb, &Caller::Shell),
         Command::Doctor(arguments) => doctor::doctor(&arguments),
+        Command::Console(arguments) => console::console(&arguments),
         Command::Top(arguments) => top::top(&arguments),
         Command::Perf { verb } => perf::perform(&verb),
         Command::Kafka(arguments) => kafka::perform(&arguments),

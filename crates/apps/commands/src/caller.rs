@@ -25,27 +25,18 @@ pub struct Program<'a> {
     admin: &'a Admin,
     runtime: &'a Handle,
     password: Option<Secret>,
-    told: RefCell<Told>,
-}
-
-/// What a verb has told a [`Program`]. It may have failed for other items, or afterwards.
-#[derive(Debug, Default)]
-pub struct Told {
-    /// What it would have printed on standard output.
-    pub report: Option<Report>,
-    /// The same for standard error, without failures.
-    pub remarks: Vec<String>,
+    report: RefCell<Option<Report>>,
 }
 
 impl<'a> Program<'a> {
     /// The requests go through `admin`, whose tasks run in `runtime`. `password` takes the place of standard input.
     pub fn new(admin: &'a Admin, runtime: &'a Handle, password: Option<Secret>) -> Self {
-        Self { admin, runtime, password, told: RefCell::default() }
+        Self { admin, runtime, password, report: RefCell::default() }
     }
 
-    /// What the verb has told.
-    pub fn into_told(self) -> Told {
-        self.told.into_inner()
+    /// What the verb would have printed. It may also have failed, for other items or afterwards.
+    pub fn into_report(self) -> Option<Report> {
+        self.report.into_inner()
     }
 
     pub(crate) fn password(&self) -> Result<Secret, Failure> {
@@ -70,16 +61,15 @@ impl Caller<'_> {
     pub(crate) fn show(&self, arguments: &AskArguments, report: Report) -> Result<(), Failure> {
         match self {
             Self::Shell => return report.print(&arguments.output.output),
-            Self::Program(program) => program.told.borrow_mut().report = Some(report),
+            Self::Program(program) => *program.report.borrow_mut() = Some(report),
         }
         Ok(())
     }
 
-    /// Passes on a remark about the result.
-    pub(crate) fn remark(&self, remark: impl Display) {
-        match self {
-            Self::Shell => log_output::print(remark),
-            Self::Program(program) => program.told.borrow_mut().remarks.push(remark.to_string()),
+    /// Tells a person in a shell what to type next.
+    pub(crate) fn advise(&self, advice: impl Display) {
+        if let Self::Shell = self {
+            log_output::print(advice);
         }
     }
 }

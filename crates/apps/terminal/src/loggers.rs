@@ -28,6 +28,7 @@ const LOGGERS: &[(&str, &[&str])] = &[
             "commands",
             "kafka_commands",
             "kcat",
+            "web_console",
             "terminal",
         ],
     ),
@@ -53,7 +54,7 @@ const LOGGERS: &[(&str, &[&str])] = &[
 const RENAMED: &[(&str, &[&str])] = &[
     ("log", &["storage"]),
     ("http_server", &["web"]),
-    ("command_line", &["command_line", "commands", "kafka_commands", "kcat", "terminal"]),
+    ("command_line", &["command_line", "commands", "kafka_commands", "kcat", "web_console", "terminal"]),
 ];
 
 /// Replaces the filter of the log by a new one, in the notation of `RUST_LOG`.

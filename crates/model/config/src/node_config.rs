@@ -7,6 +7,7 @@ use types::{NodeId, SecurityProtocol};
 
 use crate::TopicConfig;
 use crate::cluster_id::cluster_id;
+use crate::console_config::{ConsoleConfig, console};
 use crate::listener_settings::{of_listener, own_of_listener};
 use crate::monitoring_config::{MonitoringConfig, monitoring};
 use crate::node_error::{ConfigError, ConfigWarning};
@@ -92,6 +93,8 @@ pub struct NodeConfig {
     pub transactions: TransactionConfig,
     /// Metrics and health.
     pub monitoring: MonitoringConfig,
+    /// The console of this node.
+    pub console: ConsoleConfig,
     /// Everything that was set, as it was written: the difference between a static value and a default.
     pub properties: Properties,
 }
@@ -352,6 +355,7 @@ impl NodeConfig {
             groups: groups(&values)?,
             transactions: transactions(&values),
             monitoring: monitoring(&values)?,
+            console: console(&values)?,
             properties,
         };
         Ok((config, warnings))

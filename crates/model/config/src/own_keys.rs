@@ -9,6 +9,12 @@ use crate::node_key::{NodeKey, implemented};
 pub(crate) const KEYS: &[NodeKey] = &[
     implemented("milena.cluster.id", Text, None, Any)
         .meaning("The cluster of the node. New directories are formatted with this id, and those of other clusters are refused. CLUSTER_ID in the environment overrides it."),
+    implemented("milena.console.listener", Text, None, Any)
+        .meaning("Where the node serves the console: host:port, or :port for every interface. If not set, there is a console only with milena start --console, at 127.0.0.1:9080 or a free port."),
+    implemented("milena.console.read.only", Boolean, Some("false"), Any)
+        .meaning("Whether the console refuses every change."),
+    implemented("milena.console.url", Text, None, Any)
+        .meaning("The address of the console for browsers, if a proxy stands before it, such as https://example.com/kafka."),
     implemented("milena.http.listener", Text, None, Any)
         .meaning("Where the node serves the pages /metrics, /livez and /readyz: host:port, :port for every interface, or off. If not set, the node chooses a port of the loopback interface."),
     implemented("milena.log.format", Text, Some("text"), OneOf(&["text", "json"]))

@@ -260,6 +260,14 @@ impl ServedNode {
         self.monitoring.address()
     }
 
+    /// A function that returns the metrics of the process and its listeners, in Prometheus' text format with the names of the JMX
+    /// exporter. It may block.
+    pub fn own_metrics(&self) -> impl Fn() -> String + Send + Sync + use<> {
+        // Who keeps the function must not keep the node.
+        let sources = Arc::downgrade(&self.monitoring.sources);
+        move || sources.upgrade().map(|sources| sources.own()).unwrap_or_default()
+    }
+
     /// Runs until the node fails, and returns the reason. May be dropped and called again.
     pub async fn failed(&mut self) -> NodeError {
         let follow = |server, side| listeners::follow(server, side, self.descriptors, self.settings.clone());

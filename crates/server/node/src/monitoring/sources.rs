@@ -97,11 +97,21 @@ impl Sources {
         Answer { status: Status::Ok, content_type: CONTENT_TYPE, body }
     }
 
-    /// Lets each part write its numbers. A new source needs a line here.
-    fn write(&self, known: &KnownGroups, remote: &RemoteOffsets) -> Page {
-        let mut page = Page::new(self.names);
+    /// The numbers of the process and its listeners, which cost the same with any number of partitions.
+    pub(crate) fn own(&self) -> String {
+        self.page_of_process(Names::Exporter).into_text()
+    }
+
+    fn page_of_process(&self, names: Names) -> Page {
+        let mut page = Page::new(names);
         process::write(&self.threads, &mut page);
         Server::write_metrics(self.servers.get().into_iter().flatten(), &mut page);
+        page
+    }
+
+    /// Lets each part write its numbers. A new source needs a line here.
+    fn write(&self, known: &KnownGroups, remote: &RemoteOffsets) -> Page {
+        let mut page = self.page_of_process(self.names);
         if let Some(controller) = self.controller.get() {
             let is_active = controller.is_active();
             cluster::write_quorum(&controller.quorum(), &mut page);

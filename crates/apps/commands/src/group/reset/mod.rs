@@ -139,7 +139,7 @@ pub(crate) fn reset(arguments: &ResetArguments, caller: &Caller<'_>) -> Result<(
             true => String::new(),
             false => format!(" once the members of {} are stopped", active.join(", ")),
         };
-        caller.remark(format_args!("nothing was changed; --execute does it{condition}"));
+        caller.advise(format_args!("nothing was changed; --execute does it{condition}"));
     }
     Failure::of_all(failures)
 }

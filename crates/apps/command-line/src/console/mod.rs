@@ -1,0 +1,121 @@
+//! `milena console`: the console for any clusters, without a node.
+//!
+//! | file | content |
+//! |---|---|
+//! | `listener` | its sockets |
+//! | `of_node` | the console of `milena start --console` |
+
+mod listener;
+mod of_node;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, ValueHint};
+use commands::arguments::ClusterArguments;
+use commands::connect::{self, Connection};
+use config::{ConsoleListener, ConsoleUrl};
+use terminal::failure::Failure;
+use terminal::logging::{self, LogArguments};
+use terminal::stop_signals::StopSignals;
+use web_console::{ClusterSettings, Settings};
+
+pub(crate) use self::of_node::NodeConsole;
+use crate::settings::host_name;
+
+/// How long a page waits for a cluster.
+const TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Options of `milena console`.
+#[derive(Args, Clone, Debug)]
+pub struct ConsoleArguments {
+    /// The brokers of a cluster, separated by commas; repeat it for more clusters [default: those of the
+    /// context, else of --command-config, else 127.0.0.1:9092].
+    #[arg(short, long, value_name = "HOST:PORT", help_heading = "Cluster")]
+    bootstrap_server: Vec<String>,
+
+    /// A cluster by its name (see milena ctx); may be repeated.
+    #[arg(long, value_name = "NAME", help_heading = "Cluster")]
+    context: Vec<String>,
+
+    /// A properties file with settings of Kafka's clients. If they are for SCRAM or PLAIN, everybody logs in with
+    /// their own password.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
+    command_config: Option<PathBuf>,
+
+    /// Where the console listens; :PORT for every interface [default: 127.0.0.1:9080, or a free port].
+    #[arg(long, value_name = "HOST:PORT", value_parser = expecting(ConsoleListener::parse))]
+    listener: Option<ConsoleListener>,
+
+    /// Its address for browsers, if a proxy stands before it, such as `https://example.com/kafka`.
+    #[arg(long, value_parser = expecting(ConsoleUrl::parse))]
+    url: Option<ConsoleUrl>,
+
+    /// Refuse every change.
+    #[arg(long)]
+    read_only: bool,
+
+    #[command(flatten)]
+    log: LogArguments,
+}
+
+fn expecting<T>(parse: fn(&str) -> Result<T, &'static str>) -> impl Fn(&str) -> Result<T, String> + Clone {
+    move |text| parse(text).map_err(|expected| format!("expected {expected}"))
+}
+
+/// Serves the console until a signal comes. Its link is the only line on standard output.
+pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
+    io::use_small_pages();
+    logging::start(&arguments.log, "warn,web_console=info")?;
+    let clusters = clusters(arguments)?;
+    let sockets = listener::bind(arguments.listener.as_ref(), arguments.url.as_ref())?;
+    let failed = |error| Failure::runtime("threads", format!("cannot wait for signals: {error}"));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
+    let mut signals = runtime.block_on(async { StopSignals::listen() }).map_err(failed)?;
+    let (url, is_read_only) = (arguments.url.clone(), arguments.read_only);
+    let link =
+        web_console::serve(sockets, Settings { clusters, host_names: vec![host_name()], url, is_read_only })?;
+    std::io::Write::write_all(&mut std::io::stdout(), format!("{link}\n").as_bytes())
+        .map_err(|error| Failure::output(&error))?;
+    connect::block_on(&runtime, signals.stop());
+    Ok(())
+}
+
+fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failure> {
+    let by_servers = arguments.bootstrap_server.iter().map(|servers| (Some(servers), None));
+    let mut named: Vec<_> =
+        by_servers.chain(arguments.context.iter().map(|name| (None, Some(name)))).collect();
+    if named.is_empty() {
+        named.push((None, None));
+    }
+    let mut clusters: Vec<ClusterSettings> = Vec::new();
+    for (servers, context) in named {
+        let Connection { servers, mut settings } = Connection::of(&ClusterArguments {
+            bootstrap_server: servers
+                .iter()
+                .flat_map(|servers| servers.split(','))
+                .map(str::to_owned)
+                .collect(),
+            context: context.cloned(),
+            command_config: arguments.command_config.clone(),
+            timeout: TIMEOUT,
+        })?;
+        let name = context.or(servers.first()).cloned().unwrap_or_default();
+        if clusters.iter().any(|cluster| cluster.name == name) {
+            return Err(Failure::unparsed(format!("the cluster {name} is named twice")));
+        }
+        let mut options = match context {
+            Some(context) => vec![format!("--context={context}")],
+            None => vec!["-b".to_owned(), servers.join(",")],
+        };
+        if arguments.command_config.is_some() || context.is_none() && !settings.is_empty() {
+            options.push(OWN_FILE.to_owned());
+        }
+        settings.push(("bootstrap.servers".to_owned(), servers.join(",")));
+        clusters.push(ClusterSettings { name, client: settings, options, timeout: TIMEOUT, node: None });
+    }
+    Ok(clusters)
+}
+
+/// In the commands that the console shows: whoever runs one needs a file of their own.
+const OWN_FILE: &str = "--command-config=client.properties";

@@ -1,0 +1,139 @@
+//! The hosts and origins that are the console's own, and its cookie.
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use config::ConsoleUrl;
+
+/// Where browsers reach the console.
+#[derive(Debug)]
+pub(crate) struct Door {
+    addresses: Vec<SocketAddr>,
+    names: Vec<String>,
+    url: Option<ConsoleUrl>,
+}
+
+impl Door {
+    /// `addresses`: those of the sockets, at least one.
+    pub(crate) fn new(addresses: Vec<SocketAddr>, mut names: Vec<String>, url: Option<ConsoleUrl>) -> Self {
+        names.push("localhost".to_owned());
+        names.extend(url.as_ref().map(|url| without_port(&url.authority).to_owned()));
+        Self { addresses, names, url }
+    }
+
+    /// The first page.
+    pub(crate) fn link(&self) -> String {
+        let mut address = *self.addresses.iter().min().expect("a console has a socket");
+        if address.ip().is_unspecified() {
+            address.set_ip(Ipv4Addr::LOCALHOST.into());
+        }
+        match &self.url {
+            Some(url) => format!("{}{}/", url.origin(), url.path),
+            None => format!("http://{address}/"),
+        }
+    }
+
+    /// What all paths begin with; empty, or without a slash at its end.
+    pub(crate) fn base(&self) -> &str {
+        self.url.as_ref().map_or("", |url| &url.path)
+    }
+
+    /// A path without the base. Some proxies remove it, and others do not.
+    pub(crate) fn inner<'a>(&self, path: &'a str) -> &'a str {
+        match path.strip_prefix(self.base()) {
+            Some("") => "/",
+            Some(inner) if inner.starts_with('/') => inner,
+            _ => path,
+        }
+    }
+
+    /// Whether `Host` names the console. Another site could otherwise point its own name here, and read the pages (DNS
+    /// rebinding). The port may be any: tunnels and containers change it.
+    pub(crate) fn is_own_host(&self, host: &str) -> bool {
+        let host = without_port(host);
+        let is_bound = |ip: IpAddr| {
+            ip.is_loopback() || self.addresses.iter().any(|own| own.ip() == ip || own.ip().is_unspecified())
+        };
+        host.parse().is_ok_and(is_bound) || self.names.iter().any(|name| name.eq_ignore_ascii_case(host))
+    }
+
+    /// Whether a request for this own `Host` comes from a page of the console.
+    pub(crate) fn is_own_origin(&self, origin: &str, host: &str) -> bool {
+        match &self.url {
+            Some(url) => origin == url.origin(),
+            None => origin.strip_prefix("http://") == Some(host),
+        }
+    }
+
+    /// The ids of sessions in a `Cookie` header.
+    pub(crate) fn sessions_in<'a>(&self, cookies: &'a str) -> impl Iterator<Item = &'a str> + use<'a> {
+        let name = self.cookie_name();
+        let pairs = cookies.split(';').filter_map(|pair| pair.trim().split_once('='));
+        pairs.filter(move |(key, _)| *key == name).map(|(_, id)| id)
+    }
+
+    /// The `Set-Cookie` header that begins a session, or with `None` ends it.
+    pub(crate) fn cookie(&self, session: Option<&str>) -> String {
+        let secure = if self.url.as_ref().is_some_and(|url| url.uses_tls) { "; Secure" } else { "" };
+        let (id, end) = session.map_or(("", "; Max-Age=0"), |id| (id, ""));
+        format!("{}={id}; Path={}/; HttpOnly; SameSite=Lax{secure}{end}", self.cookie_name(), self.base())
+    }
+
+    /// Browsers share cookies between the ports of a host, and each console needs its own.
+    pub(crate) fn cookie_name(&self) -> String {
+        format!("milena-console-{}", self.addresses.first().map_or(0, SocketAddr::port))
+    }
+}
+
+/// The name or address in `host`, `host:port` or `[address]:port`.
+fn without_port(authority: &str) -> &str {
+    let is_port = |text: &str| text.parse::<u16>().is_ok();
+    let host =
+        authority.rsplit_once(':').filter(|(_, port)| is_port(port)).map_or(authority, |(host, _)| host);
+    host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn door(address: &str, url: Option<&str>) -> Door {
+        let url = url.map(|url| ConsoleUrl::parse(url).expect("an address"));
+        Door::new(vec![address.parse().expect("an address")], vec!["kafka-1".to_owned()], url)
+    }
+
+    #[test]
+    fn only_own_names_and_addresses_are_hosts() {
+        let local = door("127.0.0.1:9080", None);
+        for own in ["localhost", "LOCALHOST:1", "127.0.0.1:9080", "[::1]:9080", "[::1]", "kafka-1:80"] {
+            assert!(local.is_own_host(own), "{own}");
+        }
+        for foreign in ["", "example.com", "localhost.example.com", "localhost:80@example.com", "192.0.2.1"] {
+            assert!(!local.is_own_host(foreign), "{foreign}");
+        }
+        assert!(door("0.0.0.0:9080", None).is_own_host("192.0.2.1:80"));
+    }
+
+    #[test]
+    fn another_port_is_another_origin() {
+        let local = door("127.0.0.1:9080", None);
+        assert!(local.is_own_origin("http://localhost:9080", "localhost:9080"));
+        for foreign in ["http://localhost:9081", "https://localhost:9080", "null", ""] {
+            assert!(!local.is_own_origin(foreign, "localhost:9080"), "{foreign}");
+        }
+    }
+
+    #[test]
+    fn behind_a_proxy_its_address_counts() {
+        let proxied = door("127.0.0.1:9080", Some("https://Example.com:443/kafka/"));
+        assert_eq!(proxied.link(), "https://example.com/kafka/");
+        assert!(
+            proxied.is_own_host("example.com") && proxied.is_own_origin("https://example.com", "localhost")
+        );
+        assert!(!proxied.is_own_origin("http://example.com", "example.com"));
+        let inner = ["/kafka", "/kafka/login", "/login", "/kafkas"].map(|path| proxied.inner(path));
+        assert_eq!(inner, ["/", "/login", "/login", "/kafkas"]);
+        let cookie = "milena-console-9080=a; Path=/kafka/; HttpOnly; SameSite=Lax; Secure";
+        assert_eq!(proxied.cookie(Some("a")), cookie);
+        assert!(proxied.sessions_in("b=c; milena-console-9080=a").eq(["a"]));
+    }
+}

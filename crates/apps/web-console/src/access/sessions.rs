@@ -1,0 +1,149 @@
+//! Who is logged in, and until when. Sessions are only in memory.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use maud::Markup;
+
+use crate::cluster::Login;
+use crate::lock;
+
+/// A session ends after this time without a request.
+const IDLE_MAX: Duration = Duration::from_secs(8 * 3600);
+
+/// It ends after this time in any case.
+const AGE_MAX: Duration = Duration::from_secs(24 * 3600);
+
+/// Another session takes the place of the one that has been idle longest.
+const SESSIONS_MAX: usize = 64;
+
+/// The same among those of one user, who must not push all others out.
+const OF_USER_MAX: usize = 8;
+
+/// The logins of one browser.
+#[derive(Default)]
+pub(crate) struct Session {
+    /// By the name of the cluster.
+    pub(crate) logins: BTreeMap<String, Arc<Login>>,
+    /// The result of a change, which the next page shows.
+    pub(crate) notice: Mutex<Option<Markup>>,
+    has_ended: AtomicBool,
+}
+
+impl Session {
+    pub(crate) fn new(logins: BTreeMap<String, Arc<Login>>) -> Self {
+        Self { logins, ..Self::default() }
+    }
+
+    /// The login for a cluster, unless the cluster no longer accepts it.
+    pub(crate) fn login(&self, cluster: &str) -> Option<&Arc<Login>> {
+        let is_valid = |login: &&Arc<Login>| login.user.is_none() || !login.watch.is_refused();
+        self.logins.get(cluster).filter(is_valid).filter(|_| !self.has_ended.load(Ordering::Relaxed))
+    }
+
+    fn shares_a_user_with(&self, other: &Self) -> bool {
+        let has = |(cluster, login): (&String, &Arc<Login>)| {
+            other.logins.get(cluster).is_some_and(|theirs| theirs.user == login.user)
+        };
+        self.logins.iter().filter(|(_, login)| login.user.is_some()).any(has)
+    }
+}
+
+struct Entry {
+    session: Arc<Session>,
+    begun_at: Instant,
+    used_at: Instant,
+}
+
+impl Entry {
+    fn is_alive(&self, now: Instant) -> bool {
+        now.duration_since(self.used_at) < IDLE_MAX && now.duration_since(self.begun_at) < AGE_MAX
+    }
+}
+
+impl Drop for Entry {
+    /// Streams keep their session, and have to notice its end.
+    fn drop(&mut self) {
+        self.session.has_ended.store(true, Ordering::Relaxed);
+    }
+}
+
+/// All sessions by their ids.
+#[derive(Default)]
+pub(crate) struct Sessions(Arc<Mutex<HashMap<String, Entry>>>);
+
+impl Sessions {
+    pub(crate) fn begin(&self, id: String, session: Session, now: Instant) {
+        let mut all = lock(&self.0);
+        let of_user = |entry: &Entry| entry.session.shares_a_user_with(&session);
+        make_room(&mut all, OF_USER_MAX, &of_user);
+        make_room(&mut all, SESSIONS_MAX, &|_| true);
+        all.insert(id, Entry { session: Arc::new(session), begun_at: now, used_at: now });
+    }
+
+    /// The session with this id, which is used now.
+    pub(crate) fn find(&self, id: &str, now: Instant) -> Option<Arc<Session>> {
+        let mut all = lock(&self.0);
+        let entry = all.get_mut(id).filter(|entry| entry.is_alive(now))?;
+        entry.used_at = now;
+        Some(entry.session.clone())
+    }
+
+    pub(crate) fn end(&self, id: &str) {
+        lock(&self.0).remove(id);
+    }
+
+    /// A task that frees the connections and passwords of sessions that are over.
+    pub(crate) fn expire(&self) -> impl Future<Output = ()> + use<> {
+        let all = self.0.clone();
+        async move {
+            let mut ticks = tokio::time::interval(Duration::from_secs(60));
+            loop {
+                let now = ticks.tick().await.into_std();
+                lock(&all).retain(|_, entry| entry.is_alive(now));
+            }
+        }
+    }
+}
+
+/// If `max` sessions are `counted`, ends the one of them that has been idle longest.
+fn make_room(all: &mut HashMap<String, Entry>, max: usize, counted: &dyn Fn(&Entry) -> bool) {
+    let found: Vec<_> = all.iter().filter(|(_, entry)| counted(entry)).collect();
+    let idlest = found.iter().min_by_key(|(_, entry)| entry.used_at).filter(|_| found.len() >= max);
+    if let Some(id) = idlest.map(|(id, _)| (*id).clone()) {
+        all.remove(&id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HOUR: Duration = Duration::from_secs(3600);
+
+    #[test]
+    fn a_session_ends_when_it_is_idle_or_old() {
+        let (sessions, start) = (Sessions::default(), Instant::now());
+        for id in ["idle", "used"] {
+            sessions.begin(id.to_owned(), Session::default(), start);
+        }
+        assert!([7, 14, 21].iter().all(|hours| sessions.find("used", start + HOUR * *hours).is_some()));
+        assert!(sessions.find("idle", start + HOUR * 8).is_none());
+        assert!(sessions.find("used", start + HOUR * 24).is_none());
+    }
+
+    #[test]
+    fn the_idlest_session_makes_room() {
+        let (sessions, start) = (Sessions::default(), Instant::now());
+        for number in 0..=SESSIONS_MAX as u32 {
+            sessions.begin(
+                number.to_string(),
+                Session::default(),
+                start + Duration::from_secs(number.into()),
+            );
+        }
+        assert!(sessions.find("0", start + HOUR).is_none() && sessions.find("1", start + HOUR).is_some());
+    }
+}

@@ -1,0 +1,118 @@
+//! From a request to its response.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Instant;
+
+use client::Secret;
+use percent_encoding::percent_decode_str;
+use terminal::failure::{Failure, FailureClass};
+use types::ErrorCode;
+use web::site::header::{self, HeaderName};
+use web::site::{Method, Request, Response, StatusCode};
+
+use crate::access::Session;
+use crate::html::{Frame, Page, assets};
+use crate::pages::{change, clusters, login};
+use crate::query::Query;
+use crate::response::{self, TEXT};
+use crate::routes::{self, Show};
+use crate::visit::Visit;
+use crate::{Console, openapi};
+
+pub(crate) fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
+    let path = console.door.inner(request.uri().path());
+    // Probes name the machine in ways of their own, and learn nothing here.
+    if matches!(path, "/livez" | "/readyz") {
+        return response::whole(StatusCode::OK, TEXT, "ok\n");
+    }
+    if let Err((status, reason)) = admit(console, request) {
+        return response::whole(status, TEXT, reason);
+    }
+    let ids: Vec<&str> =
+        headers(request, header::COOKIE).flat_map(|it| console.door.sessions_in(it)).collect();
+    let session = ids.iter().find_map(|id| console.sessions.find(id, Instant::now()));
+    let session = session.or_else(|| bearer(console, request)).unwrap_or_default();
+    let query = Query::parse(request.uri().query().unwrap_or_default().as_bytes());
+    let (path, is_json) = match path.strip_prefix("/api") {
+        Some(inner) if inner.is_empty() || inner.starts_with('/') => (inner, true),
+        _ => (path, false),
+    };
+    let frame = Frame { console, session: &session, visit: None, is_json };
+    let form = (request.method() == Method::POST).then(|| Query::parse(request.body()));
+    match (path, form) {
+        ("" | "/", None) if query.has("token") => login::log_in(&frame, &ids, &query, peer),
+        ("" | "/", None) => clusters::show(&frame),
+        ("/login", Some(form)) => login::log_in(&frame, &ids, &form, peer),
+        ("/logout", Some(_)) => login::log_out(console, &ids),
+        ("/openapi.json", None) => openapi::describe(console),
+        (path, form) => assets::find(path)
+            .or_else(|| of_cluster(&frame, &session, path, query, form))
+            .unwrap_or_else(|| frame.failure(&Failure::not_found("usage", "there is no such page"))),
+    }
+}
+
+/// Refuses what other sites can make a browser send.
+fn admit(console: &Console, request: &Request) -> Result<(), (StatusCode, &'static str)> {
+    let host = headers(request, header::HOST).next().unwrap_or_default();
+    let origin = headers(request, header::ORIGIN).next().unwrap_or_default();
+    match *request.method() {
+        _ if !console.door.is_own_host(host) => Err((
+            StatusCode::MISDIRECTED_REQUEST,
+            "The console does not answer to this host name. Set milena.console.url, or --url, to its address.\n",
+        )),
+        Method::GET | Method::HEAD => Ok(()),
+        Method::POST if console.door.is_own_origin(origin, host) => Ok(()),
+        Method::POST => Err((
+            StatusCode::FORBIDDEN,
+            "A change needs the console's own address in the header Origin. Behind a proxy, set \
+             milena.console.url, or --url.\n",
+        )),
+        _ => Err((StatusCode::METHOD_NOT_ALLOWED, "Use GET or POST.\n")),
+    }
+}
+
+fn headers(request: &Request, name: HeaderName) -> impl Iterator<Item = &str> {
+    request.headers().get_all(name).into_iter().filter_map(|value| value.to_str().ok())
+}
+
+/// A session for one request of a program that has the token.
+fn bearer(console: &Console, request: &Request) -> Option<Arc<Session>> {
+    let token = headers(request, header::AUTHORIZATION).next()?.strip_prefix("Bearer ")?;
+    (Secret::from(token) == console.token)
+        .then(|| Arc::new(Session::new(login::with_token(console).collect())))
+}
+
+/// `None`: there is no such page.
+fn of_cluster(
+    frame: &Frame<'_>,
+    session: &Arc<Session>,
+    path: &str,
+    query: Query,
+    form: Option<Query>,
+) -> Option<Response> {
+    let console = frame.console;
+    let named = path.strip_prefix("/clusters/")?;
+    let (name, inner) = named.split_at(named.find('/').unwrap_or(named.len()));
+    let name = percent_decode_str(name).decode_utf8_lossy();
+    let cluster = console.clusters.iter().find(|cluster| cluster.name() == name)?.clone();
+    let inner = inner.trim_end_matches('/');
+    let (route, parts) = routes::find(inner)?;
+    let Some(login) = session.login(&name).cloned() else {
+        return Some(login::ask(frame, &cluster, &format!("{inner}{query}"), None));
+    };
+    let (console, session, path) = (console.clone(), session.clone(), inner.to_owned());
+    let visit = Visit { console, cluster, session, login, path, parts, query };
+    let frame = Frame { visit: Some(&visit), ..*frame };
+    let answered = match (route.show, form) {
+        (Show::Page(show), None) => show(&visit).map(|page: Page| frame.page(page)),
+        (Show::Other(_, respond), None) => respond(&visit),
+        (Show::Change, _) if visit.console.is_read_only => {
+            let code = ErrorCode::PolicyViolation.name();
+            Err(Failure::new(FailureClass::Denied, code, "this console only reads"))
+        }
+        (Show::Change, form) => change::answer(&frame, &visit, form),
+        (_, Some(_)) => Ok(response::whole(StatusCode::METHOD_NOT_ALLOWED, TEXT, "Use GET.\n")),
+    };
+    Some(answered.unwrap_or_else(|failure| frame.failure(&failure)))
+}

@@ -1,0 +1,126 @@
+//! Every change, with its form and its commands. All have one course: the form, a preview with the commands of `milena` that
+//! do the same, and the confirmation. A new change needs a row in `table`, and a link.
+//!
+//! | file | content |
+//! |---|---|
+//! | `table` | the changes |
+//! | `send` | the one that no verb does for the console: sending a record |
+
+pub(crate) mod send;
+mod table;
+
+pub(crate) use table::CHANGES;
+
+use crate::command::Command;
+use crate::html::Place;
+use crate::query::Query;
+
+/// Something that can be changed.
+pub(crate) struct Change {
+    /// In addresses.
+    pub(crate) name: &'static str,
+    /// Of its page, and of the button that confirms it.
+    pub(crate) title: &'static str,
+    pub(crate) place: Place,
+    /// What is lost by it; empty if nothing is.
+    pub(crate) loss: &'static str,
+    pub(crate) fields: &'static [Field],
+    pub(crate) work: Work,
+    /// The path of the page that shows its result.
+    pub(crate) then: fn(&Query) -> String,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Work {
+    /// One after the other, until one fails.
+    Commands(fn(&Query) -> Vec<Command>),
+    Send,
+}
+
+/// A field of a form.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Field {
+    pub(crate) name: &'static str,
+    pub(crate) label: &'static str,
+    pub(crate) hint: &'static str,
+    pub(crate) kind: Kind,
+    pub(crate) is_required: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Kind {
+    /// The link has given its value.
+    Fixed,
+    Text,
+    Number,
+    Lines,
+    Time,
+    Flag,
+    /// Values, each with its text.
+    Choice(&'static [(&'static str, &'static str)]),
+    /// It is asked for with the confirmation, so that no page contains it.
+    Password,
+}
+
+impl Field {
+    pub(crate) const fn new(name: &'static str, label: &'static str, kind: Kind) -> Self {
+        Self { name, label, hint: "", kind, is_required: matches!(kind, Kind::Fixed | Kind::Password) }
+    }
+
+    pub(crate) const fn hint(self, hint: &'static str) -> Self {
+        Self { hint, ..self }
+    }
+
+    pub(crate) const fn required(self) -> Self {
+        Self { is_required: true, ..self }
+    }
+
+    /// Whether it can have this value. Only choices are checked here; the commands check the others.
+    pub(crate) fn allows(&self, value: &str) -> bool {
+        let Kind::Choice(choices) = self.kind else { return true };
+        choices.iter().any(|(choice, _)| *choice == value)
+    }
+}
+
+pub(crate) const OPERATION: Field = Field::new(
+    "operation",
+    "Operation",
+    Kind::Choice(&[
+        ("read", "read"),
+        ("write", "write"),
+        ("describe", "describe"),
+        ("create", "create"),
+        ("delete", "delete"),
+        ("alter", "alter"),
+        ("describe_configs", "describe settings"),
+        ("alter_configs", "alter settings"),
+        ("cluster_action", "act as a broker"),
+        ("idempotent_write", "write idempotently"),
+        ("two_phase_commit", "commit in two phases"),
+        ("all", "all"),
+    ]),
+)
+.required();
+
+pub(crate) const RESOURCE: Field = Field::new(
+    "resource",
+    "Resource",
+    Kind::Choice(&[
+        ("topic", "topic"),
+        ("group", "group"),
+        ("transactional-id", "transactional id"),
+        ("cluster", "cluster"),
+    ]),
+)
+.required();
+
+/// Adds the options for the fields `resource` and `name`.
+pub(crate) fn with_resource(command: Command, values: &Query) -> Command {
+    let name = [values.text("name")];
+    match values.text("resource") {
+        "cluster" => command.flag("cluster"),
+        "group" => command.option("group", name),
+        "transactional-id" => command.option("transactional-id", name),
+        _ => command.option("topic", name),
+    }
+}

@@ -1,0 +1,193 @@
+//! Sending a record. The fields become a line for `milena produce --json`, and this line is what is sent.
+
+use client::Clock;
+use client::PartitionIndex;
+use client::producer::{Producer, ProducerConfig, ProducerRecord, RecordMetadata};
+use commands::record_json::{self, RecordToProduce};
+use record::HeaderRef;
+use serde_json::{Value, json};
+use terminal::failure::Failure;
+use types::base64;
+
+use super::Field;
+use super::Kind::{Choice, Lines, Number, Text};
+use crate::command::{Command, quoted};
+use crate::query::Query;
+use crate::records::{Found, Part};
+use crate::visit::Visit;
+
+pub(super) const FIELDS: &[Field] = &[
+    Field::new("topic", "Topic", Text).required(),
+    Field::new("key", "Key", Text).hint("Empty for none."),
+    Field::new("key-form", "The key is", Choice(&[("text", "text"), ("base64", "bytes in Base64")])),
+    Field::new("value", "Value", Lines),
+    Field::new(
+        "value-form",
+        "The value is",
+        Choice(&[
+            ("text", "text"),
+            ("base64", "bytes in Base64"),
+            ("null", "null: a tombstone, which deletes the key"),
+        ]),
+    ),
+    Field::new("headers", "Headers", Lines)
+        .hint("NAME=VALUE on each line, or JSON as milena consume --json prints it."),
+    Field::new("partition", "Partition", Number).hint("Empty for that of the key."),
+];
+
+/// A record that the fields describe.
+pub(crate) struct Draft<'a> {
+    values: &'a Query,
+    line: String,
+    record: RecordToProduce,
+    partition: Option<i32>,
+}
+
+/// The fields for a record that is sent again, with the same bytes.
+pub(crate) fn fields_of(record: &Found, mut values: Query) -> Query {
+    // Forms change carriage returns, and fields of one line drop line feeds.
+    let plain = |part: &'_ Part, lost: &[char]| {
+        part.text().filter(|it| !it.is_empty() && !it.contains(lost)).map(str::to_owned)
+    };
+    for (name, part, lost) in [("key", &record.key, &['\r', '\n'][..]), ("value", &record.value, &['\r'])] {
+        let (text, form) = match part {
+            None if name == "key" => (String::new(), "text"),
+            None => (String::new(), "null"),
+            Some(part) => {
+                plain(part, lost).map_or_else(|| (base64::encode(&part.bytes), "base64"), |it| (it, "text"))
+            }
+        };
+        values = values.with(name, text).with(&format!("{name}-form"), form);
+    }
+    let line = |(name, value): &(Part, Option<Part>)| {
+        Some(format!("{}={}", plain(name, &['\r', '\n', '=', '['])?, plain(value.as_ref()?, &['\r', '\n'])?))
+    };
+    let lines = record.headers.iter().map(line).collect::<Option<Vec<_>>>();
+    let headers =
+        lines.map_or_else(|| crate::response::json_text(record.header_items()), |lines| lines.join("\n"));
+    values.with("headers", headers).with("partition", record.partition)
+}
+
+impl<'a> Draft<'a> {
+    pub(crate) fn of(values: &'a Query) -> Result<Self, Failure> {
+        let mut line = json!({});
+        for name in ["key", "value"] {
+            match values.text(&format!("{name}-form")) {
+                "base64" => line[format!("{name}_base64")] = values.text(name).trim().into(),
+                "null" => line[name] = Value::Null,
+                _ if name == "key" => line[name] = values.get(name).into(),
+                _ => line[name] = values.text(name).into(),
+            }
+        }
+        if let Some(text) = values.get("headers") {
+            line["headers"] =
+                headers(text).map_err(|reason| Failure::unparsed(reason).about("the headers"))?;
+        }
+        let line = line.to_string();
+        let record = record_json::parse(line.as_bytes()).map_err(Failure::unparsed)?;
+        Ok(Self { values, line, record, partition: values.number("partition")? })
+    }
+
+    /// For a shell, with the options that name the cluster.
+    pub(crate) fn command(&self, cluster: &[String]) -> String {
+        let produce = Command::new("produce").argument(self.values.text("topic")).flag("json");
+        let produce = produce.option("partition", self.values.get("partition"));
+        format!("printf '%s\\n' {} | {}", quoted(&self.line), produce.text(cluster))
+    }
+
+    /// As a page shows it.
+    pub(crate) fn found(&self) -> Found {
+        let part = |bytes: &[u8]| Part::of(bytes, usize::MAX);
+        let RecordToProduce { key, value, headers, .. } = &self.record;
+        Found {
+            key: key.as_deref().map(part),
+            value: value.as_deref().map(part),
+            headers: headers
+                .iter()
+                .map(|(name, value)| (part(name.as_bytes()), value.as_deref().map(part)))
+                .collect(),
+            header_count: headers.len(),
+            ..Found::default()
+        }
+    }
+
+    /// Fails if the topic does not exist: a producer might create it.
+    pub(crate) fn check(&self, visit: &Visit) -> Result<(), Failure> {
+        let described = visit.wait(visit.admin().describe_topics(&[self.values.text("topic").to_owned()]))?;
+        Ok(described.into_values().try_for_each(|topic| topic.map(drop))?)
+    }
+
+    /// Sends it, and waits until all in-sync replicas have it.
+    pub(crate) fn send(&self, visit: &Visit) -> Result<RecordMetadata, Failure> {
+        let RecordToProduce { key, value, headers, .. } = &self.record;
+        let headers: Vec<_> = headers
+            .iter()
+            .map(|(name, value)| HeaderRef { key: name.as_bytes(), value: value.as_deref() })
+            .collect();
+        let record = ProducerRecord {
+            topic: self.values.text("topic"),
+            partition: self.partition.map(PartitionIndex),
+            timestamp: None,
+            key: key.as_deref(),
+            value: value.as_deref(),
+            headers: &headers,
+        };
+        let timeout = visit.cluster.settings.timeout;
+        // The topic decides how large a record may be.
+        let config = ProducerConfig {
+            delivery_timeout: timeout,
+            max_block: timeout,
+            max_request_size: 8 << 20,
+            ..Default::default()
+        };
+        let (client, entropy) = (visit.admin().client().clone(), commands::connect::entropy()?);
+        Ok(visit.wait(async {
+            let producer = Producer::new(client, config, Clock::System, entropy);
+            let delivery = producer.send(record).await?;
+            producer.close().await;
+            delivery.wait().await
+        })?)
+    }
+}
+
+fn headers(text: &str) -> Result<Value, String> {
+    if text.trim_start().starts_with('[') {
+        return serde_json::from_str(text).map_err(|error| error.to_string());
+    }
+    let header = |line: &str| match line.split_once('=') {
+        Some((name, value)) => Ok(json!({"key": name, "value": value})),
+        None => Err(format!("expected NAME=VALUE, not {line:?}")),
+    };
+    text.lines().filter(|line| !line.trim().is_empty()).map(header).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::option::of;
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn part() -> impl Strategy<Value = Part> {
+        let bytes = prop_oneof![
+            "[a=\\[ \r\n\t]{0,4}".prop_map(String::into_bytes),
+            any::<[u8; 2]>().prop_map(Vec::from)
+        ];
+        bytes.prop_map(|bytes| Part::of(&bytes, usize::MAX))
+    }
+
+    proptest! {
+        #[test]
+        fn a_record_that_is_sent_again_has_the_same_bytes(
+            key in of(part()),
+            value in of(part()),
+            headers in proptest::collection::vec(("[a=\\[ \n]{0,3}", of(part())), 0..3),
+        ) {
+            let headers: Vec<_> = headers.into_iter().map(|(name, value)| (Part::of(name.as_bytes(), 9), value)).collect();
+            let record = Found { key, value, header_count: headers.len(), headers, ..Found::default() };
+            let values = fields_of(&record, Query::default());
+            prop_assert!(!values.encoded().contains("%0D"));
+            prop_assert_eq!(Draft::of(&values).map(|draft| draft.found()).ok(), Some(record));
+        }
+    }
+}

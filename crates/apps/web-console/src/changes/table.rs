@@ -1,0 +1,359 @@
+//! The changes.
+
+use super::Kind::{Choice, Fixed, Flag, Lines, Number, Password, Text, Time};
+use super::Work::{Commands, Send};
+use super::{Change, Field, OPERATION, RESOURCE, send, with_resource};
+use crate::command::Command;
+use crate::html::Place;
+use crate::query::{Query, segment};
+use crate::visit::{group_path, topic_path};
+
+const TOPIC: Field = Field::new("topic", "Topic", Fixed);
+const GROUP: Field = Field::new("group", "Group", Fixed);
+const PARTITION: Field = Field::new("partition", "Partition", Fixed);
+const PARTITIONS: Field = Field::new("partitions", "Partitions", Number);
+const REPLICAS: Field = Field::new("replicas", "Replicas of each partition", Number);
+const SETTINGS: Field = Field::new("settings", "Settings", Lines)
+    .hint("One on each line, such as retention.ms=7d or cleanup.policy=compact.");
+const USER: Field = Field::new("user", "User", Text).required();
+const NAME: Field = Field::new("name", "Name", Text).hint("* is every name. The cluster has none.");
+const PREFIX: Field = Field::new("prefix", "Every name that begins with this one", Flag);
+
+const SETTING: [Field; 3] = [
+    Field::new("resource", "Kind", Fixed),
+    Field::new("name", "Name", Fixed),
+    Field::new("key", "Setting", Fixed),
+];
+
+const QUOTA: [Field; 4] = [
+    Field::new("user", "User", Text).hint("* is the default for all users."),
+    Field::new("client-id", "Client id", Text).hint("* is the default for all client ids."),
+    Field::new("ip", "IP address", Text).hint("Only for connections. * is the default for all addresses."),
+    Field::new(
+        "quota",
+        "Quota",
+        Choice(&[
+            ("producer_byte_rate", "bytes written per second"),
+            ("consumer_byte_rate", "bytes read per second"),
+            ("request_percentage", "percent of a thread's time"),
+            ("controller_mutation_rate", "partitions created or deleted per second"),
+            ("connection_creation_rate", "connections per second"),
+        ]),
+    )
+    .required(),
+];
+
+const TARGET: Field = Field::new(
+    "to",
+    "Move to",
+    Choice(&[
+        ("time", "the first record at a time"),
+        ("earliest", "the first record"),
+        ("latest", "the end"),
+        ("offset", "an offset"),
+        ("shift", "a number of records from now"),
+    ]),
+)
+.required();
+
+pub(crate) const CHANGES: &[Change] = &[
+    Change {
+        name: "create-topic",
+        title: "Create a topic",
+        place: Place::Topics,
+        loss: "",
+        fields: &[
+            Field::new("topic", "Name", Text).required(),
+            PARTITIONS.hint("Empty for the brokers' default."),
+            REPLICAS.hint("Empty for the brokers' default."),
+            SETTINGS,
+        ],
+        work: Commands(|values| vec![create(values)]),
+        then: to_topic,
+    },
+    Change {
+        name: "recreate-topic",
+        title: "Create the topic again",
+        place: Place::Topics,
+        loss: "All its records, and the offsets of groups in it, are deleted. This cannot be undone.",
+        fields: &[TOPIC, PARTITIONS, REPLICAS, SETTINGS],
+        work: Commands(|values| vec![of_topic("topic delete", values), create(values).flag("if-not-exists")]),
+        then: to_topic,
+    },
+    Change {
+        name: "delete-topic",
+        title: "Delete the topic",
+        place: Place::Topics,
+        loss: "All its records are deleted. This cannot be undone.",
+        fields: &[TOPIC],
+        work: Commands(|values| vec![of_topic("topic delete", values)]),
+        then: |_| "/topics".to_owned(),
+    },
+    Change {
+        name: "empty-topic",
+        title: "Delete all records",
+        place: Place::Topics,
+        loss: "The topic stays, and its records are deleted. This cannot be undone.",
+        fields: &[TOPIC],
+        work: Commands(|values| vec![of_topic("topic empty", values)]),
+        then: to_topic,
+    },
+    Change {
+        name: "delete-records",
+        title: "Delete old records",
+        place: Place::Topics,
+        loss: "The records before this offset are deleted. This cannot be undone.",
+        fields: &[TOPIC, PARTITION, Field::new("offset", "The first offset that stays", Number).required()],
+        work: Commands(|values| {
+            let before = format!("{}={}", partition(values), values.text("offset"));
+            vec![Command::new("partition delete-records").argument(before)]
+        }),
+        then: to_topic,
+    },
+    Change {
+        name: "add-partitions",
+        title: "Add partitions",
+        place: Place::Topics,
+        loss: "New records may then be in another partition than older ones with their key. Partitions cannot be removed.",
+        fields: &[TOPIC, PARTITIONS.hint("The new number of all partitions.").required()],
+        work: Commands(|values| vec![of_topic("topic alter", values).option("partitions", values.get("partitions"))]),
+        then: to_topic,
+    },
+    Change {
+        name: "change-replicas",
+        title: "Change the number of replicas",
+        place: Place::Topics,
+        loss: "",
+        fields: &[TOPIC, REPLICAS.hint("New ones are copied in the background.").required()],
+        work: Commands(|values| {
+            vec![of_topic("topic alter", values).option("replication-factor", values.get("replicas"))]
+        }),
+        then: to_topic,
+    },
+    Change {
+        name: "send",
+        title: "Send a record",
+        place: Place::Topics,
+        loss: "",
+        fields: send::FIELDS,
+        work: Send,
+        then: |values| to_topic(values) + "/records",
+    },
+    Change {
+        name: "set",
+        title: "Change a setting",
+        place: Place::Topics,
+        loss: "",
+        fields: &[
+            SETTING[0],
+            SETTING[1],
+            SETTING[2],
+            Field::new("value", "Value", Text).hint("Times and sizes may have units, such as 7d or 1GiB."),
+        ],
+        work: Commands(|values| {
+            vec![of_resource("config set", values).argument(format!("{}={}", values.text("key"), values.text("value")))]
+        }),
+        then: to_settings,
+    },
+    Change {
+        name: "unset",
+        title: "Reset a setting to its default",
+        place: Place::Topics,
+        loss: "",
+        fields: &SETTING,
+        work: Commands(|values| vec![of_resource("config unset", values).argument(values.text("key"))]),
+        then: to_settings,
+    },
+    Change {
+        name: "reset-offsets",
+        title: "Reset offsets",
+        place: Place::Groups,
+        loss: "The group reads records again, or skips them.",
+        fields: &[
+            Field::new("group", "Group", Text).hint("It must have no members. A new group is created.").required(),
+            Field::new("topics", "Topics", Lines)
+                .hint("One on each line; orders:0,2 are two partitions. Empty for all in which the group has offsets."),
+            TARGET,
+            Field::new("time", "Time", Time),
+            Field::new("number", "Offset, or number of records", Number).hint("A negative number goes back."),
+        ],
+        work: Commands(|values| {
+            let reset = Command::new("group reset").argument(values.text("group"));
+            let reset = reset.option("topic", lines(values, "topics"));
+            let reset = match values.text("to") {
+                "earliest" => reset.flag("to-earliest"),
+                "latest" => reset.flag("to-latest"),
+                "offset" => reset.option("to-offset", [values.text("number")]),
+                "shift" => reset.option("shift-by", [values.text("number")]),
+                _ => reset.option("to-datetime", [values.text("time")]),
+            };
+            vec![reset.flag("execute")]
+        }),
+        then: to_group,
+    },
+    Change {
+        name: "delete-offsets",
+        title: "Delete offsets",
+        place: Place::Groups,
+        loss: "The group forgets how far it has read this topic.",
+        fields: &[GROUP, TOPIC],
+        work: Commands(|values| {
+            vec![Command::new("group delete-offsets").arguments([values.text("group"), values.text("topic")])]
+        }),
+        then: |_| "/groups".to_owned(),
+    },
+    Change {
+        name: "delete-group",
+        title: "Delete the group",
+        place: Place::Groups,
+        loss: "It forgets how far it has read.",
+        fields: &[GROUP],
+        work: Commands(|values| vec![Command::new("group delete").argument(values.text("group"))]),
+        then: |_| "/groups".to_owned(),
+    },
+    Change {
+        name: "abort",
+        title: "Abort the transaction",
+        place: Place::Transactions,
+        loss: "Consumers of committed records will never see its records in this partition.",
+        fields: &[PARTITION, Field::new("start", "Its first offset", Fixed)],
+        work: Commands(|values| {
+            vec![Command::new("txn abort").argument(values.text("partition")).option("start-offset", values.get("start"))]
+        }),
+        then: |_| "/transactions".to_owned(),
+    },
+    Change {
+        name: "elect",
+        title: "Elect the preferred leaders",
+        place: Place::Nodes,
+        loss: "",
+        fields: &[],
+        work: Commands(|_| vec![Command::new("partition elect").flag("every")]),
+        then: |_| "/nodes".to_owned(),
+    },
+    Change {
+        name: "add-acl",
+        title: "Add an ACL",
+        place: Place::Access,
+        loss: "",
+        fields: &[
+            USER.hint("* is every user."),
+            Field::new("permission", "Permission", Choice(&[("allow", "allow"), ("deny", "deny")])).required(),
+            OPERATION,
+            RESOURCE,
+            NAME,
+            PREFIX,
+            Field::new("host", "Only from this address", Text).hint("Such as 10.1.2.3. Empty for all."),
+        ],
+        work: Commands(|values| {
+            let verb = if values.text("permission") == "deny" { "acl deny" } else { "acl allow" };
+            vec![acl(verb, values).option("host", values.get("host"))]
+        }),
+        then: |_| "/acls".to_owned(),
+    },
+    Change {
+        name: "delete-acl",
+        title: "Delete ACLs",
+        place: Place::Access,
+        loss: "All of these are deleted: those that allow and those that deny, for every address.",
+        fields: &[USER, OPERATION, RESOURCE, NAME, PREFIX],
+        work: Commands(|values| vec![acl("acl delete", values)]),
+        then: |_| "/acls".to_owned(),
+    },
+    Change {
+        name: "set-user",
+        title: "Set a password",
+        place: Place::Access,
+        loss: "",
+        fields: &[USER.hint("A new user is created."), Field::new("password", "Password", Password)],
+        work: Commands(|values| vec![Command::new("user set").argument(values.text("user"))]),
+        then: |_| "/users".to_owned(),
+    },
+    Change {
+        name: "delete-user",
+        title: "Delete the user",
+        place: Place::Access,
+        loss: "The user can no longer log in. Its ACLs stay.",
+        fields: &[Field::new("user", "User", Fixed)],
+        work: Commands(|values| vec![Command::new("user delete").argument(values.text("user"))]),
+        then: |_| "/users".to_owned(),
+    },
+    Change {
+        name: "set-quota",
+        title: "Set a quota",
+        place: Place::Access,
+        loss: "",
+        fields: &[
+            QUOTA[0],
+            QUOTA[1],
+            QUOTA[2],
+            QUOTA[3],
+            Field::new("value", "Limit", Text).hint("Bytes may have a unit, such as 10MB.").required(),
+        ],
+        work: Commands(|values| {
+            vec![quota("quota set", values).argument(format!("{}={}", values.text("quota"), values.text("value")))]
+        }),
+        then: |_| "/quotas".to_owned(),
+    },
+    Change {
+        name: "unset-quota",
+        title: "Remove a quota",
+        place: Place::Access,
+        loss: "",
+        fields: &QUOTA,
+        work: Commands(|values| vec![quota("quota unset", values).argument(values.text("quota"))]),
+        then: |_| "/quotas".to_owned(),
+    },
+];
+
+fn lines<'a>(values: &'a Query, name: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    values.text(name).lines().map(str::trim).filter(|line| !line.is_empty())
+}
+
+fn of_topic(verb: &'static str, values: &Query) -> Command {
+    Command::new(verb).argument(values.text("topic"))
+}
+
+fn create(values: &Query) -> Command {
+    of_topic("topic create", values)
+        .option("partitions", values.get("partitions"))
+        .option("replication-factor", values.get("replicas"))
+        .option("config", lines(values, "settings"))
+}
+
+fn partition(values: &Query) -> String {
+    format!("{}-{}", values.text("topic"), values.text("partition"))
+}
+
+fn of_resource(verb: &'static str, values: &Query) -> Command {
+    Command::new(verb).arguments([values.text("resource"), values.text("name")])
+}
+
+fn acl(verb: &'static str, values: &Query) -> Command {
+    let command = Command::new(verb).arguments([values.text("user"), values.text("operation")]);
+    with_resource(command, values).flag_if("prefix", values.has("prefix"))
+}
+
+fn quota(verb: &'static str, values: &Query) -> Command {
+    let entities = [("user", "user-defaults"), ("client-id", "client-defaults"), ("ip", "ip-defaults")];
+    entities.into_iter().fold(Command::new(verb), |command, (name, defaults)| match values.get(name) {
+        Some("*") => command.flag(defaults),
+        value => command.option(name, value),
+    })
+}
+
+fn to_topic(values: &Query) -> String {
+    topic_path(values.text("topic"))
+}
+
+fn to_group(values: &Query) -> String {
+    group_path(values.text("group"))
+}
+
+fn to_settings(values: &Query) -> String {
+    let (name, find) = (values.text("name"), Query::of("find", values.text("key")));
+    match values.text("resource") {
+        "topic" => format!("{}/settings{find}", topic_path(name)),
+        _ => format!("/nodes/{}{find}", segment(name)),
+    }
+}

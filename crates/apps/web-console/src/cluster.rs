@@ -1,0 +1,183 @@
+//! A cluster that the console shows, and the ways into it.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use client::admin::{Admin, FencedBrokers};
+use client::{ClientConfig, ClientError, NetworkClient, Secret};
+use commands::connect::block_in;
+use terminal::failure::{Failure, FailureClass};
+use tokio::runtime::Handle;
+use types::{ErrorCode, SecurityProtocol};
+
+use crate::lock;
+use crate::watch::{History, Watch};
+
+/// The mechanisms with a password, in the order in which they are tried. PLAIN shows it to the broker, so it comes last.
+const MECHANISMS: [(&str, &str); 3] = [
+    ("SCRAM-SHA-512", "scram.ScramLoginModule"),
+    ("SCRAM-SHA-256", "scram.ScramLoginModule"),
+    ("PLAIN", "plain.PlainLoginModule"),
+];
+
+/// The users whose history is kept for their next login.
+const HISTORIES_MAX: usize = 16;
+
+/// Returns metrics of the node in which the console runs, in Prometheus' text format. It may block.
+pub type NodeMetrics = Arc<dyn Fn() -> String + Send + Sync>;
+
+/// How the console reaches a cluster.
+pub struct ClusterSettings {
+    /// Its name in pages and addresses.
+    pub name: String,
+    /// The settings of Kafka's clients, with `bootstrap.servers`. If they are for SASL with passwords, each user logs in, and
+    /// a login among them is not used.
+    pub client: Vec<(String, String)>,
+    /// The options with which a command of `milena` reaches it.
+    pub options: Vec<String>,
+    /// How long a question may take.
+    pub timeout: Duration,
+    /// The node in which the console runs, if any: its id and its metrics.
+    pub node: Option<(i32, NodeMetrics)>,
+}
+
+/// A cluster that the console shows.
+pub(crate) struct Cluster {
+    pub(crate) settings: ClusterSettings,
+    /// Without users, everybody sees the same, and the samples begin with the console.
+    shared: OnceLock<(ClientConfig, Arc<Watch>)>,
+    /// With users, what each has seen; the latest login last.
+    histories: Mutex<VecDeque<(String, Arc<Mutex<History>>)>>,
+}
+
+/// The way of one session into a cluster.
+pub(crate) struct Login {
+    /// `None` with the token.
+    pub(crate) user: Option<String>,
+    pub(crate) admin: Admin,
+    pub(crate) watch: Arc<Watch>,
+}
+
+impl ClusterSettings {
+    /// Checks the settings without a connection.
+    ///
+    /// # Errors
+    /// Names a setting that cannot be used.
+    pub fn check(&self) -> Result<(), Failure> {
+        let login = self.has_users().then(|| login(MECHANISMS[0], "anybody", &"any".into()));
+        self.config(login).map(drop)
+    }
+
+    fn get(&self, key: &str) -> Option<&str> {
+        self.client.iter().rfind(|(name, _)| name == key).map(|(_, value)| value.as_str())
+    }
+
+    /// Whether people log in with their own passwords.
+    fn has_users(&self) -> bool {
+        let protocol = self.get("security.protocol").and_then(SecurityProtocol::find);
+        let is_with_password = |name| MECHANISMS.iter().any(|(mechanism, _)| *mechanism == name);
+        protocol.is_some_and(SecurityProtocol::uses_sasl)
+            && self.get("sasl.mechanism").is_none_or(is_with_password)
+    }
+
+    fn config(&self, login: Option<[(String, String); 2]>) -> Result<ClientConfig, Failure> {
+        let own = self.client.iter().filter(|(key, _)| login.is_none() || !key.starts_with("sasl."));
+        let all = own.chain(login.iter().flatten()).map(|(key, value)| (key.as_str(), value.as_str()));
+        let mut config = ClientConfig::from_settings(all.chain([("client.id", "milena-console")]))
+            .map_err(|error| Failure::usage("setting", error))?;
+        config.metadata_timeout = self.timeout;
+        config.request_timeout = config.request_timeout.min(self.timeout);
+        Ok(config)
+    }
+}
+
+impl Cluster {
+    pub(crate) fn new(settings: ClusterSettings) -> Result<Arc<Self>, Failure> {
+        settings.check()?;
+        Ok(Arc::new(Self { settings, shared: OnceLock::new(), histories: Mutex::default() }))
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.settings.name
+    }
+
+    /// Whether people log in with their own passwords, and not with the token.
+    pub(crate) fn has_users(&self) -> bool {
+        self.settings.has_users()
+    }
+
+    /// Begins the samples of a cluster without users.
+    pub(crate) fn begin_watch(&self, runtime: &Handle) -> Result<(), Failure> {
+        if !self.has_users() {
+            let config = self.settings.config(None)?;
+            let watch = self.watch(&config, Arc::default(), runtime)?;
+            self.shared.get_or_init(|| (config, watch));
+        }
+        Ok(())
+    }
+
+    /// The login of somebody who has the token; `None` if the cluster has users.
+    pub(crate) fn with_token(&self) -> Option<Login> {
+        let (config, watch) = self.shared.get()?;
+        Some(Login {
+            user: None,
+            admin: Admin::new(NetworkClient::new(config.clone())),
+            watch: watch.clone(),
+        })
+    }
+
+    /// Logs in at the cluster, with each mechanism in turn.
+    ///
+    /// # Errors
+    /// If all are refused, which does not tell whether the user exists, or if the cluster does not answer.
+    pub(crate) fn log_in(&self, user: &str, password: &Secret, runtime: &Handle) -> Result<Login, Failure> {
+        let is_possible = |text: &str| (1..=4096).contains(&text.len()) && !text.contains(char::is_control);
+        let is_tried = self.has_users() && is_possible(user) && is_possible(password.reveal());
+        for mechanism in MECHANISMS.into_iter().filter(|_| is_tried) {
+            let config = self.settings.config(Some(login(mechanism, user, password)))?;
+            let admin = Admin::new(NetworkClient::new(config.clone()));
+            match block_in(runtime, admin.describe_cluster(FencedBrokers::Excluded)) {
+                Err(error) if error.is_login_refused() => {}
+                // Only those who are logged in get an answer, even such a one.
+                Ok(_) | Err(ClientError::Server { .. } | ClientError::UnsupportedApi { .. }) => {
+                    let watch = self.watch(&config, self.history_of(user), runtime)?;
+                    return Ok(Login { user: Some(user.to_owned()), admin, watch });
+                }
+                Err(error) => return Err(error.into()),
+            }
+        }
+        let code = ErrorCode::SaslAuthenticationFailed.name();
+        Err(Failure::new(FailureClass::Denied, code, "the cluster does not accept this user and password"))
+    }
+
+    fn watch(
+        &self,
+        config: &ClientConfig,
+        history: Arc<Mutex<History>>,
+        runtime: &Handle,
+    ) -> Result<Arc<Watch>, Failure> {
+        let metrics = self.settings.node.as_ref().map(|(_, metrics)| metrics.clone());
+        Watch::begin(config.clone(), history, metrics, runtime)
+    }
+
+    fn history_of(&self, user: &str) -> Arc<Mutex<History>> {
+        let mut histories = lock(&self.histories);
+        let known = histories.iter().position(|(name, _)| name == user).and_then(|at| histories.remove(at));
+        let history = known.map(|(_, history)| history).unwrap_or_default();
+        if histories.len() == HISTORIES_MAX {
+            histories.pop_front();
+        }
+        histories.push_back((user.to_owned(), history.clone()));
+        history
+    }
+}
+
+/// The settings for a login.
+fn login((mechanism, module): (&str, &str), user: &str, password: &Secret) -> [(String, String); 2] {
+    let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
+    let (user, password) = (quoted(user), quoted(password.reveal()));
+    let module =
+        format!("org.apache.kafka.common.security.{module} required username={user} password={password};");
+    [("sasl.mechanism".to_owned(), mechanism.to_owned()), ("sasl.jaas.config".to_owned(), module)]
+}

@@ -1,0 +1,181 @@
+//! A command of `milena`: as text for people, and run as the user who looks. No shell is involved.
+
+use clap::Parser;
+use client::Secret;
+use client::admin::Admin;
+use commands::caller::{Caller, Program};
+use commands::{acl, cluster, config, feature, group, node, partition, quota, topic, txn, user, why};
+use terminal::failure::Failure;
+use terminal::output::{Report, Value};
+use tokio::runtime::Handle;
+
+/// The nouns that the console uses.
+#[derive(Parser)]
+#[command(name = "milena")]
+enum Noun {
+    #[command(subcommand)]
+    Acl(acl::AclVerb),
+    #[command(subcommand)]
+    Cluster(cluster::ClusterVerb),
+    #[command(subcommand)]
+    Config(config::ConfigVerb),
+    #[command(subcommand)]
+    Feature(feature::FeatureVerb),
+    #[command(subcommand)]
+    Group(group::GroupVerb),
+    #[command(subcommand)]
+    Node(node::NodeVerb),
+    #[command(subcommand)]
+    Partition(partition::PartitionVerb),
+    #[command(subcommand)]
+    Quota(quota::QuotaVerb),
+    #[command(subcommand)]
+    Topic(topic::TopicVerb),
+    #[command(subcommand)]
+    Txn(txn::TxnVerb),
+    #[command(subcommand)]
+    User(user::UserVerb),
+    #[command(subcommand)]
+    Why(why::WhyVerb),
+}
+
+/// Verbs and the names of options are constants, so a user's text can only be a value: it cannot name a file or another cluster.
+#[derive(Clone, Debug)]
+pub(crate) struct Command {
+    verb: &'static str,
+    options: Vec<String>,
+    arguments: Vec<String>,
+}
+
+/// How a command has ended. It may have a result for some items, and a failure for others.
+pub(crate) struct Ran {
+    pub(crate) report: Option<Report>,
+    pub(crate) failure: Option<Failure>,
+}
+
+impl Command {
+    /// `verb`: with its noun, and with the words that always follow it.
+    pub(crate) fn new(verb: &'static str) -> Self {
+        Self { verb, options: Vec::new(), arguments: Vec::new() }
+    }
+
+    /// Adds the option once for each value.
+    pub(crate) fn option<'a>(
+        mut self,
+        name: &'static str,
+        values: impl IntoIterator<Item = &'a str>,
+    ) -> Self {
+        self.options.extend(values.into_iter().map(|value| format!("--{name}={value}")));
+        self
+    }
+
+    pub(crate) fn flag(mut self, name: &'static str) -> Self {
+        self.options.push(format!("--{name}"));
+        self
+    }
+
+    pub(crate) fn flag_if(self, name: &'static str, is_set: bool) -> Self {
+        if is_set { self.flag(name) } else { self }
+    }
+
+    pub(crate) fn argument(self, value: impl Into<String>) -> Self {
+        self.arguments([value.into()])
+    }
+
+    pub(crate) fn arguments<T: Into<String>>(mut self, values: impl IntoIterator<Item = T>) -> Self {
+        self.arguments.extend(values.into_iter().map(T::into));
+        self
+    }
+
+    /// The same command, which only shows what it would do.
+    pub(crate) fn dry(&self) -> Self {
+        let mut dry = self.clone();
+        dry.options.retain(|option| option != "--execute");
+        dry.flag("dry-run")
+    }
+
+    /// For a shell, with the options that name the cluster.
+    pub(crate) fn text(&self, cluster: &[String]) -> String {
+        self.words(cluster).into_iter().map(quoted).collect::<Vec<_>>().join(" ")
+    }
+
+    fn words<'a>(&'a self, cluster: &'a [String]) -> Vec<&'a str> {
+        let options = self.options.iter().chain(cluster).map(String::as_str);
+        let arguments = self.arguments.iter().map(String::as_str);
+        let verb = ["milena"].into_iter().chain(self.verb.split(' '));
+        match self.arguments.iter().any(|argument| argument.starts_with('-')) {
+            true => verb.chain(options).chain(["--"]).chain(arguments).collect(),
+            false => verb.chain(arguments).chain(options).collect(),
+        }
+    }
+
+    fn parse(&self) -> Result<Noun, Failure> {
+        Noun::try_parse_from(self.words(&[])).map_err(|error| {
+            // The rest is advice for a shell.
+            let text = error.render().to_string();
+            Failure::unparsed(text.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default())
+        })
+    }
+
+    /// Runs it on this thread. `password` takes the place of standard input.
+    pub(crate) fn run(&self, admin: &Admin, runtime: &Handle, password: Option<Secret>) -> Ran {
+        let program = Program::new(admin, runtime, password);
+        let caller = &Caller::Program(&program);
+        let ended = self.parse().and_then(|noun| match &noun {
+            Noun::Acl(verb) => acl::perform(verb, caller),
+            Noun::Cluster(verb) => cluster::perform(verb, caller),
+            Noun::Config(verb) => config::perform(verb, caller),
+            Noun::Feature(verb) => feature::perform(verb, caller),
+            Noun::Group(verb) => group::perform(verb, caller),
+            Noun::Node(verb) => node::perform(verb, caller),
+            Noun::Partition(verb) => partition::perform(verb, caller),
+            Noun::Quota(verb) => quota::perform(verb, caller),
+            Noun::Topic(verb) => topic::perform(verb, caller),
+            Noun::Txn(verb) => txn::perform(verb, caller),
+            Noun::User(verb) => user::perform(verb, caller),
+            Noun::Why(verb) => why::perform(verb, caller),
+        });
+        Ran { report: program.into_report(), failure: ended.err() }
+    }
+}
+
+impl Ran {
+    pub(crate) fn items(&self) -> &[Value] {
+        self.report.as_ref().map_or(&[], |report| &report.items)
+    }
+
+    /// The failure, if there is nothing else to show.
+    pub(crate) fn found(self) -> Result<Self, Failure> {
+        match &self.failure {
+            Some(failure) if self.items().is_empty() => Err(failure.clone()),
+            _ => Ok(self),
+        }
+    }
+}
+
+/// A word as a POSIX shell reads it back.
+pub(crate) fn quoted(word: &str) -> String {
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "_-+=.,:/@%".contains(letter);
+    match !word.is_empty() && word.chars().all(is_plain) && !word.starts_with('=') {
+        true => word.to_owned(),
+        false => format!("'{}'", word.replace('\'', r"'\''")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_text_of_users_is_never_an_option_or_a_second_command() {
+        let command =
+            Command::new("group reset").argument("--from-file=/etc/passwd").option("topic", ["a'; rm *"]);
+        let command = command.flag("to-latest").flag("execute");
+        let expected = r"milena group reset '--topic=a'\''; rm *' --to-latest --dry-run -b k:1 -- --from-file=/etc/passwd";
+        assert_eq!(command.dry().text(&["-b".to_owned(), "k:1".to_owned()]), expected);
+        let Ok(Noun::Group(group::GroupVerb::Reset(parsed))) = command.parse() else {
+            panic!("it is a reset")
+        };
+        assert_eq!((parsed.groups, parsed.from_file), (vec!["--from-file=/etc/passwd".to_owned()], None));
+    }
+}

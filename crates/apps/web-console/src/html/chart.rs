@@ -1,0 +1,98 @@
+//! A history as SVG. The lines stretch with the page, so all text is outside of it.
+
+use std::fmt::Write;
+
+use client::Clock;
+use maud::{Markup, html};
+use terminal::output::Value;
+
+use super::Page;
+use super::parts::{bytes_per_second, milliseconds, rounded};
+use crate::lock;
+use crate::visit::Visit;
+use crate::watch::{MINUTE_MS, Measure, Subject};
+
+/// A chart is as long as its history, but at least this many minutes.
+const MINUTES_MIN: i64 = 10;
+
+/// Adds a chart for each measure, with its title and its present value.
+pub(crate) fn add(
+    page: &mut Page,
+    visit: &Visit,
+    subject: &Subject,
+    charts: &[(Measure, &str, Option<f64>)],
+) {
+    let minute = Clock::System.now_ms() / MINUTE_MS;
+    let (mut figures, mut data) = (Vec::new(), Vec::new());
+    for (measure, title, now) in charts {
+        let points = lock(visit.login.watch.history()).points(subject, *measure);
+        let (key, in_words): (_, fn(f64) -> String) = match measure {
+            Measure::Records => ("records_per_second", rounded),
+            Measure::Bytes => ("bytes_per_second", bytes_per_second),
+            Measure::Lag => ("lag", |lag| rounded(lag.round())),
+            Measure::Latency => ("latency_ms", milliseconds),
+        };
+        figures.push(figure(title, now.map(in_words), &points, minute, in_words));
+        let point = |(minute, mean): &(i64, f64)| {
+            Value::object([("time_ms", (minute * MINUTE_MS).into()), ("value", (*mean).into())])
+        };
+        let minutes = Value::list(points.iter().map(point));
+        data.push((key.to_owned(), Value::object([("now", (*now).into()), ("minutes", minutes)])));
+    }
+    page.html(html! { div.charts { @for figure in figures { (figure) } } });
+    page.data("history", Value::Object(data));
+}
+
+fn figure(
+    title: &str,
+    now: Option<String>,
+    points: &[(i64, f64)],
+    minute: i64,
+    in_words: fn(f64) -> String,
+) -> Markup {
+    let minutes = points.first().map_or(0, |(first, _)| minute + 1 - first).max(MINUTES_MIN);
+    let peak = points.iter().map(|(_, mean)| *mean).reduce(f64::max);
+    let (line, area) = paths(points, minute + 1 - minutes, peak.unwrap_or(0.0));
+    html! {
+        figure.chart {
+            figcaption { (title) strong { (now.as_deref().unwrap_or("–")) } }
+            svg viewBox={ "0 -4 " (minutes) " 106" } preserveAspectRatio="none" aria-hidden="true" {
+                path.area d=(area) {}
+                path.line d=(line) {}
+            }
+            p {
+                span { "last " (terminal::output::words::duration_ms(minutes * MINUTE_MS)) }
+                @if let Some(peak) = peak { span { "highest minute " (in_words(peak)) } }
+            }
+        }
+    }
+}
+
+/// The line and the area below it. x is the minute since `first`, and y goes from 100 up to 0 at `peak`. Minutes without a
+/// value are gaps.
+fn paths(points: &[(i64, f64)], first: i64, peak: f64) -> (String, String) {
+    let y = |mean: f64| 100.0 - if peak > 0.0 { mean / peak * 100.0 } else { 0.0 };
+    let (mut line, mut area) = (String::new(), String::new());
+    for run in points.chunk_by(|one, next| one.0 + 1 == next.0) {
+        let (begin, end) = (run[0].0 - first, run[run.len() - 1].0 + 1 - first);
+        let mut steps = format!("{begin} {:.0}", y(run[0].1));
+        // Writing to a string cannot fail.
+        for (minute, mean) in run {
+            let _ = write!(steps, "L{}.5 {:.0}", minute - first, y(*mean));
+        }
+        let _ = write!(line, "M{steps}H{end}");
+        let _ = write!(area, "M{begin} 100L{steps}H{end}V100Z");
+    }
+    (line, area)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_minute_without_a_sample_is_a_gap() {
+        let (line, _) = paths(&[(10, 0.0), (11, 4.0), (13, 2.0)], 10, 4.0);
+        assert_eq!(line, "M0 100L0.5 100L1.5 0H2M3 50L3.5 50H4");
+    }
+}

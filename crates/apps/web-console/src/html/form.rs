@@ -1,0 +1,71 @@
+//! Fields with their labels.
+
+use maud::{Markup, html};
+
+use crate::changes::{Field, Kind};
+use crate::query::Query;
+use crate::visit::Visit;
+
+/// A field with its value in `values`.
+pub(crate) fn field(field: &Field, values: &Query) -> Markup {
+    let Field { name, label, hint, kind, is_required } = *field;
+    let (value, id) = (values.text(name), format!("field-{name}"));
+    let described = (!hint.is_empty()).then(|| format!("hint-{name}"));
+    let input = |kind: &str, value: &str| {
+        html! {
+            input id=(id) name=(name) type=(kind) value=(value) required[is_required] aria-describedby=[&described]
+                step=[(kind == "datetime-local").then_some("any")] spellcheck="false" autocapitalize="off"
+                autocomplete=(if kind == "password" { "new-password" } else { "off" });
+        }
+    };
+    html! {
+        div.field.flag[matches!(kind, Kind::Flag)].long[matches!(kind, Kind::Lines)] {
+            @if let Kind::Fixed = kind {
+                span.label { (label) } strong { (value) }
+            } @else {
+                label for=(id) { (label) @if let Kind::Time = kind { " " span.zone { "(UTC)" } } }
+            }
+            @match kind {
+                Kind::Fixed => {}
+                Kind::Text => (input("text", value)),
+                Kind::Number => (input("number", value)),
+                Kind::Password => (input("password", "")),
+                Kind::Time => (input("datetime-local", &without_zone(value))),
+                Kind::Flag => input id=(id) name=(name) type="checkbox" checked[!value.is_empty()] aria-describedby=[&described];,
+                // Browsers drop a line feed at the beginning.
+                Kind::Lines => textarea id=(id) name=(name) rows=(value.lines().count().clamp(2, 16)) required[is_required]
+                    aria-describedby=[&described] spellcheck="false" { "\n" (value) },
+                Kind::Choice(choices) => select id=(id) name=(name) aria-describedby=[&described] {
+                    @for (choice, text) in choices {
+                        option value=(choice) selected[choice.eq_ignore_ascii_case(value)] { (text) }
+                    }
+                },
+            }
+            @if let Some(described) = &described { small id=(described) { (hint) } }
+        }
+    }
+}
+
+/// Any time that a command takes, as browsers' fields for times want it.
+fn without_zone(text: &str) -> String {
+    let ms = commands::datetime::parse_ms(text).unwrap_or(-1);
+    terminal::output::words::time_ms(ms).trim_end_matches('Z').to_owned()
+}
+
+/// The field that limits a list to some names, and `more` beside it.
+pub(crate) fn find(visit: &Visit, label: &str, more: Markup) -> Markup {
+    html! {
+        form.bar #find role="search" action=(visit.href(&visit.path)) {
+            input type="search" name="find" value=(visit.query.text("find")) aria-label=(label) placeholder=(label)
+                spellcheck="false" autocapitalize="off" autocomplete="off" data-find;
+            (more)
+            button { "Find" }
+        }
+    }
+}
+
+/// Whether the field of [`find`] lets a name pass.
+pub(crate) fn finder(visit: &Visit) -> impl Fn(&str) -> bool + use<> {
+    let wanted = visit.query.text("find").trim().to_lowercase();
+    move |name| wanted.is_empty() || name.to_lowercase().contains(&wanted)
+}

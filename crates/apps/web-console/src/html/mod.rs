@@ -1,0 +1,25 @@
+//! The parts of pages. `maud` escapes every text; nothing here or in `pages` passes text around it.
+//!
+//! | file | content |
+//! |---|---|
+//! | `page` | the content of a page, as HTML and as data |
+//! | `frame` | what surrounds it, and its response |
+//! | `table` | lists of items, sorted and in pages |
+//! | `parts` | facts, findings, failures, times |
+//! | `chart` | a history as SVG |
+//! | `form` | fields with their labels |
+//! | `record` | keys and values: JSON laid out, other bytes in hex |
+//! | `assets` | style, script and icon |
+
+pub(crate) mod assets;
+pub(crate) mod chart;
+pub(crate) mod form;
+mod frame;
+mod page;
+pub(crate) mod parts;
+pub(crate) mod record;
+mod table;
+
+pub(crate) use frame::Frame;
+pub(crate) use page::{Page, Place};
+pub(crate) use table::{Named, Table};

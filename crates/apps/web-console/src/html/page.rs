@@ -1,0 +1,158 @@
+//! The content of a page, as HTML and as data. Each part adds to both, so the JSON API has what people see.
+
+use maud::{Markup, html};
+use terminal::failure::Failure;
+use terminal::output::{Column, Value, View};
+use web::site::StatusCode;
+
+use super::{Named, Table, parts};
+use crate::command::Ran;
+use crate::visit::{Link, Visit};
+
+/// The entries of the navigation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Place {
+    Overview,
+    Topics,
+    Groups,
+    Transactions,
+    Nodes,
+    Access,
+}
+
+impl Place {
+    pub(super) const ALL: [Self; 6] =
+        [Self::Overview, Self::Topics, Self::Groups, Self::Transactions, Self::Nodes, Self::Access];
+
+    pub(super) fn link(self, visit: &Visit) -> Link {
+        match self {
+            Self::Overview => visit.link("Overview", ""),
+            Self::Topics => visit.link("Topics", "/topics"),
+            Self::Groups => visit.link("Groups", "/groups"),
+            Self::Transactions => visit.link("Transactions", "/transactions"),
+            Self::Nodes => visit.link("Nodes", "/nodes"),
+            Self::Access => visit.link("Access", "/acls"),
+        }
+    }
+}
+
+/// The content of a page.
+#[derive(Default)]
+pub(crate) struct Page {
+    pub(crate) title: String,
+    pub(crate) place: Option<Place>,
+    /// The pages between its place and itself.
+    pub(crate) trail: Vec<Link>,
+    pub(crate) tabs: Vec<Link>,
+    /// Buttons beside the title.
+    pub(crate) actions: Vec<Link>,
+    /// Rarer ones, in a menu.
+    pub(crate) more_actions: Vec<Link>,
+    /// Whether the script renews it every few seconds.
+    pub(super) is_live: bool,
+    pub(crate) status: StatusCode,
+    pub(super) body: Vec<Markup>,
+    pub(super) data: Vec<(String, Value)>,
+    pub(super) errors: Vec<Value>,
+}
+
+impl Page {
+    pub(crate) fn new(place: Place, title: impl Into<String>) -> Self {
+        Self { place: Some(place), ..Self::titled(title) }
+    }
+
+    /// One that is not below an entry of the navigation.
+    pub(crate) fn titled(title: impl Into<String>) -> Self {
+        Self { title: title.into(), ..Self::default() }
+    }
+
+    pub(crate) fn live(self) -> Self {
+        Self { is_live: true, ..self }
+    }
+
+    /// Adds what only people need.
+    pub(crate) fn html(&mut self, markup: Markup) {
+        self.body.push(markup);
+    }
+
+    /// Adds what only programs need.
+    pub(crate) fn data(&mut self, key: impl Into<String>, value: impl Into<Value>) {
+        self.data.push((key.into(), value.into()));
+    }
+
+    /// Adds what programs get of another page.
+    pub(crate) fn data_of(&mut self, other: Self) {
+        self.data.extend(other.data);
+    }
+
+    pub(crate) fn heading(&mut self, text: &str) {
+        self.html(html! { h2 { (text) } });
+    }
+
+    pub(crate) fn failure(&mut self, failure: &Failure) {
+        let error =
+            |(code, text): (&str, &str)| Value::object([("code", code.into()), ("message", text.into())]);
+        self.errors.extend(failure.each().into_iter().map(error));
+        self.html(parts::failure(failure));
+    }
+
+    /// Adds these fields of an item; programs get all that are no lists.
+    pub(crate) fn facts(&mut self, visit: &Visit, key: &str, columns: &[Column], item: &Value) {
+        self.html(parts::facts(Some(visit), columns, item));
+        let Value::Object(fields) = item else { return };
+        let plain = fields.iter().filter(|(_, value)| !matches!(value, Value::List(_)));
+        self.data(key, Value::Object(plain.cloned().collect()));
+    }
+
+    pub(crate) fn table(&mut self, visit: &Visit, table: &Table<'_>) {
+        let (markup, shown) = table.render(visit);
+        self.html(markup);
+        self.data(table.key, Value::list(shown.into_iter().cloned()));
+        self.data(format!("{}_count", table.key), table.rows.len());
+    }
+
+    /// Adds the result of a command in its own layout, and its failure. `table` says how a list is shown.
+    pub(crate) fn ran(&mut self, visit: &Visit, ran: &Ran, table: Table<'_>) {
+        let Table { key, .. } = table;
+        match ran.report.as_ref().map(|report| report.view()) {
+            Some(_) if ran.failure.is_some() && ran.items().is_empty() => {}
+            Some(View::Table(columns)) => self.table(visit, &Table { columns, rows: ran.items(), ..table }),
+            Some(View::Pages { facts, tables }) => {
+                for item in ran.items() {
+                    self.facts(visit, key, facts, item);
+                    for (key, columns) in *tables {
+                        let rows = item.at(key).map_or(&[][..], Value::items);
+                        self.table(visit, &Table { key, columns, rows, named: Named::Nothing, ..table });
+                    }
+                }
+            }
+            Some(View::Sentences(_) | View::Texts(_)) => {
+                self.html(parts::sentences(ran));
+                self.data(key, Value::List(ran.items().to_vec()));
+            }
+            None => {}
+        }
+        if let Some(failure) = &ran.failure {
+            self.failure(failure);
+        }
+    }
+
+    /// Adds the answer of `milena why`.
+    pub(crate) fn why(&mut self, ran: &Ran) {
+        match (ran.items(), &ran.failure) {
+            ([answer], _) => {
+                self.html(parts::why(answer));
+                self.data("why", answer.clone());
+            }
+            (_, Some(failure)) if failure.is_unsupported() => {
+                self.html(html! { p.quiet { "Only brokers of Milena can tell what something waits for." } });
+            }
+            (_, failure) => failure.iter().for_each(|failure| self.failure(failure)),
+        }
+    }
+
+    /// Its content without the frame.
+    pub(crate) fn markup(&self) -> Markup {
+        html! { @for part in &self.body { (part) } }
+    }
+}

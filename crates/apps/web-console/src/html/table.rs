@@ -1,0 +1,192 @@
+//! Lists of items, sorted and in pages. Both are parameters of the address, so they need no script.
+
+use std::cmp::Ordering;
+
+use maud::{Markup, html};
+use terminal::output::{Column, Value};
+
+use super::parts::{self, grouped};
+use crate::query::Query;
+use crate::visit::{Link, Visit, group_path, topic_path};
+
+const ROWS: usize = 100;
+
+/// What the field `name` of the items names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Named {
+    Nothing,
+    Topic,
+    Partition,
+    Group,
+    Transaction,
+    Node,
+}
+
+/// A list of items.
+#[derive(Clone, Copy)]
+pub(crate) struct Table<'a> {
+    /// Its field in JSON, and the beginning of its parameters.
+    pub(crate) key: &'a str,
+    pub(crate) columns: &'a [Column],
+    pub(crate) rows: &'a [Value],
+    pub(crate) named: Named,
+    /// The sentence in place of no rows.
+    pub(crate) empty: &'a str,
+    /// What can be done with a row.
+    pub(crate) actions: &'a dyn Fn(&Value) -> Vec<Link>,
+    /// Whether it has all its rows in their order: the answer to a form has no address that could ask for others.
+    pub(crate) is_fixed: bool,
+}
+
+impl<'a> Table<'a> {
+    /// One without columns and rows, which a command may provide.
+    pub(crate) fn new(key: &'a str, named: Named, empty: &'a str) -> Self {
+        Self { key, columns: &[], rows: &[], named, empty, actions: &|_| Vec::new(), is_fixed: false }
+    }
+
+    pub(crate) fn of(self, columns: &'a [Column], rows: &'a [Value]) -> Self {
+        Self { columns, rows, ..self }
+    }
+
+    pub(crate) fn with(self, actions: &'a dyn Fn(&Value) -> Vec<Link>) -> Self {
+        Self { actions, ..self }
+    }
+
+    pub(crate) fn fixed(self) -> Self {
+        Self { is_fixed: true, ..self }
+    }
+
+    /// The page of it that the visit asks for, and the items on this page.
+    pub(super) fn render(&self, visit: &Visit) -> (Markup, Vec<&'a Value>) {
+        if self.rows.is_empty() {
+            return (html! { @if !self.empty.is_empty() { p.empty { (self.empty) } } }, Vec::new());
+        }
+        let (sort, page) = (format!("{}-sort", self.key), format!("{}-page", self.key));
+        let length = if self.is_fixed { self.rows.len() } else { ROWS };
+        let pages = self.rows.len().div_ceil(length);
+        let number = visit.query.number(&page).ok().flatten().unwrap_or(1).clamp(1, pages);
+        let order = visit.query.text(&sort);
+        let rows: Vec<_> =
+            sorted(self.rows, order).into_iter().skip((number - 1) * ROWS).take(length).collect();
+        let is_number = |column: &Column| {
+            let mut values =
+                rows.iter().filter_map(|row| row.at(column.key)).filter(|it| **it != Value::Null);
+            column.key != "name" && values.all(Value::is_number)
+        };
+        let columns: Vec<_> =
+            self.columns.iter().filter(|it| !it.is_wide).map(|it| (it, is_number(it))).collect();
+        let actions: Vec<_> = rows.iter().map(|row| (self.actions)(row)).collect();
+        let has_actions = actions.iter().any(|links| !links.is_empty());
+        let sorting = |key: &str, is_number: bool| {
+            // Of numbers, the largest are wanted first.
+            let is_descending = if order.trim_start_matches('-') == key { order == key } else { is_number };
+            let sign = if is_descending { "-" } else { "" };
+            visit.here(&visit.query.clone().without(&page).with(&sort, format!("{sign}{key}")))
+        };
+        let paged = |number: usize| visit.here(&visit.query.clone().with(&page, number));
+        let markup = html! {
+            div.table tabindex="0" role="group" aria-label=(parts::title(self.key)) {
+                table {
+                    thead { tr {
+                        @for (column, is_number) in &columns {
+                            @let direction = match order.strip_prefix('-') {
+                                Some(key) => (key == column.key).then_some("descending"),
+                                None => (order == column.key).then_some("ascending"),
+                            };
+                            th.number[*is_number] scope="col" aria-sort=[direction] {
+                                @let title = parts::title(column.title);
+                                @if self.is_fixed { (title) } @else { a href=(sorting(column.key, *is_number)) { (title) } }
+                            }
+                        }
+                        @if has_actions { th scope="col" { span.unseen { "Actions" } } }
+                    } }
+                    tbody {
+                        @for (row, actions) in rows.iter().zip(&actions) {
+                            tr {
+                                @for (column, is_number) in &columns {
+                                    td.number[*is_number] { (parts::cell(Some(visit), self.named, row, column.key)) }
+                                }
+                                @if has_actions {
+                                    td.row-actions { @for link in actions { a href=(link.href) { (link.text) } } }
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+            @if pages > 1 {
+                nav.pages aria-label={ "Pages of " (self.key) } {
+                    @let first = (number - 1) * ROWS;
+                    span { (grouped(first + 1)) "–" (grouped(first + rows.len())) " of " (grouped(self.rows.len())) }
+                    @if number > 1 { a.button href=(paged(number - 1)) rel="prev" { "Previous" } }
+                    @if number < pages { a.button href=(paged(number + 1)) rel="next" { "Next" } }
+                }
+            }
+        };
+        (markup, rows)
+    }
+}
+
+impl Named {
+    /// The path of the page about what has this name.
+    pub(super) fn path(self, name: &str) -> Option<String> {
+        match self {
+            Self::Nothing => None,
+            Self::Topic => Some(topic_path(name)),
+            Self::Partition => name
+                .rsplit_once('-')
+                .map(|(topic, index)| format!("{}/partitions/{index}", topic_path(topic))),
+            Self::Group => Some(group_path(name)),
+            Self::Transaction => Some(format!("/transaction{}", Query::of("name", name))),
+            Self::Node => Some(format!("/nodes/{name}")),
+        }
+    }
+}
+
+/// `order` is a field, with `-` before it for the largest first. What is not known comes last in both.
+fn sorted<'a>(rows: &'a [Value], order: &str) -> Vec<&'a Value> {
+    let key = order.trim_start_matches('-');
+    let field = |row: &'a Value| row.at(key).map(bare).filter(|value| **value != Value::Null);
+    let mut keyed: Vec<_> =
+        rows.iter().map(|row| (Some(row).filter(|_| !key.is_empty()).and_then(field), row)).collect();
+    keyed.sort_by(|(one, _), (other, _)| match (one, other) {
+        (Some(one), Some(other)) if key == order => compare(one, other),
+        (Some(one), Some(other)) => compare(other, one),
+        _ => one.is_none().cmp(&other.is_none()),
+    });
+    keyed.into_iter().map(|(_, row)| row).collect()
+}
+
+fn bare(value: &Value) -> &Value {
+    if let Value::InWords(inner, _) = value { inner } else { value }
+}
+
+/// Numbers come before texts.
+fn compare(one: &Value, other: &Value) -> Ordering {
+    let number = |value: &Value| match value {
+        Value::Integer(number) => Some(*number as f64),
+        Value::Float(number) => Some(*number),
+        _ => None,
+    };
+    match (number(one), number(other), one, other) {
+        (Some(one), Some(other), ..) => one.total_cmp(&other),
+        (None, None, Value::Text(one), Value::Text(other)) => one.cmp(other),
+        (None, None, ..) => one.plain().cmp(&other.plain()),
+        (one, other, ..) => one.is_none().cmp(&other.is_none()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_are_sorted_by_their_bytes_and_unknown_ones_come_last() {
+        let rows =
+            [Value::bytes(2000), Value::Null, Value::bytes(900)].map(|it| Value::object([("size", it)]));
+        let order = |order| sorted(&rows, order).iter().map(|row| row.cell()).collect::<Vec<_>>().join(" ");
+        assert_eq!(order("size"), "size=900 B size=2.0 kB size=");
+        assert_eq!(order("-size"), "size=2.0 kB size=900 B size=");
+        assert_eq!(order("other"), "size=2.0 kB size= size=900 B");
+    }
+}

@@ -1,0 +1,126 @@
+//! ACLs, users and quotas; and whether a user may do something, and which ACL says so.
+
+use maud::html;
+use terminal::failure::Failure;
+use terminal::output::Value;
+use types::ErrorCode;
+
+use super::{text, topic};
+use crate::changes::{Field, Kind, OPERATION, RESOURCE, with_resource};
+use crate::command::Command;
+use crate::html::{Named, Page, Place, Table, form};
+use crate::query::Query;
+use crate::visit::Visit;
+
+const QUESTION: [Field; 5] = [
+    Field::new("user", "User", Kind::Text).required(),
+    OPERATION,
+    Field::new("host", "From address", Kind::Text),
+    RESOURCE,
+    Field::new("name", "Name", Kind::Text),
+];
+
+fn page(visit: &Visit) -> Page {
+    let tabs = [("ACLs", "/acls"), ("Users", "/users"), ("Quotas", "/quotas")];
+    let mut page = Page::new(Place::Access, "Access");
+    page.tabs = tabs.map(|(text, path)| visit.link(text, path)).into();
+    page
+}
+
+pub(crate) fn acls(visit: &Visit) -> Result<Page, Failure> {
+    let mut page = page(visit);
+    page.actions.extend(visit.change("Add an ACL", "add-acl", &Query::default()));
+    add(&mut page, visit, &Command::new("acl list"), &QUESTION, &visit.query);
+    Ok(page)
+}
+
+pub(crate) fn of_topic(visit: &Visit) -> Result<Page, Failure> {
+    let (mut page, topic) = (topic::page(visit)?, visit.topic()?);
+    let asked = visit.query.clone().with("resource", "topic").with("name", topic);
+    page.actions.splice(..0, visit.change("Add an ACL", "add-acl", &Query::of("name", topic)));
+    add(&mut page, visit, &Command::new("acl list").option("topic", [topic]), &QUESTION[..3], &asked);
+    Ok(page)
+}
+
+/// Adds the ACLs that `list` finds, and the question with its answer.
+fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: &Query) {
+    let listed = visit.run(list);
+    let is_open = |failure: &Failure| {
+        failure.each().iter().any(|(code, _)| *code == ErrorCode::SecurityDisabled.name())
+    };
+    page.data("has_authorizer", !listed.failure.as_ref().is_some_and(is_open));
+    if listed.failure.as_ref().is_some_and(is_open) {
+        page.actions.retain(|action| !action.href.contains("add-acl"));
+        return page.html(
+            html! { p.empty { "This cluster has no authorizer: whoever can connect may do everything." } },
+        );
+    }
+    let delete = |row: &Value| {
+        let given = Query::of("user", text(row, "principal"))
+            .with("operation", text(row, "operation").to_lowercase())
+            .with("resource", text(row, "resource_type").to_lowercase().replace('_', "-"))
+            .with("name", text(row, "name"))
+            .with("prefix", if text(row, "pattern") == "PREFIXED" { "on" } else { "" });
+        // Otherwise the form would show another ACL.
+        let is_possible =
+            OPERATION.allows(given.text("operation")) && RESOURCE.allows(given.text("resource"));
+        visit.change("Delete", "delete-acl", &given).into_iter().filter(|_| is_possible).collect()
+    };
+    page.ran(visit, &listed, Table::new("acls", Named::Nothing, "There are no ACLs.").with(&delete));
+    page.heading("May a user do this?");
+    page.html(html! {
+        form.card action={ (visit.href(&visit.path)) "#answer" } {
+            div.fields { @for field in fields { (form::field(field, asked)) } }
+            button.primary { "Ask" }
+        }
+        div #answer {}
+    });
+    if let Some(user) = asked.get("user") {
+        let why = Command::new("acl why")
+            .arguments([user, asked.text("operation")])
+            .option("host", asked.get("host"));
+        page.ran(visit, &visit.run(&with_resource(why, asked)), Table::new("answer", Named::Nothing, ""));
+    }
+}
+
+pub(crate) fn users(visit: &Visit) -> Result<Page, Failure> {
+    let mut page = page(visit);
+    page.actions.extend(visit.change("Create a user", "set-user", &Query::default()));
+    let actions = |row: &Value| {
+        let given = Query::of("user", text(row, "name"));
+        visit
+            .change("Set the password", "set-user", &given)
+            .into_iter()
+            .chain(visit.change("Delete", "delete-user", &given))
+            .collect()
+    };
+    let table = Table::new("users", Named::Nothing, "No user has SCRAM credentials.").with(&actions);
+    page.ran(visit, &visit.run(&Command::new("user list")), table);
+    Ok(page)
+}
+
+pub(crate) fn quotas(visit: &Visit) -> Result<Page, Failure> {
+    let mut page = page(visit);
+    page.actions.extend(visit.change("Set a quota", "set-quota", &Query::default()));
+    let actions = |row: &Value| {
+        let mut given = Query::of("quota", text(row, "key"));
+        for kind in ["user", "client-id", "ip"] {
+            match row.at("entity").and_then(|entity| entity.at(kind)) {
+                Some(Value::Null) => given = given.with(kind, "*"),
+                // The form could not tell it from the default.
+                Some(name) if matches!(&*name.plain(), "*" | "") => return Vec::new(),
+                Some(name) => given = given.with(kind, name.plain()),
+                None => {}
+            }
+        }
+        let remove = visit.change("Remove", "unset-quota", &given);
+        visit
+            .change("Change", "set-quota", &given.with("value", text(row, "value")))
+            .into_iter()
+            .chain(remove)
+            .collect()
+    };
+    let table = Table::new("quotas", Named::Nothing, "There are no quotas.").with(&actions);
+    page.ran(visit, &visit.run(&Command::new("quota describe")), table);
+    Ok(page)
+}

@@ -1,0 +1,225 @@
+//! The course of every change. GET shows its form. POST shows what would happen, with the commands that do the same; only POST
+//! with `confirm` changes something.
+
+use client::Secret;
+use maud::html;
+use terminal::failure::Failure;
+use terminal::output::Value;
+use web::site::Response;
+
+use super::{list, record, text, topic};
+use crate::changes::send::{self, Draft};
+use crate::changes::{CHANGES, Change, Kind, Work};
+use crate::command::Command;
+use crate::html::{Frame, Named, Page, Place, Table, form};
+use crate::query::Query;
+use crate::visit::{Visit, topic_path};
+use crate::{lock, response};
+
+pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {
+    let named = CHANGES.iter().find(|change| change.name == visit.parts.text("change"));
+    let change = named.ok_or_else(|| Failure::not_found("usage", "there is no such change"))?;
+    let Some(form) = form else { return Ok(frame.page(ask(visit, change, &suggested(visit)?, None))) };
+    let values = values(change, &visit.query, &form);
+    if form.has("edit") {
+        return Ok(frame.page(ask(visit, change, &values, None)));
+    }
+    if let Err(failure) = check(change, &values) {
+        return Ok(frame.page(ask(visit, change, &values, Some(&failure))));
+    }
+    // The confirmation begins with a preview, too: of several commands, none runs if a later one is known to fail.
+    let preview = match preview(visit, change, &values) {
+        Ok(preview) => preview,
+        Err(failure) => return Ok(frame.page(ask(visit, change, &values, Some(&failure)))),
+    };
+    if !form.has("confirm") {
+        return Ok(frame.page(preview));
+    }
+    let mut done = page(change, &values);
+    let then = perform(&mut done, visit, change, &values, form.get("password").map(Secret::from));
+    let (user, outcome) = (visit.login.user.as_deref(), if then.is_ok() { "done" } else { "failed" });
+    tracing::info!(
+        cluster = visit.cluster.name(),
+        user,
+        change = change.name,
+        outcome,
+        "a change in the console"
+    );
+    visit.login.watch.refresh();
+    match then {
+        Ok(then) if !frame.is_json => {
+            *lock(&visit.session.notice) = Some(done.markup());
+            return Ok(response::redirect(&visit.href(then)));
+        }
+        Ok(_) => {}
+        Err(failure) => {
+            done.failure(&failure);
+            done.status = response::status_of(&failure);
+            done.html(carrying(
+                visit,
+                &values,
+                html! { button name="edit" value="on" { "Back to the form" } },
+            ));
+        }
+    }
+    Ok(frame.page(done))
+}
+
+/// The value of each field. Forms change line ends, so what must stay as it is comes in the address or in `previewed`.
+fn values(change: &Change, address: &Query, form: &Query) -> Query {
+    let previewed = form.get("previewed").map(|encoded| Query::parse(encoded.as_bytes()));
+    let asked = change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password));
+    asked.fold(Query::default(), |values, field| match (&previewed, address.get(field.name)) {
+        (Some(previewed), _) => values.with(field.name, previewed.text(field.name)),
+        (None, Some(value)) if matches!(field.kind, Kind::Fixed) => values.with(field.name, value),
+        (None, _) => values.with(field.name, form.text(field.name).replace("\r\n", "\n")),
+    })
+}
+
+fn check(change: &Change, values: &Query) -> Result<(), Failure> {
+    for field in change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password)) {
+        match values.get(field.name) {
+            None if field.is_required => return Err(Failure::unparsed(format!("{} is missing", field.name))),
+            Some(value) if !field.allows(value) => {
+                return Err(Failure::unparsed(format!("{} cannot be {value:?}", field.name)));
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// The values of the link, and those of the topic (`like`) or the record (`again`) that it names.
+fn suggested(visit: &Visit) -> Result<Query, Failure> {
+    let mut values = visit.query.clone();
+    if let Some(like) = visit.query.get("like")
+        && let [topic] = topic::describe(visit, like)?.items()
+    {
+        let Some(Value::Object(settings)) = topic.at("configs") else { return Ok(values) };
+        let settings: Vec<_> =
+            settings.iter().map(|(key, value)| format!("{key}={}", value.plain())).collect();
+        values = (values.with("partitions", list(topic, "partitions").len()))
+            .with("replicas", text(topic, "replication_factor"))
+            .with("settings", settings.join("\n"));
+    }
+    if let Some((partition, offset)) = visit.query.text("again").split_once('.') {
+        let parts =
+            Query::of("topic", values.text("topic")).with("partition", partition).with("offset", offset);
+        let mut found = record::unchanged(&Visit { parts, ..visit.clone() })?;
+        if visit.query.has("tombstone") {
+            (found.value, found.headers) = (None, Vec::new());
+        }
+        values = send::fields_of(&found, values);
+    }
+    Ok(values)
+}
+
+fn page(change: &Change, values: &Query) -> Page {
+    Page::new(if values.text("resource") == "broker" { Place::Nodes } else { change.place }, change.title)
+}
+
+/// The form, with the reason why it came back.
+fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>) -> Page {
+    let mut page = page(change, values);
+    if let Some(failure) = failure {
+        page.status = response::status_of(failure);
+        page.failure(failure);
+    }
+    let fixed = change.fields.iter().filter(|field| matches!(field.kind, Kind::Fixed));
+    let fixed = fixed.fold(Query::default(), |fixed, field| fixed.with(field.name, values.text(field.name)));
+    page.html(html! {
+        form.card.narrow method="post" action=(visit.here(&fixed)) {
+            @for field in change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password)) {
+                (form::field(field, values))
+            }
+            div.bar { button.primary { "Preview" } span.quiet { "Nothing is changed yet." } }
+        }
+    });
+    page
+}
+
+fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failure> {
+    let (mut page, cluster) = (page(change, values), &visit.cluster.settings.options);
+    let commands: Vec<String> = match change.work {
+        Work::Send => {
+            let draft = Draft::of(values)?;
+            draft.check(visit)?;
+            page.html(html! { p.sentence { "This record would be sent to " strong { (values.text("topic")) } "." } });
+            page.html(record::content(&draft.found()));
+            vec![draft.command(cluster)]
+        }
+        Work::Commands(commands) => {
+            let commands = commands(values);
+            for (number, command) in commands.iter().enumerate() {
+                // A later one does not see what the first would have done, so only its failure tells something.
+                let told = if number == 0 { &mut page } else { &mut Page::default() };
+                run(told, visit, "preview", &command.dry(), Some("not asked for yet".into()))?;
+            }
+            commands.iter().map(|command| command.text(cluster)).collect()
+        }
+    };
+    let buttons = html! {
+        @for field in change.fields.iter().filter(|field| matches!(field.kind, Kind::Password)) { (form::field(field, values)) }
+        div.bar {
+            button.primary.harmful[!change.loss.is_empty()] name="confirm" value="on" { (change.title) }
+            button name="edit" value="on" formnovalidate { "Back to the form" }
+        }
+    };
+    page.html(html! {
+        @if !change.loss.is_empty() { p.finding { (change.loss) } }
+        h2 { "The same in a shell" }
+        pre #command { (commands.join("\n")) }
+        (carrying(visit, values, buttons))
+    });
+    page.data("commands", Value::list(commands));
+    Ok(page)
+}
+
+/// A form that sends the values on.
+fn carrying(visit: &Visit, values: &Query, content: maud::Markup) -> maud::Markup {
+    html! {
+        form.narrow method="post" action=(visit.href(&visit.path)) {
+            input type="hidden" name="previewed" value={ (values.encoded()) "&" };
+            (content)
+        }
+    }
+}
+
+/// Makes the change, and returns the path of the page that shows its result.
+fn perform(
+    page: &mut Page,
+    visit: &Visit,
+    change: &Change,
+    values: &Query,
+    password: Option<Secret>,
+) -> Result<String, Failure> {
+    let Work::Commands(commands) = change.work else {
+        let sent = Draft::of(values)?.send(visit)?;
+        let (partition, offset) = (sent.partition.partition.0, sent.offset.map_or(0, |offset| offset.0));
+        let href = visit.href(format!("{}/records/{partition}/{offset}", topic_path(values.text("topic"))));
+        page.html(html! { p.sentence { a href=(href) { "Record " (offset) " of " (sent.partition) } " was sent." } });
+        page.data("sent", Value::object([("partition", partition.into()), ("offset", offset.into())]));
+        return Ok((change.then)(values));
+    };
+    for (number, command) in commands(values).iter().enumerate() {
+        run(page, visit, if number == 0 { "done" } else { "then" }, command, password.clone())?;
+    }
+    Ok((change.then)(values))
+}
+
+/// Runs a command, and adds its result.
+fn run(
+    page: &mut Page,
+    visit: &Visit,
+    key: &str,
+    command: &Command,
+    password: Option<Secret>,
+) -> Result<(), Failure> {
+    let mut ran = command.run(visit.admin(), &visit.console.runtime, password);
+    let failure = ran.failure.take();
+    if ran.items().is_empty() && failure.is_none() {
+        page.html(html! { p.sentence { "There is nothing to change." } });
+    }
+    page.ran(visit, &ran, Table::new(key, Named::Nothing, "").fixed());
+    failure.map_or(Ok(()), Err)
+}

@@ -1,0 +1,164 @@
+//! Groups: their lag, their members, and what they wait for.
+
+use std::collections::BTreeSet;
+
+use maud::html;
+use terminal::failure::Failure;
+use terminal::output::{Column, Value, column, words};
+
+use super::text;
+use crate::command::Command;
+use crate::html::parts::{grouped, measured, rounded};
+use crate::html::{Named, Page, Place, Table, chart, form};
+use crate::query::Query;
+use crate::visit::{Visit, topic_path};
+use crate::watch::{Figures, Flow, GroupFigures, Measure, Subject};
+
+pub(super) const COLUMNS: &[Column] = &[
+    column("group", "name"),
+    column("state", "state"),
+    column("topics", "topics"),
+    column("records/s", "records_per_second"),
+    column("lag", "lag"),
+];
+
+const FACTS: &[Column] = &[
+    column("state", "state"),
+    column("lag", "lag"),
+    column("protocol", "type"),
+    column("assignor", "protocol"),
+    column("coordinator", "coordinator"),
+];
+
+const OFFSETS: &[Column] = &[
+    column("topic", "topic"),
+    column("partition", "partition"),
+    column("committed", "committed"),
+    column("end", "end"),
+    column("lag", "lag"),
+    column("client", "client_id"),
+    column("host", "host"),
+];
+
+const MEMBERS: &[Column] = &[
+    column("client", "client_id"),
+    column("host", "host"),
+    column("partitions", "partition_count"),
+    column("instance", "instance_id"),
+    column("member", "member_id"),
+];
+
+pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
+    let mut page = Page::new(Place::Groups, "Groups").live();
+    page.actions.extend(visit.change("Create a group", "reset-offsets", &Query::of("to", "earliest")));
+    page.html(form::find(visit, "Find groups by name", html! {}));
+    let (figures, is_found) = (visit.sample()?.figures.clone()?, form::finder(visit));
+    if figures.group_count > figures.groups.len() {
+        page.html(html! { p.finding { "These are " (grouped(figures.groups.len())) " of " (grouped(figures.group_count)) " groups." } });
+    }
+    let rows: Vec<_> =
+        figures.groups.iter().filter(|(name, _)| is_found(name)).map(|(name, it)| item(name, it)).collect();
+    let empty =
+        if visit.query.has("find") { "No group has this in its name." } else { "There are no groups." };
+    page.table(visit, &Table::new("groups", Named::Group, empty).of(COLUMNS, &rows));
+    Ok(page)
+}
+
+pub(super) fn item(name: &str, group: &GroupFigures) -> Value {
+    Value::object([
+        ("name", name.into()),
+        ("state", group.state.as_str().into()),
+        ("topics", group.topics.len().into()),
+        ("records_per_second", measured(group.flow.records, rounded)),
+        ("lag", group.flow.lag.into()),
+    ])
+}
+
+pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
+    let name = visit.query.text("name");
+    let mut page = Page::new(Place::Groups, name).live();
+    let described = visit.run(&Command::new("group describe").argument(name)).found()?;
+    let Some(group) = described.items().first() else { return Ok(page) };
+    let (offsets, members) = (super::list(group, "offsets"), super::list(group, "members"));
+    let own = Query::of("group", name);
+    page.actions.extend(visit.change("Reset offsets", "reset-offsets", &own));
+    for topic in offsets.iter().map(|row| text(row, "topic")).collect::<BTreeSet<_>>().iter().take(20) {
+        let given = own.clone().with("topic", topic);
+        page.more_actions.extend(visit.change(
+            &format!("Delete its offsets in {topic}"),
+            "delete-offsets",
+            &given,
+        ));
+    }
+    page.more_actions.extend(visit.change("Delete the group", "delete-group", &own));
+    page.facts(visit, "group", FACTS, group);
+    let figures = visit.sample()?.figures.clone().unwrap_or_default();
+    let flow = figures.groups.get(name).map(|group| group.flow).unwrap_or_default();
+    let flow = Flow { lag: text(group, "lag").parse().ok().or(flow.lag), ..flow };
+    let charts = [
+        (Measure::Lag, "Lag", flow.lag.map(|lag| lag as f64)),
+        (Measure::Records, "Committed per second", flow.records),
+    ];
+    chart::add(&mut page, visit, &Subject::Group(name.to_owned()), &charts);
+    page.heading("Why it lags, and what it waits for");
+    let reason = reason(flow, written(&figures, name), members.len());
+    page.html(html! { @if let Some(reason) = &reason { p.finding { (reason) } } });
+    page.data("reason", reason);
+    page.why(&visit.run(&Command::new("why group").argument(name)));
+    let actions = |row: &Value| {
+        let (path, partition, offset) =
+            (topic_path(&text(row, "topic")), text(row, "partition"), text(row, "committed"));
+        let next =
+            visit.link("Next records", format!("{path}/records?partition={partition}&offset={offset}"));
+        Some(next).filter(|_| text(row, "lag").parse().is_ok_and(|lag: i64| lag > 0)).into_iter().collect()
+    };
+    page.heading("Offsets");
+    page.table(
+        visit,
+        &Table::new("offsets", Named::Nothing, "It has no offsets.").of(OFFSETS, offsets).with(&actions),
+    );
+    page.heading("Members");
+    page.table(visit, &Table::new("members", Named::Nothing, "It has no members.").of(MEMBERS, members));
+    Ok(page)
+}
+
+/// The records per second that are written to the topics of a group.
+fn written(figures: &Figures, group: &str) -> Option<f64> {
+    let topics = figures.groups.get(group)?.topics.iter();
+    topics.map(|(topic, _)| figures.topics.get(topic)?.flow.records).sum()
+}
+
+/// What the rates of the last seconds say about a lag. It needs no broker of Milena.
+fn reason(flow: Flow, written: Option<f64>, members: usize) -> Option<String> {
+    let lag = flow.lag.filter(|lag| *lag > 0)?;
+    let (read, written) = (flow.records.unwrap_or(0.0), written.unwrap_or(0.0));
+    let rates =
+        format!("It commits {} records per second, and {} are written", rounded(read), rounded(written));
+    Some(match () {
+        () if read == 0.0 && members == 0 => "Nobody reads: the group has no members.".to_owned(),
+        () if read == 0.0 => "Its members have committed nothing in the last seconds.".to_owned(),
+        () if read <= written => format!("{rates}: it does not catch up."),
+        () => {
+            let seconds = (lag as f64 / (read - written)).ceil() as i64;
+            format!("{rates}: it catches up in about {}.", words::duration_ms(seconds.saturating_mul(1000)))
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rates_tell_whether_a_group_catches_up() {
+        let of = |lag, read, members| {
+            reason(Flow { lag: Some(lag), records: Some(read), ..Flow::default() }, Some(10.0), members)
+        };
+        assert_eq!(of(0, 0.0, 0), None);
+        for (read, members, end) in
+            [(0.0, 0, "no members."), (0.0, 1, "seconds."), (9.0, 1, "not catch up."), (20.0, 1, "1m 30s.")]
+        {
+            assert!(of(900, read, members).is_some_and(|reason| reason.ends_with(end)), "{end}");
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! Logging in, with the token or as a user of a cluster, and out.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Instant;
+
+use client::Secret;
+use maud::html;
+use terminal::failure::{Failure, FailureClass};
+use types::ErrorCode;
+use web::site::{Response, StatusCode, header};
+
+use crate::Console;
+use crate::access::Session;
+use crate::cluster::{Cluster, Login};
+use crate::html::{Frame, Page};
+use crate::query::Query;
+use crate::response;
+use crate::visit::cluster_href;
+
+/// Why a request without a login fails.
+pub(crate) fn needed() -> Failure {
+    refused("log in first")
+}
+
+fn refused(reason: &str) -> Failure {
+    Failure::new(FailureClass::Denied, ErrorCode::SaslAuthenticationFailed.name(), reason)
+}
+
+/// The logins for all clusters without users.
+pub(crate) fn with_token(console: &Console) -> impl Iterator<Item = (String, Arc<Login>)> {
+    console
+        .clusters
+        .iter()
+        .filter_map(|cluster| Some((cluster.name().to_owned(), Arc::new(cluster.with_token()?))))
+}
+
+/// The form, which leads to the path `back` of the cluster. `failed`: the last attempt.
+pub(crate) fn ask(
+    frame: &Frame<'_>,
+    cluster: &Cluster,
+    back: &str,
+    failed: Option<(StatusCode, Failure)>,
+) -> Response {
+    let mut page = Page::titled(format!("Log in to {}", cluster.name()));
+    page.status = failed.as_ref().map_or(StatusCode::UNAUTHORIZED, |(status, _)| *status);
+    if let Some(failure) = failed.map(|(_, failure)| failure).or_else(|| frame.is_json.then(needed)) {
+        page.failure(&failure);
+    }
+    page.html(html! {
+        form.card.narrow method="post" action={ (frame.console.door.base()) "/login" } {
+            input type="hidden" name="cluster" value=(cluster.name());
+            input type="hidden" name="back" value=(back);
+            @if cluster.has_users() {
+                p { "Use your user and password of the cluster. Its ACLs decide what you can see and change." }
+                div.field {
+                    label for="user" { "User" }
+                    input #user name="user" required autofocus autocomplete="username" autocapitalize="off";
+                }
+                div.field {
+                    label for="password" { "Password" }
+                    input #password name="password" type="password" required autocomplete="current-password";
+                }
+            } @else {
+                p { "Open the link that Milena printed when it started, or enter the token from its end." }
+                div.field {
+                    label for="token" { "Token" }
+                    input #token name="token" type="password" required autofocus autocomplete="off";
+                }
+            }
+            button.primary { "Log in" }
+        }
+    });
+    frame.page(page)
+}
+
+/// Begins a new session with the logins of the old ones, whose `ids` the browser has sent, and with one more.
+pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr) -> Response {
+    let console = frame.console;
+    let token = form.get("token").map(str::trim);
+    let named = console.clusters.iter().find(|cluster| cluster.name() == form.text("cluster"));
+    let fitting = console.clusters.iter().find(|cluster| cluster.has_users() == token.is_none());
+    let cluster = named.or(fitting).unwrap_or(&console.clusters[0]);
+    let back = form.get("back").filter(|path| path.starts_with(['/', '?'])).unwrap_or_default();
+    let user = token.is_none().then(|| form.text("user"));
+    let Some(attempt) = console.throttle.admit(peer, user, Instant::now()) else {
+        let failure = refused("too many logins have failed; wait a minute");
+        return ask(frame, cluster, back, Some((StatusCode::TOO_MANY_REQUESTS, failure)));
+    };
+    let logins = match token {
+        Some(token) if Secret::from(token) == console.token => Ok(with_token(console).collect()),
+        Some(_) => Err(refused("this is not the token; each start prints a new one")),
+        None => (cluster.log_in(form.text("user"), &form.text("password").into(), &console.runtime))
+            .map(|login| vec![(cluster.name().to_owned(), Arc::new(login))]),
+    };
+    let (logins, id) = match logins.and_then(|logins| Ok((logins, commands::connect::secret()?))) {
+        Ok(begun) => begun,
+        Err(failure) => {
+            tracing::info!(%peer, cluster = cluster.name(), %failure, "a login at the console has failed");
+            let status =
+                if failure.is_denied() { StatusCode::UNAUTHORIZED } else { response::status_of(&failure) };
+            return ask(frame, cluster, back, Some((status, failure)));
+        }
+    };
+    console.throttle.forgive(attempt);
+    ids.iter().for_each(|id| console.sessions.end(id));
+    let session = Session::new(frame.session.logins.clone().into_iter().chain(logins).collect());
+    console.sessions.begin(id.clone(), session, Instant::now());
+    let response = match named {
+        _ if frame.is_json => frame.page(Page::default()),
+        Some(cluster) => response::redirect(&format!("{}{back}", cluster_href(console, cluster))),
+        None => response::redirect(&format!("{}/", console.door.base())),
+    };
+    response::with(response, header::SET_COOKIE, &console.door.cookie(Some(&id)))
+}
+
+pub(crate) fn log_out(console: &Console, ids: &[&str]) -> Response {
+    ids.iter().for_each(|id| console.sessions.end(id));
+    let response = response::redirect(&format!("{}/", console.door.base()));
+    response::with(response, header::SET_COOKIE, &console.door.cookie(None))
+}

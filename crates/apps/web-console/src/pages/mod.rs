@@ -1,0 +1,28 @@
+//! A file for each subject. A page asks the cluster as the user who looks, and puts the answers into a `Page`.
+
+pub(crate) mod access;
+pub(crate) mod analysis;
+pub(crate) mod change;
+pub(crate) mod clusters;
+pub(crate) mod groups;
+pub(crate) mod login;
+pub(crate) mod nodes;
+pub(crate) mod overview;
+pub(crate) mod record;
+pub(crate) mod records;
+mod settings;
+pub(crate) mod topic;
+pub(crate) mod topics;
+pub(crate) mod transactions;
+
+use terminal::output::Value;
+
+/// A field of an item as text; empty if it has none.
+fn text(item: &Value, key: &str) -> String {
+    item.at(key).map(Value::plain).unwrap_or_default()
+}
+
+/// A field of an item that is a list.
+fn list<'a>(item: &'a Value, key: &str) -> &'a [Value] {
+    item.at(key).map_or(&[], Value::items)
+}

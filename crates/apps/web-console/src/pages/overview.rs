@@ -1,0 +1,141 @@
+//! The first page of a cluster: what is wrong now, throughput, lag and latency. It asks the cluster nothing itself.
+
+use commands::checks::{Finding, State};
+use maud::html;
+use terminal::failure::Failure;
+use terminal::output::{Column, Value, column, words};
+
+use super::{groups, topics};
+use crate::html::parts::{self, bytes_per_second, measured, milliseconds, rounded};
+use crate::html::{Named, Page, Place, Table, chart};
+use crate::visit::Visit;
+use crate::watch::{Figures, Measure, NodeFigures, Sample, Subject};
+
+/// The rows of the short lists.
+const TOP: usize = 8;
+
+const FACTS: &[Column] = &[
+    column("brokers", "brokers"),
+    column("topics", "topics"),
+    column("partitions", "partitions"),
+    column("groups", "groups"),
+    column("size", "bytes"),
+    column("cluster id", "id"),
+];
+
+const BUSIEST: &[Column] = &[
+    column("topic", "name"),
+    column("records/s", "records_per_second"),
+    column("written", "bytes_per_second"),
+    column("size", "bytes"),
+    column("lag", "lag"),
+];
+
+const OF_NODE: &[Column] = &[
+    column("processor", "processor_percent"),
+    column("memory", "memory_bytes"),
+    column("connections", "connections"),
+    column("requests per second", "requests_per_second"),
+    column("received", "received_bytes_per_second"),
+    column("sent", "sent_bytes_per_second"),
+    column("produce, 99th percentile", "produce_p99_ms"),
+];
+
+pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
+    let mut page = Page::new(Place::Overview, "Overview").live();
+    let sample = visit.sample()?;
+    match &sample.figures {
+        Ok(_) => findings(&mut page, &sample),
+        Err(failure) => page.failure(failure),
+    }
+    let flow = sample.figures.as_ref().map(|figures| figures.flow).unwrap_or_default();
+    let charts = [
+        (Measure::Records, "Records per second", flow.records),
+        (Measure::Bytes, "Written", flow.bytes),
+        (Measure::Lag, "Lag of all groups", flow.lag.map(|lag| lag as f64)),
+        (Measure::Latency, "Time of a request from here", sample.latency_ms),
+    ];
+    chart::add(&mut page, visit, &Subject::Cluster, &charts);
+    if let Ok(figures) = &sample.figures {
+        page.facts(visit, "cluster", FACTS, &summary(&sample)?);
+        lists(&mut page, visit, figures);
+    }
+    if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node) {
+        page.heading(&format!("Node {id}, in which this console runs"));
+        page.facts(visit, "node", OF_NODE, &of_node(node));
+    }
+    Ok(page)
+}
+
+/// A cluster in a few numbers.
+pub(super) fn summary(sample: &Sample) -> Result<Value, Failure> {
+    let figures = sample.figures.as_ref().map_err(Failure::clone)?;
+    let state = sample.findings.as_ref().map(|all| match all.iter().map(|finding| finding.state).max() {
+        Some(worst @ (State::Problem | State::Warning)) => worst.name(),
+        _ => "healthy",
+    });
+    let running = figures.nodes.values().filter(|(state, _)| *state == "in service").count();
+    let own = || figures.topics.iter().filter(|(name, _)| !Figures::is_internal(name));
+    Ok(Value::object([
+        ("id", figures.cluster_id.as_str().into()),
+        ("state", state.into()),
+        ("brokers", Value::from(running).in_words(format!("{running} of {}", figures.nodes.len()))),
+        ("topics", own().count().into()),
+        ("partitions", own().map(|(_, topic)| topic.partitions).sum::<usize>().into()),
+        ("groups", figures.group_count.into()),
+        ("records_per_second", measured(figures.flow.records, rounded)),
+        ("lag", figures.flow.lag.into()),
+        ("bytes", figures.flow.size.map(Value::bytes).into()),
+    ]))
+}
+
+fn findings(page: &mut Page, sample: &Sample) {
+    let mut wrong: Vec<&Finding> = sample.findings.iter().flat_map(|all| all.iter()).collect();
+    wrong.retain(|finding| finding.state >= State::Warning);
+    wrong.sort_by_key(|finding| std::cmp::Reverse(finding.state));
+    let age =
+        words::duration_ms(i64::try_from(sample.begun_at.elapsed().as_secs().max(1)).unwrap_or(0) * 1000);
+    page.html(html! {
+        @if sample.findings.is_none() {
+            p.empty { "The cluster is being checked." }
+        } @else if wrong.is_empty() {
+            p.finding.good { strong { "Nothing is wrong." } " Brokers, partitions, disks and groups were checked " (age) " ago." }
+        } @else {
+            h2 { "What is wrong " small.quiet { (age) " ago" } }
+            @for finding in &wrong { (parts::finding(finding)) }
+        }
+    });
+    page.data(
+        "findings",
+        sample.findings.as_ref().map(|_| Value::list(wrong.iter().map(|finding| finding.item()))),
+    );
+}
+
+fn lists(page: &mut Page, visit: &Visit, figures: &Figures) {
+    let mut busiest: Vec<_> = figures.topics.iter().filter(|(name, _)| !Figures::is_internal(name)).collect();
+    // Positive numbers have the order of their bits.
+    busiest.sort_by_key(|(_, it)| std::cmp::Reverse((it.flow.records.map(f64::to_bits), it.flow.size)));
+    let busiest: Vec<_> = busiest.iter().take(TOP).map(|(name, topic)| topics::item(name, topic)).collect();
+    page.heading("Busiest topics");
+    page.table(visit, &Table::new("topics", Named::Topic, "There are no topics.").of(BUSIEST, &busiest));
+    let mut lagging: Vec<_> = figures.groups.iter().filter(|(_, group)| group.flow.lag > Some(0)).collect();
+    lagging.sort_by_key(|(_, group)| std::cmp::Reverse(group.flow.lag));
+    let lagging: Vec<_> = lagging.iter().take(TOP).map(|(name, group)| groups::item(name, group)).collect();
+    page.heading("Groups furthest behind");
+    page.table(
+        visit,
+        &Table::new("groups", Named::Group, "No group is behind.").of(groups::COLUMNS, &lagging),
+    );
+}
+
+fn of_node(node: NodeFigures) -> Value {
+    Value::object([
+        ("processor_percent", measured(node.processor, |percent| format!("{} %", rounded(percent)))),
+        ("memory_bytes", node.memory.map(|bytes| Value::bytes(bytes as i64)).into()),
+        ("connections", measured(node.connections, rounded)),
+        ("requests_per_second", measured(node.requests, rounded)),
+        ("received_bytes_per_second", measured(node.received, bytes_per_second)),
+        ("sent_bytes_per_second", measured(node.sent, bytes_per_second)),
+        ("produce_p99_ms", measured(node.produce_ms, milliseconds)),
+    ])
+}

@@ -1,0 +1,103 @@
+//! One record.
+
+use std::ops::ControlFlow;
+
+use client::consumer::IsolationLevel;
+use maud::html;
+use terminal::failure::Failure;
+use terminal::output::{Column, Value, column};
+use web::site::{Response, StatusCode};
+
+use crate::html::{Page, Place, parts, record};
+use crate::query::Query;
+use crate::records::{Event, Found, Reader};
+use crate::response;
+use crate::visit::{Visit, topic_path};
+
+/// A page shows at most so many bytes of a value.
+const SHOWN_MAX: usize = 1 << 20;
+
+const FACTS: &[Column] = &[
+    column("topic", "topic"),
+    column("partition", "partition"),
+    column("offset", "offset"),
+    column("time", "time"),
+    column("size of the value", "bytes"),
+];
+
+pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
+    let (topic, found) =
+        (visit.topic()?, read(visit, Reader::of_log(visit, IsolationLevel::ReadUncommitted)?, SHOWN_MAX)?);
+    let (partition, offset, records) = (found.partition, found.offset, topic_path(topic) + "/records");
+    let mut page = Page::new(Place::Topics, format!("Record {offset} of {topic}-{partition}"));
+    page.trail.push(visit.link(topic, &records));
+    let around = |order| format!("{records}?partition={partition}&offset={offset}&order={order}");
+    page.actions.extend([
+        visit.link("Earlier records", around("newest")),
+        visit.link("Later records", around("oldest")),
+    ]);
+    let again = Query::of("topic", topic).with("again", format!("{partition}.{offset}"));
+    page.actions.extend(visit.change("Send again", "send", &again));
+    let tombstone = visit.change("Delete its key", "send", &again.with("tombstone", "on"));
+    page.actions.extend(tombstone.filter(|_| found.key.is_some()));
+    let facts = Value::object([
+        ("topic", topic.into()),
+        ("partition", partition.into()),
+        ("offset", offset.into()),
+        ("time", Value::time_ms(found.timestamp)),
+        ("bytes", found.value.as_ref().map(|value| Value::bytes(value.length)).into()),
+    ]);
+    page.html(parts::facts(Some(visit), FACTS, &facts));
+    page.html(content(&found));
+    if found.value.is_some() {
+        page.html(html! { p { a href=(visit.href(format!("{records}/{partition}/{offset}/value"))) { "Save the bytes of the value" } } });
+    }
+    page.data("record", found.item());
+    Ok(page)
+}
+
+/// Key, headers and value.
+pub(super) fn content(found: &Found) -> maud::Markup {
+    html! {
+        h2 { "Key" } (record::whole(found.key.as_ref()))
+        @if found.header_count > 0 { h2 { "Headers" } (record::headers(found)) }
+        h2 { "Value" } (record::whole(found.value.as_ref()))
+    }
+}
+
+pub(crate) fn value(visit: &Visit) -> Result<Response, Failure> {
+    let found = unchanged(visit)?;
+    let name = format!("{}-{}-{}.bin", visit.topic()?, found.partition, found.offset);
+    let bytes = found.value.map(|value| value.bytes).unwrap_or_default();
+    Ok(response::download(response::whole(StatusCode::OK, "application/octet-stream", bytes), &name))
+}
+
+/// The record in the path, whole and not decoded.
+pub(super) fn unchanged(visit: &Visit) -> Result<Found, Failure> {
+    read(visit, Reader::of_log(visit, IsolationLevel::ReadUncommitted)?.undecoded(), usize::MAX)
+}
+
+fn read(visit: &Visit, mut reader: Reader<'_>, max: usize) -> Result<Found, Failure> {
+    let partition = visit.parts.number("partition")?.unwrap_or(0);
+    let offset = visit.parts.number("offset")?.unwrap_or(0);
+    let missing = |reason| Failure::not_found("partition", format!("partition {partition} {reason}"));
+    reader.online.retain(|index| *index == partition);
+    let range = match reader.ranges()?.remove(&partition) {
+        None if reader.offline.contains(&partition) => return Err(missing("has no leader".to_owned())),
+        None => return Err(missing("does not exist".to_owned())),
+        Some(range) if offset < range.start => {
+            return Err(missing(format!("has deleted its records before {}", range.start)));
+        }
+        Some(range) if offset >= range.end => return Err(missing(format!("ends at offset {}", range.end))),
+        Some(_) => offset..offset + 1,
+    };
+    let mut found = None;
+    let _ = reader.read(&[(partition, range)].into(), &mut |event| {
+        if let Event::Record(_, record) = event {
+            found = Some(Found::of(partition, record, max));
+        }
+        Ok(ControlFlow::Continue(()))
+    })?;
+    found
+        .ok_or_else(|| missing(format!("has no record at {offset}: it was compacted, or ends a transaction")))
+}

@@ -1,0 +1,140 @@
+//! A topic: its partitions, settings and producers, and the frame of all its pages.
+
+use terminal::failure::Failure;
+use terminal::output::{Column, Value, column};
+
+use super::{list, settings, text};
+use crate::command::{Command, Ran};
+use crate::html::{Named, Page, Place, Table, chart};
+use crate::query::Query;
+use crate::visit::{Visit, topic_path};
+use crate::watch::{Measure, Subject};
+
+const FACTS: &[Column] = &[
+    column("records", "records"),
+    column("size", "bytes"),
+    column("partitions", "partition_count"),
+    column("replicas", "replication_factor"),
+    column("id", "id"),
+];
+
+const PARTITIONS: &[Column] = &[
+    column("partition", "partition"),
+    column("state", "state"),
+    column("leader", "leader"),
+    column("replicas", "replicas"),
+    column("in sync", "in_sync_replicas"),
+    column("records", "records"),
+];
+
+const GROUPS: &[Column] = &[column("group", "name"), column("state", "state"), column("lag", "lag")];
+
+/// A page of the visit's topic, without content.
+pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
+    let topic = visit.topic()?;
+    let mut page = Page::new(Place::Topics, topic);
+    let tabs = [
+        ("Overview", ""),
+        ("Records", "/records"),
+        ("Settings", "/settings"),
+        ("Producers", "/producers"),
+        ("Access", "/access"),
+        ("Analysis", "/analysis"),
+    ];
+    page.tabs = tabs.map(|(text, path)| visit.link(text, topic_path(topic) + path)).into();
+    let (own, like) = (Query::of("topic", topic), Query::of("like", topic));
+    page.actions.extend(visit.change("Send a record", "send", &own));
+    let changes = [
+        ("Add partitions", "add-partitions", &own),
+        ("Change the number of replicas", "change-replicas", &own),
+        ("Create a topic like this one", "create-topic", &like),
+        ("Delete all records", "empty-topic", &own),
+        ("Delete and create again", "recreate-topic", &like.clone().with("topic", topic)),
+        ("Delete the topic", "delete-topic", &own),
+    ];
+    page.more_actions
+        .extend(changes.into_iter().filter_map(|(text, name, given)| visit.change(text, name, given)));
+    Ok(page)
+}
+
+pub(crate) fn partitions(visit: &Visit) -> Result<Page, Failure> {
+    let (mut page, topic) = (page(visit)?.live(), visit.topic()?);
+    let described = describe(visit, topic)?;
+    let Some(item @ Value::Object(fields)) = described.items().first() else { return Ok(page) };
+    let figures = visit.sample()?.figures.clone().unwrap_or_default();
+    let flow = figures.topics.get(topic).map(|topic| topic.flow).unwrap_or_default();
+    let partitions = list(item, "partitions");
+    let more = [("bytes", flow.size.map(Value::bytes).into()), ("partition_count", partitions.len().into())];
+    let fields =
+        fields.iter().cloned().chain(more.map(|(name, value): (&str, Value)| (name.to_owned(), value)));
+    page.facts(visit, "topic", FACTS, &Value::Object(fields.collect()));
+    let charts = [
+        (Measure::Records, "Records per second", flow.records),
+        (Measure::Bytes, "Written", flow.bytes),
+        (Measure::Lag, "Lag of the slowest group", flow.lag.map(|lag| lag as f64)),
+    ];
+    chart::add(&mut page, visit, &Subject::Topic(topic.to_owned()), &charts);
+    let groups = figures.groups.iter().filter_map(|(name, group)| {
+        let (_, lag) = group.topics.iter().find(|(read, _)| **read == *topic)?;
+        Some(Value::object([
+            ("name", name.as_str().into()),
+            ("state", group.state.as_str().into()),
+            ("lag", (*lag).into()),
+        ]))
+    });
+    page.heading("Groups");
+    let groups: Vec<_> = groups.collect();
+    page.table(
+        visit,
+        &Table::new("groups", Named::Group, "No group has offsets in this topic.").of(GROUPS, &groups),
+    );
+    let actions = |row: &Value| {
+        let (index, path) = (text(row, "partition"), topic_path(topic));
+        let records = visit.link("Records", format!("{path}/records?partition={index}"));
+        let why = visit.link("Why", format!("{path}/partitions/{index}"));
+        let given = Query::of("topic", topic).with("partition", index);
+        [records, why]
+            .into_iter()
+            .chain(visit.change("Delete old records", "delete-records", &given))
+            .collect()
+    };
+    page.heading("Partitions");
+    page.table(
+        visit,
+        &Table::new("partitions", Named::Nothing, "").of(PARTITIONS, partitions).with(&actions),
+    );
+    Ok(page)
+}
+
+pub(super) fn describe(visit: &Visit, topic: &str) -> Result<Ran, Failure> {
+    visit.run(&Command::new("topic describe").argument(topic)).found()
+}
+
+pub(crate) fn why(visit: &Visit) -> Result<Page, Failure> {
+    let topic = visit.topic()?;
+    let name = format!("{topic}-{}", visit.parts.number::<i32>("partition")?.unwrap_or(0));
+    let mut page = Page::new(Place::Topics, format!("What {name} waits for")).live();
+    page.trail.push(visit.link(topic, topic_path(topic)));
+    page.why(&visit.run(&Command::new("why partition").argument(name)));
+    Ok(page)
+}
+
+pub(crate) fn settings(visit: &Visit) -> Result<Page, Failure> {
+    let mut page = page(visit)?;
+    settings::add(&mut page, visit, "topic", visit.topic()?);
+    Ok(page)
+}
+
+pub(crate) fn producers(visit: &Visit) -> Result<Page, Failure> {
+    let (mut page, topic) = (page(visit)?, visit.topic()?);
+    let described = visit.wait(visit.admin().describe_topics(&[topic.to_owned()]))?;
+    let partitions = described.into_values().next().transpose()?.map(|it| it.partitions).unwrap_or_default();
+    let names = partitions.iter().map(|partition| format!("{topic}-{}", partition.index.0));
+    let ran = visit.run(&Command::new("partition producers").arguments(names));
+    page.ran(
+        visit,
+        &ran,
+        Table::new("producers", Named::Partition, "No idempotent producer has written here lately."),
+    );
+    Ok(page)
+}

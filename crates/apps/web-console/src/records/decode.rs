@@ -1,0 +1,94 @@
+//! The records of Kafka's own topics as JSON: those of the coordinators, and those of MirrorMaker 2 (KIP-382).
+
+use kafka_commands::internal_records::{Coordinator, Json};
+
+/// How the records of a topic are written.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Decoder {
+    Coordinator(Coordinator),
+    /// The fields of the key, and those of the value.
+    Fields(Fields, Fields),
+}
+
+/// Names, each with the bytes of its number, or with [`STRING`].
+type Fields = &'static [(&'static str, usize)];
+
+const STRING: usize = 0;
+
+const HEARTBEAT: Decoder = Decoder::Fields(
+    &[("sourceClusterAlias", STRING), ("targetClusterAlias", STRING)],
+    &[("version", 2), ("timestamp", 8)],
+);
+
+const CHECKPOINT: Decoder = Decoder::Fields(
+    &[("group", STRING), ("topic", STRING), ("partition", 4)],
+    &[("version", 2), ("upstreamOffset", 8), ("offset", 8), ("metadata", STRING)],
+);
+
+const OFFSET_SYNC: Decoder =
+    Decoder::Fields(&[("topic", STRING), ("partition", 4)], &[("upstreamOffset", 8), ("offset", 8)]);
+
+impl Decoder {
+    pub(super) fn of(topic: &str) -> Option<Self> {
+        match topic {
+            "__consumer_offsets" => Some(Self::Coordinator(Coordinator::Group)),
+            "__transaction_state" => Some(Self::Coordinator(Coordinator::Transaction)),
+            _ if topic == "heartbeats" || topic.ends_with(".heartbeats") => Some(HEARTBEAT),
+            _ if topic.ends_with(".checkpoints.internal") => Some(CHECKPOINT),
+            _ if topic.starts_with("mm2-offset-syncs.") && topic.ends_with(".internal") => Some(OFFSET_SYNC),
+            _ => None,
+        }
+    }
+
+    /// Key and value; `None` for a record in another form.
+    pub(super) fn decode(self, key: &[u8], value: Option<&[u8]>) -> Option<(String, Option<String>)> {
+        match self {
+            Self::Coordinator(coordinator) => {
+                let mut record = coordinator.decode(key, value).ok()?;
+                record.decode_members();
+                let key = format!(r#"{{"type":{},"data":{}}}"#, record.record_type, Json(&record.key));
+                let value = |(version, data)| format!(r#"{{"version":{version},"data":{}}}"#, Json(&data));
+                Some((key, record.value.map(value)))
+            }
+            Self::Fields(of_key, of_value) => {
+                let value = value.map_or(Some(None), |value| object(of_value, value).map(Some))?;
+                Some((object(of_key, key)?, value))
+            }
+        }
+    }
+}
+
+/// `None` unless the bytes are exactly these fields.
+fn object(fields: Fields, mut bytes: &[u8]) -> Option<String> {
+    let number = |bytes: &[u8]| {
+        let sign = bytes.first().map_or(0, |first| i64::from(first.cast_signed() >> 7));
+        bytes.iter().fold(sign, |number, byte| number << 8 | i64::from(*byte))
+    };
+    let mut written = Vec::new();
+    for (name, length) in fields {
+        let value = match *length {
+            STRING => {
+                let length = usize::try_from(number(bytes.split_off(..2)?)).ok()?;
+                serde_json::Value::from(str::from_utf8(bytes.split_off(..length)?).ok()?)
+            }
+            length => number(bytes.split_off(..length)?).into(),
+        };
+        written.push(format!("\"{name}\":{value}"));
+    }
+    bytes.is_empty().then(|| format!("{{{}}}", written.join(",")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_records_in_the_form_of_mirror_maker_are_decoded() {
+        let decoder = Decoder::of("mm2-offset-syncs.west.internal").expect("a topic of MirrorMaker");
+        let value = [300_i64.to_be_bytes(), (-1_i64).to_be_bytes()].concat();
+        let (key, value) = decoder.decode(b"\0\x01\"\0\0\0\x02", Some(&value)).expect("an offset sync");
+        assert_eq!(key, r#"{"topic":"\"","partition":2}"#);
+        assert_eq!(value.as_deref(), Some(r#"{"upstreamOffset":300,"offset":-1}"#));
+        assert_eq!(HEARTBEAT.decode(b"pump-7", Some(b"alive")), None);
+    }
+}

@@ -1,0 +1,112 @@
+//! What is kept of a record.
+
+use record::RecordView;
+use terminal::output::Value;
+use types::base64;
+
+/// A record, or its beginning.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Found {
+    pub(crate) partition: i32,
+    pub(crate) offset: i64,
+    /// Milliseconds since 1970; −1 if there is none.
+    pub(crate) timestamp: i64,
+    pub(crate) key: Option<Part>,
+    pub(crate) value: Option<Part>,
+    pub(crate) headers: Vec<(Part, Option<Part>)>,
+    /// The number of all its headers.
+    pub(crate) header_count: usize,
+}
+
+/// The beginning of a key or value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Part {
+    pub(crate) bytes: Vec<u8>,
+    /// Of the whole.
+    pub(crate) length: usize,
+}
+
+impl Found {
+    /// What a list keeps of a value, in bytes.
+    pub(crate) const IN_LIST: usize = 4096;
+
+    /// Keeps `max` bytes of the value, a quarter of this of the key, and about as much of all headers.
+    pub(crate) fn of(partition: i32, record: &RecordView<'_>, max: usize) -> Self {
+        let mut room = max / 4;
+        let headers = record.headers.iter().map_while(|header| {
+            let kept = (Part::of(header.key, room), header.value.map(|value| Part::of(value, room)));
+            let size = size_of_val(&kept) + header.key.len() + header.value.map_or(0, <[u8]>::len);
+            let has_room = room > 0;
+            room = room.saturating_sub(size);
+            has_room.then_some(kept)
+        });
+        Self {
+            partition,
+            offset: record.offset.0,
+            timestamp: record.timestamp,
+            key: record.key.map(|key| Part::of(key, max / 4)),
+            value: record.value.map(|value| Part::of(value, max)),
+            headers: headers.collect(),
+            header_count: record.headers.len(),
+        }
+    }
+
+    /// Whether nothing of it was left out.
+    pub(crate) fn is_whole(&self) -> bool {
+        let of_headers = self.headers.iter().flat_map(|(name, value)| [name].into_iter().chain(value));
+        let mut parts = self.key.iter().chain(&self.value).chain(of_headers);
+        self.headers.len() == self.header_count && parts.all(|part| part.bytes.len() == part.length)
+    }
+
+    /// For programs, with the fields of `milena consume --json`.
+    pub(crate) fn item(&self) -> Value {
+        let place =
+            [("partition", self.partition.into()), ("offset", self.offset), ("timestamp", self.timestamp)];
+        let mut fields: Vec<_> =
+            place.into_iter().map(|(name, number)| (name.to_owned(), number.into())).collect();
+        fields.extend(field("key", self.key.as_ref()));
+        fields.extend(field("value", self.value.as_ref()));
+        fields.push(("headers".to_owned(), self.header_items()));
+        fields.push(("is_whole".to_owned(), self.is_whole().into()));
+        Value::Object(fields)
+    }
+
+    pub(crate) fn header_items(&self) -> Value {
+        Value::list(self.headers.iter().map(|(name, value)| {
+            let name = ("key".to_owned(), String::from_utf8_lossy(&name.bytes).as_ref().into());
+            Value::Object([name].into_iter().chain(field("value", value.as_ref())).collect())
+        }))
+    }
+}
+
+/// The text in `name`, or other bytes in `name_base64`.
+fn field(name: &str, part: Option<&Part>) -> Vec<(String, Value)> {
+    let text = part.and_then(Part::utf8);
+    let bytes = part.filter(|_| text.is_none()).map(|part| base64::encode(&part.bytes).into());
+    [(name.to_owned(), text.into())]
+        .into_iter()
+        .chain(bytes.map(|it| (format!("{name}_base64"), it)))
+        .collect()
+}
+
+impl Part {
+    pub(crate) fn of(bytes: &[u8], max: usize) -> Self {
+        Self { bytes: bytes[..bytes.len().min(max)].to_vec(), length: bytes.len() }
+    }
+
+    /// `None` for what people cannot read as text.
+    pub(crate) fn text(&self) -> Option<&str> {
+        self.utf8()
+            .filter(|text| !text.contains(|letter: char| letter.is_control() && !"\t\n\r".contains(letter)))
+    }
+
+    fn utf8(&self) -> Option<&str> {
+        match str::from_utf8(&self.bytes) {
+            // It was cut within a character.
+            Err(error) if error.error_len().is_none() && self.bytes.len() < self.length => {
+                str::from_utf8(&self.bytes[..error.valid_up_to()]).ok()
+            }
+            text => text.ok(),
+        }
+    }
+}

@@ -1,0 +1,36 @@
+//! Reading, searching and decoding records. No group is joined, and no offset committed.
+//!
+//! | file | content |
+//! |---|---|
+//! | `reader` | reads ranges of offsets from the partitions of a topic |
+//! | `decode` | the records of Kafka's own topics as JSON |
+//! | `filter` | which records are wanted |
+//! | `found` | what is kept of a record |
+//! | `search` | which ranges are read next, and which records make a page; without IO |
+//! | `wanted` | the parameters of a search, and its run |
+//! | `analysis` | sizes, nulls and distinct keys |
+
+mod analysis;
+mod decode;
+mod filter;
+mod found;
+mod reader;
+mod search;
+mod wanted;
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+pub(crate) use analysis::Analysis;
+pub(crate) use found::{Found, Part};
+pub(crate) use reader::{Event, Reader};
+pub(crate) use search::{Order, Search};
+pub(crate) use wanted::Wanted;
+
+/// Offsets by partition.
+pub(crate) type Ranges = BTreeMap<i32, Range<i64>>;
+
+/// The number of offsets.
+pub(crate) fn length(ranges: &Ranges) -> u64 {
+    ranges.values().map(|range| range.end.saturating_sub(range.start).max(0).unsigned_abs()).sum()
+}

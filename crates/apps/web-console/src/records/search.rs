@@ -1,0 +1,224 @@
+//! Which ranges are read next, and which records make a page; without IO.
+//!
+//! Each partition is read in windows that grow, from its beginning or from its end. The records of all partitions are merged by
+//! time, but those of one partition always keep the order of their offsets. So a partition is left as soon as one of its
+//! records does not fit on the page, and the next page begins with that record: none is missed or repeated.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
+
+use super::reader::PARTITIONS_MAX;
+use super::{Found, Ranges, length};
+
+/// A window with fewer bytes is followed by a wider one.
+const WINDOW_BYTES: u64 = 16 << 20;
+
+/// Which records come first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Order {
+    Oldest,
+    Newest,
+}
+
+/// The search for one page.
+#[derive(Debug)]
+pub(crate) struct Search {
+    order: Order,
+    limit: usize,
+    lanes: BTreeMap<i32, Lane>,
+    /// The page so far, by rank, partition and place in the partition.
+    best: BTreeMap<(i64, i32, i64), Found>,
+    /// The number of offsets at the beginning.
+    offsets: u64,
+    /// The records that were read, and the bytes of their keys and values.
+    pub(crate) read: (u64, u64),
+}
+
+#[derive(Debug)]
+struct Lane {
+    /// What is neither on the page nor known to be unwanted.
+    left: Range<i64>,
+    /// Whether the record with which `left` begins, in the order of the search, is wanted and did not fit.
+    is_closed: bool,
+    width: i64,
+    /// The rank of its last wanted record. It never falls, even if times do.
+    rank: i64,
+    /// The best wanted records of its window, by offset. One more than a page closes the lane, so more are not needed.
+    wanted: VecDeque<Found>,
+    window_bytes: u64,
+}
+
+impl Search {
+    pub(crate) fn new(ranges: Ranges, order: Order, limit: usize) -> Self {
+        let (offsets, width) = (length(&ranges), limit as i64 + 1);
+        let lane = |left| Lane {
+            left,
+            is_closed: false,
+            width,
+            rank: i64::MIN,
+            wanted: VecDeque::new(),
+            window_bytes: 0,
+        };
+        let lanes = ranges.into_iter().map(|(partition, range)| (partition, lane(range))).collect();
+        Self { order, limit, lanes, best: BTreeMap::new(), offsets, read: (0, 0) }
+    }
+
+    /// What has to be read next, that of the partitions which are least advanced; nothing if the page is complete.
+    pub(super) fn windows(&self) -> Ranges {
+        let mut open: Vec<_> = self.lanes.iter().filter(|(_, lane)| lane.is_open()).collect();
+        open.sort_by_key(|(_, lane)| lane.width);
+        open.iter()
+            .take(PARTITIONS_MAX)
+            .map(|(partition, lane)| (**partition, lane.window(self.order)))
+            .collect()
+    }
+
+    /// Takes the next record of a window, with this many bytes; `wanted` is called if it is needed.
+    pub(super) fn take(&mut self, partition: i32, bytes: usize, wanted: Option<&dyn Fn() -> Found>) {
+        self.read = (self.read.0 + 1, self.read.1 + bytes as u64);
+        let Some(lane) = self.lanes.get_mut(&partition) else { return };
+        lane.window_bytes += bytes as u64;
+        let Some(wanted) = wanted else { return };
+        if lane.wanted.len() > self.limit && self.order == Order::Newest {
+            lane.wanted.pop_front();
+        }
+        if lane.wanted.len() <= self.limit {
+            lane.wanted.push_back(wanted());
+        }
+    }
+
+    /// The window of this partition is read.
+    pub(super) fn finish(&mut self, partition: i32) {
+        let Some(lane) = self.lanes.get_mut(&partition) else { return };
+        let mut wanted = Vec::from(std::mem::take(&mut lane.wanted));
+        if lane.is_closed {
+            return;
+        }
+        let window = lane.window(self.order);
+        match self.order {
+            Order::Oldest => lane.left.start = window.end,
+            Order::Newest => {
+                lane.left.end = window.start;
+                wanted.reverse();
+            }
+        }
+        let factor = if std::mem::take(&mut lane.window_bytes) < WINDOW_BYTES { 4 } else { 1 };
+        lane.width = lane.width.saturating_mul(factor);
+        wanted.into_iter().for_each(|found| self.offer(found));
+    }
+
+    fn offer(&mut self, found: Found) {
+        let Some(lane) = self.lanes.get_mut(&found.partition).filter(|lane| !lane.is_closed) else { return };
+        let sign = if self.order == Order::Oldest { 1 } else { -1 };
+        lane.rank = lane.rank.max(found.timestamp.saturating_mul(sign));
+        self.best.insert((lane.rank, found.partition, found.offset * sign), found);
+        if self.best.len() > self.limit
+            && let Some((_, last)) = self.best.pop_last()
+            && let Some(lane) = self.lanes.get_mut(&last.partition)
+        {
+            lane.is_closed = true;
+            match self.order {
+                Order::Oldest => lane.left.start = last.offset,
+                Order::Newest => lane.left.end = last.offset + 1,
+            }
+        }
+    }
+
+    /// The page so far.
+    pub(crate) fn found(&self) -> impl ExactSizeIterator<Item = &Found> {
+        self.best.values()
+    }
+
+    pub(crate) fn is_complete(&self) -> bool {
+        !self.lanes.values().any(Lane::is_open)
+    }
+
+    /// What is left for further pages.
+    pub(crate) fn rest(&self) -> Ranges {
+        let left = self.lanes.iter().map(|(partition, lane)| (*partition, lane.left.clone()));
+        left.filter(|(_, range)| !range.is_empty()).collect()
+    }
+
+    /// How much of the offsets is searched, from 0 to 1.
+    pub(crate) fn progress(&self) -> f64 {
+        1.0 - length(&self.rest()) as f64 / self.offsets.max(1) as f64
+    }
+}
+
+impl Lane {
+    fn is_open(&self) -> bool {
+        !self.is_closed && !self.left.is_empty()
+    }
+
+    fn window(&self, order: Order) -> Range<i64> {
+        let Range { start, end } = self.left;
+        match order {
+            Order::Oldest => start..end.min(start.saturating_add(self.width)),
+            Order::Newest => start.max(end.saturating_sub(self.width))..end,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// For each offset of each partition, the time of its record if it is wanted.
+    type Topic = Vec<Vec<Option<i64>>>;
+
+    /// All pages, each of which is stopped after so many windows.
+    fn pages(topic: &Topic, order: Order, limit: usize, windows_max: usize) -> Vec<Vec<Found>> {
+        let mut ranges: Ranges = (0..).zip(topic).map(|(index, log)| (index, 0..log.len() as i64)).collect();
+        let mut pages = Vec::new();
+        while !ranges.is_empty() {
+            let (mut search, mut windows_left) = (Search::new(ranges, order, limit), windows_max);
+            while !search.is_complete() && windows_left > 0 {
+                for (partition, window) in search.windows().into_iter().take(windows_left) {
+                    for offset in window {
+                        let time = topic[partition as usize][offset as usize];
+                        let found =
+                            || Found { partition, offset, timestamp: time.unwrap_or(0), ..Found::default() };
+                        search.take(partition, 1, time.map(|_| &found as &dyn Fn() -> Found));
+                    }
+                    search.finish(partition);
+                    windows_left -= 1;
+                }
+            }
+            pages.push(search.found().cloned().collect());
+            ranges = search.rest();
+        }
+        pages
+    }
+
+    proptest! {
+        #[test]
+        fn the_pages_have_each_wanted_record_once_in_the_order_of_its_partition(
+            topic in vec(vec(proptest::option::of(-5..50_i64), 0..40), 1..20),
+            order in prop_oneof![Just(Order::Oldest), Just(Order::Newest)],
+            limit in 1..12_usize,
+            windows_max in 1..60_usize,
+        ) {
+            let pages = pages(&topic, order, limit, windows_max);
+            prop_assert!(pages.iter().all(|page| page.len() <= limit));
+            for (partition, log) in (0..).zip(&topic) {
+                let mut expected: Vec<i64> = (0..).zip(log).filter_map(|(offset, time)| time.and(Some(offset))).collect();
+                if order == Order::Newest {
+                    expected.reverse();
+                }
+                let found = pages.iter().flatten().filter(|found| found.partition == partition);
+                prop_assert_eq!(found.map(|found| found.offset).collect::<Vec<_>>(), expected);
+            }
+        }
+
+        #[test]
+        fn times_that_rise_in_each_partition_are_sorted_over_all_pages(mut topic in vec(vec(0..500_i64, 0..40), 1..20)) {
+            topic.iter_mut().for_each(|log| log.sort_unstable());
+            let topic = topic.into_iter().map(|log| log.into_iter().map(Some).collect()).collect();
+            prop_assert!(pages(&topic, Order::Oldest, 7, usize::MAX).concat().is_sorted_by_key(|it| it.timestamp));
+            prop_assert!(pages(&topic, Order::Newest, 7, usize::MAX).concat().is_sorted_by_key(|it| -it.timestamp));
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! The parameters of a search, and its run.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use client::admin::OffsetSpec;
+use client::consumer::IsolationLevel;
+use terminal::failure::Failure;
+
+use super::filter::Filter;
+use super::{Event, Found, Order, Ranges, Reader, Search};
+use crate::query::{Query, number};
+
+const LIMIT: usize = 50;
+const LIMIT_MAX: usize = 200;
+
+/// What is searched, and where.
+#[derive(Debug)]
+pub(crate) struct Wanted {
+    pub(crate) filter: Filter,
+    pub(crate) order: Order,
+    pub(crate) limit: usize,
+    pub(crate) isolation_level: IsolationLevel,
+    /// None means all.
+    partitions: Vec<i32>,
+    offset: Option<i64>,
+    from: Option<i64>,
+    /// Where the page before has ended in each partition that has more.
+    pub(crate) next: Option<BTreeMap<i32, i64>>,
+}
+
+impl Wanted {
+    pub(crate) fn of(query: &Query) -> Result<Self, Failure> {
+        let (offset, from) = (query.number("offset")?, query.time("from")?);
+        let order = match query.get("order") {
+            Some("oldest") => Order::Oldest,
+            None if offset.is_some() || from.is_some() => Order::Oldest,
+            None | Some("newest") => Order::Newest,
+            Some(other) => {
+                return Err(Failure::unparsed(format!("order: expected newest or oldest, not {other:?}")));
+            }
+        };
+        let position = |text: &str| {
+            let (partition, offset) = text.split_once('.').unwrap_or((text, ""));
+            Ok((number("next", partition)?, number("next", offset)?))
+        };
+        let partitions = query.text("partition").split(',').filter(|it| !it.trim().is_empty());
+        Ok(Self {
+            filter: Filter::of(query)?,
+            order,
+            limit: query.number("limit")?.unwrap_or(LIMIT).clamp(1, LIMIT_MAX),
+            isolation_level: match query.has("committed") {
+                true => IsolationLevel::ReadCommitted,
+                false => IsolationLevel::ReadUncommitted,
+            },
+            partitions: partitions.map(|text| number("partition", text)).collect::<Result<_, _>>()?,
+            offset,
+            from,
+            next: query
+                .get("next")
+                .map(|it| it.split('_').map(position).collect::<Result<_, Failure>>())
+                .transpose()?,
+        })
+    }
+
+    /// The parameter `next` for these positions.
+    pub(crate) fn next_of(positions: impl Iterator<Item = (i32, i64)>) -> String {
+        positions.map(|(partition, offset)| format!("{partition}.{offset}")).collect::<Vec<_>>().join("_")
+    }
+
+    /// The parameter `next` for the page after that of a search; empty after the last one.
+    pub(crate) fn next_after(&self, search: &Search) -> String {
+        let position =
+            |range: std::ops::Range<i64>| if self.order == Order::Oldest { range.start } else { range.end };
+        Self::next_of(search.rest().into_iter().map(|(partition, range)| (partition, position(range))))
+    }
+
+    /// Limits the reader to the wanted partitions, and returns the offsets in which their wanted records can be. A record
+    /// before `until` may be anywhere, because timestamps need not rise.
+    pub(crate) fn ranges(&self, reader: &mut Reader<'_>) -> Result<Ranges, Failure> {
+        let is_missing = |index: &&i32| !reader.online.contains(index) && !reader.offline.contains(index);
+        if let Some(index) = self.partitions.iter().find(is_missing) {
+            return Err(Failure::not_found("partition", format!("the topic has no partition {index}")));
+        }
+        let is_wanted = |index: &i32| {
+            (self.partitions.is_empty() || self.partitions.contains(index))
+                && self.next.as_ref().is_none_or(|next| next.contains_key(index))
+        };
+        reader.online.retain(is_wanted);
+        reader.offline.retain(is_wanted);
+        let mut ranges = reader.ranges()?;
+        let at_time = self.from.map(|ms| reader.offsets(OffsetSpec::Timestamp(ms.max(0)))).transpose()?;
+        for (index, range) in &mut ranges {
+            if let Some(at_time) = &at_time {
+                range.start = range.start.max(at_time.get(index).copied().unwrap_or(range.end));
+            }
+            let next = self.next.as_ref().and_then(|next| next.get(index)).copied();
+            match self.order {
+                Order::Oldest => {
+                    range.start = next.into_iter().chain(self.offset).fold(range.start, i64::max)
+                }
+                Order::Newest => {
+                    let after = self.offset.map(|offset| offset.saturating_add(1));
+                    range.end = next.into_iter().chain(after).fold(range.end, i64::min);
+                }
+            }
+        }
+        Ok(ranges)
+    }
+
+    /// Searches until the page is complete, or until `goes_on` says no. It is asked four times a second.
+    pub(crate) fn run(
+        &self,
+        reader: &mut Reader<'_>,
+        search: &mut Search,
+        goes_on: &mut dyn FnMut(&Search) -> bool,
+    ) -> Result<(), Failure> {
+        while !search.is_complete() {
+            let flow = reader.read(&search.windows(), &mut |event| {
+                match event {
+                    Event::Record(partition, record) => {
+                        let bytes = record.key.into_iter().chain(record.value).map(<[u8]>::len).sum();
+                        let found: &dyn Fn() -> Found = &|| Found::of(partition, record, Found::IN_LIST);
+                        search.take(partition, bytes, self.filter.wants(partition, record)?.then_some(found));
+                    }
+                    Event::Finished(partition) => search.finish(partition),
+                    Event::Tick if goes_on(search) => {}
+                    Event::Tick => return Ok(ControlFlow::Break(())),
+                }
+                Ok(ControlFlow::Continue(()))
+            })?;
+            if flow.is_break() {
+                break;
+            }
+        }
+        Ok(())
+    }
+}

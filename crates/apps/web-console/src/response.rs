@@ -1,0 +1,89 @@
+//! Responses, with the headers that each of them has.
+
+use std::io;
+
+use terminal::failure::{Failure, FailureClass};
+use terminal::output::{Format, Report, Value, View};
+use web::site::header::{self, HeaderName, HeaderValue};
+use web::site::{Content, Response, Sink, StatusCode};
+
+const HEADERS: [(HeaderName, &str); 5] = [
+    (
+        header::CONTENT_SECURITY_POLICY,
+        "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'",
+    ),
+    (header::CACHE_CONTROL, "no-store"),
+    (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    // With no-referrer, browsers would send no origin with a form.
+    (header::REFERRER_POLICY, "same-origin"),
+    // nginx would hold streams back.
+    (HeaderName::from_static("x-accel-buffering"), "no"),
+];
+
+pub(crate) const TEXT: &str = "text/plain; charset=utf-8";
+pub(crate) const HTML: &str = "text/html; charset=utf-8";
+
+fn new(status: StatusCode, content_type: &'static str, content: Content) -> Response {
+    let mut response = Response::new(content);
+    *response.status_mut() = status;
+    for (name, value) in HEADERS.into_iter().chain([(header::CONTENT_TYPE, content_type)]) {
+        response.headers_mut().insert(name, HeaderValue::from_static(value));
+    }
+    response
+}
+
+pub(crate) fn whole(status: StatusCode, content_type: &'static str, body: impl Into<Vec<u8>>) -> Response {
+    new(status, content_type, Content::Whole(body.into().into()))
+}
+
+pub(crate) fn stream(
+    content_type: &'static str,
+    write: impl FnOnce(&Sink) -> io::Result<()> + Send + 'static,
+) -> Response {
+    new(StatusCode::OK, content_type, Content::Stream(Box::new(write)))
+}
+
+pub(crate) fn json(status: StatusCode, value: Value) -> Response {
+    whole(status, "application/json", json_text(value))
+}
+
+pub(crate) fn json_text(value: Value) -> String {
+    Report::one(value, View::Texts(Vec::new())).render(&Format::Json).expect("only a template can fail")
+}
+
+pub(crate) fn redirect(href: &str) -> Response {
+    with(whole(StatusCode::SEE_OTHER, TEXT, ""), header::LOCATION, href)
+}
+
+/// Adds a header. A value that cannot be one is left out.
+pub(crate) fn with(mut response: Response, name: HeaderName, value: &str) -> Response {
+    if let Ok(value) = HeaderValue::from_str(value) {
+        response.headers_mut().insert(name, value);
+    }
+    response
+}
+
+/// Makes browsers save the content.
+pub(crate) fn download(response: Response, file_name: &str) -> Response {
+    let name =
+        file_name.replace(|letter: char| !letter.is_ascii_alphanumeric() && !"._-".contains(letter), "_");
+    with(response, header::CONTENT_DISPOSITION, &format!("attachment; filename=\"{name}\""))
+}
+
+pub(crate) fn status_of(failure: &Failure) -> StatusCode {
+    match failure.class() {
+        FailureClass::Usage => StatusCode::BAD_REQUEST,
+        FailureClass::Denied => StatusCode::FORBIDDEN,
+        FailureClass::NotFound => StatusCode::NOT_FOUND,
+        FailureClass::Refused => StatusCode::CONFLICT,
+        FailureClass::Unsupported => StatusCode::NOT_IMPLEMENTED,
+        FailureClass::Unreachable => StatusCode::BAD_GATEWAY,
+        FailureClass::Unanswered => StatusCode::GATEWAY_TIMEOUT,
+        FailureClass::Failed | FailureClass::ReaderGone => StatusCode::INTERNAL_SERVER_ERROR,
+    }
+}
+
+/// Sends an event for `EventSource`. Its data is a JSON text, which has no line feed that could begin another event.
+pub(crate) fn event(sink: &Sink, name: &str, data: &str) -> io::Result<()> {
+    sink.send(format!("event: {name}\ndata: {}\n\n", serde_json::Value::from(data)))
+}

@@ -1,0 +1,114 @@
+//! Every address of a cluster, below `/clusters/NAME`. A new page needs a row here, and nothing else to be in the JSON API.
+
+use std::sync::LazyLock;
+
+use percent_encoding::percent_decode_str;
+use terminal::failure::Failure;
+use web::site::Response;
+
+use crate::html::Page;
+use crate::pages::{access, analysis, groups, nodes, overview, record, records, topic, topics, transactions};
+use crate::query::Query;
+use crate::visit::Visit;
+
+/// An address.
+pub(crate) struct Route {
+    pub(crate) path: &'static str,
+    /// What it shows.
+    pub(crate) summary: &'static str,
+    /// The names of its parameters, and what they mean.
+    pub(crate) parameters: &'static [(&'static str, &'static str)],
+    pub(crate) show: Show,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Show {
+    /// As HTML, and below `/api` as JSON.
+    Page(fn(&Visit) -> Result<Page, Failure>),
+    /// Content of this type.
+    Other(&'static str, fn(&Visit) -> Result<Response, Failure>),
+    /// The form, the preview and the execution of a change.
+    Change,
+}
+
+const fn page(
+    path: &'static str,
+    summary: &'static str,
+    parameters: &'static [(&'static str, &'static str)],
+    show: fn(&Visit) -> Result<Page, Failure>,
+) -> Route {
+    Route { path, summary, parameters, show: Show::Page(show) }
+}
+
+const FIND: (&str, &str) = ("find", "Only names that contain this text, in any case.");
+
+const SEARCH: &[(&str, &str)] = &[
+    ("text", "Key, value or a header contains this text, in any case."),
+    ("key", "The key is this text."),
+    ("header", "There is a header NAME, or NAME=VALUE."),
+    ("expression", "This expression in CEL is true."),
+    ("partition", "Only these partitions, separated by commas."),
+    ("offset", "Begin at this offset."),
+    ("from", "Not before this time, such as 2026-11-21T15:00:00Z."),
+    ("until", "Before this time."),
+    ("order", "newest or oldest first; the default is oldest with offset or from, and otherwise newest."),
+    ("committed", "With any value: leave out open and aborted transactions."),
+    ("limit", "The number of records on a page, from 1 to 200; the default is 50."),
+    ("next", "Where to continue: the field next of the page before."),
+];
+
+const MAY: &[(&str, &str)] = &[
+    ("user", "Ask whether this user may do something."),
+    ("operation", "What, such as read or write."),
+    ("resource", "With what: topic, group, transactional-id or cluster."),
+    ("name", "Its name."),
+    ("host", "The IP address of the client."),
+];
+
+const EVENTS: &str = "text/event-stream";
+
+#[rustfmt::skip]
+pub(crate) const ROUTES: &[Route] = &[
+    page("", "What is wrong now, throughput, lag and latency", &[], overview::show),
+    page("/topics", "The topics", &[FIND, ("internal", "With any value: also internal topics.")], topics::show),
+    page("/topics/{topic}", "The partitions of a topic, its groups and its history", &[], topic::partitions),
+    page("/topics/{topic}/records", "Records, or those that a search finds within a second", SEARCH, records::show),
+    page("/topics/{topic}/records/{partition}/{offset}", "One record", &[], record::show),
+    page("/topics/{topic}/partitions/{partition}", "What a partition waits for", &[], topic::why),
+    page("/topics/{topic}/settings", "The settings of a topic", &[FIND], topic::settings),
+    page("/topics/{topic}/producers", "The active producers of a topic", &[], topic::producers),
+    page("/topics/{topic}/access", "The ACLs for a topic", MAY, access::of_topic),
+    page("/topics/{topic}/analysis", "Sizes, nulls and distinct keys, as far as they are read within a second", &[], analysis::show),
+    page("/groups", "The groups with their lag", &[FIND], groups::list),
+    page("/group", "The offsets and members of a group, and what it waits for", &[("name", "The group.")], groups::describe),
+    page("/transactions", "Hanging transactions, and all transactional ids", &[FIND, ("silent", "How long the producer of a hanging one has been silent; the default is 15m.")], transactions::list),
+    page("/transaction", "A transactional id, and what it waits for", &[("name", "The transactional id.")], transactions::describe),
+    page("/nodes", "The brokers, the quorum and the features", &[], nodes::list),
+    page("/nodes/{node}", "The directories, settings and history of a broker", &[FIND], nodes::describe),
+    page("/acls", "All ACLs, and which of them decides a question", MAY, access::acls),
+    page("/users", "The users with SCRAM credentials", &[], access::users),
+    page("/quotas", "The quotas of users, clients and addresses", &[], access::quotas),
+    Route { path: "/topics/{topic}/records.jsonl", summary: "All records that a search finds, as milena consume --json prints them", parameters: SEARCH, show: Show::Other("application/jsonl", records::export_lines) },
+    Route { path: "/topics/{topic}/records.csv", summary: "All records that a search finds, as a table", parameters: SEARCH, show: Show::Other("text/csv", records::export_table) },
+    Route { path: "/topics/{topic}/records/{partition}/{offset}/value", summary: "The bytes of a value", parameters: &[], show: Show::Other("application/octet-stream", record::value) },
+    Route { path: "/topics/{topic}/events/search", summary: "The progress of a search, as parts of its page", parameters: SEARCH, show: Show::Other(EVENTS, records::progress) },
+    Route { path: "/topics/{topic}/events/tail", summary: "New records, as parts of a page", parameters: SEARCH, show: Show::Other(EVENTS, records::tail) },
+    Route { path: "/topics/{topic}/events/analysis", summary: "The progress of an analysis, as parts of its page", parameters: &[], show: Show::Other(EVENTS, analysis::progress) },
+    Route { path: "/change/{change}", summary: "A change", parameters: &[], show: Show::Change },
+];
+
+static ROUTER: LazyLock<matchit::Router<&Route>> = LazyLock::new(|| {
+    let mut router = matchit::Router::new();
+    for route in ROUTES {
+        router.insert(format!("/cluster{}", route.path), route).expect("each path has one route");
+    }
+    router
+});
+
+/// The route of a path, and the variable parts of the path.
+pub(crate) fn find(path: &str) -> Option<(&'static Route, Query)> {
+    let path = format!("/cluster{path}");
+    let found = ROUTER.at(&path).ok()?;
+    let with = |parts: Query, (name, part)| parts.with(name, percent_decode_str(part).decode_utf8_lossy());
+    Some((found.value, found.params.iter().fold(Query::default(), with)))
+}

@@ -1,0 +1,192 @@
+//! Two snapshots as sums and rates.
+
+use std::collections::BTreeMap;
+use std::ops::AddAssign;
+
+use commands::snapshot::{PartitionSnapshot, Snapshot};
+use types::measures::lag;
+use types::{Offset, TopicName, TopicPartition};
+
+/// The figures of a cluster. What is `None` is not known.
+#[derive(Debug, Default)]
+pub(crate) struct Figures {
+    pub(crate) cluster_id: String,
+    /// Of all topics that are not internal; the lag is the sum over all groups.
+    pub(crate) flow: Flow,
+    pub(crate) topics: BTreeMap<TopicName, TopicFigures>,
+    pub(crate) groups: BTreeMap<String, GroupFigures>,
+    /// The number of all groups, also of those that were not asked.
+    pub(crate) group_count: usize,
+    /// The state of each broker, the flow of the partitions that it leads, and the size of all its replicas.
+    pub(crate) nodes: BTreeMap<i32, (&'static str, Flow)>,
+}
+
+/// What passes through partitions.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) struct Flow {
+    /// Offsets per second.
+    pub(crate) records: Option<f64>,
+    /// The growth of logs in bytes per second.
+    pub(crate) bytes: Option<f64>,
+    /// In bytes, of one replica.
+    pub(crate) size: Option<i64>,
+    pub(crate) lag: Option<i64>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct TopicFigures {
+    pub(crate) partitions: usize,
+    pub(crate) replication_factor: usize,
+    pub(crate) under_replicated: usize,
+    pub(crate) offline: usize,
+    pub(crate) groups: usize,
+    /// Its lag is that of the group that is furthest behind.
+    pub(crate) flow: Flow,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct GroupFigures {
+    pub(crate) state: String,
+    /// Its records are those that it commits.
+    pub(crate) flow: Flow,
+    /// The lag in each topic.
+    pub(crate) topics: Vec<(TopicName, Option<i64>)>,
+}
+
+impl AddAssign for Flow {
+    /// Sums what is known.
+    fn add_assign(&mut self, other: Self) {
+        let rates = |one: Option<f64>, other| one.into_iter().chain(other).reduce(|a, b| a + b);
+        let counts = |one: Option<i64>, other| one.into_iter().chain(other).reduce(i64::saturating_add);
+        *self = Self {
+            records: rates(self.records, other.records),
+            bytes: rates(self.bytes, other.bytes),
+            size: counts(self.size, other.size),
+            lag: counts(self.lag, other.lag),
+        };
+    }
+}
+
+impl Figures {
+    /// Without `before`, there are no rates.
+    pub(super) fn of(before: Option<&Snapshot>, after: &Snapshot) -> Self {
+        let mut figures =
+            Self { cluster_id: after.cluster_id.clone(), group_count: after.group_count, ..Self::default() };
+        let seconds = before.map_or(0.0, |before| (after.taken_at - before.taken_at).as_secs_f64());
+        let before = before.filter(|_| seconds > 0.0);
+        figures.nodes = after.nodes.iter().map(|(id, node)| (*id, (node.state, Flow::default()))).collect();
+        for (name, partition) in &after.partitions {
+            let flow = flow(before.map(|before| before.partitions.get(name)), partition, seconds);
+            let topic = figures.topics.entry(name.topic.clone()).or_default();
+            let counts = partition.counts();
+            topic.partitions += 1;
+            topic.replication_factor = topic.replication_factor.max(counts.all.saturating_sub(counts.adding));
+            topic.under_replicated += usize::from(counts.is_under_replicated());
+            topic.offline += usize::from(counts.is_offline());
+            topic.flow += flow;
+            if let Some((_, of_node)) = partition.leader.and_then(|id| figures.nodes.get_mut(&id)) {
+                *of_node += flow;
+            }
+            if !Self::is_internal(&name.topic) {
+                figures.flow += flow;
+            }
+        }
+        for ((_, flow), node) in figures.nodes.values_mut().zip(after.nodes.values()) {
+            flow.size = node.bytes;
+        }
+        for (name, group) in &after.groups {
+            let earlier = before.and_then(|before| before.groups.get(name)).map(|group| &group.committed);
+            let mut of_topics: BTreeMap<&TopicName, Flow> = BTreeMap::new();
+            for (partition, committed) in &group.committed {
+                let Some(known) = after.partitions.get(partition) else { continue };
+                let lag = known.end.and_then(|end| lag(Offset(*committed), Offset(end)));
+                let records = earlier.map(|earlier| progress(earlier, partition, *committed) / seconds);
+                *of_topics.entry(&partition.topic).or_default() += Flow { records, lag, ..Flow::default() };
+            }
+            figures.add_group(name, &group.state, &of_topics);
+        }
+        figures
+    }
+
+    /// Whether brokers write the topic, and not applications.
+    pub(crate) fn is_internal(topic: &str) -> bool {
+        matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
+    }
+
+    fn add_group(&mut self, name: &str, state: &str, of_topics: &BTreeMap<&TopicName, Flow>) {
+        let mut group = GroupFigures { state: state.to_owned(), ..GroupFigures::default() };
+        for (name, flow) in of_topics {
+            group.flow += *flow;
+            group.topics.push(((*name).clone(), flow.lag));
+            if let Some(topic) = self.topics.get_mut(*name) {
+                topic.groups += 1;
+                topic.flow.lag = topic.flow.lag.max(flow.lag);
+            }
+        }
+        self.flow += Flow { lag: group.flow.lag, ..Flow::default() };
+        self.groups.insert(name.to_owned(), group);
+    }
+}
+
+/// The offsets that a group has committed since. Its first commit may be anywhere, and a reset may go back.
+fn progress(earlier: &BTreeMap<TopicPartition, i64>, partition: &TopicPartition, committed: i64) -> f64 {
+    earlier.get(partition).map_or(0, |earlier| committed.saturating_sub(*earlier).max(0)) as f64
+}
+
+/// `before` is `Some(None)` if the earlier snapshot lacks the partition: it may be new, or only have become visible.
+fn flow(before: Option<Option<&PartitionSnapshot>>, after: &PartitionSnapshot, seconds: f64) -> Flow {
+    let growth = |of: fn(&PartitionSnapshot) -> Option<i64>| Some(of(after)?.saturating_sub(of(before??)?));
+    // The offsets of a topic that is created again begin at 0.
+    let records = growth(|it| it.end).map(|records| records.max(0));
+    // While a segment is deleted, the size of a log does not tell what was written.
+    let bytes = growth(|it| it.bytes).filter(|bytes| *bytes >= 0);
+    let rate = |count: Option<i64>| count.map(|count| count as f64 / seconds);
+    Flow { records: rate(records), bytes: rate(bytes), size: after.bytes, lag: None }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use commands::snapshot::{GroupSnapshot, NodeSnapshot};
+    use tokio::time::Instant;
+
+    use super::*;
+
+    /// The end and the size of each partition of a topic, and the offset of one group in the first.
+    fn snapshot(taken_at: Instant, partitions: &[Option<(i64, i64)>], committed: i64) -> Snapshot {
+        let partition = |(index, known): (i32, &Option<(i64, i64)>)| {
+            let (end, bytes) = known.unzip();
+            let (leader, replicas) = (known.map(|_| 1), vec![1]);
+            let partition =
+                PartitionSnapshot { leader, replicas, end, bytes, ..PartitionSnapshot::default() };
+            (TopicPartition::new("t", index), partition)
+        };
+        let committed =
+            [(TopicPartition::new("t", 0), committed), (TopicPartition::new("gone", 0), 5)].into();
+        Snapshot {
+            taken_at,
+            cluster_id: String::new(),
+            nodes: [(1, NodeSnapshot::default())].into(),
+            partitions: (0..).zip(partitions).map(partition).collect(),
+            groups: [("g".to_owned(), GroupSnapshot { state: String::new(), committed })].into(),
+            group_count: 1,
+            problem: None,
+            silent: BTreeMap::new(),
+        }
+    }
+
+    #[test]
+    fn a_partition_that_returns_or_shrinks_is_no_throughput() {
+        let start = Instant::now();
+        let before = snapshot(start, &[Some((10, 100)), None, Some((50, 900))], 4);
+        let later = start + Duration::from_secs(2);
+        let after = snapshot(later, &[Some((30, 500)), Some((9000, 9000)), Some((52, 10))], 10);
+        let figures = Figures::of(Some(&before), &after);
+        let expected = Flow { records: Some(11.0), bytes: Some(200.0), size: Some(9510), lag: Some(20) };
+        assert_eq!((figures.flow, figures.topics["t"].flow), (expected, expected));
+        assert_eq!((figures.groups["g"].flow.records, figures.groups["g"].topics.len()), (Some(3.0), 1));
+        let first = Figures::of(None, &before);
+        assert_eq!((first.flow.records, first.topics["t"].offline), (None, 1));
+    }
+}

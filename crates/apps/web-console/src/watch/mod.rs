@@ -1,0 +1,224 @@
+//! Samples of a cluster, so that no page has to ask for all of it: once a minute, and every few seconds while somebody looks.
+//!
+//! | file | content |
+//! |---|---|
+//! | `figures` | two snapshots as sums and rates |
+//! | `node` | two pages of metrics as the figures of the console's own node |
+//! | `history` | six hours of figures, by the minute |
+
+mod figures;
+mod history;
+mod node;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use client::admin::{Admin, FencedBrokers};
+use client::{ClientConfig, ClientError, Clock, NetworkClient};
+use commands::checks::{self, Finding};
+use commands::connect::block_in;
+use commands::snapshot::{Scope, Snapshot};
+use terminal::failure::{Failure, FailureClass};
+use tokio::runtime::Handle;
+
+pub(crate) use self::figures::{Figures, Flow, GroupFigures, TopicFigures};
+pub(crate) use self::history::{History, MINUTE_MS, Measure, Subject};
+pub(crate) use self::node::NodeFigures;
+use crate::{NodeMetrics, lock};
+
+const SCOPE: Scope = Scope { internal: true, groups_max: 10_000 };
+
+/// The time between samples while nobody looks. It is less than a minute, so that each minute has one.
+const INTERVAL_IDLE: Duration = Duration::from_secs(50);
+
+/// The same while somebody does.
+const INTERVAL_LOOKING: Duration = Duration::from_secs(4);
+
+/// Rates need a second sample, which should not take long.
+const INTERVAL_FIRST: Duration = Duration::from_secs(1);
+
+/// A large cluster is asked less often: the pause is this many times as long as the sample took.
+const REST_FACTOR: u32 = 10;
+
+/// How long a page waits for a sample that it has caused, before it shows the one before.
+const PATIENCE: Duration = Duration::from_millis(25);
+
+/// How long it waits for the first sample, or for the one after a change.
+const PATIENCE_LONG: Duration = Duration::from_secs(3);
+
+/// A cluster at one moment.
+pub(crate) struct Sample {
+    pub(crate) begun_at: Instant,
+    pub(crate) figures: Result<Arc<Figures>, Failure>,
+    /// What `milena doctor` finds. In an outage they take longer than the figures: until then, they are those of before.
+    pub(crate) findings: Option<Arc<[Finding]>>,
+    /// How long a small request took, in milliseconds.
+    pub(crate) latency_ms: Option<f64>,
+    pub(crate) node: Option<NodeFigures>,
+}
+
+/// The samples for one identity. They end when this is dropped.
+pub(crate) struct Watch(Arc<Shared>);
+
+struct Shared {
+    state: Mutex<State>,
+    changed: Condvar,
+    history: Arc<Mutex<History>>,
+    timeout: Duration,
+}
+
+#[derive(Default)]
+struct State {
+    latest: Option<Arc<Sample>>,
+    /// Whether somebody has looked since the latest sample began.
+    is_looked_at: bool,
+    /// Whether the next sample begins at once.
+    is_wanted: bool,
+    is_refused: bool,
+    has_ended: bool,
+}
+
+impl Watch {
+    pub(crate) fn begin(
+        config: ClientConfig,
+        history: Arc<Mutex<History>>,
+        metrics: Option<NodeMetrics>,
+        runtime: &Handle,
+    ) -> Result<Arc<Self>, Failure> {
+        let timeout = config.metadata_timeout;
+        let shared = Arc::new(Shared { state: Mutex::default(), changed: Condvar::new(), history, timeout });
+        let (own, runtime) = (shared.clone(), runtime.clone());
+        let sample = move || {
+            let _context = runtime.enter();
+            let admin = Admin::new(NetworkClient::new(config));
+            Sampler { shared: &own, admin, runtime: &runtime, metrics, snapshot: None, node: None }.run();
+        };
+        let spawned = std::thread::Builder::new().name("milena-watch".to_owned()).spawn(sample);
+        spawned.map_err(|error| Failure::runtime("threads", format!("cannot start a thread: {error}")))?;
+        Ok(Arc::new(Self(shared)))
+    }
+
+    /// The latest sample. Looking makes samples more frequent.
+    ///
+    /// # Errors
+    /// If the first one takes longer than a request may.
+    pub(crate) fn look(&self) -> Result<Arc<Sample>, Failure> {
+        let since = Instant::now().checked_sub(INTERVAL_LOOKING * 2);
+        let is_fresh = |state: &State| state.latest.as_ref().is_some_and(|it| Some(it.begun_at) > since);
+        self.0.update(|state| state.is_looked_at = true);
+        self.0.wait(self.0.timeout + PATIENCE_LONG, &|state| state.latest.is_some());
+        let is_checked = |it: &Arc<Sample>| it.findings.is_some() || it.figures.is_err();
+        self.0.wait(PATIENCE, &|state| is_fresh(state) && state.latest.as_ref().is_some_and(is_checked));
+        let silent =
+            || Failure::new(FailureClass::Unanswered, "unanswered", "the cluster has not answered yet");
+        lock(&self.0.state).latest.clone().ok_or_else(silent)
+    }
+
+    /// Waits a short time for a sample that begins now, so that the next page shows a change.
+    pub(crate) fn refresh(&self) {
+        let now = Instant::now();
+        self.0.update(|state| state.is_wanted = true);
+        self.0.wait(PATIENCE_LONG, &|state| state.latest.as_ref().is_some_and(|it| it.begun_at >= now));
+    }
+
+    /// Whether the cluster has refused the login, because its password was changed or its user deleted.
+    pub(crate) fn is_refused(&self) -> bool {
+        lock(&self.0.state).is_refused
+    }
+
+    pub(crate) fn history(&self) -> &Mutex<History> {
+        &self.0.history
+    }
+}
+
+impl Drop for Watch {
+    fn drop(&mut self) {
+        self.0.update(|state| state.has_ended = true);
+    }
+}
+
+impl Shared {
+    fn update(&self, change: impl FnOnce(&mut State)) {
+        change(&mut lock(&self.state));
+        self.changed.notify_all();
+    }
+
+    fn wait(&self, patience: Duration, is_over: &dyn Fn(&State) -> bool) {
+        let waited = self.changed.wait_timeout_while(lock(&self.state), patience, |state| !is_over(state));
+        drop(waited.unwrap_or_else(PoisonError::into_inner));
+    }
+}
+
+/// The thread that takes the samples.
+struct Sampler<'a> {
+    shared: &'a Shared,
+    admin: Admin,
+    runtime: &'a Handle,
+    metrics: Option<NodeMetrics>,
+    snapshot: Option<Snapshot>,
+    node: Option<node::Counts>,
+}
+
+impl Sampler<'_> {
+    fn run(mut self) {
+        let mut interval = INTERVAL_FIRST;
+        while !lock(&self.shared.state).has_ended {
+            self.shared.update(|state| (state.is_looked_at, state.is_wanted) = (false, false));
+            let begun_at = Instant::now();
+            // The panic was printed, and the next sample begins anew.
+            if catch_unwind(AssertUnwindSafe(|| self.sample(begun_at))).is_err() {
+                self.snapshot = None;
+            }
+            // A sample that has waited for a silent broker was no work, and an outage needs frequent ones.
+            let is_whole =
+                self.snapshot.as_ref().is_some_and(|it| it.silent.is_empty() && it.problem.is_none());
+            let rest = if is_whole { begun_at.elapsed() * REST_FACTOR } else { Duration::ZERO };
+            let rest = rest.clamp(interval, INTERVAL_LOOKING * 4);
+            self.shared.wait(rest, &|state| state.has_ended || state.is_wanted);
+            if interval != INTERVAL_FIRST {
+                let idle = INTERVAL_IDLE.saturating_sub(begun_at.elapsed());
+                self.shared.wait(idle, &|state| state.has_ended || state.is_wanted || state.is_looked_at);
+            }
+            interval = INTERVAL_LOOKING;
+        }
+    }
+
+    fn sample(&mut self, begun_at: Instant) {
+        let measured = block_in(self.runtime, measure(&self.admin));
+        let is_refused = measured.as_ref().is_err_and(ClientError::is_login_refused);
+        let latency_ms = measured.as_ref().ok().map(|(latency_ms, _)| *latency_ms);
+        let before = self.snapshot.take();
+        let figures = measured
+            .map_err(Failure::from)
+            .map(|(_, snapshot)| Arc::new(Figures::of(before.as_ref(), self.snapshot.insert(snapshot))));
+        drop(before);
+        let counts = self.metrics.as_ref().map(|metrics| node::Counts::of(&metrics(), Instant::now()));
+        let node = counts.as_ref().map(|counts| counts.since(self.node.as_ref()));
+        self.node = counts;
+        let earlier = lock(&self.shared.state).latest.as_ref().and_then(|it| it.findings.clone());
+        let findings = earlier.filter(|_| figures.is_ok());
+        let sample = Arc::new(Sample { begun_at, figures: figures.clone(), findings, latency_ms, node });
+        lock(&self.shared.history).add(Clock::System.now_ms(), &sample);
+        self.shared
+            .update(|state| (state.latest, state.is_refused) = (Some(sample), state.is_refused | is_refused));
+        if figures.is_ok() {
+            let found = block_in(self.runtime, checks::check(&self.admin));
+            let findings =
+                Some(found.unwrap_or_else(|error| vec![Finding::unanswered("brokers", &error)]).into());
+            let sample = Sample { begun_at, figures, findings, latency_ms, node };
+            self.shared.update(|state| state.latest = Some(Arc::new(sample)));
+        }
+    }
+}
+
+/// The time of a small request in milliseconds, and a snapshot.
+async fn measure(admin: &Admin) -> Result<(f64, Snapshot), ClientError> {
+    // Only a new connection shows that the login still holds.
+    let new = Admin::new(NetworkClient::new(admin.client().config().clone()));
+    new.describe_cluster(FencedBrokers::Excluded).await?;
+    let asked_at = Instant::now();
+    new.describe_cluster(FencedBrokers::Excluded).await?;
+    let latency_ms = asked_at.elapsed().as_secs_f64() * 1000.0;
+    Ok((latency_ms, Snapshot::take(admin, SCOPE, &Default::default()).await?))
+}
