@@ -90,7 +90,7 @@ def sections(table: str) -> Iterator[tuple[str, list[Line]]]:
 def parsed(text: str) -> Line:
     words, marks, typed = shlex.split(text), set(), ""
     directive = words.pop(0) if words[0] in DIRECTIVES else None
-    while words and (words[0] in MARKS or words[0].startswith("until=")):
+    while not directive and (words[0] in MARKS or words[0].startswith("until=")):
         marks.add(words.pop(0))
     if "$F" in text:
         marks.add("ids")

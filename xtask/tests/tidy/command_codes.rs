@@ -9,7 +9,7 @@ use crate::tree;
 const PAGE: &str = "docs/errors.md";
 const HEADING: &str = "## Codes of commands\n";
 /// The beginnings of the paths of files with failures of commands.
-const COMMANDS: [&str; 11] = [
+const COMMANDS: [&str; 12] = [
     "crates/apps/commands/src/",
     "crates/apps/command-line/src/completions",
     "crates/apps/command-line/src/doctor/",
@@ -18,6 +18,7 @@ const COMMANDS: [&str; 11] = [
     "crates/apps/command-line/src/log/",
     "crates/apps/command-line/src/man",
     "crates/apps/command-line/src/storage/",
+    "crates/apps/web-console/src/",
     "crates/apps/terminal/src/cluster_failure",
     "crates/apps/terminal/src/failure",
     "crates/apps/terminal/src/output/report",

@@ -39,6 +39,8 @@ pub struct Snapshot {
     pub groups: BTreeMap<String, GroupSnapshot>,
     /// The number of groups in the cluster, which may be higher than the number of requested ones.
     pub group_count: usize,
+    /// Whether a broker has not told its groups, or their offsets.
+    pub lacks_groups: bool,
     /// Why the groups or the ends of the logs are not known.
     pub problem: Option<ClientError>,
     /// The brokers that did not answer: what they alone know is missing.
@@ -144,7 +146,7 @@ impl Snapshot {
             Positions::take(admin, &specs, scope.groups_max),
             admin.describe_log_dirs_by_broker(ReplicaFilter::ALL),
         );
-        let Positions { group_count, groups, ends, problem } = positions;
+        let Positions { group_count, groups, lacks_groups, ends, problem } = positions;
         for (name, end) in ends {
             if let Some(partition) = partitions.get_mut(&name) {
                 partition.end = end;
@@ -169,7 +171,17 @@ impl Snapshot {
         }
         let cluster_id = cluster.cluster_id;
         let taken_at = Instant::now();
-        Ok(Self { taken_at, cluster_id, nodes, partitions, groups, group_count, problem, silent })
+        Ok(Self {
+            taken_at,
+            cluster_id,
+            nodes,
+            partitions,
+            groups,
+            group_count,
+            lacks_groups,
+            problem,
+            silent,
+        })
     }
 }
 
@@ -185,6 +197,7 @@ fn without(cluster: &ClusterDescription, silent: &BTreeMap<NodeId, Reached>) -> 
 struct Positions {
     group_count: usize,
     groups: BTreeMap<String, GroupSnapshot>,
+    lacks_groups: bool,
     ends: BTreeMap<TopicPartition, Option<i64>>,
     /// The first question without an answer.
     problem: Option<ClientError>,
@@ -196,13 +209,13 @@ impl Positions {
         // Before the ends of the logs: otherwise new commits could be after these ends.
         match admin.list_groups_by_broker(&GroupsFilter::default()).await {
             Ok(listed) => {
-                // The state of a broker shows that it does not answer.
+                this.lacks_groups = listed.values().any(Result::is_err);
                 let mut listed: Vec<GroupListing> = listed.into_values().flatten().flatten().collect();
                 this.group_count = listed.len();
                 listed.truncate(groups_max);
-                this.groups = groups(admin, listed).await;
+                this.add_groups(admin, listed).await;
             }
-            Err(error) => this.problem = Some(error),
+            Err(error) => (this.problem, this.lacks_groups) = (Some(error), true),
         }
         match admin.list_offsets(specs, IsolationLevel::ReadUncommitted).await {
             Ok(listed) => {
@@ -214,16 +227,18 @@ impl Positions {
         }
         this
     }
-}
 
-async fn groups(admin: &Admin, asked: Vec<GroupListing>) -> BTreeMap<String, GroupSnapshot> {
-    let names: Vec<String> = asked.iter().map(|listed| listed.group.clone()).collect();
-    let mut committed = admin.list_offsets_of_groups(&names).await.unwrap_or_default();
-    let groups = asked.into_iter().map(|listed| {
-        // A group that was deleted at the same time has no offsets.
-        let committed = committed.remove(&listed.group).and_then(Result::ok).unwrap_or_default();
-        let committed = committed.into_iter().map(|(partition, committed)| (partition, committed.offset.0));
-        (listed.group, GroupSnapshot { state: listed.state, committed: committed.collect() })
-    });
-    groups.collect()
+    async fn add_groups(&mut self, admin: &Admin, asked: Vec<GroupListing>) {
+        let names: Vec<String> = asked.iter().map(|listed| listed.group.clone()).collect();
+        let mut committed = admin.list_offsets_of_groups(&names).await.unwrap_or_default();
+        for listed in asked {
+            let committed = committed.remove(&listed.group);
+            // A group that was deleted at the same time has no offsets.
+            self.lacks_groups |=
+                committed.as_ref().is_none_or(|it| it.as_ref().is_err_and(ClientError::is_retriable));
+            let committed = committed.and_then(Result::ok).unwrap_or_default();
+            let committed = committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).collect();
+            self.groups.insert(listed.group, GroupSnapshot { state: listed.state, committed });
+        }
+    }
 }

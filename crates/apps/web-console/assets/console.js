@@ -1,4 +1,4 @@
-// What pages cannot do without a script: local times, themes, updates, progress, the live tail, and saved searches.
+// What pages cannot do without a script: local times, themes, updates, progress, the live tail, copying, and saved searches.
 // All HTML comes from the console, which has escaped it; texts from elsewhere are set as text.
 "use strict";
 
@@ -31,16 +31,20 @@ function local(date) {
   return new Date(date - date.getTimezoneOffset() * 60000).toISOString().slice(0, -1);
 }
 
-function localize(within) {
+function enhance(within) {
   for (const time of all("time", within)) {
     const date = new Date(time.dateTime);
     if (!isNaN(date)) Object.assign(time, { textContent: local(date).replace("T", " "), title: time.dateTime });
+  }
+  // Browsers have a clipboard only for pages with TLS, or of this machine.
+  for (const block of navigator.clipboard ? all("[data-copy]", within) : []) {
+    block.prepend(made("button", { type: "button", className: "plain", ariaLabel: "Copy" }));
   }
   return within;
 }
 
 function parsed(html) {
-  return localize(made("template", { innerHTML: html }).content);
+  return enhance(made("template", { innerHTML: html }).content);
 }
 
 function forms() {
@@ -143,6 +147,7 @@ function streams() {
         rows.prepend(parsed(html));
         for (const row of [...rows.children].slice(TAIL_ROWS)) if (!one("details[open]", row)) row.remove();
       },
+      again: () => location.reload(),
       count: (count) => (one("#status").textContent = `New records: ${count}. The newest are shown.`),
     });
   }
@@ -177,9 +182,15 @@ function savedSearches() {
   show();
 }
 
-function keys() {
+function controls() {
   const closeMenus = (except) => all(".menu[open]").forEach((menu) => menu.contains(except) || (menu.open = false));
-  addEventListener("click", ({ target }) => closeMenus(target));
+  addEventListener("click", ({ target }) => {
+    closeMenus(target);
+    if (!target.matches("[data-copy] > button")) return;
+    const { dataset, textContent } = target.parentElement;
+    const tell = (text) => () => (target.ariaLabel = text);
+    navigator.clipboard.writeText(dataset.copy || textContent).then(tell("Copied"), tell("Not copied"));
+  });
   addEventListener("keydown", (event) => {
     if (event.key === "Escape") {
       event.target.closest(".menu")?.firstElementChild.focus();
@@ -194,6 +205,6 @@ function keys() {
 if (stored("theme")) root.dataset.theme = stored("theme");
 addEventListener("DOMContentLoaded", () => {
   for (const element of all("[data-needs-script]")) element.hidden = false;
-  localize(document);
-  for (const begin of [forms, theme, updates, streams, savedSearches, keys]) begin();
+  enhance(document);
+  for (const begin of [forms, theme, updates, streams, savedSearches, controls]) begin();
 });

@@ -9,7 +9,7 @@ use percent_encoding::percent_decode_str;
 use terminal::failure::{Failure, FailureClass};
 use types::ErrorCode;
 use web::site::header::{self, HeaderName};
-use web::site::{Method, Request, Response, StatusCode};
+use web::site::{Method, Pages, Request, Response, StatusCode};
 
 use crate::access::Session;
 use crate::html::{Frame, Page, assets};
@@ -20,15 +20,22 @@ use crate::routes::{self, Show};
 use crate::visit::Visit;
 use crate::{Console, openapi};
 
-pub(crate) fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
+impl Pages for Console {
+    fn answer_at_once(&self, request: &Request) -> Option<Response> {
+        // Probes name the machine in ways of their own, and learn nothing here.
+        if matches!(self.door.inner(request.uri().path()), "/livez" | "/readyz") {
+            return Some(response::whole(StatusCode::OK, TEXT, "ok\n"));
+        }
+        admit(self, request).err().map(|(status, reason)| response::whole(status, TEXT, reason))
+    }
+
+    fn answer(self: Arc<Self>, request: &Request, peer: IpAddr) -> Response {
+        answer(&self, request, peer)
+    }
+}
+
+fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
     let path = console.door.inner(request.uri().path());
-    // Probes name the machine in ways of their own, and learn nothing here.
-    if matches!(path, "/livez" | "/readyz") {
-        return response::whole(StatusCode::OK, TEXT, "ok\n");
-    }
-    if let Err((status, reason)) = admit(console, request) {
-        return response::whole(status, TEXT, reason);
-    }
     let ids: Vec<&str> =
         headers(request, header::COOKIE).flat_map(|it| console.door.sessions_in(it)).collect();
     let session = ids.iter().find_map(|id| console.sessions.find(id, Instant::now()));

@@ -1,16 +1,17 @@
 //! A cluster that the console shows, and the ways into it.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use client::admin::{Admin, FencedBrokers};
 use client::{ClientConfig, ClientError, NetworkClient, Secret};
 use commands::connect::block_in;
-use terminal::failure::{Failure, FailureClass};
+use terminal::failure::Failure;
 use tokio::runtime::Handle;
-use types::{ErrorCode, SecurityProtocol};
+use types::SecurityProtocol;
 
+use crate::access::refused;
 use crate::lock;
 use crate::watch::{History, Watch};
 
@@ -22,7 +23,7 @@ const MECHANISMS: [(&str, &str); 3] = [
 ];
 
 /// The users whose history is kept for their next login.
-const HISTORIES_MAX: usize = 16;
+const USERS_MAX: usize = 8;
 
 /// Returns metrics of the node in which the console runs, in Prometheus' text format. It may block.
 pub type NodeMetrics = Arc<dyn Fn() -> String + Send + Sync>;
@@ -48,7 +49,15 @@ pub(crate) struct Cluster {
     /// Without users, everybody sees the same, and the samples begin with the console.
     shared: OnceLock<(ClientConfig, Arc<Watch>)>,
     /// With users, what each has seen; the latest login last.
-    histories: Mutex<VecDeque<(String, Arc<Mutex<History>>)>>,
+    users: Mutex<VecDeque<User>>,
+}
+
+/// Somebody who has logged in.
+struct User {
+    name: String,
+    history: Arc<Mutex<History>>,
+    /// The samples that all sessions of this user share.
+    watch: Weak<Watch>,
 }
 
 /// The way of one session into a cluster.
@@ -73,11 +82,14 @@ impl ClusterSettings {
         self.client.iter().rfind(|(name, _)| name == key).map(|(_, value)| value.as_str())
     }
 
+    fn protocol(&self) -> Option<SecurityProtocol> {
+        self.get("security.protocol").and_then(SecurityProtocol::find)
+    }
+
     /// Whether people log in with their own passwords.
     fn has_users(&self) -> bool {
-        let protocol = self.get("security.protocol").and_then(SecurityProtocol::find);
         let is_with_password = |name| MECHANISMS.iter().any(|(mechanism, _)| *mechanism == name);
-        protocol.is_some_and(SecurityProtocol::uses_sasl)
+        self.protocol().is_some_and(SecurityProtocol::uses_sasl)
             && self.get("sasl.mechanism").is_none_or(is_with_password)
     }
 
@@ -95,7 +107,7 @@ impl ClusterSettings {
 impl Cluster {
     pub(crate) fn new(settings: ClusterSettings) -> Result<Arc<Self>, Failure> {
         settings.check()?;
-        Ok(Arc::new(Self { settings, shared: OnceLock::new(), histories: Mutex::default() }))
+        Ok(Arc::new(Self { settings, shared: OnceLock::new(), users: Mutex::default() }))
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -107,11 +119,17 @@ impl Cluster {
         self.settings.has_users()
     }
 
+    /// Whether a password that SCRAM has refused may be tried with PLAIN, without a question.
+    pub(crate) fn may_try_plain(&self) -> bool {
+        self.settings.protocol().is_some_and(SecurityProtocol::uses_tls)
+            || self.settings.get("sasl.mechanism") == Some("PLAIN")
+    }
+
     /// Begins the samples of a cluster without users.
     pub(crate) fn begin_watch(&self, runtime: &Handle) -> Result<(), Failure> {
         if !self.has_users() {
             let config = self.settings.config(None)?;
-            let watch = self.watch(&config, Arc::default(), runtime)?;
+            let watch = Watch::begin(config.clone(), None, Arc::default(), self.metrics(), runtime)?;
             self.shared.get_or_init(|| (config, watch));
         }
         Ok(())
@@ -127,49 +145,71 @@ impl Cluster {
         })
     }
 
-    /// Logs in at the cluster, with each mechanism in turn.
+    /// Logs in at the cluster, with each mechanism in turn. Without TLS, PLAIN is tried only if the cluster has no SCRAM, or
+    /// if the user `allows_plain`.
     ///
     /// # Errors
     /// If all are refused, which does not tell whether the user exists, or if the cluster does not answer.
-    pub(crate) fn log_in(&self, user: &str, password: &Secret, runtime: &Handle) -> Result<Login, Failure> {
+    pub(crate) fn log_in(
+        &self,
+        user: &str,
+        password: &Secret,
+        allows_plain: bool,
+        runtime: &Handle,
+    ) -> Result<Login, Failure> {
         let is_possible = |text: &str| (1..=4096).contains(&text.len()) && !text.contains(char::is_control);
         let is_tried = self.has_users() && is_possible(user) && is_possible(password.reveal());
+        let mut is_refused = false;
         for mechanism in MECHANISMS.into_iter().filter(|_| is_tried) {
+            if mechanism.0 == "PLAIN" && is_refused && !allows_plain && !self.may_try_plain() {
+                break;
+            }
             let config = self.settings.config(Some(login(mechanism, user, password)))?;
             let admin = Admin::new(NetworkClient::new(config.clone()));
             match block_in(runtime, admin.describe_cluster(FencedBrokers::Excluded)) {
-                Err(error) if error.is_login_refused() => {}
+                Err(error) if error.is_login_refused() => {
+                    is_refused |= !error.to_string().contains("does not accept SCRAM")
+                }
                 // Only those who are logged in get an answer, even such a one.
-                Ok(_) | Err(ClientError::Server { .. } | ClientError::UnsupportedApi { .. }) => {
-                    let watch = self.watch(&config, self.history_of(user), runtime)?;
+                Ok(_) | Err(ClientError::Server { .. }) => {
+                    let watch = self.watch_of(user, password, &config, runtime)?;
                     return Ok(Login { user: Some(user.to_owned()), admin, watch });
                 }
                 Err(error) => return Err(error.into()),
             }
         }
-        let code = ErrorCode::SaslAuthenticationFailed.name();
-        Err(Failure::new(FailureClass::Denied, code, "the cluster does not accept this user and password"))
+        Err(refused("the cluster does not accept this user and password"))
     }
 
-    fn watch(
+    fn metrics(&self) -> Option<NodeMetrics> {
+        self.settings.node.as_ref().map(|(_, metrics)| metrics.clone())
+    }
+
+    fn watch_of(
         &self,
+        name: &str,
+        password: &Secret,
         config: &ClientConfig,
-        history: Arc<Mutex<History>>,
         runtime: &Handle,
     ) -> Result<Arc<Watch>, Failure> {
-        let metrics = self.settings.node.as_ref().map(|(_, metrics)| metrics.clone());
-        Watch::begin(config.clone(), history, metrics, runtime)
-    }
-
-    fn history_of(&self, user: &str) -> Arc<Mutex<History>> {
-        let mut histories = lock(&self.histories);
-        let known = histories.iter().position(|(name, _)| name == user).and_then(|at| histories.remove(at));
-        let history = known.map(|(_, history)| history).unwrap_or_default();
-        if histories.len() == HISTORIES_MAX {
-            histories.pop_front();
+        let mut users = lock(&self.users);
+        let known = users.iter().position(|user| user.name == name).and_then(|at| users.remove(at));
+        let (history, watch) = known.map(|user| (user.history, user.watch)).unwrap_or_default();
+        let watch = match watch.upgrade().filter(|watch| watch.is_with(password) && !watch.is_refused()) {
+            Some(watch) => watch,
+            None => Watch::begin(
+                config.clone(),
+                Some(password.clone()),
+                history.clone(),
+                self.metrics(),
+                runtime,
+            )?,
+        };
+        if users.len() == USERS_MAX {
+            users.pop_front();
         }
-        histories.push_back((user.to_owned(), history.clone()));
-        history
+        users.push_back(User { name: name.to_owned(), history, watch: Arc::downgrade(&watch) });
+        Ok(watch)
     }
 }
 

@@ -45,6 +45,8 @@ pub(crate) struct Command {
     verb: &'static str,
     options: Vec<String>,
     arguments: Vec<String>,
+    /// Whether it is only run dry, to find a failure before other commands begin.
+    pub(crate) is_check: bool,
 }
 
 /// How a command has ended. It may have a result for some items, and a failure for others.
@@ -56,7 +58,11 @@ pub(crate) struct Ran {
 impl Command {
     /// `verb`: with its noun, and with the words that always follow it.
     pub(crate) fn new(verb: &'static str) -> Self {
-        Self { verb, options: Vec::new(), arguments: Vec::new() }
+        Self { verb, options: Vec::new(), arguments: Vec::new(), is_check: false }
+    }
+
+    pub(crate) fn check(self) -> Self {
+        Self { is_check: true, ..self }
     }
 
     /// Adds the option once for each value.
@@ -142,6 +148,12 @@ impl Command {
 impl Ran {
     pub(crate) fn items(&self) -> &[Value] {
         self.report.as_ref().map_or(&[], |report| &report.items)
+    }
+
+    pub(crate) fn retain(&mut self, is_kept: impl Fn(&Value) -> bool) {
+        if let Some(report) = &mut self.report {
+            report.items.retain(is_kept);
+        }
     }
 
     /// The failure, if there is nothing else to show.

@@ -95,8 +95,7 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Fa
         is_read_only: settings.is_read_only,
         runtime: site.runtime().clone(),
     });
-    let answering = console.clone();
-    site.serve(move |request, peer| answer::answer(&answering, &request, peer)).map_err(failed)?;
+    site.serve(console.clone()).map_err(failed)?;
     for cluster in &console.clusters {
         cluster.begin_watch(&console.runtime)?;
     }

@@ -7,7 +7,9 @@ use terminal::failure::Failure;
 use web::site::Response;
 
 use crate::html::Page;
-use crate::pages::{access, analysis, groups, nodes, overview, record, records, topic, topics, transactions};
+use crate::pages::{
+    access, analysis, export, groups, nodes, overview, record, records, tail, topic, topics, transactions,
+};
 use crate::query::Query;
 use crate::visit::Visit;
 
@@ -52,12 +54,15 @@ const SEARCH: &[(&str, &str)] = &[
     ("from", "Not before this time, such as 2026-11-21T15:00:00Z."),
     ("until", "Before this time."),
     ("order", "newest or oldest first; the default is oldest with offset or from, and otherwise newest."),
+    ("key-as", "Read keys as integer, float, uuid or hex, if their length fits."),
+    ("value-as", "The same for values."),
     ("committed", "With any value: leave out open and aborted transactions."),
     ("limit", "The number of records on a page, from 1 to 200; the default is 50."),
     ("next", "Where to continue: the field next of the page before."),
 ];
 
 const MAY: &[(&str, &str)] = &[
+    ("find", "Only ACLs whose principal or name contains this text, in any case."),
     ("user", "Ask whether this user may do something."),
     ("operation", "What, such as read or write."),
     ("resource", "With what: topic, group, transactional-id or cluster."),
@@ -79,20 +84,20 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/topics/{topic}/producers", "The active producers of a topic", &[], topic::producers),
     page("/topics/{topic}/access", "The ACLs for a topic", MAY, access::of_topic),
     page("/topics/{topic}/analysis", "Sizes, nulls and distinct keys, as far as they are read within a second", &[], analysis::show),
-    page("/groups", "The groups with their lag", &[FIND], groups::list),
+    page("/groups", "The groups with their lag", &[FIND, ("state", "Only those in this state.")], groups::list),
     page("/group", "The offsets and members of a group, and what it waits for", &[("name", "The group.")], groups::describe),
     page("/transactions", "Hanging transactions, and all transactional ids", &[FIND, ("silent", "How long the producer of a hanging one has been silent; the default is 15m.")], transactions::list),
     page("/transaction", "A transactional id, and what it waits for", &[("name", "The transactional id.")], transactions::describe),
     page("/nodes", "The brokers, the quorum and the features", &[], nodes::list),
     page("/nodes/{node}", "The directories, settings and history of a broker", &[FIND], nodes::describe),
     page("/acls", "All ACLs, and which of them decides a question", MAY, access::acls),
-    page("/users", "The users with SCRAM credentials", &[], access::users),
+    page("/users", "The users with SCRAM credentials", &[FIND], access::users),
     page("/quotas", "The quotas of users, clients and addresses", &[], access::quotas),
-    Route { path: "/topics/{topic}/records.jsonl", summary: "All records that a search finds, as milena consume --json prints them", parameters: SEARCH, show: Show::Other("application/jsonl", records::export_lines) },
-    Route { path: "/topics/{topic}/records.csv", summary: "All records that a search finds, as a table", parameters: SEARCH, show: Show::Other("text/csv", records::export_table) },
+    Route { path: "/topics/{topic}/records.jsonl", summary: "All records that a search finds, in the form of milena consume --json", parameters: SEARCH, show: Show::Other("application/jsonl", export::lines) },
+    Route { path: "/topics/{topic}/records.csv", summary: "All records that a search finds, as a table", parameters: SEARCH, show: Show::Other("text/csv", export::table) },
     Route { path: "/topics/{topic}/records/{partition}/{offset}/value", summary: "The bytes of a value", parameters: &[], show: Show::Other("application/octet-stream", record::value) },
     Route { path: "/topics/{topic}/events/search", summary: "The progress of a search, as parts of its page", parameters: SEARCH, show: Show::Other(EVENTS, records::progress) },
-    Route { path: "/topics/{topic}/events/tail", summary: "New records, as parts of a page", parameters: SEARCH, show: Show::Other(EVENTS, records::tail) },
+    Route { path: "/topics/{topic}/events/tail", summary: "New records, as parts of a page", parameters: SEARCH, show: Show::Other(EVENTS, tail::tail) },
     Route { path: "/topics/{topic}/events/analysis", summary: "The progress of an analysis, as parts of its page", parameters: &[], show: Show::Other(EVENTS, analysis::progress) },
     Route { path: "/change/{change}", summary: "A change", parameters: &[], show: Show::Change },
 ];

@@ -3,8 +3,10 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
-use client::admin::Admin;
+use client::AutoCreate;
+use client::admin::{Admin, TopicDescription};
 use terminal::failure::Failure;
+use web::site::{Response, Sink};
 
 use crate::Console;
 use crate::access::Session;
@@ -48,6 +50,15 @@ impl Visit {
         command.run(self.admin(), &self.console.runtime, None)
     }
 
+    /// A topic as it is now. The session's client learns it, too: it may have been changed, or created again.
+    pub(crate) fn describe_anew(&self, topic: &str) -> Result<TopicDescription, Failure> {
+        let described = self.wait(self.admin().describe_topics(&[topic.to_owned()]))?.into_values().next();
+        let missing = || Failure::not_found("topic", format!("there is no topic {topic}"));
+        let described = described.ok_or_else(missing)??;
+        self.wait(self.admin().client().refresh(&[topic.into()], AutoCreate::Forbidden))?;
+        Ok(described)
+    }
+
     /// The latest sample of the cluster.
     pub(crate) fn sample(&self) -> Result<Arc<Sample>, Failure> {
         self.login.watch.look()
@@ -56,6 +67,20 @@ impl Visit {
     /// Whether the session has not ended since the request.
     pub(crate) fn is_logged_in(&self) -> bool {
         self.session.login(self.cluster.name()).is_some()
+    }
+
+    /// A response that `write` fills while it is sent.
+    pub(crate) fn stream(
+        &self,
+        content_type: &'static str,
+        write: impl FnOnce(&Self, &Sink) -> std::io::Result<()> + Send + 'static,
+    ) -> Result<Response, Failure> {
+        let busy = || Failure::unparsed("too many searches and exports of this session are running");
+        let (visit, turn) = (self.clone(), self.session.begin_stream().ok_or_else(busy)?);
+        Ok(crate::response::stream(content_type, move |sink| {
+            let _turn = turn;
+            write(&visit, sink)
+        }))
     }
 
     /// The topic in the path.

@@ -85,14 +85,14 @@ impl NodeConsole {
 fn way_in(config: &NodeConfig) -> Result<&str, &'static str> {
     let mut names: Vec<&str> = config.client_listeners().map(|listener| listener.name.as_str()).collect();
     names.sort_by_key(|name| **name != config.inter_broker_listener_name);
-    let needs_certificate = |name: &str| {
+    let certificates = |name: &str| {
         let protocol = config.protocol(name);
         // As in Kafka, only its own setting makes a listener with SASL ask for one.
         let setting = match protocol.uses_sasl() {
             true => config.own_setting_of_listener(name, "ssl.client.auth"),
             false => config.setting_of_listener(name, "ssl.client.auth"),
         };
-        protocol.uses_tls() && setting == Some("required")
+        setting.filter(|setting| protocol.uses_tls() && *setting != "none")
     };
     let takes_passwords = |name: &str| {
         let mut mechanisms =
@@ -103,8 +103,9 @@ fn way_in(config: &NodeConfig) -> Result<&str, &'static str> {
     match names.first() {
         Some(first) if config.roles.broker => {
             let has_users =
-                names.iter().any(|name| config.protocol(name).uses_sasl() || needs_certificate(name));
-            let with_passwords = names.iter().find(|name| takes_passwords(name) && !needs_certificate(name));
+                names.iter().any(|name| config.protocol(name).uses_sasl() || certificates(name).is_some());
+            let with_passwords =
+                names.iter().find(|name| takes_passwords(name) && certificates(name) != Some("required"));
             let reason = "the console of a secured node needs a listener with SCRAM or PLAIN that requires no certificate";
             if has_users { with_passwords.copied().ok_or(reason) } else { Ok(first) }
         }
@@ -137,6 +138,6 @@ mod tests {
         let with_sasl = |mechanisms| way_in_with("OUT:SASL_PLAINTEXT,IN:PLAINTEXT", mechanisms);
         assert_eq!(with_sasl("sasl.enabled.mechanisms=OAUTHBEARER, SCRAM-SHA-256").as_deref(), Some("OUT"));
         assert_eq!(with_sasl("sasl.enabled.mechanisms=OAUTHBEARER"), None);
-        assert_eq!(way_in_with("OUT:SSL,IN:PLAINTEXT", "ssl.client.auth=required"), None);
+        assert_eq!(way_in_with("OUT:SSL,IN:PLAINTEXT", "ssl.client.auth=requested"), None);
     }
 }

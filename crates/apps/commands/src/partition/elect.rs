@@ -2,7 +2,7 @@
 
 use clap::Args;
 use client::ClientError;
-use client::admin::{Admin, ElectionType};
+use client::admin::{Admin, ElectionType, PartitionDescription};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::{ErrorCode, TopicPartition};
@@ -39,14 +39,14 @@ pub struct ElectArguments {
 pub(crate) fn elect(arguments: &ElectArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let (known, mut failures) = match arguments.every {
-            true => (every_partition(admin).await?, Vec::new()),
+            true => (in_need(admin, arguments.unclean).await?, Vec::new()),
             false => known::split(admin, &arguments.partitions).await?,
         };
         if arguments.change.dry_run {
             let items = known.iter().map(|partition| item(partition, "would be elected")).collect();
             return Ok((items, failures));
         }
-        if known.is_empty() {
+        if known.is_empty() && !arguments.every {
             return Ok((Vec::new(), failures));
         }
         let election = if arguments.unclean { ElectionType::Unclean } else { ElectionType::Preferred };
@@ -67,13 +67,18 @@ pub(crate) fn elect(arguments: &ElectArguments, caller: &Caller<'_>) -> Result<(
     Failure::of_all(failures)
 }
 
-async fn every_partition(admin: &Admin) -> Result<Vec<TopicPartition>, Failure> {
-    let topics = admin.list_topics().await?;
-    let of_topic = topics.into_iter().flat_map(|topic| {
-        let count = i32::try_from(topic.partitions).unwrap_or(0);
-        (0..count).map(move |index| TopicPartition::new(topic.name.as_str(), index)).collect::<Vec<_>>()
-    });
-    Ok(of_topic.collect())
+/// The partitions that an election of all would change: those without a leader, or with another than the preferred one.
+async fn in_need(admin: &Admin, is_unclean: bool) -> Result<Vec<TopicPartition>, Failure> {
+    let names: Vec<String> = admin.list_topics().await?.into_iter().map(|topic| topic.name).collect();
+    let mut found = Vec::new();
+    for topic in admin.describe_topics(&names).await?.into_values().flatten() {
+        let is_in_need = |it: &&PartitionDescription| {
+            if is_unclean { it.leader.is_none() } else { it.leader != it.replicas.first().copied() }
+        };
+        let partitions = topic.partitions.iter().filter(is_in_need);
+        found.extend(partitions.map(|it| TopicPartition::new(topic.name.as_str(), it.index)));
+    }
+    Ok(found)
 }
 
 fn item(partition: &TopicPartition, outcome: &str) -> Value {

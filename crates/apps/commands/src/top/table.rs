@@ -343,6 +343,7 @@ pub(super) mod tests {
             .into(),
             groups: [("readers".to_owned(), group(committed))].into(),
             group_count: 1,
+            lacks_groups: false,
             problem: None,
             silent: BTreeMap::new(),
         };

@@ -10,7 +10,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 use types::{PartitionIndex, TopicPartition};
 
-use super::extent;
+use super::extent::{self, Extent};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::config::value;
@@ -63,10 +63,9 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
         let adding = replicas::adding(admin, is_any_behind).await;
         let mut items = Vec::new();
         for (name, topic) in found {
-            let records =
-                |index| extents.get(&TopicPartition::new(name.as_str(), index)).map(|it| it.records());
+            let extent = |index| extents.get(&TopicPartition::new(name.as_str(), index)).copied();
             match keys(admin, &name).await {
-                Ok(keys) => items.push(item(topic, keys, records, &adding)),
+                Ok(keys) => items.push(item(topic, keys, extent, &adding)),
                 Err(failure) => failures.push(failure),
             }
         }
@@ -88,11 +87,11 @@ async fn keys(admin: &Admin, topic: &str) -> Result<Vec<ConfigEntry>, Failure> {
     Ok(keys)
 }
 
-/// `records` has the number of records of each partition that is available.
+/// `extent` has the offsets of each partition that is available.
 fn item(
     topic: TopicDescription,
     keys: Vec<ConfigEntry>,
-    records: impl Fn(PartitionIndex) -> Option<i64>,
+    extent: impl Fn(PartitionIndex) -> Option<Extent>,
     adding: &BTreeMap<TopicPartition, usize>,
 ) -> Value {
     let min_in_sync = keys.iter().find(|entry| entry.name == replicas::MIN_IN_SYNC);
@@ -113,20 +112,28 @@ fn item(
         ("id", topic.id.to_string().into()),
         ("internal", topic.is_internal.into()),
         ("replication_factor", replicas.into()),
-        ("records", topic.partitions.iter().map(|it| records(it.index)).sum::<Option<i64>>().into()),
+        (
+            "records",
+            topic
+                .partitions
+                .iter()
+                .map(|it| extent(it.index).map(Extent::records))
+                .sum::<Option<i64>>()
+                .into(),
+        ),
         ("configs", Value::Object(configs.collect())),
         (
             "partitions",
             Value::List(
                 (topic.partitions.into_iter().zip(states))
-                    .map(|(it, state)| partition(records(it.index), state, it))
+                    .map(|(it, state)| partition(extent(it.index), state, it))
                     .collect(),
             ),
         ),
     ])
 }
 
-fn partition(records: Option<i64>, state: &str, partition: PartitionDescription) -> Value {
+fn partition(extent: Option<Extent>, state: &str, partition: PartitionDescription) -> Value {
     Value::object([
         ("partition", partition.index.0.into()),
         ("leader", partition.leader.into()),
@@ -134,7 +141,9 @@ fn partition(records: Option<i64>, state: &str, partition: PartitionDescription)
         ("replicas", Value::list(partition.replicas)),
         ("in_sync_replicas", Value::list(partition.in_sync_replicas)),
         ("offline_replicas", Value::list(partition.offline_replicas)),
-        ("records", records.into()),
+        ("records", extent.map(Extent::records).into()),
+        ("earliest", extent.map(|it| it.begin.0).into()),
+        ("end", extent.map(|it| it.end.0).into()),
         ("eligible_leader_replicas", partition.eligible_leader_replicas.map(Value::list).into()),
         ("state", state.into()),
     ])

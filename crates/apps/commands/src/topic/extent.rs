@@ -10,8 +10,8 @@ use types::{Offset, TopicPartition};
 /// The first and last offset of each partition that is available.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Extent {
-    begin: Offset,
-    end: Offset,
+    pub(super) begin: Offset,
+    pub(super) end: Offset,
 }
 
 impl Extent {

@@ -12,6 +12,8 @@ pub(crate) struct Node {
     directory: tempfile::TempDir,
     /// host:port.
     pub(crate) bootstrap: String,
+    /// The link to its console, if it has one.
+    pub(crate) console: Option<String>,
 }
 
 /// The result of a command.
@@ -99,16 +101,19 @@ impl Node {
         let stderr = BufReader::new(child.stderr.take().expect("it is piped"));
         let (announced, address) = std::sync::mpsc::channel();
         std::thread::spawn(move || {
+            let (mut bootstrap, mut console) = (String::new(), None);
             for line in stderr.lines().map_while(Result::ok) {
-                let callers = ["clients ", "brokers "];
-                if let Some(address) = callers.iter().find_map(|it| line.trim_start().strip_prefix(it)) {
-                    // The receiver may be gone.
-                    let _ = announced.send(address.trim().to_owned());
+                match line.trim_start().split_once("  ") {
+                    Some(("clients" | "brokers", address)) => bootstrap = address.to_owned(),
+                    Some(("console", link)) => console = Some(link.to_owned()),
+                    // The last line of the announcement. The receiver may be gone.
+                    Some(("cluster", _)) => drop(announced.send((bootstrap.clone(), console.take()))),
+                    _ => {}
                 }
             }
         });
-        let bootstrap = address.recv().expect("the node starts");
-        Self { child, directory, bootstrap }
+        let (bootstrap, console) = address.recv().expect("the node starts");
+        Self { child, directory, bootstrap, console }
     }
 
     /// Stops it cleanly.

@@ -1,5 +1,6 @@
 //! The hosts and origins that are the console's own, and its cookie.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use config::ConsoleUrl;
@@ -78,9 +79,12 @@ impl Door {
         format!("{}={id}; Path={}/; HttpOnly; SameSite=Lax{secure}{end}", self.cookie_name(), self.base())
     }
 
-    /// Browsers share cookies between the ports of a host, and each console needs its own.
+    /// Browsers share cookies between the ports of a host, and tunnels bring the consoles of many machines there: each needs
+    /// its own.
     pub(crate) fn cookie_name(&self) -> String {
-        format!("milena-console-{}", self.addresses.first().map_or(0, SocketAddr::port))
+        let mut hasher = DefaultHasher::new();
+        (&self.addresses, &self.names).hash(&mut hasher);
+        format!("milena-console-{:08x}", hasher.finish() as u32)
     }
 }
 
@@ -132,8 +136,9 @@ mod tests {
         assert!(!proxied.is_own_origin("http://example.com", "example.com"));
         let inner = ["/kafka", "/kafka/login", "/login", "/kafkas"].map(|path| proxied.inner(path));
         assert_eq!(inner, ["/", "/login", "/login", "/kafkas"]);
-        let cookie = "milena-console-9080=a; Path=/kafka/; HttpOnly; SameSite=Lax; Secure";
+        let name = proxied.cookie_name();
+        let cookie = format!("{name}=a; Path=/kafka/; HttpOnly; SameSite=Lax; Secure");
         assert_eq!(proxied.cookie(Some("a")), cookie);
-        assert!(proxied.sessions_in("b=c; milena-console-9080=a").eq(["a"]));
+        assert!(proxied.sessions_in(&format!("b=c; {name}=a")).eq(["a"]));
     }
 }

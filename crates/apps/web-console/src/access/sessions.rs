@@ -1,6 +1,6 @@
 //! Who is logged in, and until when. Sessions are only in memory.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -22,6 +22,11 @@ const SESSIONS_MAX: usize = 64;
 /// The same among those of one user, who must not push all others out.
 const OF_USER_MAX: usize = 8;
 
+/// Browsers open no more connections to one host.
+const STREAMS_MAX: usize = 6;
+
+const CONFIRMED_MAX: usize = 100;
+
 /// The logins of one browser.
 #[derive(Default)]
 pub(crate) struct Session {
@@ -29,6 +34,10 @@ pub(crate) struct Session {
     pub(crate) logins: BTreeMap<String, Arc<Login>>,
     /// The result of a change, which the next page shows.
     pub(crate) notice: Mutex<Option<Markup>>,
+    /// The numbers of its last confirmed previews.
+    confirmed: Mutex<VecDeque<u64>>,
+    /// Each of its streams has a clone.
+    streams: Arc<()>,
     has_ended: AtomicBool,
 }
 
@@ -41,6 +50,20 @@ impl Session {
     pub(crate) fn login(&self, cluster: &str) -> Option<&Arc<Login>> {
         let is_valid = |login: &&Arc<Login>| login.user.is_none() || !login.watch.is_refused();
         self.logins.get(cluster).filter(is_valid).filter(|_| !self.has_ended.load(Ordering::Relaxed))
+    }
+
+    /// Whether the preview with this number is confirmed for the first time, and not by a second click.
+    pub(crate) fn confirms(&self, preview: u64) -> bool {
+        let mut confirmed = lock(&self.confirmed);
+        let is_first = !confirmed.contains(&preview);
+        confirmed.truncate(CONFIRMED_MAX);
+        confirmed.push_front(preview);
+        is_first
+    }
+
+    /// What a stream keeps while it runs; `None` if the session has too many.
+    pub(crate) fn begin_stream(&self) -> Option<Arc<()>> {
+        Some(self.streams.clone()).filter(|stream| Arc::strong_count(stream) <= STREAMS_MAX + 1)
     }
 
     fn shares_a_user_with(&self, other: &Self) -> bool {

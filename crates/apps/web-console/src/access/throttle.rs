@@ -1,4 +1,4 @@
-//! How often a login may fail.
+//! How often a login with a password may fail. The token needs no limit: nobody can guess it.
 
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, RandomState};
@@ -11,7 +11,11 @@ use crate::lock;
 /// How long an attempt counts.
 const WINDOW: Duration = Duration::from_secs(60);
 
-const OF_USER_MAX: usize = 5;
+/// From one address.
+const OF_USER_THERE_MAX: usize = 5;
+
+/// From all addresses; one alone cannot lock a user out.
+const OF_USER_MAX: usize = 20;
 
 /// Behind a proxy, everybody has one address.
 const OF_ADDRESS_MAX: usize = 30;
@@ -30,24 +34,25 @@ pub(crate) struct Throttle {
 pub(crate) struct Attempt {
     at: Instant,
     address: IpAddr,
-    /// A hash, because a name may be long; `None` for the token, which nobody can guess, and so nobody may lock.
-    user: Option<u64>,
+    /// A hash, because a name may be long.
+    user: u64,
 }
 
 impl Throttle {
     /// Counts an attempt before it is made, so that those at the same time count, too. `None`: there were too many.
-    pub(crate) fn admit(&self, address: IpAddr, user: Option<&str>, now: Instant) -> Option<Attempt> {
-        let attempt = Attempt { at: now, address, user: user.map(|user| self.names.hash_one(user)) };
+    pub(crate) fn admit(&self, address: IpAddr, user: &str, now: Instant) -> Option<Attempt> {
+        let attempt = Attempt { at: now, address, user: self.names.hash_one(user) };
         let mut attempts = lock(&self.attempts);
         attempts.retain(|earlier| now.duration_since(earlier.at) < WINDOW);
-        let of_user =
-            attempts.iter().filter(|earlier| user.is_some() && earlier.user == attempt.user).count();
-        let of_address = attempts.iter().filter(|earlier| earlier.address == address).count();
-        let is_admitted = of_user < OF_USER_MAX && of_address < OF_ADDRESS_MAX && attempts.len() < OF_ALL_MAX;
+        let count = |is_alike: &dyn Fn(&Attempt) -> bool| attempts.iter().filter(|it| is_alike(it)).count();
+        let is_admitted = count(&|it| it.user == attempt.user && it.address == address) < OF_USER_THERE_MAX
+            && count(&|it| it.user == attempt.user) < OF_USER_MAX
+            && count(&|it| it.address == address) < OF_ADDRESS_MAX
+            && attempts.len() < OF_ALL_MAX;
         is_admitted.then(|| attempts.push_back(attempt)).map(|()| attempt)
     }
 
-    /// A login that succeeds does not count.
+    /// Only a refusal counts.
     pub(crate) fn forgive(&self, attempt: Attempt) {
         lock(&self.attempts).retain(|other| *other != attempt);
     }
@@ -61,12 +66,13 @@ mod tests {
     fn failures_count_for_a_minute_by_user_and_by_address() {
         let (throttle, now) = (Throttle::default(), Instant::now());
         let address = |last: u8| IpAddr::from([192, 0, 2, last]);
-        assert_eq!((0..9).filter_map(|last| throttle.admit(address(last), Some("ann"), now)).count(), 5);
-        let of_one = (0..99).filter_map(|user| throttle.admit(address(99), Some(&user.to_string()), now));
+        assert_eq!((0..9).filter_map(|_| throttle.admit(address(0), "ann", now)).count(), 5);
+        assert_eq!((1..99).filter_map(|last| throttle.admit(address(last), "ann", now)).count(), 15);
+        let of_one = (0..99).filter_map(|user| throttle.admit(address(99), &user.to_string(), now));
         assert_eq!(of_one.count(), 30);
         for _ in 0..9 {
-            throttle.forgive(throttle.admit(address(1), Some("bob"), now).expect("it is admitted"));
+            throttle.forgive(throttle.admit(address(1), "bob", now).expect("it is admitted"));
         }
-        assert!(throttle.admit(address(99), Some("ann"), now + WINDOW).is_some());
+        assert!(throttle.admit(address(99), "ann", now + WINDOW).is_some());
     }
 }

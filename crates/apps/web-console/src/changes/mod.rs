@@ -32,7 +32,7 @@ pub(crate) struct Change {
 
 #[derive(Clone, Copy)]
 pub(crate) enum Work {
-    /// One after the other, until one fails.
+    /// One after the other, until one fails. The preview shows what the first would do.
     Commands(fn(&Query) -> Vec<Command>),
     Send,
 }
@@ -73,6 +73,12 @@ impl Field {
 
     pub(crate) const fn required(self) -> Self {
         Self { is_required: true, ..self }
+    }
+
+    /// Whether this value is shown, but cannot be edited. A field of one line would drop line feeds, and so name something else.
+    pub(crate) fn is_fixed(&self, value: &str) -> bool {
+        matches!(self.kind, Kind::Fixed)
+            || matches!(self.kind, Kind::Text) && value.contains(['\r', '\n', '\0'])
     }
 
     /// Whether it can have this value. Only choices are checked here; the commands check the others.

@@ -111,10 +111,15 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Fails if the topic does not exist: a producer might create it.
+    /// Fails if the topic does not exist, which a producer might create. The partition of a key depends on their present number.
     pub(crate) fn check(&self, visit: &Visit) -> Result<(), Failure> {
-        let described = visit.wait(visit.admin().describe_topics(&[self.values.text("topic").to_owned()]))?;
-        Ok(described.into_values().try_for_each(|topic| topic.map(drop))?)
+        let topic = visit.describe_anew(self.values.text("topic"))?;
+        match self.partition.filter(|index| !topic.partitions.iter().any(|it| it.index.0 == *index)) {
+            Some(index) => {
+                Err(Failure::not_found("partition", format!("the topic has no partition {index}")))
+            }
+            None => Ok(()),
+        }
     }
 
     /// Sends it, and waits until all in-sync replicas have it.

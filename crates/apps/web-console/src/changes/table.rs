@@ -13,8 +13,8 @@ const GROUP: Field = Field::new("group", "Group", Fixed);
 const PARTITION: Field = Field::new("partition", "Partition", Fixed);
 const PARTITIONS: Field = Field::new("partitions", "Partitions", Number);
 const REPLICAS: Field = Field::new("replicas", "Replicas of each partition", Number);
-const SETTINGS: Field = Field::new("settings", "Settings", Lines)
-    .hint("One on each line, such as retention.ms=7d or cleanup.policy=compact.");
+const SETTINGS: Field =
+    Field::new("settings", "Settings", Lines).hint("One on each line, such as min.insync.replicas=2.");
 const USER: Field = Field::new("user", "User", Text).required();
 const NAME: Field = Field::new("name", "Name", Text).hint("* is every name. The cluster has none.");
 const PREFIX: Field = Field::new("prefix", "Every name that begins with this one", Flag);
@@ -66,6 +66,9 @@ pub(crate) const CHANGES: &[Change] = &[
             Field::new("topic", "Name", Text).required(),
             PARTITIONS.hint("Empty for the brokers' default."),
             REPLICAS.hint("Empty for the brokers' default."),
+            Field::new("cleanup.policy", "Old records are", Choice(&[("", "treated as the brokers' default says"), ("delete", "deleted"), ("compact", "compacted: the last of each key stays"), ("compact,delete", "compacted and deleted")])),
+            Field::new("retention.ms", "Keep records for", Text).hint("Such as 7d or 12h; -1 for ever."),
+            Field::new("retention.bytes", "Keep at most", Text).hint("In each partition, such as 10GiB."),
             SETTINGS,
         ],
         work: Commands(|values| vec![create(values)]),
@@ -77,7 +80,11 @@ pub(crate) const CHANGES: &[Change] = &[
         place: Place::Topics,
         loss: "All its records, and the offsets of groups in it, are deleted. This cannot be undone.",
         fields: &[TOPIC, PARTITIONS, REPLICAS, SETTINGS],
-        work: Commands(|values| vec![of_topic("topic delete", values), create(values).flag("if-not-exists")]),
+        work: Commands(|values| {
+// Of a topic that exists, the cluster checks only the right to create it.
+            let unused = values.clone().with("topic", format!("{:.230}-milena-preview", values.text("topic")));
+            let checks = [create(values).flag("if-not-exists").check(), create(&unused).check()];
+            [of_topic("topic delete", values), create(values)].into_iter().chain(checks).collect()}),
         then: to_topic,
     },
     Change {
@@ -122,8 +129,8 @@ pub(crate) const CHANGES: &[Change] = &[
     Change {
         name: "change-replicas",
         title: "Change the number of replicas",
-        place: Place::Topics,
-        loss: "",
+place: Place::Topics,
+loss: "With fewer replicas, the others are deleted, and fewer brokers may fail without a loss.",
         fields: &[TOPIC, REPLICAS.hint("New ones are copied in the background.").required()],
         work: Commands(|values| {
             vec![of_topic("topic alter", values).option("replication-factor", values.get("replicas"))]
@@ -232,7 +239,24 @@ pub(crate) const CHANGES: &[Change] = &[
         then: |_| "/nodes".to_owned(),
     },
     Change {
-        name: "add-acl",
+        name: "allow-reading",
+        title: "Allow a user to read",
+        place: Place::Access,
+        loss: "",
+        fields: &[USER, Field::new("topic", "Topic", Text).required(), Field::new("group", "As a member of the group", Text), PREFIX],
+        work: Commands(|values| vec![allow("read", values).option("group", values.get("group"))]),
+        then: to_acls,
+    },
+    Change {
+        name: "allow-writing",
+        title: "Allow a user to write",
+        place: Place::Access,
+        loss: "",
+        fields: &[USER, Field::new("topic", "Topic", Text).required(), Field::new("transactional-id", "With the transactional id", Text), PREFIX],
+        work: Commands(|values| vec![allow("write", values).option("transactional-id", values.get("transactional-id"))]),
+        then: to_acls,
+    },
+    Change { name: "add-acl",
         title: "Add an ACL",
         place: Place::Access,
         loss: "",
@@ -249,7 +273,7 @@ pub(crate) const CHANGES: &[Change] = &[
             let verb = if values.text("permission") == "deny" { "acl deny" } else { "acl allow" };
             vec![acl(verb, values).option("host", values.get("host"))]
         }),
-        then: |_| "/acls".to_owned(),
+        then: to_acls,
     },
     Change {
         name: "delete-acl",
@@ -258,7 +282,7 @@ pub(crate) const CHANGES: &[Change] = &[
         loss: "All of these are deleted: those that allow and those that deny, for every address.",
         fields: &[USER, OPERATION, RESOURCE, NAME, PREFIX],
         work: Commands(|values| vec![acl("acl delete", values)]),
-        then: |_| "/acls".to_owned(),
+        then: to_acls,
     },
     Change {
         name: "set-user",
@@ -315,10 +339,12 @@ fn of_topic(verb: &'static str, values: &Query) -> Command {
 }
 
 fn create(values: &Query) -> Command {
+    let keys = ["cleanup.policy", "retention.ms", "retention.bytes"];
+    let common: Vec<_> = keys.iter().filter_map(|key| Some(format!("{key}={}", values.get(key)?))).collect();
     of_topic("topic create", values)
         .option("partitions", values.get("partitions"))
         .option("replication-factor", values.get("replicas"))
-        .option("config", lines(values, "settings"))
+        .option("config", common.iter().map(String::as_str).chain(lines(values, "settings")))
 }
 
 fn partition(values: &Query) -> String {
@@ -334,6 +360,11 @@ fn acl(verb: &'static str, values: &Query) -> Command {
     with_resource(command, values).flag_if("prefix", values.has("prefix"))
 }
 
+fn allow(operation: &str, values: &Query) -> Command {
+    let allow = Command::new("acl allow").arguments([values.text("user"), operation]);
+    allow.option("topic", values.get("topic")).flag_if("prefix", values.has("prefix"))
+}
+
 fn quota(verb: &'static str, values: &Query) -> Command {
     let entities = [("user", "user-defaults"), ("client-id", "client-defaults"), ("ip", "ip-defaults")];
     entities.into_iter().fold(Command::new(verb), |command, (name, defaults)| match values.get(name) {
@@ -344,6 +375,10 @@ fn quota(verb: &'static str, values: &Query) -> Command {
 
 fn to_topic(values: &Query) -> String {
     topic_path(values.text("topic"))
+}
+
+fn to_acls(_: &Query) -> String {
+    "/acls".to_owned()
 }
 
 fn to_group(values: &Query) -> String {

@@ -10,6 +10,7 @@ use crate::visit::Visit;
 pub(crate) fn field(field: &Field, values: &Query) -> Markup {
     let Field { name, label, hint, kind, is_required } = *field;
     let (value, id) = (values.text(name), format!("field-{name}"));
+    let kind = if field.is_fixed(value) { Kind::Fixed } else { kind };
     let described = (!hint.is_empty()).then(|| format!("hint-{name}"));
     let input = |kind: &str, value: &str| {
         html! {

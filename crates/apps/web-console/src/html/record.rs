@@ -34,7 +34,7 @@ pub(crate) fn rows<'a>(visit: &Visit, topic: &str, records: impl IntoIterator<It
                 td.key data-label="key" { (preview(record.key.as_ref())) }
                 td.value {
                     details {
-                        summary { (preview(record.value.as_ref())) }
+                        summary { (chosen(record, visit.query.text("show")).unwrap_or_else(|| preview(record.value.as_ref()))) }
                         (whole(record.value.as_ref()))
                         (headers(record))
                         p { a href=(href) { "Open this record" } }
@@ -61,6 +61,19 @@ pub(crate) fn headers(record: &Found) -> Markup {
     }
 }
 
+/// The fields of a value in JSON that `paths` names, such as `id,customer.name`.
+fn chosen(record: &Found, paths: &str) -> Option<Markup> {
+    let value = record.value.as_ref().filter(|_| !paths.is_empty())?;
+    let json: serde_json::Value = serde_json::from_slice(&value.bytes).ok()?;
+    Some(html! {
+        @for path in paths.split(',').map(str::trim).take(8) {
+            @if let Some(field) = json.pointer(&format!("/{}", path.replace('.', "/"))) {
+                code { span.quiet { (path) ": " } (field) " " }
+            }
+        }
+    })
+}
+
 /// Its beginning, on one line.
 fn preview(part: Option<&Part>) -> Markup {
     let Some(part) = part else { return html! { span.quiet { "null" } } };
@@ -81,8 +94,8 @@ pub(crate) fn whole(part: Option<&Part>) -> Markup {
     let shown = part.text().map_or(part.bytes.len().min(HEX_MAX), str::len);
     html! {
         @match part.text() {
-            Some(text) if shown == part.length && is_json(text) => pre { (laid_out(text)) },
-            Some(text) => pre { "\n" (text) },
+            Some(text) if shown == part.length && is_json(text) => pre data-copy=(text) { (laid_out(text)) },
+            Some(text) => pre data-copy { "\n" (text) },
             None => pre.hex tabindex="0" { (hex(&part.bytes[..shown])) },
         }
         @if shown < part.length {

@@ -71,7 +71,8 @@ impl<'a> Table<'a> {
         let is_number = |column: &Column| {
             let mut values =
                 rows.iter().filter_map(|row| row.at(column.key)).filter(|it| **it != Value::Null);
-            column.key != "name" && values.all(Value::is_number)
+            // The first column names its row.
+            column.key != self.columns[0].key && values.all(Value::is_number)
         };
         let columns: Vec<_> =
             self.columns.iter().filter(|it| !it.is_wide).map(|it| (it, is_number(it))).collect();
@@ -104,7 +105,11 @@ impl<'a> Table<'a> {
                         @for (row, actions) in rows.iter().zip(&actions) {
                             tr {
                                 @for (column, is_number) in &columns {
-                                    td.number[*is_number] { (parts::cell(Some(visit), self.named, row, column.key)) }
+                                    td.number[*is_number] { (parts::cell(Some(visit), self.named, row, column.key))
+                                        @if let (true, Some(Value::Text(meaning))) = (column.key == "name", row.at("meaning")) {
+                                            small.meaning { (meaning) }
+                                        }
+                                    }
                                 }
                                 @if has_actions {
                                     td.row-actions { @for link in actions { a href=(link.href) { (link.text) } } }

@@ -10,7 +10,7 @@ use crate::changes::{Field, Kind, OPERATION, RESOURCE, with_resource};
 use crate::command::Command;
 use crate::html::{Named, Page, Place, Table, form};
 use crate::query::Query;
-use crate::visit::Visit;
+use crate::visit::{Link, Visit};
 
 const QUESTION: [Field; 5] = [
     Field::new("user", "User", Kind::Text).required(),
@@ -29,7 +29,7 @@ fn page(visit: &Visit) -> Page {
 
 pub(crate) fn acls(visit: &Visit) -> Result<Page, Failure> {
     let mut page = page(visit);
-    page.actions.extend(visit.change("Add an ACL", "add-acl", &Query::default()));
+    page.actions.extend(additions(visit, ""));
     add(&mut page, visit, &Command::new("acl list"), &QUESTION, &visit.query);
     Ok(page)
 }
@@ -37,24 +37,39 @@ pub(crate) fn acls(visit: &Visit) -> Result<Page, Failure> {
 pub(crate) fn of_topic(visit: &Visit) -> Result<Page, Failure> {
     let (mut page, topic) = (topic::page(visit)?, visit.topic()?);
     let asked = visit.query.clone().with("resource", "topic").with("name", topic);
-    page.actions.splice(..0, visit.change("Add an ACL", "add-acl", &Query::of("name", topic)));
+    page.actions.splice(..0, additions(visit, topic));
     add(&mut page, visit, &Command::new("acl list").option("topic", [topic]), &QUESTION[..3], &asked);
     Ok(page)
 }
 
+/// The links that add ACLs, filled in for this topic.
+fn additions(visit: &Visit, topic: &str) -> Vec<Link> {
+    let all = [
+        ("Allow reading", "allow-reading", "topic"),
+        ("Allow writing", "allow-writing", "topic"),
+        ("Add an ACL", "add-acl", "name"),
+    ];
+    all.into_iter()
+        .filter_map(|(text, change, field)| visit.change(text, change, &Query::of(field, topic)))
+        .collect()
+}
+
 /// Adds the ACLs that `list` finds, and the question with its answer.
 fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: &Query) {
-    let listed = visit.run(list);
+    let mut listed = visit.run(list);
     let is_open = |failure: &Failure| {
         failure.each().iter().any(|(code, _)| *code == ErrorCode::SecurityDisabled.name())
     };
     page.data("has_authorizer", !listed.failure.as_ref().is_some_and(is_open));
     if listed.failure.as_ref().is_some_and(is_open) {
-        page.actions.retain(|action| !action.href.contains("add-acl"));
+        page.actions.retain(|action| action.href.contains("/change/send"));
         return page.html(
             html! { p.empty { "This cluster has no authorizer: whoever can connect may do everything." } },
         );
     }
+    page.html(form::find(visit, "Find ACLs by user or name", html! {}));
+    let is_found = form::finder(visit);
+    listed.retain(|acl| is_found(&text(acl, "principal")) || is_found(&text(acl, "name")));
     let delete = |row: &Value| {
         let given = Query::of("user", text(row, "principal"))
             .with("operation", text(row, "operation").to_lowercase())
@@ -66,7 +81,16 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
             OPERATION.allows(given.text("operation")) && RESOURCE.allows(given.text("resource"));
         visit.change("Delete", "delete-acl", &given).into_iter().filter(|_| is_possible).collect()
     };
-    page.ran(visit, &listed, Table::new("acls", Named::Nothing, "There are no ACLs.").with(&delete));
+    page.ran(
+        visit,
+        &listed,
+        Table::new(
+            "acls",
+            Named::Nothing,
+            if visit.query.has("find") { "No ACL matches." } else { "There are no ACLs." },
+        )
+        .with(&delete),
+    );
     page.heading("May a user do this?");
     page.html(html! {
         form.card action={ (visit.href(&visit.path)) "#answer" } {
@@ -88,14 +112,19 @@ pub(crate) fn users(visit: &Visit) -> Result<Page, Failure> {
     page.actions.extend(visit.change("Create a user", "set-user", &Query::default()));
     let actions = |row: &Value| {
         let given = Query::of("user", text(row, "name"));
-        visit
-            .change("Set the password", "set-user", &given)
-            .into_iter()
-            .chain(visit.change("Delete", "delete-user", &given))
-            .collect()
+        let acls =
+            visit.link("ACLs", format!("/acls{}", Query::of("find", format!("User:{}", text(row, "name")))));
+        let changes = [
+            visit.change("Set the password", "set-user", &given),
+            visit.change("Delete", "delete-user", &given),
+        ];
+        [acls].into_iter().chain(changes.into_iter().flatten()).collect()
     };
-    let table = Table::new("users", Named::Nothing, "No user has SCRAM credentials.").with(&actions);
-    page.ran(visit, &visit.run(&Command::new("user list")), table);
+    let table = Table::new("users", Named::Nothing, "No such user has SCRAM credentials.").with(&actions);
+    page.html(form::find(visit, "Find users by name", html! {}));
+    let (mut listed, is_found) = (visit.run(&Command::new("user list")), form::finder(visit));
+    listed.retain(|user| is_found(&text(user, "name")));
+    page.ran(visit, &listed, table);
     Ok(page)
 }
 

@@ -1,6 +1,5 @@
 //! Sizes, nulls and distinct keys of a topic.
 
-use std::ops::ControlFlow;
 use std::time::Instant;
 
 use client::consumer::IsolationLevel;
@@ -12,7 +11,7 @@ use web::site::Response;
 use super::records::{BOUND, PAGE_TIME, events};
 use super::topic;
 use crate::html::{Named, Page, Table};
-use crate::records::{Analysis, Event, Reader, length};
+use crate::records::{Analysis, Event, Next, Reader, length};
 use crate::response::event;
 use crate::visit::{Visit, topic_path};
 
@@ -76,7 +75,7 @@ fn run(
     let ranges = reader.ranges()?;
     let (mut analysis, mut left) = (Analysis::default(), ranges.clone());
     let progress = |left: &_| 1.0 - length(left) as f64 / length(&ranges).max(1) as f64;
-    let flow = reader.read(&ranges, &mut |event| {
+    let is_read = reader.read(&ranges, &mut |event| {
         match event {
             Event::Record(partition, record) => {
                 analysis.add(partition, record);
@@ -84,11 +83,11 @@ fn run(
             }
             Event::Finished(partition) => drop(left.remove(&partition)),
             Event::Tick if goes_on(&analysis, progress(&left)) => {}
-            Event::Tick => return Ok(ControlFlow::Break(())),
+            Event::Tick => return Ok(Next::Stop),
         }
-        Ok(ControlFlow::Continue(()))
+        Ok(Next::Read)
     })?;
-    let is_whole = flow.is_continue() && reader.offline.is_empty();
+    let is_whole = is_read && reader.offline.is_empty();
     let online = reader.online.len() as f64 / (reader.online.len() + reader.offline.len()).max(1) as f64;
     Ok((analysis, (!is_whole).then(|| progress(&left) * online)))
 }

@@ -7,7 +7,7 @@ use terminal::failure::Failure;
 use terminal::output::Value;
 use web::site::Response;
 
-use super::{list, record, text, topic};
+use super::{list, record, settings, text, topic};
 use crate::changes::send::{self, Draft};
 use crate::changes::{CHANGES, Change, Kind, Work};
 use crate::command::Command;
@@ -15,6 +15,9 @@ use crate::html::{Frame, Named, Page, Place, Table, form};
 use crate::query::Query;
 use crate::visit::{Visit, topic_path};
 use crate::{lock, response};
+
+/// The bytes of the largest value that fits into a form.
+const SENT_AGAIN_MAX: usize = 1 << 20;
 
 pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {
     let named = CHANGES.iter().find(|change| change.name == visit.parts.text("change"));
@@ -24,11 +27,13 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     if form.has("edit") {
         return Ok(frame.page(ask(visit, change, &values, None)));
     }
-    if let Err(failure) = check(change, &values) {
-        return Ok(frame.page(ask(visit, change, &values, Some(&failure))));
+    if form.has("confirm") && form.number("preview")?.is_some_and(|number| !visit.session.confirms(number)) {
+        let notice = html! { p.sentence { "This was confirmed before, and is not done again." } };
+        lock(&visit.session.notice).get_or_insert(notice);
+        return Ok(response::redirect(&visit.href((change.then)(&values))));
     }
     // The confirmation begins with a preview, too: of several commands, none runs if a later one is known to fail.
-    let preview = match preview(visit, change, &values) {
+    let preview = match check(change, &values).and_then(|()| preview(visit, change, &values)) {
         Ok(preview) => preview,
         Err(failure) => return Ok(frame.page(ask(visit, change, &values, Some(&failure)))),
     };
@@ -71,7 +76,7 @@ fn values(change: &Change, address: &Query, form: &Query) -> Query {
     let asked = change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password));
     asked.fold(Query::default(), |values, field| match (&previewed, address.get(field.name)) {
         (Some(previewed), _) => values.with(field.name, previewed.text(field.name)),
-        (None, Some(value)) if matches!(field.kind, Kind::Fixed) => values.with(field.name, value),
+        (None, Some(value)) if field.is_fixed(value) => values.with(field.name, value),
         (None, _) => values.with(field.name, form.text(field.name).replace("\r\n", "\n")),
     })
 }
@@ -105,9 +110,14 @@ fn suggested(visit: &Visit) -> Result<Query, Failure> {
     if let Some((partition, offset)) = visit.query.text("again").split_once('.') {
         let parts =
             Query::of("topic", values.text("topic")).with("partition", partition).with("offset", offset);
-        let mut found = record::unchanged(&Visit { parts, ..visit.clone() })?;
+        let mut found = record::unchanged(&Visit { parts, ..visit.clone() }, SENT_AGAIN_MAX)?;
         if visit.query.has("tombstone") {
-            (found.value, found.headers) = (None, Vec::new());
+            (found.value, found.headers, found.header_count) = (None, Vec::new(), 0);
+        }
+        if !found.is_whole() {
+            return Err(Failure::unparsed(
+                "this record is too large for a form: use milena consume and milena produce",
+            ));
         }
         values = send::fields_of(&found, values);
     }
@@ -125,12 +135,15 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
         page.status = response::status_of(failure);
         page.failure(failure);
     }
-    let fixed = change.fields.iter().filter(|field| matches!(field.kind, Kind::Fixed));
+    let fixed = change.fields.iter().filter(|field| field.is_fixed(values.text(field.name)));
     let fixed = fixed.fold(Query::default(), |fixed, field| fixed.with(field.name, values.text(field.name)));
     page.html(html! {
         form.card.narrow method="post" action=(visit.here(&fixed)) {
             @for field in change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password)) {
                 (form::field(field, values))
+            }
+            @if let Some(meaning) = values.get("key").and_then(|key| settings::meaning(values.text("resource"), key)) {
+                p.quiet { (meaning) }
             }
             div.bar { button.primary { "Preview" } span.quiet { "Nothing is changed yet." } }
         }
@@ -150,15 +163,15 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
         }
         Work::Commands(commands) => {
             let commands = commands(values);
-            for (number, command) in commands.iter().enumerate() {
-                // A later one does not see what the first would have done, so only its failure tells something.
-                let told = if number == 0 { &mut page } else { &mut Page::default() };
+            for command in commands.iter().take(1).chain(commands.iter().filter(|command| command.is_check)) {
+                let told = if command.is_check { &mut Page::default() } else { &mut page };
                 run(told, visit, "preview", &command.dry(), Some("not asked for yet".into()))?;
             }
-            commands.iter().map(|command| command.text(cluster)).collect()
+            commands.iter().filter(|command| !command.is_check).map(|command| command.text(cluster)).collect()
         }
     };
     let buttons = html! {
+        input type="hidden" name="preview" value=(commands::connect::entropy()?.next_u64());
         @for field in change.fields.iter().filter(|field| matches!(field.kind, Kind::Password)) { (form::field(field, values)) }
         div.bar {
             button.primary.harmful[!change.loss.is_empty()] name="confirm" value="on" { (change.title) }
@@ -168,7 +181,7 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
     page.html(html! {
         @if !change.loss.is_empty() { p.finding { (change.loss) } }
         h2 { "The same in a shell" }
-        pre #command { (commands.join("\n")) }
+        pre #command data-copy { (commands.join("\n")) }
         (carrying(visit, values, buttons))
     });
     page.data("commands", Value::list(commands));
@@ -197,11 +210,17 @@ fn perform(
         let sent = Draft::of(values)?.send(visit)?;
         let (partition, offset) = (sent.partition.partition.0, sent.offset.map_or(0, |offset| offset.0));
         let href = visit.href(format!("{}/records/{partition}/{offset}", topic_path(values.text("topic"))));
-        page.html(html! { p.sentence { a href=(href) { "Record " (offset) " of " (sent.partition) } " was sent." } });
+        let like = Query::of("topic", values.text("topic")).with("again", format!("{partition}.{offset}"));
+        page.html(html! {
+            p.sentence {
+                a href=(href) { "Record " (offset) " of " (sent.partition) } " was sent. "
+                @if let Some(link) = visit.change("Send another", "send", &like) { a href=(link.href) { (link.text) } }
+            }
+        });
         page.data("sent", Value::object([("partition", partition.into()), ("offset", offset.into())]));
         return Ok((change.then)(values));
     };
-    for (number, command) in commands(values).iter().enumerate() {
+    for (number, command) in commands(values).iter().filter(|command| !command.is_check).enumerate() {
         run(page, visit, if number == 0 { "done" } else { "then" }, command, password.clone())?;
     }
     Ok((change.then)(values))

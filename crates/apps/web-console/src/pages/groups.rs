@@ -1,6 +1,7 @@
 //! Groups: their lag, their members, and what they wait for.
 
-use std::collections::BTreeSet;
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
 
 use maud::html;
 use terminal::failure::Failure;
@@ -20,6 +21,7 @@ pub(super) const COLUMNS: &[Column] = &[
     column("topics", "topics"),
     column("records/s", "records_per_second"),
     column("lag", "lag"),
+    column("trend", "trend"),
 ];
 
 const FACTS: &[Column] = &[
@@ -40,6 +42,9 @@ const OFFSETS: &[Column] = &[
     column("host", "host"),
 ];
 
+const TOPICS: &[Column] =
+    &[column("topic", "topic"), column("partitions", "partitions"), column("lag", "lag")];
+
 const MEMBERS: &[Column] = &[
     column("client", "client_id"),
     column("host", "host"),
@@ -51,26 +56,51 @@ const MEMBERS: &[Column] = &[
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     let mut page = Page::new(Place::Groups, "Groups").live();
     page.actions.extend(visit.change("Create a group", "reset-offsets", &Query::of("to", "earliest")));
-    page.html(form::find(visit, "Find groups by name", html! {}));
     let (figures, is_found) = (visit.sample()?.figures.clone()?, form::finder(visit));
+    let (wanted, mut states) = (visit.query.get("state"), BTreeMap::new());
+    figures.groups.values().for_each(|group| *states.entry(group.state.as_str()).or_insert(0) += 1);
+    let choice = html! {
+        select name="state" aria-label="State" {
+            option value="" { "Every state" }
+            @for (state, count) in states { option value=(state) selected[wanted == Some(state)] { (state) " (" (count) ")" } }
+        }
+    };
+    page.html(form::find(visit, "Find groups by name", choice));
+    warn_if_partial(&mut page, &figures);
     if figures.group_count > figures.groups.len() {
         page.html(html! { p.finding { "These are " (grouped(figures.groups.len())) " of " (grouped(figures.group_count)) " groups." } });
     }
-    let rows: Vec<_> =
-        figures.groups.iter().filter(|(name, _)| is_found(name)).map(|(name, it)| item(name, it)).collect();
-    let empty =
-        if visit.query.has("find") { "No group has this in its name." } else { "There are no groups." };
+    let rows: Vec<_> = figures
+        .groups
+        .iter()
+        .filter(|(name, it)| is_found(name) && wanted.is_none_or(|state| state == it.state))
+        .map(|(name, it)| item(name, it))
+        .collect();
+    let empty = if figures.group_count > 0 { "No group matches." } else { "There are no groups." };
     page.table(visit, &Table::new("groups", Named::Group, empty).of(COLUMNS, &rows));
     Ok(page)
 }
 
+pub(super) fn warn_if_partial(page: &mut Page, figures: &Figures) {
+    page.data("is_partial", figures.is_partial);
+    if figures.is_partial {
+        page.html(html! { p.finding { "A broker or a partition does not answer: groups may be missing, and lags too small." } });
+    }
+}
+
 pub(super) fn item(name: &str, group: &GroupFigures) -> Value {
+    let trend = group.trend.map(|trend| match trend {
+        Ordering::Less => "falling",
+        Ordering::Equal => "steady",
+        Ordering::Greater => "rising",
+    });
     Value::object([
         ("name", name.into()),
         ("state", group.state.as_str().into()),
         ("topics", group.topics.len().into()),
         ("records_per_second", measured(group.flow.records, rounded)),
         ("lag", group.flow.lag.into()),
+        ("trend", trend.into()),
     ])
 }
 
@@ -82,14 +112,7 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     let (offsets, members) = (super::list(group, "offsets"), super::list(group, "members"));
     let own = Query::of("group", name);
     page.actions.extend(visit.change("Reset offsets", "reset-offsets", &own));
-    for topic in offsets.iter().map(|row| text(row, "topic")).collect::<BTreeSet<_>>().iter().take(20) {
-        let given = own.clone().with("topic", topic);
-        page.more_actions.extend(visit.change(
-            &format!("Delete its offsets in {topic}"),
-            "delete-offsets",
-            &given,
-        ));
-    }
+
     page.more_actions.extend(visit.change("Delete the group", "delete-group", &own));
     page.facts(visit, "group", FACTS, group);
     let figures = visit.sample()?.figures.clone().unwrap_or_default();
@@ -105,14 +128,33 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     page.html(html! { @if let Some(reason) = &reason { p.finding { (reason) } } });
     page.data("reason", reason);
     page.why(&visit.run(&Command::new("why group").argument(name)));
+    let of_topic = |row: &Value| {
+        let topic = text(row, "topic");
+        let reset = visit.change("Reset", "reset-offsets", &own.clone().with("topics", &topic));
+        reset
+            .into_iter()
+            .chain(visit.change("Delete the offsets", "delete-offsets", &own.clone().with("topic", topic)))
+            .collect()
+    };
     let actions = |row: &Value| {
-        let (path, partition, offset) =
-            (topic_path(&text(row, "topic")), text(row, "partition"), text(row, "committed"));
-        let next =
-            visit.link("Next records", format!("{path}/records?partition={partition}&offset={offset}"));
-        Some(next).filter(|_| text(row, "lag").parse().is_ok_and(|lag: i64| lag > 0)).into_iter().collect()
+        let (topic, partition, offset) = (text(row, "topic"), text(row, "partition"), text(row, "committed"));
+        let next = visit.link(
+            "Next records",
+            format!("{}/records?partition={partition}&offset={offset}", topic_path(&topic)),
+        );
+        let next = Some(next).filter(|_| text(row, "lag").parse().is_ok_and(|lag: i64| lag > 0));
+        let given = own
+            .clone()
+            .with("topics", format!("{topic}:{partition}"))
+            .with("to", "offset")
+            .with("number", offset);
+        next.into_iter().chain(visit.change("Reset", "reset-offsets", &given)).collect()
     };
     page.heading("Offsets");
+    page.table(
+        visit,
+        &Table::new("topics", Named::Nothing, "").of(TOPICS, &by_topic(offsets)).with(&of_topic),
+    );
     page.table(
         visit,
         &Table::new("offsets", Named::Nothing, "It has no offsets.").of(OFFSETS, offsets).with(&actions),
@@ -120,6 +162,19 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     page.heading("Members");
     page.table(visit, &Table::new("members", Named::Nothing, "It has no members.").of(MEMBERS, members));
     Ok(page)
+}
+
+/// The sums of offsets that are sorted by topic.
+fn by_topic(offsets: &[Value]) -> Vec<Value> {
+    let item = |rows: &[Value]| {
+        let lag = rows.iter().filter_map(|row| text(row, "lag").parse().ok()).reduce(i64::saturating_add);
+        Value::object([
+            ("topic", text(&rows[0], "topic").into()),
+            ("partitions", rows.len().into()),
+            ("lag", lag.into()),
+        ])
+    };
+    offsets.chunk_by(|one, next| one.at("topic") == next.at("topic")).map(item).collect()
 }
 
 /// The records per second that are written to the topics of a group.

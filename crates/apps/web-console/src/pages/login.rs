@@ -6,26 +6,17 @@ use std::time::Instant;
 
 use client::Secret;
 use maud::html;
-use terminal::failure::{Failure, FailureClass};
-use types::ErrorCode;
+use terminal::failure::Failure;
+
 use web::site::{Response, StatusCode, header};
 
 use crate::Console;
-use crate::access::Session;
+use crate::access::{Session, login_needed, refused};
 use crate::cluster::{Cluster, Login};
 use crate::html::{Frame, Page};
 use crate::query::Query;
 use crate::response;
 use crate::visit::cluster_href;
-
-/// Why a request without a login fails.
-pub(crate) fn needed() -> Failure {
-    refused("log in first")
-}
-
-fn refused(reason: &str) -> Failure {
-    Failure::new(FailureClass::Denied, ErrorCode::SaslAuthenticationFailed.name(), reason)
-}
 
 /// The logins for all clusters without users.
 pub(crate) fn with_token(console: &Console) -> impl Iterator<Item = (String, Arc<Login>)> {
@@ -44,7 +35,7 @@ pub(crate) fn ask(
 ) -> Response {
     let mut page = Page::titled(format!("Log in to {}", cluster.name()));
     page.status = failed.as_ref().map_or(StatusCode::UNAUTHORIZED, |(status, _)| *status);
-    if let Some(failure) = failed.map(|(_, failure)| failure).or_else(|| frame.is_json.then(needed)) {
+    if let Some(failure) = failed.map(|(_, failure)| failure).or_else(|| frame.is_json.then(login_needed)) {
         page.failure(&failure);
     }
     page.html(html! {
@@ -60,6 +51,12 @@ pub(crate) fn ask(
                 div.field {
                     label for="password" { "Password" }
                     input #password name="password" type="password" required autocomplete="current-password";
+                }
+                @if !cluster.may_try_plain() {
+                    div.field.flag {
+                        label for="plain" { "My password is for PLAIN, and may reach the brokers without encryption" }
+                        input #plain name="plain" type="checkbox";
+                    }
                 }
             } @else {
                 p { "Open the link that Milena printed when it started, or enter the token from its end." }
@@ -82,27 +79,33 @@ pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr
     let fitting = console.clusters.iter().find(|cluster| cluster.has_users() == token.is_none());
     let cluster = named.or(fitting).unwrap_or(&console.clusters[0]);
     let back = form.get("back").filter(|path| path.starts_with(['/', '?'])).unwrap_or_default();
-    let user = token.is_none().then(|| form.text("user"));
-    let Some(attempt) = console.throttle.admit(peer, user, Instant::now()) else {
-        let failure = refused("too many logins have failed; wait a minute");
-        return ask(frame, cluster, back, Some((StatusCode::TOO_MANY_REQUESTS, failure)));
-    };
     let logins = match token {
         Some(token) if Secret::from(token) == console.token => Ok(with_token(console).collect()),
         Some(_) => Err(refused("this is not the token; each start prints a new one")),
-        None => (cluster.log_in(form.text("user"), &form.text("password").into(), &console.runtime))
-            .map(|login| vec![(cluster.name().to_owned(), Arc::new(login))]),
+        None => {
+            let Some(attempt) = console.throttle.admit(peer, form.text("user"), Instant::now()) else {
+                let failure = refused("too many logins have failed; wait a minute");
+                return ask(frame, cluster, back, Some((StatusCode::TOO_MANY_REQUESTS, failure)));
+            };
+            let (user, password) = (form.text("user"), form.text("password").into());
+            let login = cluster.log_in(user, &password, form.has("plain"), &console.runtime);
+            match &login {
+                Err(failure) if failure.is_denied() => {
+                    tracing::info!(%peer, cluster = cluster.name(), "a login at the console was refused");
+                }
+                _ => console.throttle.forgive(attempt),
+            }
+            login.map(|login| vec![(cluster.name().to_owned(), Arc::new(login))])
+        }
     };
     let (logins, id) = match logins.and_then(|logins| Ok((logins, commands::connect::secret()?))) {
         Ok(begun) => begun,
         Err(failure) => {
-            tracing::info!(%peer, cluster = cluster.name(), %failure, "a login at the console has failed");
             let status =
                 if failure.is_denied() { StatusCode::UNAUTHORIZED } else { response::status_of(&failure) };
             return ask(frame, cluster, back, Some((status, failure)));
         }
     };
-    console.throttle.forgive(attempt);
     ids.iter().for_each(|id| console.sessions.end(id));
     let session = Session::new(frame.session.logins.clone().into_iter().chain(logins).collect());
     console.sessions.begin(id.clone(), session, Instant::now());

@@ -4,6 +4,7 @@ pub(crate) mod access;
 pub(crate) mod analysis;
 pub(crate) mod change;
 pub(crate) mod clusters;
+pub(crate) mod export;
 pub(crate) mod groups;
 pub(crate) mod login;
 pub(crate) mod nodes;
@@ -11,6 +12,7 @@ pub(crate) mod overview;
 pub(crate) mod record;
 pub(crate) mod records;
 mod settings;
+pub(crate) mod tail;
 pub(crate) mod topic;
 pub(crate) mod topics;
 pub(crate) mod transactions;
@@ -25,4 +27,16 @@ fn text(item: &Value, key: &str) -> String {
 /// A field of an item that is a list.
 fn list<'a>(item: &'a Value, key: &str) -> &'a [Value] {
     item.at(key).map_or(&[], Value::items)
+}
+
+/// An item with more fields.
+fn with<'a>(item: &Value, more: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
+    let fields = if let Value::Object(fields) = item { fields.as_slice() } else { &[] };
+    Value::Object(
+        fields
+            .iter()
+            .cloned()
+            .chain(more.into_iter().map(|(name, value)| (name.to_owned(), value)))
+            .collect(),
+    )
 }

@@ -1,13 +1,37 @@
 //! Brokers, their directories and settings, and the quorum of controllers.
 
 use terminal::failure::Failure;
+use terminal::output::{Column, Value, column};
 
-use super::settings;
+use super::{settings, text};
 use crate::command::Command;
+use crate::html::parts::{measured, rounded};
 use crate::html::{Named, Page, Place, Table, chart};
 use crate::query::Query;
 use crate::visit::Visit;
 use crate::watch::{Measure, Subject};
+
+const BROKERS: &[Column] = &[
+    column("broker", "name"),
+    column("address", "address"),
+    column("rack", "rack"),
+    column("state", "state"),
+    column("leaders", "leaders"),
+    column("above the mean", "skew_percent"),
+    column("replicas", "replicas"),
+    column("in sync", "in_sync_replicas"),
+    column("records/s", "records_per_second"),
+    column("size", "bytes"),
+];
+
+const DIRECTORIES: &[Column] = &[
+    column("directory", "directory"),
+    column("state", "state"),
+    column("partitions", "partition_count"),
+    column("size", "bytes"),
+    column("free", "free_bytes"),
+    column("of", "total_bytes"),
+];
 
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     let mut page = Page::new(Place::Nodes, "Nodes");
@@ -37,9 +61,33 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     });
     for ((heading, _, table), ran) in parts.into_iter().zip(answers) {
         page.heading(heading);
-        page.ran(visit, &ran, table);
+        match (table.named, &ran.failure) {
+            (Named::Node, None) => page.table(visit, &table.of(BROKERS, &with_load(visit, ran.items()))),
+            _ => page.ran(visit, &ran, table),
+        }
     }
     Ok(page)
+}
+
+/// Brokers with their throughput, their size, and how far the number of their leaders is from the mean.
+fn with_load(visit: &Visit, brokers: &[Value]) -> Vec<Value> {
+    let figures = visit.sample().and_then(|sample| sample.figures.clone()).unwrap_or_default();
+    let leaders = |broker: &Value| text(broker, "leaders").parse().unwrap_or(0.0);
+    let mean = brokers.iter().map(leaders).sum::<f64>() / brokers.len() as f64;
+    let loaded = |broker: &Value| {
+        let of_broker = text(broker, "name").parse().ok().and_then(|id| figures.nodes.get(&id));
+        let flow = of_broker.map(|(_, flow)| *flow).unwrap_or_default();
+        let skew = (mean > 0.0).then(|| (leaders(broker) / mean - 1.0) * 100.0);
+        super::with(
+            broker,
+            [
+                ("skew_percent", measured(skew, |percent| format!("{} %", percent.round() as i64))),
+                ("records_per_second", measured(flow.records, rounded)),
+                ("bytes", flow.size.map(Value::bytes).into()),
+            ],
+        )
+    };
+    brokers.iter().map(loaded).collect()
 }
 
 pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
@@ -57,10 +105,21 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     ];
     chart::add(&mut page, visit, &Subject::Node(id), &charts);
     page.heading("Data directories");
-    page.ran(visit, &described, Table::new("broker", Named::Nothing, "It has no directories."));
+    let directories = described.items().first().map_or(&[][..], |broker| super::list(broker, "directories"));
+    let directories: Vec<_> = directories.iter().map(without_partitions).collect();
+    page.table(visit, &Table::new("directories", Named::Nothing, "").of(DIRECTORIES, &directories));
+    described.failure.iter().for_each(|failure| page.failure(failure));
     if !described.failure.is_some_and(|failure| failure.is_of_silent_cluster()) {
         page.heading("Settings");
         settings::add(&mut page, visit, "broker", &id.to_string());
     }
     Ok(page)
+}
+
+/// A directory without its list of replicas, which may be very long.
+fn without_partitions(directory: &Value) -> Value {
+    let fields = DIRECTORIES
+        .iter()
+        .filter_map(|column| Some((column.key.to_owned(), directory.at(column.key)?.clone())));
+    Value::Object(fields.collect())
 }

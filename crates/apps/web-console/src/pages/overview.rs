@@ -122,9 +122,11 @@ fn lists(page: &mut Page, visit: &Visit, figures: &Figures) {
     lagging.sort_by_key(|(_, group)| std::cmp::Reverse(group.flow.lag));
     let lagging: Vec<_> = lagging.iter().take(TOP).map(|(name, group)| groups::item(name, group)).collect();
     page.heading("Groups furthest behind");
+    groups::warn_if_partial(page, figures);
     page.table(
         visit,
-        &Table::new("groups", Named::Group, "No group is behind.").of(groups::COLUMNS, &lagging),
+        &Table::new("groups", Named::Group, if figures.is_partial { "" } else { "No group is behind." })
+            .of(groups::COLUMNS, &lagging),
     );
 }
 

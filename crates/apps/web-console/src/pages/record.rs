@@ -1,27 +1,29 @@
 //! One record.
 
-use std::ops::ControlFlow;
-
 use client::consumer::IsolationLevel;
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
-use web::site::{Response, StatusCode};
+use web::site::Response;
 
 use crate::html::{Page, Place, parts, record};
 use crate::query::Query;
-use crate::records::{Event, Found, Reader};
+use crate::records::{Event, Found, Next, Reader};
 use crate::response;
 use crate::visit::{Visit, topic_path};
 
 /// A page shows at most so many bytes of a value.
 const SHOWN_MAX: usize = 1 << 20;
 
+/// The same for a download.
+const SAVED_MAX: usize = 16 << 20;
+
 const FACTS: &[Column] = &[
     column("topic", "topic"),
     column("partition", "partition"),
     column("offset", "offset"),
     column("time", "time"),
+    column("size of the key", "key_bytes"),
     column("size of the value", "bytes"),
 ];
 
@@ -45,6 +47,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         ("partition", partition.into()),
         ("offset", offset.into()),
         ("time", Value::time_ms(found.timestamp)),
+        ("key_bytes", found.key.as_ref().map(|key| Value::bytes(key.length)).into()),
         ("bytes", found.value.as_ref().map(|value| Value::bytes(value.length)).into()),
     ]);
     page.html(parts::facts(Some(visit), FACTS, &facts));
@@ -66,15 +69,18 @@ pub(super) fn content(found: &Found) -> maud::Markup {
 }
 
 pub(crate) fn value(visit: &Visit) -> Result<Response, Failure> {
-    let found = unchanged(visit)?;
+    let found = unchanged(visit, SAVED_MAX)?;
+    if found.value.as_ref().is_some_and(|value| value.length > SAVED_MAX) {
+        return Err(Failure::unparsed("this value is too large for the console: use milena consume"));
+    }
     let name = format!("{}-{}-{}.bin", visit.topic()?, found.partition, found.offset);
     let bytes = found.value.map(|value| value.bytes).unwrap_or_default();
-    Ok(response::download(response::whole(StatusCode::OK, "application/octet-stream", bytes), &name))
+    Ok(response::download(visit.stream("application/octet-stream", |_, sink| sink.send(bytes))?, &name))
 }
 
-/// The record in the path, whole and not decoded.
-pub(super) fn unchanged(visit: &Visit) -> Result<Found, Failure> {
-    read(visit, Reader::of_log(visit, IsolationLevel::ReadUncommitted)?.undecoded(), usize::MAX)
+/// The record in the path, not decoded, with at most `max` bytes of its value.
+pub(super) fn unchanged(visit: &Visit, max: usize) -> Result<Found, Failure> {
+    read(visit, Reader::of_log(visit, IsolationLevel::ReadUncommitted)?.undecoded(), max)
 }
 
 fn read(visit: &Visit, mut reader: Reader<'_>, max: usize) -> Result<Found, Failure> {
@@ -92,11 +98,11 @@ fn read(visit: &Visit, mut reader: Reader<'_>, max: usize) -> Result<Found, Fail
         Some(_) => offset..offset + 1,
     };
     let mut found = None;
-    let _ = reader.read(&[(partition, range)].into(), &mut |event| {
+    reader.read(&[(partition, range)].into(), &mut |event| {
         if let Event::Record(_, record) = event {
             found = Some(Found::of(partition, record, max));
         }
-        Ok(ControlFlow::Continue(()))
+        Ok(Next::Read)
     })?;
     found
         .ok_or_else(|| missing(format!("has no record at {offset}: it was compacted, or ends a transaction")))

@@ -1,33 +1,68 @@
 //! The settings of a topic or a broker: first those that are set, then the defaults.
 
+use config::{KeyFamily, KnownKey};
 use maud::html;
 use terminal::output::{Column, Value, column};
 
-use super::text;
-use crate::command::Command;
+use super::{list, text};
+use crate::command::{Command, Ran};
 use crate::html::{Named, Page, Table, form};
 use crate::query::Query;
 use crate::visit::Visit;
 
-const COLUMNS: &[Column] = &[column("setting", "name"), column("value", "value"), column("from", "source")];
+const COLUMNS: &[Column] = &[
+    column("setting", "name"),
+    column("value", "value"),
+    column("from", "source"),
+    column("otherwise", "otherwise"),
+];
 
 /// `resource` and `name` are those of `milena config describe`.
+pub(super) fn describe(visit: &Visit, resource: &str, name: &str) -> Ran {
+    visit.run(&Command::new("config describe").arguments([resource, name]).flag("all"))
+}
+
+/// What a setting of this kind of resource does. Kafka's own texts are HTML, and long.
+pub(super) fn meaning(resource: &str, key: &str) -> Option<&'static str> {
+    let known = KnownKey::named(key).into_iter().filter(|_| !resource.is_empty());
+    known.filter(|it| (it.family == KeyFamily::Topic) == (resource == "topic")).map(|it| it.doc).next()
+}
+
 pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: &str) {
-    page.html(form::find(visit, "Find settings by name", html! {}));
-    let ran = visit.run(&Command::new("config describe").arguments([resource, name]).flag("all"));
+    page.html(form::find(visit, "Find settings by name or meaning", html! {}));
+    let ran = describe(visit, resource, name);
     if let Some(failure) = &ran.failure {
         return page.failure(failure);
     }
     let is_found = form::finder(visit);
     let is_own = |row: &Value| text(row, "source") == resource;
-    let mut rows: Vec<_> = ran.items().iter().filter(|row| is_found(&text(row, "name"))).cloned().collect();
-    rows.sort_by_cached_key(|row| (!is_own(row), text(row, "source") == "default"));
-    let actions = |row: &Value| {
-        let given = Query::of("resource", resource).with("name", name).with("key", text(row, "name"));
-        let unset = visit.change("Reset", "unset", &given).filter(|_| is_own(row));
-        let set = visit.change("Change", "set", &given.with("value", text(row, "value")));
-        unset.into_iter().chain(set.filter(|_| text(row, "read_only") != "true")).collect()
+    let explained = |row: &Value| {
+        // The first synonym is the value itself.
+        let otherwise = list(row, "synonyms").get(1).filter(|_| is_own(row)).cloned();
+        super::with(
+            row,
+            [("meaning", meaning(resource, &text(row, "name")).into()), ("otherwise", otherwise.into())],
+        )
     };
-    let table = Table::new("settings", Named::Nothing, "No setting has this in its name.");
+    let mut rows: Vec<_> = ran.items().iter().map(explained).collect();
+    rows.retain(|row| is_found(&text(row, "name")) || is_found(&text(row, "meaning")));
+    rows.sort_by_cached_key(|row| {
+        (!is_found(&text(row, "name")), !is_own(row), text(row, "source") == "default")
+    });
+    let actions = |row: &Value| {
+        let (given, value) = (
+            Query::of("resource", resource).with("name", name).with("key", text(row, "name")),
+            text(row, "value"),
+        );
+        // A form would show a secret, and lose line feeds.
+        let is_editable =
+            text(row, "read_only") != "true" && text(row, "sensitive") != "true" && !value.contains('\n');
+        let unset = visit.change("Reset", "unset", &given).filter(|_| is_own(row));
+        unset
+            .into_iter()
+            .chain(visit.change("Change", "set", &given.with("value", value)).filter(|_| is_editable))
+            .collect()
+    };
+    let table = Table::new("settings", Named::Nothing, "No setting matches.");
     page.table(visit, &table.of(COLUMNS, &rows).with(&actions));
 }

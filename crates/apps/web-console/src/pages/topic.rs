@@ -11,10 +11,13 @@ use crate::visit::{Visit, topic_path};
 use crate::watch::{Measure, Subject};
 
 const FACTS: &[Column] = &[
-    column("records", "records"),
+    column("records, at most", "records"),
     column("size", "bytes"),
     column("partitions", "partition_count"),
     column("replicas", "replication_factor"),
+    column("cleanup", "cleanup.policy"),
+    column("kept for", "retention.ms"),
+    column("kept up to", "retention.bytes"),
     column("id", "id"),
 ];
 
@@ -24,6 +27,8 @@ const PARTITIONS: &[Column] = &[
     column("leader", "leader"),
     column("replicas", "replicas"),
     column("in sync", "in_sync_replicas"),
+    column("first offset", "earliest"),
+    column("end", "end"),
     column("records", "records"),
 ];
 
@@ -60,14 +65,29 @@ pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
 pub(crate) fn partitions(visit: &Visit) -> Result<Page, Failure> {
     let (mut page, topic) = (page(visit)?.live(), visit.topic()?);
     let described = describe(visit, topic)?;
-    let Some(item @ Value::Object(fields)) = described.items().first() else { return Ok(page) };
+    let Some(item) = described.items().first() else { return Ok(page) };
     let figures = visit.sample()?.figures.clone().unwrap_or_default();
     let flow = figures.topics.get(topic).map(|topic| topic.flow).unwrap_or_default();
     let partitions = list(item, "partitions");
-    let more = [("bytes", flow.size.map(Value::bytes).into()), ("partition_count", partitions.len().into())];
-    let fields =
-        fields.iter().cloned().chain(more.map(|(name, value): (&str, Value)| (name.to_owned(), value)));
-    page.facts(visit, "topic", FACTS, &Value::Object(fields.collect()));
+    let settings = settings::describe(visit, "topic", topic);
+    let setting = |key: &'static str, unlimited: &str| {
+        let value =
+            settings.items().iter().find(|row| text(row, "name") == key).and_then(|row| row.at("value"));
+        let in_words = |value: &Value| match value.cell().split_once(" (") {
+            _ if value.plain() == "-1" => unlimited.to_owned(),
+            Some((_, with_unit)) => with_unit.trim_end_matches(')').to_owned(),
+            None => value.cell(),
+        };
+        (key, value.map(|value| Value::from(value.plain()).in_words(in_words(value))).into())
+    };
+    let more = [
+        ("bytes", flow.size.map(Value::bytes).into()),
+        ("partition_count", partitions.len().into()),
+        setting("cleanup.policy", ""),
+        setting("retention.ms", "ever"),
+        setting("retention.bytes", "any size"),
+    ];
+    page.facts(visit, "topic", FACTS, &super::with(item, more));
     let charts = [
         (Measure::Records, "Records per second", flow.records),
         (Measure::Bytes, "Written", flow.bytes),
@@ -127,8 +147,7 @@ pub(crate) fn settings(visit: &Visit) -> Result<Page, Failure> {
 
 pub(crate) fn producers(visit: &Visit) -> Result<Page, Failure> {
     let (mut page, topic) = (page(visit)?, visit.topic()?);
-    let described = visit.wait(visit.admin().describe_topics(&[topic.to_owned()]))?;
-    let partitions = described.into_values().next().transpose()?.map(|it| it.partitions).unwrap_or_default();
+    let partitions = visit.describe_anew(topic)?.partitions;
     let names = partitions.iter().map(|partition| format!("{topic}-{}", partition.index.0));
     let ran = visit.run(&Command::new("partition producers").arguments(names));
     page.ran(

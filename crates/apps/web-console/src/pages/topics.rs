@@ -2,9 +2,9 @@
 
 use maud::html;
 use terminal::failure::Failure;
-use terminal::output::{Column, Value, column};
+use terminal::output::{Column, Value, column, words};
 
-use crate::html::parts::{bytes_per_second, measured, rounded};
+use crate::html::parts::{bytes_per_second, grouped, measured, rounded};
 use crate::html::{Named, Page, Place, Table, form};
 use crate::query::Query;
 use crate::visit::Visit;
@@ -33,6 +33,10 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let rows: Vec<_> = shown.map(|(name, topic)| item(name, topic)).collect();
     let empty =
         if visit.query.has("find") { "No topic has this in its name." } else { "There are no topics." };
+    let sum = |key| rows.iter().filter_map(|row| super::text(row, key).parse::<i64>().ok()).sum::<i64>();
+    page.html(html! {
+        p.quiet { (words::counted(grouped(rows.len()), "topic")) ", " (words::counted(grouped(sum("partitions")), "partition")) ", " (words::bytes(sum("bytes"))) }
+    });
     page.table(visit, &Table::new("topics", Named::Topic, empty).of(COLUMNS, &rows));
     Ok(page)
 }

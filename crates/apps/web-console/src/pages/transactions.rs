@@ -16,8 +16,13 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     page.heading("Hanging");
     page.html(html! {
         p.quiet {
-            "A transaction hangs if it is open in a partition, its producer has been silent for " (silent) ", and no "
-            "coordinator will end it. Consumers of committed records cannot read beyond it."
+            "A transaction hangs if it is open in a partition, its producer is silent, and no coordinator will end it. "
+            "Consumers of committed records cannot read beyond it."
+        }
+        form.bar action=(visit.href(&visit.path)) {
+            label for="silent" { "Silent for" }
+            input #silent name="silent" value=(silent) size="6" required;
+            button { "Check" }
         }
     });
     let abort = |row: &Value| {
@@ -29,10 +34,8 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     page.heading("Transactional ids");
     page.html(form::find(visit, "Find transactional ids", html! {}));
     let mut listed = visit.run(&Command::new("txn list"));
-    if let Some(report) = &mut listed.report {
-        let is_found = form::finder(visit);
-        report.items.retain(|item| is_found(&text(item, "name")));
-    }
+    let is_found = form::finder(visit);
+    listed.retain(|item| is_found(&text(item, "name")));
     page.ran(visit, &listed, Table::new("transactions", Named::Transaction, "There are none."));
     Ok(page)
 }

@@ -1,4 +1,5 @@
-//! The records of Kafka's own topics as JSON: those of the coordinators, and those of MirrorMaker 2 (KIP-382).
+//! The records of Kafka's own topics as JSON: those of the coordinators, and those of MirrorMaker 2 (KIP-382). And those of
+//! Kafka's serializers for numbers as text, if the visitor asks for it.
 
 use kafka_commands::internal_records::{Coordinator, Json};
 
@@ -27,6 +28,38 @@ const CHECKPOINT: Decoder = Decoder::Fields(
 
 const OFFSET_SYNC: Decoder =
     Decoder::Fields(&[("topic", STRING), ("partition", 4)], &[("upstreamOffset", 8), ("offset", 8)]);
+
+/// How the visitor wants keys or values to be read.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Form {
+    Integer,
+    Float,
+    Uuid,
+    Hex,
+}
+
+impl Form {
+    pub(super) fn named(name: &str) -> Option<Self> {
+        let all =
+            [("integer", Self::Integer), ("float", Self::Float), ("uuid", Self::Uuid), ("hex", Self::Hex)];
+        all.into_iter().find(|(known, _)| *known == name).map(|(_, form)| form)
+    }
+
+    /// `None` for bytes of another length. Numbers are big-endian.
+    pub(super) fn decode(self, bytes: &[u8]) -> Option<String> {
+        let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+        match (self, bytes.len()) {
+            (Self::Integer, 1 | 2 | 4 | 8) => Some(number(bytes).to_string()),
+            (Self::Float, 4) => Some(f32::from_be_bytes(bytes.try_into().ok()?).to_string()),
+            (Self::Float, 8) => Some(f64::from_be_bytes(bytes.try_into().ok()?).to_string()),
+            (Self::Uuid, 16) => {
+                Some([0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex(&bytes[part])).join("-"))
+            }
+            (Self::Hex, ..=65_536) => Some(hex(bytes)),
+            _ => None,
+        }
+    }
+}
 
 impl Decoder {
     pub(super) fn of(topic: &str) -> Option<Self> {
@@ -58,12 +91,14 @@ impl Decoder {
     }
 }
 
+/// A signed number of up to eight bytes.
+fn number(bytes: &[u8]) -> i64 {
+    let sign = bytes.first().map_or(0, |first| i64::from(first.cast_signed() >> 7));
+    bytes.iter().fold(sign, |number, byte| number << 8 | i64::from(*byte))
+}
+
 /// `None` unless the bytes are exactly these fields.
 fn object(fields: Fields, mut bytes: &[u8]) -> Option<String> {
-    let number = |bytes: &[u8]| {
-        let sign = bytes.first().map_or(0, |first| i64::from(first.cast_signed() >> 7));
-        bytes.iter().fold(sign, |number, byte| number << 8 | i64::from(*byte))
-    };
     let mut written = Vec::new();
     for (name, length) in fields {
         let value = match *length {
@@ -81,6 +116,17 @@ fn object(fields: Fields, mut bytes: &[u8]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn numbers_are_read_if_their_length_fits() {
+        assert_eq!(Form::Integer.decode(&(-7_i32).to_be_bytes()).as_deref(), Some("-7"));
+        assert_eq!(Form::Float.decode(&1.5_f64.to_be_bytes()).as_deref(), Some("1.5"));
+        assert_eq!(
+            Form::Uuid.decode(&10_u128.to_be_bytes()).as_deref(),
+            Some("00000000-0000-0000-0000-00000000000a")
+        );
+        assert_eq!(Form::Integer.decode(b"odd"), None);
+    }
 
     #[test]
     fn only_records_in_the_form_of_mirror_maker_are_decoded() {

@@ -9,6 +9,16 @@ use terminal::failure::Failure;
 
 use crate::query::Query;
 
+/// Two bytes make a header, and each takes far more in memory.
+const HEADERS_MAX: usize = 10_000;
+
+/// Fails for a record whose headers are too many to be copied.
+pub(crate) fn check_headers(partition: i32, record: &RecordView<'_>) -> Result<(), Failure> {
+    let text =
+        || format!("partition {partition}, offset {}: more than {HEADERS_MAX} headers", record.offset.0);
+    if record.headers.len() > HEADERS_MAX { Err(Failure::unparsed(text())) } else { Ok(()) }
+}
+
 /// A record is wanted if it meets all conditions.
 #[derive(Debug)]
 pub(crate) struct Filter {
@@ -65,6 +75,7 @@ impl Filter {
             && self.header.as_ref().is_none_or(has_header)
             && self.text.as_ref().is_none_or(has_text);
         let Some(expression) = self.expression.as_ref().filter(|_| is_wanted) else { return Ok(is_wanted) };
+        check_headers(partition, record)?;
         let RecordView { offset, timestamp: timestamp_ms, key, value, .. } = *record;
         let headers = &headers().map(|header| (header.key, header.value)).collect::<Vec<_>>();
         match expression.matches(&cel_filter::Record {

@@ -3,7 +3,7 @@
 //! | file | content |
 //! |---|---|
 //! | `reader` | reads ranges of offsets from the partitions of a topic |
-//! | `decode` | the records of Kafka's own topics as JSON |
+//! | `decode` | the records of Kafka's own topics as JSON, and numbers as text |
 //! | `filter` | which records are wanted |
 //! | `found` | what is kept of a record |
 //! | `search` | which ranges are read next, and which records make a page; without IO |
@@ -22,8 +22,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 pub(crate) use analysis::Analysis;
+pub(crate) use filter::check_headers;
 pub(crate) use found::{Found, Part};
-pub(crate) use reader::{Event, Reader};
+pub(crate) use reader::{Event, Next, Reader};
 pub(crate) use search::{Order, Search};
 pub(crate) use wanted::Wanted;
 

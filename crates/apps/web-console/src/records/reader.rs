@@ -1,17 +1,17 @@
 //! Reads ranges of offsets from the partitions of a topic.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 use std::time::{Duration, Instant};
 
-use client::admin::OffsetSpec;
+use client::admin::{OffsetSpec, TopicDescription};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
 use record::RecordView;
 use terminal::failure::{Failure, FailureClass};
-use types::{Offset, TopicName, TopicPartition};
+use types::{Offset, TopicName, TopicPartition, Uuid};
 
 use super::Ranges;
-use super::decode::Decoder;
+use super::decode::{Decoder, Form};
 use crate::visit::Visit;
 
 /// The time between two [`Event::Tick`]s.
@@ -30,16 +30,31 @@ pub(crate) enum Event<'a> {
     Tick,
 }
 
-/// Takes the events, and says whether reading goes on.
-pub(crate) type Listener<'a> = dyn FnMut(Event<'_>) -> Result<ControlFlow<()>, Failure> + 'a;
+/// What is done after an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Next {
+    Read,
+    /// After a record: the rest of its partition is left out.
+    Skip,
+    Stop,
+}
+
+pub(crate) type Listener<'a> = dyn FnMut(Event<'_>) -> Result<Next, Failure> + 'a;
 
 /// A consumer of one topic.
 pub(crate) struct Reader<'a> {
     visit: &'a Visit,
     topic: TopicName,
-    consumer: Consumer,
+    /// `None` only while it is dropped.
+    consumer: Option<Consumer>,
     decoder: Option<Decoder>,
+    /// Of keys and of values.
+    forms: [Option<Form>; 2],
+    /// The id of the topic.
+    pub(crate) id: Uuid,
     next_tick: Instant,
+    /// The number of records so far.
+    passed: u64,
     /// The partitions with a leader.
     pub(crate) online: Vec<i32>,
     /// Those without.
@@ -54,9 +69,7 @@ impl<'a> Reader<'a> {
         wait: Duration,
     ) -> Result<Self, Failure> {
         let topic = visit.topic()?;
-        let described = visit.wait(visit.admin().describe_topics(&[topic.to_owned()]))?;
-        let partitions =
-            described.into_values().next().transpose()?.map(|it| it.partitions).unwrap_or_default();
+        let TopicDescription { id, partitions, .. } = visit.describe_anew(topic)?;
         let indexes = |is_led| {
             partitions
                 .iter()
@@ -77,9 +90,12 @@ impl<'a> Reader<'a> {
         Ok(Self {
             visit,
             topic: topic.into(),
-            consumer: Consumer::new(visit.admin().client(), config),
+            consumer: Some(Consumer::new(visit.admin().client(), config)),
+            forms: ["key-as", "value-as"].map(|name| Form::named(visit.query.text(name))),
+            id,
             decoder: Decoder::of(topic),
             next_tick: Instant::now() + TICK,
+            passed: 0,
             online: indexes(true),
             offline: indexes(false),
         })
@@ -90,16 +106,16 @@ impl<'a> Reader<'a> {
         Self::new(visit, isolation_level, Duration::from_millis(2))
     }
 
-    /// The same, but the records of Kafka's own topics keep their bytes.
+    /// The same, but all records keep their bytes.
     pub(crate) fn undecoded(mut self) -> Self {
-        self.decoder = None;
+        (self.decoder, self.forms) = (None, [None; 2]);
         self
     }
 
     /// The offsets of the online partitions. For a time after its last record, a partition has none.
     pub(crate) fn offsets(&self, spec: OffsetSpec) -> Result<BTreeMap<i32, i64>, Failure> {
         let specs = self.online.iter().map(|index| (self.partition(*index), spec)).collect();
-        let isolation_level = self.consumer.config().isolation_level;
+        let isolation_level = self.consumer().config().isolation_level;
         let mut offsets = BTreeMap::new();
         for (partition, listed) in
             self.visit.wait(self.visit.admin().list_offsets(&specs, isolation_level))?
@@ -115,23 +131,19 @@ impl<'a> Reader<'a> {
         Ok(begins.iter().filter_map(|(index, begin)| Some((*index, *begin..*ends.get(index)?))).collect())
     }
 
-    /// Reads the ranges, a few at a time, until the listener says `Break`.
-    pub(crate) fn read(
-        &mut self,
-        ranges: &Ranges,
-        listen: &mut Listener<'_>,
-    ) -> Result<ControlFlow<()>, Failure> {
+    /// Reads the ranges, a few at a time. Returns `false` if the listener has stopped it.
+    pub(crate) fn read(&mut self, ranges: &Ranges, listen: &mut Listener<'_>) -> Result<bool, Failure> {
         let ranges: Vec<_> = ranges.clone().into_iter().filter(|(_, range)| !range.is_empty()).collect();
         for some in ranges.chunks(PARTITIONS_MAX) {
             let patience = self.visit.cluster.settings.timeout;
-            if self.read_together(some.iter().cloned().collect(), patience, listen)?.is_break() {
-                return Ok(ControlFlow::Break(()));
+            if !self.read_together(some.iter().cloned().collect(), patience, listen)? {
+                return Ok(false);
             }
         }
-        Ok(ControlFlow::Continue(()))
+        Ok(true)
     }
 
-    /// Reads from these offsets on, until the listener says `Break`.
+    /// Reads from these offsets on, until the listener stops it.
     pub(crate) fn follow(
         &mut self,
         from: &BTreeMap<i32, i64>,
@@ -146,28 +158,30 @@ impl<'a> Reader<'a> {
         mut left: Ranges,
         patience: Duration,
         listen: &mut Listener<'_>,
-    ) -> Result<ControlFlow<()>, Failure> {
+    ) -> Result<bool, Failure> {
         let starts: Vec<_> =
             left.iter().map(|(index, it)| (self.partition(*index), Offset(it.start))).collect();
-        self.consumer.assign_at(starts.clone())?;
-        self.consumer.resume(&starts.into_iter().map(|(partition, _)| partition).collect::<Vec<_>>())?;
+        self.consumer().assign_at(starts.clone())?;
+        self.consumer().resume(&starts.into_iter().map(|(partition, _)| partition).collect::<Vec<_>>())?;
         let mut heard_at = Instant::now();
         while !left.is_empty() {
             let (records, reached) = self.poll(&left)?;
+            let mut next = Next::Read;
             if let Some(records) = &records
-                && let Some(range) = left.get(&records.partition.partition.0)
-                && self.pass_on(records, range, listen)?.is_break()
+                && let Some(range) = left.get_mut(&records.partition.partition.0)
             {
-                return Ok(ControlFlow::Break(()));
+                next = self.pass_on(records, range, listen)?;
             }
             for (partition, position) in reached {
                 heard_at = Instant::now();
                 let index = partition.partition.0;
-                if left.get(&index).is_some_and(|range| position.0 >= range.end) {
+                if next != Next::Stop
+                    && left.get(&index).is_some_and(|it| next == Next::Skip || position.0 >= it.end)
+                {
                     left.remove(&index);
-                    self.consumer.pause(&[partition])?;
-                    if listen(Event::Finished(index))?.is_break() {
-                        return Ok(ControlFlow::Break(()));
+                    self.consumer().pause(&[partition])?;
+                    if next == Next::Read {
+                        next = listen(Event::Finished(index))?;
                     }
                 }
             }
@@ -176,11 +190,11 @@ impl<'a> Reader<'a> {
                 let text = format!("no records came from {}", names.join(", "));
                 return Err(Failure::new(FailureClass::Unanswered, "unanswered", text));
             }
-            if !left.is_empty() && self.tick(listen)?.is_break() {
-                return Ok(ControlFlow::Break(()));
+            if next == Next::Stop || self.tick(listen)? == Next::Stop {
+                return Ok(false);
             }
         }
-        Ok(ControlFlow::Continue(()))
+        Ok(true)
     }
 
     /// Waits at most until the next tick. Returns records, and the positions that have moved.
@@ -195,64 +209,82 @@ impl<'a> Reader<'a> {
         self.visit.wait(async {
             tokio::select! {
                 biased;
-                records = self.consumer.poll() => {
+                records = self.consumer().poll() => {
                     let records = records?;
                     let moved = vec![(records.partition.clone(), records.next_position)];
                     Ok((Some(records), moved))
                 }
-                ends = self.consumer.reached_ends(is_read) => Ok((None, ends)),
+                ends = self.consumer().reached_ends(is_read) => Ok((None, ends)),
                 () = tokio::time::sleep_until(self.next_tick.into()) => Ok((None, Vec::new())),
             }
         })
     }
 
+    /// Passes on the records in `range`, and shortens it: after a log was cut, the consumer may return earlier ones again.
     fn pass_on(
         &mut self,
         records: &PartitionRecords,
-        range: &std::ops::Range<i64>,
+        range: &mut Range<i64>,
         listen: &mut Listener<'_>,
-    ) -> Result<ControlFlow<()>, Failure> {
-        let index = records.partition.partition.0;
-        let mut pass = |record: RecordView<'_>| {
-            let decoded = self.decoder.and_then(|decoder| decoder.decode(record.key?, record.value));
-            let record = match &decoded {
-                Some((key, value)) => RecordView {
-                    key: Some(key.as_bytes()),
-                    value: value.as_deref().map(str::as_bytes),
-                    ..record
-                },
-                None => record,
-            };
-            match listen(Event::Record(index, &record))? {
-                // An expression may take long for each record.
-                ControlFlow::Continue(()) if record.offset.0 % 16 == 0 => self.tick(listen),
-                flow => Ok(flow),
-            }
-        };
+    ) -> Result<Next, Failure> {
         let ended = records.for_each(|record| match record.offset.0 {
             offset if offset < range.start => ControlFlow::Continue(()),
-            offset if offset >= range.end => ControlFlow::Break(Ok(ControlFlow::Continue(()))),
-            _ => match pass(record) {
-                Ok(ControlFlow::Continue(())) => ControlFlow::Continue(()),
-                ended => ControlFlow::Break(ended),
-            },
+            offset if offset >= range.end => ControlFlow::Break(Ok(Next::Read)),
+            offset => {
+                range.start = offset + 1;
+                match self.pass(records.partition.partition.0, record, listen) {
+                    Ok(Next::Read) => ControlFlow::Continue(()),
+                    ended => ControlFlow::Break(ended),
+                }
+            }
         })?;
-        ended.break_value().unwrap_or(Ok(ControlFlow::Continue(())))
+        ended.break_value().unwrap_or(Ok(Next::Read))
+    }
+
+    fn pass(
+        &mut self,
+        index: i32,
+        record: RecordView<'_>,
+        listen: &mut Listener<'_>,
+    ) -> Result<Next, Failure> {
+        let chosen = |form: Option<Form>, bytes: Option<&[u8]>| form?.decode(bytes?);
+        let (key, value) = match self.decoder.and_then(|decoder| decoder.decode(record.key?, record.value)) {
+            Some((key, value)) => (Some(key), value),
+            None => (chosen(self.forms[0], record.key), chosen(self.forms[1], record.value)),
+        };
+        let (key, value) = (key.as_deref().map(str::as_bytes), value.as_deref().map(str::as_bytes));
+        let record = RecordView { key: key.or(record.key), value: value.or(record.value), ..record };
+        self.passed += 1;
+        match listen(Event::Record(index, &record))? {
+            // An expression may take long for each record.
+            Next::Read if self.passed.is_multiple_of(16) => self.tick(listen),
+            next => Ok(next),
+        }
     }
 
     /// Tells the listener if it is time. The end of the session ends the reading.
-    fn tick(&mut self, listen: &mut Listener<'_>) -> Result<ControlFlow<()>, Failure> {
+    fn tick(&mut self, listen: &mut Listener<'_>) -> Result<Next, Failure> {
         if Instant::now() < self.next_tick {
-            return Ok(ControlFlow::Continue(()));
+            return Ok(Next::Read);
         }
         self.next_tick = Instant::now() + TICK;
-        match self.visit.is_logged_in() {
-            true => listen(Event::Tick),
-            false => Err(crate::pages::login::needed()),
-        }
+        if self.visit.is_logged_in() { listen(Event::Tick) } else { Err(crate::access::login_needed()) }
+    }
+
+    fn consumer(&self) -> &Consumer {
+        self.consumer.as_ref().expect("it is not dropped")
     }
 
     fn partition(&self, index: i32) -> TopicPartition {
         TopicPartition::new(self.topic.clone(), index)
+    }
+}
+
+impl Drop for Reader<'_> {
+    /// Brokers would keep its fetch sessions, whose places other consumers need.
+    fn drop(&mut self) {
+        if let Some(consumer) = self.consumer.take() {
+            self.visit.console.runtime.spawn(consumer.close());
+        }
     }
 }

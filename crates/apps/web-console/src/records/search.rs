@@ -1,6 +1,6 @@
 //! Which ranges are read next, and which records make a page; without IO.
 //!
-//! Each partition is read in windows that grow, from its beginning or from its end. The records of all partitions are merged by
+//! A partition is read from its beginning, or from its end in windows that grow. The records of all partitions are merged by
 //! time, but those of one partition always keep the order of their offsets. So a partition is left as soon as one of its
 //! records does not fit on the page, and the next page begins with that record: none is missed or repeated.
 
@@ -10,7 +10,7 @@ use std::ops::Range;
 use super::reader::PARTITIONS_MAX;
 use super::{Found, Ranges, length};
 
-/// A window with fewer bytes is followed by a wider one.
+/// A window with fewer bytes is followed by a wider one, and one with far more by a narrower one.
 const WINDOW_BYTES: u64 = 16 << 20;
 
 /// Which records come first.
@@ -38,12 +38,15 @@ pub(crate) struct Search {
 struct Lane {
     /// What is neither on the page nor known to be unwanted.
     left: Range<i64>,
+    /// The end of the range at the beginning.
+    end: i64,
     /// Whether the record with which `left` begins, in the order of the search, is wanted and did not fit.
     is_closed: bool,
+    /// Of its next window.
     width: i64,
     /// The rank of its last wanted record. It never falls, even if times do.
     rank: i64,
-    /// The best wanted records of its window, by offset. One more than a page closes the lane, so more are not needed.
+    /// The last wanted records of its window, by offset. One more than a page closes the lane, so more are not needed.
     wanted: VecDeque<Found>,
     window_bytes: u64,
 }
@@ -51,7 +54,8 @@ struct Lane {
 impl Search {
     pub(crate) fn new(ranges: Ranges, order: Order, limit: usize) -> Self {
         let (offsets, width) = (length(&ranges), limit as i64 + 1);
-        let lane = |left| Lane {
+        let lane = |left: Range<i64>| Lane {
+            end: left.end,
             left,
             is_closed: false,
             width,
@@ -73,38 +77,37 @@ impl Search {
             .collect()
     }
 
-    /// Takes the next record of a window, with this many bytes; `wanted` is called if it is needed.
-    pub(super) fn take(&mut self, partition: i32, bytes: usize, wanted: Option<&dyn Fn() -> Found>) {
+    /// Takes the next record of a window, with this many bytes, and what is kept of it if it is wanted. Returns whether the rest
+    /// of the window is needed.
+    pub(super) fn take(&mut self, partition: i32, offset: i64, bytes: usize, wanted: Option<Found>) -> bool {
         self.read = (self.read.0 + 1, self.read.1 + bytes as u64);
-        let Some(lane) = self.lanes.get_mut(&partition) else { return };
-        lane.window_bytes += bytes as u64;
-        let Some(wanted) = wanted else { return };
-        if lane.wanted.len() > self.limit && self.order == Order::Newest {
-            lane.wanted.pop_front();
+        let Some(lane) = self.lanes.get_mut(&partition).filter(|lane| !lane.is_closed) else { return false };
+        match self.order {
+            Order::Oldest => {
+                lane.left.start = offset + 1;
+                wanted.into_iter().for_each(|found| self.offer(found));
+            }
+            Order::Newest => {
+                lane.window_bytes += bytes as u64;
+                lane.wanted.extend(wanted);
+                if lane.wanted.len() > self.limit + 1 {
+                    lane.wanted.pop_front();
+                }
+            }
         }
-        if lane.wanted.len() <= self.limit {
-            lane.wanted.push_back(wanted());
-        }
+        true
     }
 
     /// The window of this partition is read.
     pub(super) fn finish(&mut self, partition: i32) {
-        let Some(lane) = self.lanes.get_mut(&partition) else { return };
-        let mut wanted = Vec::from(std::mem::take(&mut lane.wanted));
-        if lane.is_closed {
-            return;
-        }
-        let window = lane.window(self.order);
-        match self.order {
-            Order::Oldest => lane.left.start = window.end,
-            Order::Newest => {
-                lane.left.end = window.start;
-                wanted.reverse();
-            }
-        }
-        let factor = if std::mem::take(&mut lane.window_bytes) < WINDOW_BYTES { 4 } else { 1 };
-        lane.width = lane.width.saturating_mul(factor);
-        wanted.into_iter().for_each(|found| self.offer(found));
+        let Some(lane) = self.lanes.get_mut(&partition).filter(|lane| !lane.is_closed) else { return };
+        lane.left.end = lane.window(self.order).start;
+        lane.width = match std::mem::take(&mut lane.window_bytes) / WINDOW_BYTES {
+            0 => lane.width.saturating_mul(4),
+            1..4 => lane.width,
+            _ => lane.width / 4 + 1,
+        };
+        std::mem::take(&mut lane.wanted).into_iter().rev().for_each(|found| self.offer(found));
     }
 
     fn offer(&mut self, found: Found) {
@@ -116,9 +119,9 @@ impl Search {
             && let Some((_, last)) = self.best.pop_last()
             && let Some(lane) = self.lanes.get_mut(&last.partition)
         {
-            lane.is_closed = true;
+            (lane.is_closed, lane.wanted) = (true, VecDeque::new());
             match self.order {
-                Order::Oldest => lane.left.start = last.offset,
+                Order::Oldest => lane.left = last.offset..lane.end,
                 Order::Newest => lane.left.end = last.offset + 1,
             }
         }
@@ -153,7 +156,7 @@ impl Lane {
     fn window(&self, order: Order) -> Range<i64> {
         let Range { start, end } = self.left;
         match order {
-            Order::Oldest => start..end.min(start.saturating_add(self.width)),
+            Order::Oldest => start..end,
             Order::Newest => start.max(end.saturating_sub(self.width))..end,
         }
     }
@@ -179,9 +182,8 @@ mod tests {
                 for (partition, window) in search.windows().into_iter().take(windows_left) {
                     for offset in window {
                         let time = topic[partition as usize][offset as usize];
-                        let found =
-                            || Found { partition, offset, timestamp: time.unwrap_or(0), ..Found::default() };
-                        search.take(partition, 1, time.map(|_| &found as &dyn Fn() -> Found));
+                        let found = |timestamp| Found { partition, offset, timestamp, ..Found::default() };
+                        search.take(partition, offset, 1, time.map(found));
                     }
                     search.finish(partition);
                     windows_left -= 1;

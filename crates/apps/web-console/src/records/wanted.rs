@@ -1,14 +1,13 @@
 //! The parameters of a search, and its run.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 
 use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 
 use super::filter::Filter;
-use super::{Event, Found, Order, Ranges, Reader, Search};
+use super::{Event, Found, Next, Order, Ranges, Reader, Search};
 use crate::query::{Query, number};
 
 const LIMIT: usize = 50;
@@ -68,11 +67,14 @@ impl Wanted {
         positions.map(|(partition, offset)| format!("{partition}.{offset}")).collect::<Vec<_>>().join("_")
     }
 
-    /// The parameter `next` for the page after that of a search; empty after the last one.
-    pub(crate) fn next_after(&self, search: &Search) -> String {
+    /// The parameter `next` for the page after that of a search; empty after the last one. Partitions that are `offline` keep
+    /// their place, in case they return.
+    pub(crate) fn next_after(&self, search: &Search, offline: &[i32]) -> String {
         let position =
             |range: std::ops::Range<i64>| if self.order == Order::Oldest { range.start } else { range.end };
-        Self::next_of(search.rest().into_iter().map(|(partition, range)| (partition, position(range))))
+        let before = |index: &i32| self.next.as_ref().and_then(|next| next.get(index)).copied();
+        let offline = offline.iter().map(|index| (*index, before(index).unwrap_or(position(0..i64::MAX))));
+        Self::next_of(search.rest().into_iter().map(|(index, range)| (index, position(range))).chain(offline))
     }
 
     /// Limits the reader to the wanted partitions, and returns the offsets in which their wanted records can be. A record
@@ -116,20 +118,26 @@ impl Wanted {
         goes_on: &mut dyn FnMut(&Search) -> bool,
     ) -> Result<(), Failure> {
         while !search.is_complete() {
-            let flow = reader.read(&search.windows(), &mut |event| {
-                match event {
-                    Event::Record(partition, record) => {
-                        let bytes = record.key.into_iter().chain(record.value).map(<[u8]>::len).sum();
-                        let found: &dyn Fn() -> Found = &|| Found::of(partition, record, Found::IN_LIST);
-                        search.take(partition, bytes, self.filter.wants(partition, record)?.then_some(found));
-                    }
-                    Event::Finished(partition) => search.finish(partition),
-                    Event::Tick if goes_on(search) => {}
-                    Event::Tick => return Ok(ControlFlow::Break(())),
+            let is_read = reader.read(&search.windows(), &mut |event| match event {
+                Event::Record(partition, record) => {
+                    let bytes = record.key.into_iter().chain(record.value).map(<[u8]>::len).sum();
+                    let wanted = self
+                        .filter
+                        .wants(partition, record)?
+                        .then(|| Found::of(partition, record, Found::IN_LIST));
+                    Ok(if search.take(partition, record.offset.0, bytes, wanted) {
+                        Next::Read
+                    } else {
+                        Next::Skip
+                    })
                 }
-                Ok(ControlFlow::Continue(()))
+                Event::Finished(partition) => {
+                    search.finish(partition);
+                    Ok(Next::Read)
+                }
+                Event::Tick => Ok(if goes_on(search) { Next::Read } else { Next::Stop }),
             })?;
-            if flow.is_break() {
+            if !is_read {
                 break;
             }
         }

@@ -1,5 +1,6 @@
 //! Two snapshots as sums and rates.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::AddAssign;
 
@@ -17,6 +18,8 @@ pub(crate) struct Figures {
     pub(crate) groups: BTreeMap<String, GroupFigures>,
     /// The number of all groups, also of those that were not asked.
     pub(crate) group_count: usize,
+    /// Whether groups or ends of logs are missing, so that sums of lags are too small.
+    pub(crate) is_partial: bool,
     /// The state of each broker, the flow of the partitions that it leads, and the size of all its replicas.
     pub(crate) nodes: BTreeMap<i32, (&'static str, Flow)>,
 }
@@ -49,6 +52,8 @@ pub(crate) struct GroupFigures {
     pub(crate) state: String,
     /// Its records are those that it commits.
     pub(crate) flow: Flow,
+    /// Whether its lag has grown or shrunk since the sample before.
+    pub(crate) trend: Option<Ordering>,
     /// The lag in each topic.
     pub(crate) topics: Vec<(TopicName, Option<i64>)>,
 }
@@ -103,8 +108,12 @@ impl Figures {
                 let records = earlier.map(|earlier| progress(earlier, partition, *committed) / seconds);
                 *of_topics.entry(&partition.topic).or_default() += Flow { records, lag, ..Flow::default() };
             }
-            figures.add_group(name, &group.state, &of_topics);
+            let trend = before.and_then(|before| Some(lag_of(after, name)?.cmp(&lag_of(before, name)?)));
+            figures.add_group(name, &group.state, trend, &of_topics);
         }
+        figures.is_partial =
+            after.lacks_groups || after.partitions.values().any(|partition| partition.end.is_none());
+        figures.flow.lag = figures.flow.lag.filter(|_| !figures.is_partial);
         figures
     }
 
@@ -113,8 +122,14 @@ impl Figures {
         matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
     }
 
-    fn add_group(&mut self, name: &str, state: &str, of_topics: &BTreeMap<&TopicName, Flow>) {
-        let mut group = GroupFigures { state: state.to_owned(), ..GroupFigures::default() };
+    fn add_group(
+        &mut self,
+        name: &str,
+        state: &str,
+        trend: Option<Ordering>,
+        of_topics: &BTreeMap<&TopicName, Flow>,
+    ) {
+        let mut group = GroupFigures { state: state.to_owned(), trend, ..GroupFigures::default() };
         for (name, flow) in of_topics {
             group.flow += *flow;
             group.topics.push(((*name).clone(), flow.lag));
@@ -126,6 +141,17 @@ impl Figures {
         self.flow += Flow { lag: group.flow.lag, ..Flow::default() };
         self.groups.insert(name.to_owned(), group);
     }
+}
+
+/// The lag of a group, if all of it is known.
+fn lag_of(snapshot: &Snapshot, group: &str) -> Option<i128> {
+    let known = snapshot
+        .groups
+        .get(group)?
+        .committed
+        .iter()
+        .filter_map(|(name, it)| Some((snapshot.partitions.get(name)?, it)));
+    known.map(|(partition, committed)| Some(i128::from(partition.end?) - i128::from(*committed))).sum()
 }
 
 /// The offsets that a group has committed since. Its first commit may be anywhere, and a reset may go back.
@@ -171,6 +197,7 @@ mod tests {
             partitions: (0..).zip(partitions).map(partition).collect(),
             groups: [("g".to_owned(), GroupSnapshot { state: String::new(), committed })].into(),
             group_count: 1,
+            lacks_groups: false,
             problem: None,
             silent: BTreeMap::new(),
         }
@@ -188,5 +215,9 @@ mod tests {
         assert_eq!((figures.groups["g"].flow.records, figures.groups["g"].topics.len()), (Some(3.0), 1));
         let first = Figures::of(None, &before);
         assert_eq!((first.flow.records, first.topics["t"].offline), (None, 1));
+        assert_eq!(
+            (first.is_partial, first.flow.lag, figures.groups["g"].trend),
+            (true, None, Some(Ordering::Greater))
+        );
     }
 }

@@ -15,7 +15,7 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use client::admin::{Admin, FencedBrokers};
-use client::{ClientConfig, ClientError, Clock, NetworkClient};
+use client::{ClientConfig, ClientError, Clock, NetworkClient, Secret};
 use commands::checks::{self, Finding};
 use commands::connect::block_in;
 use commands::snapshot::{Scope, Snapshot};
@@ -34,6 +34,12 @@ const INTERVAL_IDLE: Duration = Duration::from_secs(50);
 
 /// The same while somebody does.
 const INTERVAL_LOOKING: Duration = Duration::from_secs(4);
+
+/// The samples of a user pause when nobody has looked for this time, because each user has their own.
+const UNSEEN_MAX: Duration = Duration::from_secs(3600);
+
+/// A login is over when it is refused so often in a row: one broker may only be behind.
+const REFUSALS_MAX: u8 = 2;
 
 /// Rates need a second sample, which should not take long.
 const INTERVAL_FIRST: Duration = Duration::from_secs(1);
@@ -66,6 +72,8 @@ struct Shared {
     changed: Condvar,
     history: Arc<Mutex<History>>,
     timeout: Duration,
+    /// That of its user; `None` in a cluster without users.
+    password: Option<Secret>,
 }
 
 #[derive(Default)]
@@ -75,19 +83,22 @@ struct State {
     is_looked_at: bool,
     /// Whether the next sample begins at once.
     is_wanted: bool,
-    is_refused: bool,
+    /// The last samples for which the login was refused.
+    refusals: u8,
     has_ended: bool,
 }
 
 impl Watch {
     pub(crate) fn begin(
         config: ClientConfig,
+        password: Option<Secret>,
         history: Arc<Mutex<History>>,
         metrics: Option<NodeMetrics>,
         runtime: &Handle,
     ) -> Result<Arc<Self>, Failure> {
         let timeout = config.metadata_timeout;
-        let shared = Arc::new(Shared { state: Mutex::default(), changed: Condvar::new(), history, timeout });
+        let shared =
+            Arc::new(Shared { state: Mutex::default(), changed: Condvar::new(), history, timeout, password });
         let (own, runtime) = (shared.clone(), runtime.clone());
         let sample = move || {
             let _context = runtime.enter();
@@ -124,7 +135,11 @@ impl Watch {
 
     /// Whether the cluster has refused the login, because its password was changed or its user deleted.
     pub(crate) fn is_refused(&self) -> bool {
-        lock(&self.0.state).is_refused
+        self.0.is_refused()
+    }
+
+    pub(crate) fn is_with(&self, password: &Secret) -> bool {
+        self.0.password.as_ref() == Some(password)
     }
 
     pub(crate) fn history(&self) -> &Mutex<History> {
@@ -139,6 +154,10 @@ impl Drop for Watch {
 }
 
 impl Shared {
+    fn is_refused(&self) -> bool {
+        self.password.is_some() && lock(&self.state).refusals >= REFUSALS_MAX
+    }
+
     fn update(&self, change: impl FnOnce(&mut State)) {
         change(&mut lock(&self.state));
         self.changed.notify_all();
@@ -162,10 +181,13 @@ struct Sampler<'a> {
 
 impl Sampler<'_> {
     fn run(mut self) {
-        let mut interval = INTERVAL_FIRST;
-        while !lock(&self.shared.state).has_ended {
-            self.shared.update(|state| (state.is_looked_at, state.is_wanted) = (false, false));
+        let (mut interval, mut seen_at) = (INTERVAL_FIRST, Instant::now());
+        while !lock(&self.shared.state).has_ended && !self.shared.is_refused() {
             let begun_at = Instant::now();
+            self.shared.update(|state| {
+                seen_at = if state.is_looked_at { begun_at } else { seen_at };
+                (state.is_looked_at, state.is_wanted) = (false, false);
+            });
             // The panic was printed, and the next sample begins anew.
             if catch_unwind(AssertUnwindSafe(|| self.sample(begun_at))).is_err() {
                 self.snapshot = None;
@@ -176,9 +198,15 @@ impl Sampler<'_> {
             let rest = if is_whole { begun_at.elapsed() * REST_FACTOR } else { Duration::ZERO };
             let rest = rest.clamp(interval, INTERVAL_LOOKING * 4);
             self.shared.wait(rest, &|state| state.has_ended || state.is_wanted);
+            let is_needed = |state: &State| state.has_ended || state.is_wanted || state.is_looked_at;
+            if self.shared.password.is_some() && seen_at.elapsed() > UNSEEN_MAX {
+                (self.snapshot, interval) = (None, INTERVAL_FIRST);
+                self.shared.update(|state| state.latest = None);
+                self.shared.wait(Duration::MAX, &is_needed);
+                continue;
+            }
             if interval != INTERVAL_FIRST {
-                let idle = INTERVAL_IDLE.saturating_sub(begun_at.elapsed());
-                self.shared.wait(idle, &|state| state.has_ended || state.is_wanted || state.is_looked_at);
+                self.shared.wait(INTERVAL_IDLE.saturating_sub(begun_at.elapsed()), &is_needed);
             }
             interval = INTERVAL_LOOKING;
         }
@@ -200,8 +228,10 @@ impl Sampler<'_> {
         let findings = earlier.filter(|_| figures.is_ok());
         let sample = Arc::new(Sample { begun_at, figures: figures.clone(), findings, latency_ms, node });
         lock(&self.shared.history).add(Clock::System.now_ms(), &sample);
-        self.shared
-            .update(|state| (state.latest, state.is_refused) = (Some(sample), state.is_refused | is_refused));
+        self.shared.update(|state| {
+            state.latest = Some(sample);
+            state.refusals = if is_refused { state.refusals.saturating_add(1) } else { 0 };
+        });
         if figures.is_ok() {
             let found = block_in(self.runtime, checks::check(&self.admin));
             let findings =

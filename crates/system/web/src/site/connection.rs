@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
-use hyper::body::Incoming;
+use hyper::body::{Body, Incoming};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
@@ -24,8 +24,11 @@ use super::content::{Content, READ_TIME_MAX, Sending};
 /// The memory for the headers of a request. Its address may have an offset for each of thousands of partitions.
 const HEADER_BYTES_MAX: usize = 64 * 1024;
 
-/// A form with a record of 1 MB fits, although each byte may take three.
-const BODY_BYTES_MAX: usize = 4 << 20;
+/// A form with a record of 1 MB fits, although each byte may take five.
+const BODY_BYTES_MAX: u32 = 8 << 20;
+
+/// A body up to this size never waits for the room that large ones take.
+const SMALL_BODY_BYTES: u32 = 16 * 1024;
 
 /// How long a client may take for its headers, and again for its body.
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
@@ -96,8 +99,20 @@ impl Connection {
 
     async fn answer(&self, request: Request<Incoming>) -> Result<Response<Content>, StatusCode> {
         let (head, body) = request.into_parts();
-        let body = match timeout(REQUEST_TIME_MAX, Limited::new(body, BODY_BYTES_MAX).collect()).await {
-            Ok(Ok(body)) => body.to_bytes(),
+        let mut request = Request::from_parts(head, Bytes::new());
+        if let Some(response) = self.shared.pages.answer_at_once(&request) {
+            return Ok(response);
+        }
+        let announced = body.size_hint().upper().and_then(|bytes| u32::try_from(bytes).ok());
+        let bytes = announced.unwrap_or(u32::MAX).min(BODY_BYTES_MAX);
+        let read = async {
+            let room =
+                self.shared.bodies.acquire_many(if bytes > SMALL_BODY_BYTES { bytes } else { 0 }).await;
+            Limited::new(body, bytes as usize).collect().await.map(|body| (body.to_bytes(), room))
+        };
+        let _room;
+        (*request.body_mut(), _room) = match timeout(REQUEST_TIME_MAX, read).await {
+            Ok(Ok(read)) => read,
             Ok(Err(error)) if error.is::<LengthLimitError>() => return Err(StatusCode::PAYLOAD_TOO_LARGE),
             Ok(Err(_)) => return Err(StatusCode::BAD_REQUEST),
             Err(_) => return Err(StatusCode::REQUEST_TIMEOUT),
@@ -108,7 +123,7 @@ impl Connection {
         let answered = spawn_blocking(move || {
             // The turn lasts until the work is done, also if the client has gone.
             let _turn = turn;
-            (shared.answer)(Request::from_parts(head, body), peer)
+            shared.pages.clone().answer(&request, peer)
         });
         // A panic was printed where it happened.
         answered.await.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR)

@@ -42,6 +42,9 @@ const ANSWERS_MAX: usize = 16;
 /// Streams at one time; further ones are refused.
 const STREAMS_MAX: usize = 16;
 
+/// The bytes of all large bodies of requests at one time; further ones wait.
+const BODIES_BYTES_MAX: usize = 16 << 20;
+
 /// How long a thread lives without work.
 const THREAD_LIFE: Duration = Duration::from_secs(2);
 
@@ -55,9 +58,19 @@ pub struct Site {
     runtime: Runtime,
 }
 
+/// What a site serves.
+pub trait Pages: Send + Sync {
+    /// The answer to a request that needs no work, such as a refusal. The body is not read yet, and this must not block.
+    fn answer_at_once(&self, request: &Request) -> Option<Response>;
+
+    /// The answer to any other request, from this address. It may block; if it panics, the status is 500.
+    fn answer(self: Arc<Self>, request: &Request, peer: IpAddr) -> Response;
+}
+
 /// What all connections use.
 struct Shared {
-    answer: Box<dyn Fn(Request, IpAddr) -> Response + Send + Sync>,
+    pages: Arc<dyn Pages>,
+    bodies: Semaphore,
     answers: Arc<Semaphore>,
     streams: Arc<Semaphore>,
 }
@@ -84,21 +97,19 @@ impl Site {
         Ok(Self { sockets, runtime })
     }
 
-    /// The runtime in which `answer` can wait for its own futures.
+    /// The runtime in which pages can wait for their futures.
     pub fn runtime(&self) -> &Handle {
         self.runtime.handle()
     }
 
-    /// Answers requests until the process ends. `answer` also gets the address of the client; if it panics, the status is 500.
+    /// Answers requests until the process ends.
     ///
     /// # Errors
     /// If the system provides no thread.
-    pub fn serve(
-        self,
-        answer: impl Fn(Request, IpAddr) -> Response + Send + Sync + 'static,
-    ) -> io::Result<()> {
+    pub fn serve(self, pages: Arc<dyn Pages>) -> io::Result<()> {
         let shared = Arc::new(Shared {
-            answer: Box::new(answer),
+            pages,
+            bodies: Semaphore::new(BODIES_BYTES_MAX),
             answers: Arc::new(Semaphore::new(ANSWERS_MAX)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
         });

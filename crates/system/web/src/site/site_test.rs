@@ -4,11 +4,23 @@ use std::sync::mpsc;
 
 use super::*;
 
-fn site(answer: impl Fn(Request) -> Content + Send + Sync + 'static) -> SocketAddr {
+struct Answering<F>(F);
+
+impl<F: Fn(&Request) -> Content + Send + Sync> Pages for Answering<F> {
+    fn answer_at_once(&self, _: &Request) -> Option<Response> {
+        None
+    }
+
+    fn answer(self: Arc<Self>, request: &Request, _: IpAddr) -> Response {
+        Response::new(self.0(request))
+    }
+}
+
+fn site(answer: impl Fn(&Request) -> Content + Send + Sync + 'static) -> SocketAddr {
     let socket = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a port is free");
     let address = socket.local_addr().expect("it is bound");
     let site = Site::new(vec![socket]).expect("a runtime");
-    site.serve(move |request, _| Response::new(answer(request))).expect("a thread");
+    site.serve(Arc::new(Answering(answer))).expect("a thread");
     address
 }
 
@@ -29,9 +41,9 @@ fn ask(address: SocketAddr, body: &str) -> String {
 fn bodies_are_limited_and_a_panic_ends_one_answer() {
     let address = site(|request| {
         assert_ne!(request.body(), "panic");
-        Content::Whole(request.into_body())
+        Content::Whole(request.body().clone())
     });
-    let refused = ask(address, &"x".repeat(5 << 20));
+    let refused = ask(address, &"x".repeat(9 << 20));
     assert!(refused.is_empty() || refused.starts_with("HTTP/1.1 413"));
     assert!(ask(address, "panic").starts_with("HTTP/1.1 500"));
     assert!(ask(address, "echo").ends_with("\r\n\r\necho"));
@@ -40,9 +52,10 @@ fn bodies_are_limited_and_a_panic_ends_one_answer() {
 #[test]
 fn only_a_whole_stream_has_its_last_chunk() {
     let address = site(|request| {
+        let fails = request.body() == "fail";
         Content::Stream(Box::new(move |sink| {
             sink.send("part")?;
-            if request.body() == "fail" { Err(io::ErrorKind::Other.into()) } else { Ok(()) }
+            if fails { Err(io::ErrorKind::Other.into()) } else { Ok(()) }
         }))
     });
     assert!(ask(address, "").ends_with("part\r\n0\r\n\r\n"));

@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::ClientError;
-use client::admin::{
-    Admin, CommittedOffset, GroupDescription, ListedOffset, OffsetSpec, OffsetToCommit, Outcomes,
-};
+use client::admin::{Admin, CommittedOffset, GroupDescription, OffsetSpec, OffsetToCommit};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::Value;
@@ -130,27 +128,29 @@ impl Reset<'_> {
         partitions: &[TopicPartition],
         committed: &BTreeMap<TopicPartition, CommittedOffset>,
     ) -> Result<(BTreeMap<TopicPartition, Known>, Vec<Failure>), Failure> {
-        let ask = async |query: OffsetSpec| {
-            let queries = partitions.iter().map(|partition| (partition.clone(), query)).collect();
-            self.admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await
+        let mut failures = Vec::new();
+        let mut offsets = async |partitions: Vec<TopicPartition>, query| {
+            let queries = partitions.into_iter().map(|partition| (partition, query)).collect();
+            let listed = self.admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
+            let found = missing::done(self.admin, listed, &mut failures).await.into_iter();
+            Ok::<BTreeMap<_, _>, Failure>(
+                found.map(|(partition, it)| (partition, it.offset.map(|offset| offset.0))).collect(),
+            )
         };
-        let (earliest, failures) = missing::settle(self.admin, ask(OffsetSpec::Earliest).await?).await;
-        let latest = ask(OffsetSpec::Latest).await?;
+        // A partition that fails once is not asked again, and has no plan.
+        let earliest = offsets(partitions.to_vec(), OffsetSpec::Earliest).await?;
+        let latest = offsets(earliest.keys().cloned().collect(), OffsetSpec::Latest).await?;
         let at_time = match self.target {
-            Target::Time(ms) => ask(OffsetSpec::Timestamp(*ms)).await?,
-            _ => Outcomes::new(),
+            Target::Time(ms) => offsets(latest.keys().cloned().collect(), OffsetSpec::Timestamp(*ms)).await?,
+            _ => latest.keys().map(|partition| (partition.clone(), None)).collect(),
         };
-        let offset = |found: &Outcomes<TopicPartition, ListedOffset>, partition: &TopicPartition| {
-            let listed = found.get(partition)?.as_ref().ok()?;
-            listed.offset.map(|offset| offset.0)
-        };
-        let known = earliest.into_iter().map(|(partition, found)| {
-            let earliest = found.offset.map_or(0, |offset| offset.0);
+        let known = at_time.into_iter().map(|(partition, at_time)| {
+            let earliest = earliest[&partition].unwrap_or(0);
             let known = Known {
                 committed: committed.get(&partition).map(|committed| committed.offset.0),
                 earliest,
-                latest: offset(&latest, &partition).unwrap_or(earliest),
-                at_time: offset(&at_time, &partition),
+                latest: latest[&partition].unwrap_or(earliest),
+                at_time,
             };
             (partition, known)
         });

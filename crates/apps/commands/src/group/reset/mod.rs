@@ -16,9 +16,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgGroup, Args};
-use terminal::failure::Failure;
+use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, View, column};
-use types::PartitionIndex;
+use types::{ErrorCode, PartitionIndex};
 
 use self::group::{Move, Outcome, Reset};
 use self::target::Target;
@@ -140,6 +140,11 @@ pub(crate) fn reset(arguments: &ResetArguments, caller: &Caller<'_>) -> Result<(
             false => format!(" once the members of {} are stopped", active.join(", ")),
         };
         caller.advise(format_args!("nothing was changed; --execute does it{condition}"));
+        if let (Caller::Program(_), Some(group)) = (caller, active.first()) {
+            // It would offer to execute the plan.
+            let text = format!("group {group} has members: stop them before its offsets are reset");
+            return Err(Failure::new(FailureClass::Refused, ErrorCode::NonEmptyGroup.name(), text));
+        }
     }
     Failure::of_all(failures)
 }

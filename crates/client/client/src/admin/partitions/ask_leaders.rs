@@ -118,16 +118,19 @@ impl Admin {
         Ok(leaders)
     }
 
-    /// Requests metadata for all topics that are not in the cache, in one request. Returns the error code of
-    /// each topic that is still unknown.
+    /// Requests metadata for all topics that are not in the cache, or may have got partitions since, in one
+    /// request. Returns the error code of each topic that is still unknown.
     async fn learn_topics(
         &self,
         partitions: &BTreeSet<TopicPartition>,
     ) -> Result<BTreeMap<TopicName, ErrorCode>, ClientError> {
         let known = self.client().snapshot();
-        let topics: BTreeSet<&TopicName> = partitions.iter().map(|partition| &partition.topic).collect();
-        let unknown: Vec<TopicName> =
-            topics.into_iter().filter(|topic| !known.topics.contains_key(*topic)).cloned().collect();
+        let is_unknown = |it: &&TopicPartition| {
+            known.topics.get(&it.topic).is_none_or(|topic| topic.partition(it.partition).is_none())
+        };
+        let unknown: BTreeSet<TopicName> =
+            partitions.iter().filter(is_unknown).map(|it| it.topic.clone()).collect();
+        let unknown = Vec::from_iter(unknown);
         if unknown.is_empty() {
             return Ok(BTreeMap::new());
         }

@@ -1,0 +1,61 @@
+//! Previews and changes.
+
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::json;
+
+use super::node_with;
+use super::visitor::form;
+
+#[test]
+fn a_preview_changes_nothing_and_its_command_does_the_same_in_a_shell() {
+    let (node, visitor) = node_with(&[]);
+    node.ask_with_input(&["produce", "t"], b"one\n");
+    let group = "--all-groups '; $(echo) <b>";
+    let preview = visitor.change("reset-offsets", &[("group", group), ("topics", "t"), ("to", "latest")]);
+    assert_eq!(preview["preview"][0]["new"], 1, "{preview}");
+    assert_eq!(node.done(&["group", "list"]), "");
+    let own = Path::new(env!("CARGO_BIN_EXE_milena")).parent().unwrap();
+    let command = preview["commands"][0].as_str().unwrap();
+    let ran = Command::new("/bin/sh").args(["-c", command]).env_clear().env("PATH", own).output().unwrap();
+    assert!(ran.status.success(), "{command}: {ran:?}");
+    assert_eq!(node.answer(&["group", "list"])[0]["name"], group);
+    let page = visitor.get(&format!("/group?{}", form(&[("name", group)]))).body;
+    assert!(page.contains("$(echo) &lt;b&gt;</h1>") && !page.contains("<b>"), "{page}");
+    let deleted = visitor.change("delete-offsets", &[("group", group), ("topic", "t"), ("confirm", "on")]);
+    assert_eq!(deleted["done"][0]["name"], "t-0", "{deleted}");
+    node.refused(&["group", "delete-offsets", "other", "t"], 3, "has no offsets for topic t");
+}
+
+#[test]
+fn a_topic_is_not_deleted_if_it_could_not_be_created_again() {
+    let (node, visitor) = node_with(&[]);
+    node.ask_with_input(&["produce", "t"], b"one\n");
+    let again = |field| visitor.change("recreate-topic", &[("topic", "t"), field, ("confirm", "on")]);
+    for wrong in [("replicas", "9"), ("settings", "cleanup.policy=never"), ("partitions", "0")] {
+        assert_eq!(again(wrong)["errors"].as_array().map(Vec::len), Some(1), "{wrong:?}");
+        assert_eq!(node.done(&["consume", "t", "-e"]), "one\n", "{wrong:?}");
+    }
+    assert_eq!(again(("partitions", "2"))["errors"], json!([]));
+    let described = &node.answer(&["topic", "describe", "t"])[0];
+    assert_eq!((&described["records"], described["partitions"].as_array().unwrap().len()), (&json!(0), 2));
+    assert_ne!(visitor.change("delete-topic", &[("topic", "*"), ("confirm", "on")])["errors"], json!([]));
+    assert_eq!(node.done(&["topic", "list", "-o", "name"]), "t\n");
+}
+
+#[test]
+fn a_record_is_sent_only_to_a_topic_that_exists() {
+    let (node, visitor) = node_with(&[]);
+    let fields = [("topic", "t"), ("key", "k"), ("value", "a\r\nb"), ("headers", "h=1=2"), ("confirm", "on")];
+    assert_ne!(visitor.change("send", &fields)["errors"], json!([]));
+    assert_eq!(node.done(&["topic", "create", "t"]), "topic t created\n");
+    assert_eq!(visitor.change("send", &fields)["sent"], json!({"partition": 0, "offset": 0}));
+    visitor.change("send", &[("topic", "t"), ("key", "k"), ("value-form", "null"), ("confirm", "on")]);
+    let clicked_twice = [("topic", "t"), ("value", "once"), ("preview", "7"), ("confirm", "on")];
+    assert_eq!(
+        [(); 2].map(|()| visitor.post(&format!("{}/change/send", visitor.cluster), &clicked_twice).status),
+        [303; 2]
+    );
+    assert_eq!(node.done(&["consume", "t", "-e", "-f", "%k %S %s %h;"]), "k 3 a\nb h=1=2;k -1  ; 4 once ;");
+}

@@ -1,0 +1,119 @@
+//! Search, pages, the live tail and exports.
+
+use serde_json::{Value, json};
+
+use super::node_with;
+use super::visitor::{Visitor, form};
+use crate::node::Node;
+
+/// The topic `t` with 300 records in three partitions, a second apart.
+fn filled() -> (Node, Visitor) {
+    let (node, visitor) = node_with(&[]);
+    node.done(&["topic", "create", "t", "--partitions=3", "--config=retention.ms=-1"]);
+    let record = |n: i64| {
+        let (headers, timestamp) = (json!({"tens": (n / 10).to_string()}), 1_700_000_000_000 + n * 1000);
+        let value = json!({"n": n, "city": if n % 100 == 7 { "Zürich" } else { "Bern" }});
+        format!(
+            "{}\n",
+            json!({"key": format!("k{n}"), "value": value, "headers": headers, "timestamp": timestamp})
+        )
+    };
+    node.ask_with_input(&["produce", "t", "--json"], (0..300).map(record).collect::<String>().as_bytes());
+    (node, visitor)
+}
+
+/// The numbers of the records on all pages.
+fn found(visitor: &Visitor, parameters: &[(&str, &str)]) -> Vec<i64> {
+    let (mut numbers, mut next) = (Vec::new(), String::new());
+    loop {
+        let page = visitor.api(&format!("/topics/t/records?{}&next={next}", form(parameters)));
+        let records = page["records"].as_array().unwrap_or_else(|| panic!("{page}"));
+        numbers.extend(records.iter().map(|it| it["key"].as_str().unwrap()[1..].parse::<i64>().unwrap()));
+        match page["next"].as_str() {
+            Some(further) => next = further.to_owned(),
+            None => return numbers,
+        }
+    }
+}
+
+#[test]
+fn each_condition_finds_its_records_and_pages_have_each_once() {
+    let (_node, visitor) = filled();
+    let sorted = |parameters: &[(&str, &str)]| {
+        let mut numbers = found(&visitor, parameters);
+        numbers.sort_unstable();
+        numbers
+    };
+    for order in ["newest", "oldest"] {
+        assert!(sorted(&[("order", order), ("limit", "37")]).into_iter().eq(0..300), "{order}");
+    }
+    assert_eq!(sorted(&[("key", "k12")]), [12]);
+    assert_eq!(sorted(&[("text", "ZÜRICH")]), [7, 107, 207]);
+    assert!(sorted(&[("header", "tens=4")]).into_iter().eq(40..50));
+    assert_eq!(sorted(&[("from", "1700000005000"), ("until", "1700000008000")]), [5, 6, 7]);
+    let expression = "record.value.n % 100 == 7 && record.headers['tens'] != '0'";
+    assert_eq!(sorted(&[("expression", expression)]), [107, 207]);
+    assert_eq!(found(&visitor, &[("partition", "1"), ("offset", "4"), ("order", "newest")]).len(), 5);
+    let doubling = format!("[record.valueAsText]{}.size() > 0", ".map(a, a + a)".repeat(40));
+    for wrong in [("expression", "record.nothing"), ("expression", &doubling), ("offset", "x"), ("next", "1")]
+    {
+        assert_eq!(visitor.get(&format!("/topics/t/records?{}", form(&[wrong]))).status, 400, "{wrong:?}");
+    }
+}
+
+#[test]
+fn the_tail_shows_new_records_and_ends_with_the_session() {
+    let (node, visitor) = node_with(&[]);
+    node.ask_with_input(&["produce", "t"], b"wanted old\n");
+    assert!(visitor.get("/topics/t/records?live=on&text=wanted").body.contains("text=wanted&amp;next=0.1\""));
+    let mut lines = visitor.stream("/topics/t/events/tail?text=wanted&next=0.1");
+    node.ask_with_input(&["produce", "t"], b"other\nwanted <b>\n");
+    let rows = lines.find(|line| line.contains("<tr>")).expect("a row");
+    assert!(rows.contains("wanted &lt;b&gt;") && rows.matches("<tr>").count() == 1, "{rows}");
+    visitor.post("/logout", &[]);
+    assert!(lines.any(|line| line.contains("log in first")));
+}
+
+#[test]
+fn an_export_has_the_bytes_of_the_records_and_no_formula() {
+    let (node, visitor) = node_with(&[]);
+    let lines =
+        "{\"key\":\"=1+1\",\"value\":\"a,\\\"b\\\"\\n\"}\n{\"key\":\"-5\",\"value_base64\":\"/wA=\"}\n";
+    node.done(&["topic", "create", "t", "--config=retention.ms=-1"]);
+    node.ask_with_input(&["produce", "t", "--json", "--timestamp=2020-01-01"], lines.as_bytes());
+    assert_eq!(visitor.get("/topics/t/records.jsonl").body, node.done(&["consume", "t", "-e", "--json"]));
+    let table = "t,0,0,2020-01-01T00:00:00.000Z,'=1+1,\"a,\"\"b\"\"\n\",[],PTErMQ==,\nt,0,1,2020-01-01T00:00:00.000Z,-5,,[],,/wA=\n";
+    assert_eq!(visitor.get("/topics/t/records.csv").body.split_once('\n').unwrap().1, table);
+    assert!(visitor.get("/topics/t/records/0/1").body.contains("0000  ff 00 "));
+}
+
+#[test]
+fn committed_offsets_are_decoded_and_can_be_searched() {
+    let (node, visitor) = node_with(&["--override=offsets.topic.num.partitions=1"]);
+    node.ask_with_input(&["produce", "t"], b"one\n");
+    node.done(&["group", "reset", "one", "other", "--topic=t", "--to-latest", "--execute"]);
+    let query = form(&[("expression", "record.key.data.group == 'other'")]);
+    let page = visitor.api(&format!("/topics/__consumer_offsets/records?{query}"));
+    let [record] = &page["records"].as_array().unwrap()[..] else { panic!("{page}") };
+    assert_eq!(
+        serde_json::from_str::<Value>(record["value"].as_str().unwrap()).unwrap()["data"]["offset"],
+        1
+    );
+}
+
+#[test]
+fn a_session_follows_a_topic_that_grows_or_is_created_again() {
+    let (node, visitor) = node_with(&[]);
+    node.ask_with_input(&["produce", "t", "--key=k1"], b"old\n");
+    assert_eq!(found(&visitor, &[]), [1]);
+    let mut tail = visitor.stream("/topics/t/events/tail?next=0.1");
+    assert!(tail.any(|line| line == "event: count"));
+    node.done(&["topic", "alter", "t", "--partitions=2"]);
+    node.ask_with_input(&["produce", "t", "--key=k2", "--partition=1"], b"new\n");
+    assert_eq!(visitor.change("empty-topic", &[("topic", "t")])["preview"][0]["records"], 2);
+    assert_eq!(found(&visitor, &[("partition", "1")]), [2]);
+    assert!(tail.any(|line| line == "event: again"));
+    node.done(&["topic", "delete", "t"]);
+    node.ask_with_input(&["produce", "t", "--key=k3"], b"again\n");
+    assert_eq!(found(&visitor, &[]), [3]);
+}

@@ -1,0 +1,102 @@
+//! All records that a search finds, as a file.
+
+use std::io;
+
+use commands::record_json::{self, JsonRecord};
+use record::RecordView;
+use terminal::failure::Failure;
+use terminal::output::words;
+use types::base64;
+use web::site::{Response, Sink};
+
+use crate::records::{Event, Next, Reader, Wanted, check_headers};
+use crate::response;
+use crate::visit::Visit;
+
+/// The bytes that are sent at once.
+const CHUNK_BYTES: usize = 64 * 1024;
+
+/// Appends a record of this topic and partition.
+type Write = fn(&mut Vec<u8>, &str, i32, &RecordView<'_>) -> io::Result<()>;
+
+pub(crate) fn lines(visit: &Visit) -> Result<Response, Failure> {
+    export(visit, ("jsonl", "application/jsonl"), "", record_json::write)
+}
+
+pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
+    // Excel needs the byte-order mark to read UTF-8.
+    let head = "\u{feff}topic,partition,offset,timestamp,key,value,headers,key_base64,value_base64\n";
+    export(visit, ("csv", "text/csv; charset=utf-8"), head, |out, topic, partition, record| {
+        let ([key, key_bytes], [value, value_bytes]) = (cells(record.key), cells(record.value));
+        let headers =
+            serde_json::to_value(JsonRecord::of(&RecordView { key: None, value: None, ..*record }))?;
+        let place = [
+            inert(topic),
+            partition.to_string(),
+            record.offset.0.to_string(),
+            words::time_ms(record.timestamp),
+        ];
+        let mut table = csv::WriterBuilder::new().buffer_capacity(256).from_writer(out);
+        table.write_record(place.into_iter().chain([
+            key,
+            value,
+            headers["headers"].to_string(),
+            key_bytes,
+            value_bytes,
+        ]))?;
+        table.flush()
+    })
+}
+
+/// A key or value as text, and in Base64 unless this text is exactly its bytes.
+fn cells(bytes: Option<&[u8]>) -> [String; 2] {
+    let bytes = bytes.unwrap_or_default();
+    let text = str::from_utf8(bytes).map(inert).unwrap_or_default();
+    let exact = if text.as_bytes() == bytes { String::new() } else { inert(&base64::encode(bytes)) };
+    [text, exact]
+}
+
+/// A text that no spreadsheet takes for a formula.
+fn inert(text: &str) -> String {
+    let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
+    if is_formula { format!("'{text}") } else { text.to_owned() }
+}
+
+/// Sends all wanted records that exist now, those of each partition in their order.
+fn export(
+    visit: &Visit,
+    (extension, content_type): (&str, &'static str),
+    head: &'static str,
+    write: Write,
+) -> Result<Response, Failure> {
+    let wanted = Wanted::of(&visit.query)?;
+    let mut reader = Reader::of_log(visit, wanted.isolation_level)?;
+    let ranges = wanted.ranges(&mut reader)?;
+    if let Some(partition) = reader.offline.first() {
+        let text = format!("partition {partition} has no leader, so its records would be missing");
+        return Err(Failure::runtime("partition", text));
+    }
+    // A missing right shows only in a Fetch, and has to be told before the file begins.
+    reader.read(&ranges, &mut |_| Ok(Next::Stop))?;
+    let send = move |visit: &Visit, sink: &Sink| {
+        let mut chunk = Vec::from(head);
+        let mut listen = |happened: Event<'_>| {
+            let failed = |error| Failure::output(&error);
+            if let Event::Record(partition, record) = happened
+                && wanted.filter.wants(partition, record)?
+            {
+                check_headers(partition, record)?;
+                write(&mut chunk, visit.topic()?, partition, record).map_err(failed)?;
+            }
+            if chunk.len() >= CHUNK_BYTES || matches!(happened, Event::Tick) {
+                sink.send(std::mem::take(&mut chunk)).map_err(failed)?;
+            }
+            Ok(Next::Read)
+        };
+        let read =
+            Reader::of_log(visit, wanted.isolation_level).and_then(|mut it| it.read(&ranges, &mut listen));
+        read.map_err(|failure| io::Error::other(failure.to_string()))?;
+        sink.send(chunk)
+    };
+    Ok(response::download(visit.stream(content_type, send)?, &format!("{}.{extension}", visit.topic()?)))
+}

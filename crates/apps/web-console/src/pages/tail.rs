@@ -1,0 +1,60 @@
+//! The live tail: new records of a topic, as rows for its page.
+
+use std::collections::VecDeque;
+use std::time::{Duration, Instant};
+
+use terminal::failure::Failure;
+use types::Uuid;
+use web::site::{Response, Sink};
+
+use super::records::events;
+use crate::html::parts::grouped;
+use crate::html::record::rows;
+use crate::records::{Event, Found, Next, Reader, Wanted};
+use crate::response::event;
+use crate::visit::Visit;
+
+/// How often the topic is described: an outage must not look like a quiet topic.
+const CHECK: Duration = Duration::from_secs(4);
+
+/// Sends the records that come after the offsets in `next`, four times a second; if there are more than a page, the newest.
+/// When the topic has other partitions with leaders, the event `again` tells the page to begin anew.
+pub(crate) fn tail(visit: &Visit) -> Result<Response, Failure> {
+    events(visit, follow)
+}
+
+fn follow(visit: &Visit, sink: &Sink) -> Result<(), Failure> {
+    let (wanted, topic) = (Wanted::of(&visit.query)?, visit.topic()?);
+    let mut reader = Reader::new(visit, wanted.isolation_level, Duration::from_millis(200))?;
+    let (begun_with, mut checked_at) = ((reader.id, reader.online.clone()), Instant::now());
+    let (mut new, mut count) = (VecDeque::new(), 0_u64);
+    reader.follow(&wanted.next.clone().unwrap_or_default(), &mut |happened| {
+        match happened {
+            Event::Record(partition, record) if wanted.filter.wants(partition, record)? => {
+                new.truncate(wanted.limit - 1);
+                new.push_front(Found::of(partition, record, Found::IN_LIST));
+                count += 1;
+            }
+            Event::Record(..) | Event::Finished(_) => {}
+            Event::Tick => {
+                let send =
+                    |name, data: &str| event(sink, name, data).map_err(|error| Failure::output(&error));
+                send("rows", &rows(visit, topic, &std::mem::take(&mut new)).into_string())?;
+                send("count", &grouped(count))?;
+                if checked_at.elapsed() > CHECK {
+                    if shape(visit, topic)? != begun_with {
+                        return send("again", "").map(|()| Next::Stop);
+                    }
+                    checked_at = Instant::now();
+                }
+            }
+        }
+        Ok(Next::Read)
+    })
+}
+
+/// The id of a topic, and its partitions with leaders.
+fn shape(visit: &Visit, topic: &str) -> Result<(Uuid, Vec<i32>), Failure> {
+    let topic = visit.describe_anew(topic)?;
+    Ok((topic.id, topic.partitions.iter().filter(|it| it.leader.is_some()).map(|it| it.index.0).collect()))
+}
