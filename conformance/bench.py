@@ -45,6 +45,9 @@ silent      memory for each of up to 5,000 connections to a listener with TLS an
 quota       the same for a client beside a consumer that asks for much more than its quota of 5 MB/s, whatever it is told
 metrics     the share of metrics in the instructions of Milena's process while kcat produces and consumes 20,000 records of 1 KB
             (harness/metrics_costs.py; needs valgrind, and a program of `cargo build --profile bench-quick`)
+console     the console of a node (harness/console_costs.py): its memory while nobody looks; the time of its first page and of its
+            list of topics with 10,000 topics and 1,000 groups; the speed of a search for a text; and the 99th percentile of a
+            client's waits while somebody looks, divided by the one while nobody does
 clients     Milena's client library beside librdkafka: CPU-seconds (user and system) of a program that produces or consumes,
             for a gigabyte, and megabytes per second; in a table per broker (harness/client_load.py)
 """
@@ -59,11 +62,13 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 
 from harness import (
     brokers,
     client_load,
     cluster_costs,
+    console_costs,
     failovers,
     group_load,
     kafka,
@@ -80,7 +85,7 @@ from harness import (
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
     *("cluster", "many"),
-    *("failover", "synced", "acls", "silent", "quota", "metrics", "clients"),
+    *("failover", "synced", "acls", "silent", "quota", "metrics", "console", "clients"),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
 SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb in throughput.VERBS for kind in throughput.KINDS}
@@ -142,6 +147,12 @@ def metrics(kind, _):
     """What it costs a node to measure itself."""
     if kind is brokers.Milena:
         yield from metrics_costs.measured()
+
+
+def console(kind: type[brokers.Node], _: int) -> Iterator[console_costs.Figure]:
+    """What the console costs."""
+    if kind is brokers.Milena:
+        yield from console_costs.measured()
 
 
 def cluster(kind, megabytes):

@@ -57,8 +57,8 @@ ID = re.compile(
 )
 DENIED = re.compile(r"not allowed on this \w+|Request Request\(.*|\w+ authorization failed\.")
 TIMES = re.compile(
-    r"""(?x) \d{4}-\d\d-\d\d\ [\d:,]{12} | (?<="timestamp":)\d+ | (?<![\w".])\d+\.\d+(?:E-?\d+)?(?!th) | \d+(?=\ ms\ ) | (?<=th\ =\ )\d+
-    | (?<=\.\d{4},\ )-?\d+,\ -?\d+(?=,) | \w{3}\ at\ \d+\ [AP]M"""
+    r"""(?x) \d{4}-\d\d-\d\d\ [\d:,]{12} | (?<="timestamp":)\d+ | (?<![\w".])\d+\.\d+(?:E-?\d+)?(?!th) | \d+(?=\ ms\ )
+    | (?<=th\ =\ )\d+ | (?<=\.\d{4},\ )-?\d+,\ -?\d+(?=,) | \w{3}\ at\ \d+\ [AP]M"""
 )
 
 

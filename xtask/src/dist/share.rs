@@ -13,10 +13,11 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 18] = [
+const PAGES: [&str; 19] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
+    "console.md",
     "differences.md",
     "dynamic-settings.md",
     "errors.md",

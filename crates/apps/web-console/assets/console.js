@@ -156,7 +156,7 @@ function streams() {
 function savedSearches() {
   const form = one("[data-saved]");
   if (!form) return;
-  const key = `searches:${location.pathname}`;
+  const key = `searches:${form.getAttribute("action")}`;
   let searches = new Map(stored(key) ?? []);
   function show() {
     const items = [...searches].map(([name, query]) => {

@@ -156,6 +156,11 @@ impl Ran {
         }
     }
 
+    /// The failure, if it says that the subject does not exist.
+    pub(crate) fn existing(mut self) -> Result<Self, Failure> {
+        self.failure.take_if(|failure| failure.is_not_found()).map_or(Ok(self), Err)
+    }
+
     /// The failure, if there is nothing else to show.
     pub(crate) fn found(self) -> Result<Self, Failure> {
         match &self.failure {

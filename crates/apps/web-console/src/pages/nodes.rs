@@ -93,10 +93,7 @@ fn with_load(visit: &Visit, brokers: &[Value]) -> Vec<Value> {
 pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     let id: i32 = visit.parts.number("node")?.unwrap_or(0);
     let mut page = Page::new(Place::Nodes, format!("Broker {id}"));
-    let mut described = visit.run(&Command::new("node describe").argument(id.to_string()));
-    if let Some(failure) = described.failure.take_if(|failure| failure.is_not_found()) {
-        return Err(failure);
-    }
+    let described = visit.run(&Command::new("node describe").argument(id.to_string())).existing()?;
     let figures = visit.sample()?.figures.clone().unwrap_or_default();
     let flow = figures.nodes.get(&id).map(|(_, flow)| *flow).unwrap_or_default();
     let charts = [
@@ -111,7 +108,7 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     described.failure.iter().for_each(|failure| page.failure(failure));
     if !described.failure.is_some_and(|failure| failure.is_of_silent_cluster()) {
         page.heading("Settings");
-        settings::add(&mut page, visit, "broker", &id.to_string());
+        settings::add(&mut page, visit, "broker", &id.to_string())?;
     }
     Ok(page)
 }

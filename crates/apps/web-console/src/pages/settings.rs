@@ -2,6 +2,7 @@
 
 use config::{KeyFamily, KnownKey};
 use maud::html;
+use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 
 use super::{list, text};
@@ -28,11 +29,12 @@ pub(super) fn meaning(resource: &str, key: &str) -> Option<&'static str> {
     known.filter(|it| (it.family == KeyFamily::Topic) == (resource == "topic")).map(|it| it.doc).next()
 }
 
-pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: &str) {
+pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: &str) -> Result<(), Failure> {
     page.html(form::find(visit, "Find settings by name or meaning", html! {}));
-    let ran = describe(visit, resource, name);
+    let ran = describe(visit, resource, name).existing()?;
     if let Some(failure) = &ran.failure {
-        return page.failure(failure);
+        page.failure(failure);
+        return Ok(());
     }
     let is_found = form::finder(visit);
     let is_own = |row: &Value| text(row, "source") == resource;
@@ -65,4 +67,5 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
     };
     let table = Table::new("settings", Named::Nothing, "No setting matches.");
     page.table(visit, &table.of(COLUMNS, &rows).with(&actions));
+    Ok(())
 }

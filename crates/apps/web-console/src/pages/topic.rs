@@ -135,13 +135,13 @@ pub(crate) fn why(visit: &Visit) -> Result<Page, Failure> {
     let name = format!("{topic}-{}", visit.parts.number::<i32>("partition")?.unwrap_or(0));
     let mut page = Page::new(Place::Topics, format!("What {name} waits for")).live();
     page.trail.push(visit.link(topic, topic_path(topic)));
-    page.why(&visit.run(&Command::new("why partition").argument(name)));
+    page.why(&visit.run(&Command::new("why partition").argument(name)).existing()?);
     Ok(page)
 }
 
 pub(crate) fn settings(visit: &Visit) -> Result<Page, Failure> {
     let mut page = page(visit)?;
-    settings::add(&mut page, visit, "topic", visit.topic()?);
+    settings::add(&mut page, visit, "topic", visit.topic()?)?;
     Ok(page)
 }
 
