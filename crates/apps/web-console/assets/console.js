@@ -52,6 +52,12 @@ function forms() {
   for (const input of all("[type=datetime-local]")) {
     if (input.defaultValue) input.value = local(new Date(`${input.defaultValue}Z`));
   }
+  for (const input of all("[autocomplete=new-password]")) {
+    const button = made("button", { type: "button", textContent: "Choose one, and show it" });
+    const digits = () => [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0"));
+    button.addEventListener("click", () => Object.assign(input, { type: "text", value: digits().join("") }).select());
+    input.after(button);
+  }
   for (const form of all("form")) {
     form.addEventListener("formdata", ({ formData }) => {
       for (const input of all("[type=datetime-local]", form)) {
@@ -174,7 +180,6 @@ function savedSearches() {
     store(key, [...searches]);
     show();
   }
-  one("#saved").hidden = false;
   one("#save").addEventListener("click", () => {
     const query = new URLSearchParams(new FormData(form)).toString();
     keep(() => searches.set(one("#saved-name").value.trim() || query || "all", query));

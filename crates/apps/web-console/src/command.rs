@@ -45,8 +45,18 @@ pub(crate) struct Command {
     verb: &'static str,
     options: Vec<String>,
     arguments: Vec<String>,
-    /// Whether it is only run dry, to find a failure before other commands begin.
-    pub(crate) is_check: bool,
+    pub(crate) role: Role,
+}
+
+/// The part of a command in a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// It runs dry for the preview, and then really.
+    Previewed,
+    /// It needs the effect of an earlier one, so it cannot run dry.
+    Dependent,
+    /// It only runs dry, to find a failure before the others begin.
+    Check,
 }
 
 /// How a command has ended. It may have a result for some items, and a failure for others.
@@ -58,11 +68,11 @@ pub(crate) struct Ran {
 impl Command {
     /// `verb`: with its noun, and with the words that always follow it.
     pub(crate) fn new(verb: &'static str) -> Self {
-        Self { verb, options: Vec::new(), arguments: Vec::new(), is_check: false }
+        Self { verb, options: Vec::new(), arguments: Vec::new(), role: Role::Previewed }
     }
 
-    pub(crate) fn check(self) -> Self {
-        Self { is_check: true, ..self }
+    pub(crate) fn in_role(self, role: Role) -> Self {
+        Self { role, ..self }
     }
 
     /// Adds the option once for each value.

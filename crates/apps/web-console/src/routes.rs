@@ -42,7 +42,7 @@ const fn page(
     Route { path, summary, parameters, show: Show::Page(show) }
 }
 
-const FIND: (&str, &str) = ("find", "Only names that contain this text, in any case.");
+const FIND: (&str, &str) = ("find", "Only names that contain this text, or match a /pattern/, in any case.");
 
 const SEARCH: &[(&str, &str)] = &[
     ("text", "Key, value or a header contains this text, in any case."),

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
+use client::admin::OffsetSpec;
+use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::TopicPartition;
+use types::{Offset, TopicPartition};
 
-use super::extent;
+use super::extent::{self, Extent};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::{completion, missing, patterns};
@@ -17,6 +19,10 @@ pub struct EmptyArguments {
     /// The topics.
     #[arg(required = true, value_name = "TOPIC", add = completion::topics())]
     pub topics: Vec<String>,
+
+    /// Only the records before the first one at or after this time, such as 2026-11-21T15:00:00Z.
+    #[arg(long, value_name = "TIME", value_parser = crate::datetime::parse_ms)]
+    pub before: Option<i64>,
 
     #[command(flatten)]
     pub change: ChangeArguments,
@@ -39,18 +45,40 @@ pub(crate) fn empty(arguments: &EmptyArguments, caller: &Caller<'_>) -> Result<(
                 indexes.map(|index| TopicPartition::new(name.as_str(), index))
             };
             let extents = extent::of_partitions(admin, partitions()).await?;
-            let records = extents.values().map(|extent| extent.records()).sum::<i64>();
+            // `None` is the end, wherever it is by then.
+            let mut kept_from: BTreeMap<_, _> = partitions().map(|partition| (partition, None)).collect();
+            if let Some(ms) = arguments.before {
+                let queries =
+                    partitions().map(|partition| (partition, OffsetSpec::Timestamp(ms.max(0)))).collect();
+                for (partition, listed) in
+                    admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?
+                {
+                    // Records that have come since the end was asked for stay.
+                    let kept = listed?.offset.or(extents.get(&partition).map(|extent| extent.end));
+                    kept_from.insert(partition, kept.or(Some(Offset(0))));
+                }
+            }
+            let deleted = |(partition, extent): (_, &Extent)| Extent {
+                end: kept_from[partition].unwrap_or(extent.end),
+                ..*extent
+            };
+            let records = extents.iter().map(deleted).map(Extent::records).sum::<i64>();
             if !arguments.change.dry_run {
-                let everything: BTreeMap<_, _> = partitions().map(|partition| (partition, None)).collect();
                 let before = failures.len();
-                missing::done(admin, admin.delete_records(&everything).await?, &mut failures).await;
+                missing::done(admin, admin.delete_records(&kept_from).await?, &mut failures).await;
                 if failures.len() > before {
                     continue;
                 }
             }
             items.push(Value::object([
                 ("name", name.as_str().into()),
-                ("outcome", arguments.change.done("emptied").into()),
+                (
+                    "outcome",
+                    arguments
+                        .change
+                        .done(if arguments.before.is_some() { "shortened" } else { "emptied" })
+                        .into(),
+                ),
                 ("records", records.into()),
             ]));
         }

@@ -32,7 +32,7 @@ pub(crate) struct Change {
 
 #[derive(Clone, Copy)]
 pub(crate) enum Work {
-    /// One after the other, until one fails. The preview shows what the first would do.
+    /// One after the other, until one fails.
     Commands(fn(&Query) -> Vec<Command>),
     Send,
 }

@@ -3,7 +3,7 @@
 use super::Kind::{Choice, Fixed, Flag, Lines, Number, Password, Text, Time};
 use super::Work::{Commands, Send};
 use super::{Change, Field, OPERATION, RESOURCE, send, with_resource};
-use crate::command::Command;
+use crate::command::{Command, Role};
 use crate::html::Place;
 use crate::query::{Query, segment};
 use crate::visit::{group_path, topic_path};
@@ -52,6 +52,7 @@ const TARGET: Field = Field::new(
         ("latest", "the end"),
         ("offset", "an offset"),
         ("shift", "a number of records from now"),
+        ("group", "the offsets of another group"),
     ]),
 )
 .required();
@@ -83,8 +84,8 @@ pub(crate) const CHANGES: &[Change] = &[
         work: Commands(|values| {
 // Of a topic that exists, the cluster checks only the right to create it.
             let unused = values.clone().with("topic", format!("{:.230}-milena-preview", values.text("topic")));
-            let checks = [create(values).flag("if-not-exists").check(), create(&unused).check()];
-            [of_topic("topic delete", values), create(values)].into_iter().chain(checks).collect()}),
+            let checks = [create(values).flag("if-not-exists"), create(&unused)].map(|it| it.in_role(Role::Check));
+            [of_topic("topic delete", values), create(values).in_role(Role::Dependent)].into_iter().chain(checks).collect()}),
         then: to_topic,
     },
     Change {
@@ -106,7 +107,30 @@ pub(crate) const CHANGES: &[Change] = &[
         then: to_topic,
     },
     Change {
-        name: "delete-records",
+        name: "shorten-topic",
+        title: "Delete records before a time",
+        place: Place::Topics,
+        loss: "In each partition, all records before the first one at or after this time are deleted. This cannot be undone.",
+        fields: &[TOPIC, Field::new("time", "Time", Time).required()],
+        work: Commands(|values| vec![of_topic("topic empty", values).option("before", values.get("time"))]),
+        then: to_topic,
+    },
+    Change {
+        name: "delete-topics",
+        title: "Delete several topics",
+        place: Place::Topics,
+        loss: "All their records are deleted. This cannot be undone.",
+        fields: &[
+            Field::new("topics", "Topics", Lines).hint("One on each line.").required(),
+            Field::new("keep", "Only delete their records, and keep the topics", Flag),
+        ],
+        work: Commands(|values| {
+            let verb = if values.has("keep") { "topic empty" } else { "topic delete" };
+            vec![Command::new(verb).arguments(lines(values, "topics"))]
+        }),
+        then: |_| "/topics".to_owned(),
+    },
+    Change { name: "delete-records",
         title: "Delete old records",
         place: Place::Topics,
         loss: "The records before this offset are deleted. This cannot be undone.",
@@ -183,6 +207,7 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
             TARGET,
             Field::new("time", "Time", Time),
             Field::new("number", "Offset, or number of records", Number).hint("A negative number goes back."),
+Field::new("other", "Copy from", Text),
         ],
         work: Commands(|values| {
             let reset = Command::new("group reset").argument(values.text("group"));
@@ -190,7 +215,8 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
             let reset = match values.text("to") {
                 "earliest" => reset.flag("to-earliest"),
                 "latest" => reset.flag("to-latest"),
-                "offset" => reset.option("to-offset", [values.text("number")]),
+                "group" => reset.option("to-group", [values.text("other")]),
+"offset" => reset.option("to-offset", [values.text("number")]),
                 "shift" => reset.option("shift-by", [values.text("number")]),
                 _ => reset.option("to-datetime", [values.text("time")]),
             };
@@ -254,6 +280,25 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         loss: "",
         fields: &[USER, Field::new("topic", "Topic", Text).required(), Field::new("transactional-id", "With the transactional id", Text), PREFIX],
         work: Commands(|values| vec![allow("write", values).option("transactional-id", values.get("transactional-id"))]),
+        then: to_acls,
+    },
+    Change {
+        name: "allow-streams",
+        title: "Allow an application of Kafka Streams",
+        place: Place::Access,
+        loss: "",
+        fields: &[
+            USER,
+            Field::new("application", "Application id", Text).hint("It gets every topic, group and transactional id that begins so.").required(),
+            Field::new("inputs", "Topics that it reads", Lines).required(),
+            Field::new("outputs", "Topics that it writes", Lines),
+        ],
+        work: Commands(|values| {
+            let (to, id) = (|operation| allow(operation, values), [values.text("application")]);
+            let own = to("all").option("topic", id).option("group", id).option("transactional-id", id).flag("prefix");
+            let writes = lines(values, "outputs").next().map(|_| to("write").option("topic", lines(values, "outputs")));
+            [own, to("read").option("topic", lines(values, "inputs"))].into_iter().chain(writes).collect()
+        }),
         then: to_acls,
     },
     Change { name: "add-acl",

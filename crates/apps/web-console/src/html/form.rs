@@ -1,6 +1,7 @@
 //! Fields with their labels.
 
 use maud::{Markup, html};
+use regex::RegexBuilder;
 
 use crate::changes::{Field, Kind};
 use crate::query::Query;
@@ -15,7 +16,7 @@ pub(crate) fn field(field: &Field, values: &Query) -> Markup {
     let input = |kind: &str, value: &str| {
         html! {
             input id=(id) name=(name) type=(kind) value=(value) required[is_required] aria-describedby=[&described]
-                step=[(kind == "datetime-local").then_some("any")] spellcheck="false" autocapitalize="off"
+                list=[(name == "value").then_some("choices-value")] step=[(kind == "datetime-local").then_some("any")] spellcheck="false" autocapitalize="off"
                 autocomplete=(if kind == "password" { "new-password" } else { "off" });
         }
     };
@@ -65,8 +66,15 @@ pub(crate) fn find(visit: &Visit, label: &str, more: Markup) -> Markup {
     }
 }
 
-/// Whether the field of [`find`] lets a name pass.
+/// Whether the field of [`find`] lets a name pass: it contains the text, or matches a `/pattern/`, in any case.
 pub(crate) fn finder(visit: &Visit) -> impl Fn(&str) -> bool + use<> {
-    let wanted = visit.query.text("find").trim().to_lowercase();
-    move |name| wanted.is_empty() || name.to_lowercase().contains(&wanted)
+    let wanted = visit.query.text("find").trim();
+    let pattern = wanted.strip_prefix('/').and_then(|rest| rest.strip_suffix('/'));
+    let pattern =
+        pattern.and_then(|it| RegexBuilder::new(it).case_insensitive(true).size_limit(1 << 20).build().ok());
+    let wanted = wanted.to_lowercase();
+    move |name| match &pattern {
+        Some(pattern) => pattern.is_match(name),
+        None => wanted.is_empty() || name.to_lowercase().contains(&wanted),
+    }
 }

@@ -23,6 +23,10 @@ pub(crate) struct Frame<'a> {
 
 impl Frame<'_> {
     pub(crate) fn page(&self, mut page: Page) -> Response {
+        if let Some(table) = page.csv {
+            let response = response::whole(page.status, "text/csv; charset=utf-8", table);
+            return response::download(response, &format!("{}.csv", page.title.to_lowercase()));
+        }
         if !self.is_json {
             return response::whole(page.status, HTML, self.document(&page).into_string());
         }

@@ -54,6 +54,8 @@ pub(crate) struct Page {
     pub(super) body: Vec<Markup>,
     pub(super) data: Vec<(String, Value)>,
     pub(super) errors: Vec<Value>,
+    /// The table that the parameter `csv` names, which is sent in place of the page.
+    pub(super) csv: Option<Vec<u8>>,
 }
 
 impl Page {
@@ -105,6 +107,9 @@ impl Page {
     }
 
     pub(crate) fn table(&mut self, visit: &Visit, table: &Table<'_>) {
+        if visit.query.text("csv") == table.key {
+            self.csv = Some(table.csv());
+        }
         let (markup, shown) = table.render(visit);
         self.html(markup);
         self.data(table.key, Value::list(shown.into_iter().cloned()));

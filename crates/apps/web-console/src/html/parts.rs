@@ -64,6 +64,17 @@ pub(super) fn title(text: &str) -> String {
     letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
 }
 
+/// A text of Milena's own, with its `code` marked.
+pub(crate) fn with_code(text: &str) -> Markup {
+    html! { @for (at, part) in text.split('`').enumerate() { @if at % 2 == 1 { code { (part) } } @else { (part) } } }
+}
+
+/// A text that no spreadsheet takes for a formula.
+pub(crate) fn inert(text: &str) -> String {
+    let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
+    if is_formula { format!("'{text}") } else { text.to_owned() }
+}
+
 /// A time in UTC, which the script turns into that of the browser.
 pub(crate) fn time(ms: i64) -> Markup {
     let text = words::time_ms(ms);

@@ -11,6 +11,9 @@ use crate::visit::{Link, Visit, group_path, topic_path};
 
 const ROWS: usize = 100;
 
+/// A shorter table does not offer to be saved.
+const SAVED_MIN: usize = 10;
+
 /// What the field `name` of the items names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Named {
@@ -54,6 +57,22 @@ impl<'a> Table<'a> {
 
     pub(crate) fn fixed(self) -> Self {
         Self { is_fixed: true, ..self }
+    }
+
+    /// All its rows as CSV, with the numbers of the JSON API.
+    pub(super) fn csv(&self) -> Vec<u8> {
+        let cells = |row: &Value| -> Vec<_> {
+            self.columns
+                .iter()
+                .map(|it| parts::inert(&row.at(it.key).map(Value::plain).unwrap_or_default()))
+                .collect()
+        };
+        let head = self.columns.iter().map(|column| column.key.to_owned()).collect();
+        let mut table = csv::Writer::from_writer(Vec::from("\u{feff}"));
+        for row in [head].into_iter().chain(self.rows.iter().map(cells)) {
+            table.write_record(row).expect("all rows have one length, and memory cannot fail");
+        }
+        table.into_inner().unwrap_or_default()
     }
 
     /// The page of it that the visit asks for, and the items on this page.
@@ -107,7 +126,7 @@ impl<'a> Table<'a> {
                                 @for (column, is_number) in &columns {
                                     td.number[*is_number] { (parts::cell(Some(visit), self.named, row, column.key))
                                         @if let (true, Some(Value::Text(meaning))) = (column.key == "name", row.at("meaning")) {
-                                            small.meaning { (meaning) }
+                                            small.meaning { (parts::with_code(meaning)) }
                                         }
                                     }
                                 }
@@ -119,10 +138,11 @@ impl<'a> Table<'a> {
                     }
                 }
             }
-            @if pages > 1 {
+            @if pages > 1 || self.rows.len() >= SAVED_MIN && !self.is_fixed {
                 nav.pages aria-label={ "Pages of " (self.key) } {
                     @let first = (number - 1) * ROWS;
                     span { (grouped(first + 1)) "–" (grouped(first + rows.len())) " of " (grouped(self.rows.len())) }
+                    a href=(visit.here(&visit.query.clone().with("csv", self.key))) { "Save as CSV" }
                     @if number > 1 { a.button href=(paged(number - 1)) rel="prev" { "Previous" } }
                     @if number < pages { a.button href=(paged(number + 1)) rel="next" { "Next" } }
                 }

@@ -30,6 +30,11 @@ fn page(visit: &Visit) -> Page {
 pub(crate) fn acls(visit: &Visit) -> Result<Page, Failure> {
     let mut page = page(visit);
     page.actions.extend(additions(visit, ""));
+    page.more_actions.extend(visit.change(
+        "Allow an application of Kafka Streams",
+        "allow-streams",
+        &Query::default(),
+    ));
     add(&mut page, visit, &Command::new("acl list"), &QUESTION, &visit.query);
     Ok(page)
 }
@@ -62,7 +67,11 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
     };
     page.data("has_authorizer", !listed.failure.as_ref().is_some_and(is_open));
     if listed.failure.as_ref().is_some_and(is_open) {
-        page.actions.retain(|action| action.href.contains("/change/send"));
+        for actions in [&mut page.actions, &mut page.more_actions] {
+            actions.retain(|action| {
+                !action.href.contains("/change/allow-") && !action.href.contains("/change/add-acl")
+            });
+        }
         return page.html(
             html! { p.empty { "This cluster has no authorizer: whoever can connect may do everything." } },
         );

@@ -10,8 +10,8 @@ use web::site::Response;
 use super::{list, record, settings, text, topic};
 use crate::changes::send::{self, Draft};
 use crate::changes::{CHANGES, Change, Kind, Work};
-use crate::command::Command;
-use crate::html::{Frame, Named, Page, Place, Table, form};
+use crate::command::{Command, Role};
+use crate::html::{Frame, Named, Page, Place, Table, form, parts};
 use crate::query::Query;
 use crate::visit::{Visit, topic_path};
 use crate::{lock, response};
@@ -142,8 +142,9 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
             @for field in change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password)) {
                 (form::field(field, values))
             }
-            @if let Some(meaning) = values.get("key").and_then(|key| settings::meaning(values.text("resource"), key)) {
-                p.quiet { (meaning) }
+            @if let Some(known) = values.get("key").and_then(|key| settings::known(values.text("resource"), key)) {
+                p.quiet { (parts::with_code(known.doc)) }
+                datalist #choices-value { @for choice in settings::choices(&known) { option value=(choice); } }
             }
             div.bar { button.primary { "Preview" } span.quiet { "Nothing is changed yet." } }
         }
@@ -163,11 +164,23 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
         }
         Work::Commands(commands) => {
             let commands = commands(values);
-            for command in commands.iter().take(1).chain(commands.iter().filter(|command| command.is_check)) {
-                let told = if command.is_check { &mut Page::default() } else { &mut page };
-                run(told, visit, "preview", &command.dry(), Some("not asked for yet".into()))?;
+            for (number, command) in
+                commands.iter().filter(|command| command.role != Role::Dependent).enumerate()
+            {
+                let told = if command.role == Role::Check { &mut Page::default() } else { &mut page };
+                run(
+                    told,
+                    visit,
+                    &numbered("preview", number),
+                    &command.dry(),
+                    Some("not asked for yet".into()),
+                )?;
             }
-            commands.iter().filter(|command| !command.is_check).map(|command| command.text(cluster)).collect()
+            commands
+                .iter()
+                .filter(|command| command.role != Role::Check)
+                .map(|command| command.text(cluster))
+                .collect()
         }
     };
     let buttons = html! {
@@ -220,10 +233,16 @@ fn perform(
         page.data("sent", Value::object([("partition", partition.into()), ("offset", offset.into())]));
         return Ok((change.then)(values));
     };
-    for (number, command) in commands(values).iter().filter(|command| !command.is_check).enumerate() {
-        run(page, visit, if number == 0 { "done" } else { "then" }, command, password.clone())?;
+    for (number, command) in commands(values).iter().filter(|command| command.role != Role::Check).enumerate()
+    {
+        run(page, visit, &numbered("done", number), command, password.clone())?;
     }
     Ok((change.then)(values))
+}
+
+/// The field in JSON for the result of a command: `done`, `done_2` and so on.
+fn numbered(key: &str, number: usize) -> String {
+    if number == 0 { key.to_owned() } else { format!("{key}_{}", number + 1) }
 }
 
 /// Runs a command, and adds its result.

@@ -9,6 +9,7 @@ use terminal::output::words;
 use types::base64;
 use web::site::{Response, Sink};
 
+use crate::html::parts::inert;
 use crate::records::{Event, Next, Reader, Wanted, check_headers};
 use crate::response;
 use crate::visit::Visit;
@@ -54,12 +55,6 @@ fn cells(bytes: Option<&[u8]>) -> [String; 2] {
     let text = str::from_utf8(bytes).map(inert).unwrap_or_default();
     let exact = if text.as_bytes() == bytes { String::new() } else { inert(&base64::encode(bytes)) };
     [text, exact]
-}
-
-/// A text that no spreadsheet takes for a formula.
-fn inert(text: &str) -> String {
-    let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
-    if is_formula { format!("'{text}") } else { text.to_owned() }
 }
 
 /// Sends all wanted records that exist now, those of each partition in their order.

@@ -18,6 +18,7 @@ use crate::watch::{Figures, Flow, GroupFigures, Measure, Subject};
 pub(super) const COLUMNS: &[Column] = &[
     column("group", "name"),
     column("state", "state"),
+    column("members", "members"),
     column("topics", "topics"),
     column("records/s", "records_per_second"),
     column("lag", "lag"),
@@ -97,6 +98,7 @@ pub(super) fn item(name: &str, group: &GroupFigures) -> Value {
     Value::object([
         ("name", name.into()),
         ("state", group.state.as_str().into()),
+        ("members", group.members.into()),
         ("topics", group.topics.len().into()),
         ("records_per_second", measured(group.flow.records, rounded)),
         ("lag", group.flow.lag.into()),

@@ -1,12 +1,13 @@
 //! One record.
 
+use ::record::TimestampType;
 use client::consumer::IsolationLevel;
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 use web::site::Response;
 
-use crate::html::{Page, Place, parts, record};
+use crate::html::{Page, Place, record};
 use crate::query::Query;
 use crate::records::{Event, Found, Next, Reader};
 use crate::response;
@@ -23,13 +24,16 @@ const FACTS: &[Column] = &[
     column("partition", "partition"),
     column("offset", "offset"),
     column("time", "time"),
+    column("time is from", "time_from"),
+    column("compression", "compression"),
+    column("in a transaction", "is_transactional"),
     column("size of the key", "key_bytes"),
     column("size of the value", "bytes"),
 ];
 
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
-    let (topic, found) =
-        (visit.topic()?, read(visit, Reader::of_log(visit, IsolationLevel::ReadUncommitted)?, SHOWN_MAX)?);
+    let mut reader = Reader::of_log(visit, IsolationLevel::ReadUncommitted)?;
+    let (topic, found) = (visit.topic()?, read(visit, &mut reader, SHOWN_MAX)?);
     let (partition, offset, records) = (found.partition, found.offset, topic_path(topic) + "/records");
     let mut page = Page::new(Place::Topics, format!("Record {offset} of {topic}-{partition}"));
     page.trail.push(visit.link(topic, &records));
@@ -47,10 +51,21 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         ("partition", partition.into()),
         ("offset", offset.into()),
         ("time", Value::time_ms(found.timestamp)),
+        (
+            "time_from",
+            reader
+                .attributes
+                .map(
+                    |it| if it.timestamp_type() == TimestampType::CreateTime { "producer" } else { "broker" },
+                )
+                .into(),
+        ),
+        ("compression", reader.attributes.and_then(|it| Some(it.codec().ok()?.name())).into()),
+        ("is_transactional", reader.attributes.map(|it| it.is_transactional()).into()),
         ("key_bytes", found.key.as_ref().map(|key| Value::bytes(key.length)).into()),
         ("bytes", found.value.as_ref().map(|value| Value::bytes(value.length)).into()),
     ]);
-    page.html(parts::facts(Some(visit), FACTS, &facts));
+    page.facts(visit, "about", FACTS, &facts);
     page.html(content(&found));
     if found.value.is_some() {
         page.html(html! { p { a href=(visit.href(format!("{records}/{partition}/{offset}/value"))) { "Save the bytes of the value" } } });
@@ -80,10 +95,10 @@ pub(crate) fn value(visit: &Visit) -> Result<Response, Failure> {
 
 /// The record in the path, not decoded, with at most `max` bytes of its value.
 pub(super) fn unchanged(visit: &Visit, max: usize) -> Result<Found, Failure> {
-    read(visit, Reader::of_log(visit, IsolationLevel::ReadUncommitted)?.undecoded(), max)
+    read(visit, &mut Reader::of_log(visit, IsolationLevel::ReadUncommitted)?.undecoded(), max)
 }
 
-fn read(visit: &Visit, mut reader: Reader<'_>, max: usize) -> Result<Found, Failure> {
+fn read(visit: &Visit, reader: &mut Reader<'_>, max: usize) -> Result<Found, Failure> {
     let partition = visit.parts.number("partition")?.unwrap_or(0);
     let offset = visit.parts.number("offset")?.unwrap_or(0);
     let missing = |reason| Failure::not_found("partition", format!("partition {partition} {reason}"));

@@ -103,9 +103,10 @@ fn search_form(visit: &Visit) -> Result<Markup, Failure> {
             details.more open[set > 0] {
                 summary { "Filters" @if set > 0 { " (" (set) ")" } }
                 div.fields { @for field in FILTERS { (form::field(field, query)) } }
-                div.bar #saved hidden {
-                    input #saved-name aria-label="Name for this search" placeholder="Name for this search";
-                    button #save type="button" { "Save in this browser" }
+                div.bar {
+                    button { "Apply the filters" }
+                    input #saved-name aria-label="Name for this search" placeholder="Name for this search" hidden data-needs-script;
+                    button #save type="button" hidden data-needs-script { "Save in this browser" }
                 }
             }
             ul.saved #saved-list aria-label="Saved searches" {}

@@ -1,6 +1,6 @@
 //! The settings of a topic or a broker: first those that are set, then the defaults.
 
-use config::{KeyFamily, KnownKey};
+use config::{KeyFamily, KeyType, KnownKey, Valid};
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
@@ -23,10 +23,20 @@ pub(super) fn describe(visit: &Visit, resource: &str, name: &str) -> Ran {
     visit.run(&Command::new("config describe").arguments([resource, name]).flag("all"))
 }
 
-/// What a setting of this kind of resource does. Kafka's own texts are HTML, and long.
-pub(super) fn meaning(resource: &str, key: &str) -> Option<&'static str> {
-    let known = KnownKey::named(key).into_iter().filter(|_| !resource.is_empty());
-    known.filter(|it| (it.family == KeyFamily::Topic) == (resource == "topic")).map(|it| it.doc).next()
+/// What Milena knows of a setting of this kind of resource. Kafka's own descriptions are HTML, and long.
+pub(super) fn known(resource: &str, key: &str) -> Option<KnownKey> {
+    KnownKey::named(key)
+        .into_iter()
+        .find(|it| !resource.is_empty() && (it.family == KeyFamily::Topic) == (resource == "topic"))
+}
+
+/// The values that a field suggests.
+pub(super) fn choices(known: &KnownKey) -> &'static [&'static str] {
+    match known.key.valid {
+        Valid::OneOf(all) | Valid::OneOfAnyCase(all) | Valid::ListOf(all) | Valid::ListOfOrEmpty(all) => all,
+        _ if known.key.key_type == KeyType::Boolean => &["true", "false"],
+        _ => &[],
+    }
 }
 
 pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: &str) -> Result<(), Failure> {
@@ -43,7 +53,10 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
         let otherwise = list(row, "synonyms").get(1).filter(|_| is_own(row)).cloned();
         super::with(
             row,
-            [("meaning", meaning(resource, &text(row, "name")).into()), ("otherwise", otherwise.into())],
+            [
+                ("meaning", known(resource, &text(row, "name")).map(|it| it.doc).into()),
+                ("otherwise", otherwise.into()),
+            ],
         )
     };
     let mut rows: Vec<_> = ran.items().iter().map(explained).collect();

@@ -53,6 +53,7 @@ pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
         ("Add partitions", "add-partitions", &own),
         ("Change the number of replicas", "change-replicas", &own),
         ("Create a topic like this one", "create-topic", &like),
+        ("Delete records before a time", "shorten-topic", &own),
         ("Delete all records", "empty-topic", &own),
         ("Delete and create again", "recreate-topic", &like.clone().with("topic", topic)),
         ("Delete the topic", "delete-topic", &own),

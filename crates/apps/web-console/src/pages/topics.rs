@@ -16,9 +16,11 @@ const COLUMNS: &[Column] = &[
     column("partitions", "partitions"),
     column("replicas", "replication_factor"),
     column("records/s", "records_per_second"),
+    column("records, at most", "records"),
     column("size", "bytes"),
     column("groups", "groups"),
     column("lag", "lag"),
+    column("cleanup", "cleanup_policy"),
 ];
 
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
@@ -33,6 +35,14 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let rows: Vec<_> = shown.map(|(name, topic)| item(name, topic)).collect();
     let empty =
         if visit.query.has("find") { "No topic has this in its name." } else { "There are no topics." };
+    if visit.query.has("find") && !internal && (1..=100).contains(&rows.len()) {
+        let names: Vec<_> = rows.iter().map(|row| super::text(row, "name")).collect();
+        page.more_actions.extend(visit.change(
+            "Delete or empty the topics found",
+            "delete-topics",
+            &Query::of("topics", names.join("\n")),
+        ));
+    }
     let sum = |key| rows.iter().filter_map(|row| super::text(row, key).parse::<i64>().ok()).sum::<i64>();
     page.html(html! {
         p.quiet { (words::counted(grouped(rows.len()), "topic")) ", " (words::counted(grouped(sum("partitions")), "partition")) ", " (words::bytes(sum("bytes"))) }
@@ -55,6 +65,8 @@ pub(super) fn item(name: &str, topic: &TopicFigures) -> Value {
         ("records_per_second", measured(topic.flow.records, rounded)),
         ("bytes_per_second", measured(topic.flow.bytes, bytes_per_second)),
         ("bytes", topic.flow.size.map(Value::bytes).into()),
+        ("records", topic.records.into()),
+        ("cleanup_policy", topic.cleanup_policy.as_deref().into()),
         ("groups", topic.groups.into()),
         ("lag", topic.flow.lag.into()),
     ])

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use client::admin::{OffsetSpec, TopicDescription};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
-use record::RecordView;
+use record::{Attributes, RecordView};
 use terminal::failure::{Failure, FailureClass};
 use types::{Offset, TopicName, TopicPartition, Uuid};
 
@@ -50,6 +50,8 @@ pub(crate) struct Reader<'a> {
     decoder: Option<Decoder>,
     /// Of keys and of values.
     forms: [Option<Form>; 2],
+    /// Those of the batch of the last record; `None` for the old formats.
+    pub(crate) attributes: Option<Attributes>,
     /// The id of the topic.
     pub(crate) id: Uuid,
     next_tick: Instant,
@@ -96,6 +98,7 @@ impl<'a> Reader<'a> {
             decoder: Decoder::of(topic),
             next_tick: Instant::now() + TICK,
             passed: 0,
+            attributes: None,
             online: indexes(true),
             offline: indexes(false),
         })
@@ -227,11 +230,11 @@ impl<'a> Reader<'a> {
         range: &mut Range<i64>,
         listen: &mut Listener<'_>,
     ) -> Result<Next, Failure> {
-        let ended = records.for_each(|record| match record.offset.0 {
+        let ended = records.for_each_with_batch(|batch, record| match record.offset.0 {
             offset if offset < range.start => ControlFlow::Continue(()),
             offset if offset >= range.end => ControlFlow::Break(Ok(Next::Read)),
             offset => {
-                range.start = offset + 1;
+                (range.start, self.attributes) = (offset + 1, batch.map(|batch| batch.attributes));
                 match self.pass(records.partition.partition.0, record, listen) {
                     Ok(Next::Read) => ControlFlow::Continue(()),
                     ended => ControlFlow::Break(ended),

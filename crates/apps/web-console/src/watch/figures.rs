@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::AddAssign;
+use std::sync::Arc;
 
 use commands::snapshot::{PartitionSnapshot, Snapshot};
 use types::measures::lag;
@@ -43,6 +44,9 @@ pub(crate) struct TopicFigures {
     pub(crate) under_replicated: usize,
     pub(crate) offline: usize,
     pub(crate) groups: usize,
+    /// The number of its offsets.
+    pub(crate) records: Option<i64>,
+    pub(crate) cleanup_policy: Option<Arc<str>>,
     /// Its lag is that of the group that is furthest behind.
     pub(crate) flow: Flow,
 }
@@ -50,6 +54,7 @@ pub(crate) struct TopicFigures {
 #[derive(Debug, Default)]
 pub(crate) struct GroupFigures {
     pub(crate) state: String,
+    pub(crate) members: Option<usize>,
     /// Its records are those that it commits.
     pub(crate) flow: Flow,
     /// Whether its lag has grown or shrunk since the sample before.

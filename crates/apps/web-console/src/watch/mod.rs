@@ -3,9 +3,11 @@
 //! | file | content |
 //! |---|---|
 //! | `figures` | two snapshots as sums and rates |
+//! | `details` | what lists show beyond these |
 //! | `node` | two pages of metrics as the figures of the console's own node |
 //! | `history` | six hours of figures, by the minute |
 
+mod details;
 mod figures;
 mod history;
 mod node;
@@ -22,6 +24,7 @@ use commands::snapshot::{Scope, Snapshot};
 use terminal::failure::{Failure, FailureClass};
 use tokio::runtime::Handle;
 
+use self::details::Details;
 pub(crate) use self::figures::{Figures, Flow, GroupFigures, TopicFigures};
 pub(crate) use self::history::{History, MINUTE_MS, Measure, Subject};
 pub(crate) use self::node::NodeFigures;
@@ -103,7 +106,16 @@ impl Watch {
         let sample = move || {
             let _context = runtime.enter();
             let admin = Admin::new(NetworkClient::new(config));
-            Sampler { shared: &own, admin, runtime: &runtime, metrics, snapshot: None, node: None }.run();
+            Sampler {
+                shared: &own,
+                admin,
+                runtime: &runtime,
+                metrics,
+                snapshot: None,
+                details: Details::default(),
+                node: None,
+            }
+            .run();
         };
         let spawned = std::thread::Builder::new().name("milena-watch".to_owned()).spawn(sample);
         spawned.map_err(|error| Failure::runtime("threads", format!("cannot start a thread: {error}")))?;
@@ -176,6 +188,7 @@ struct Sampler<'a> {
     runtime: &'a Handle,
     metrics: Option<NodeMetrics>,
     snapshot: Option<Snapshot>,
+    details: Details,
     node: Option<node::Counts>,
 }
 
@@ -186,6 +199,9 @@ impl Sampler<'_> {
             let begun_at = Instant::now();
             self.shared.update(|state| {
                 seen_at = if state.is_looked_at { begun_at } else { seen_at };
+                if state.is_wanted {
+                    self.details.forget();
+                }
                 (state.is_looked_at, state.is_wanted) = (false, false);
             });
             // The panic was printed, and the next sample begins anew.
@@ -217,9 +233,12 @@ impl Sampler<'_> {
         let is_refused = measured.as_ref().is_err_and(ClientError::is_login_refused);
         let latency_ms = measured.as_ref().ok().map(|(latency_ms, _)| *latency_ms);
         let before = self.snapshot.take();
-        let figures = measured
-            .map_err(Failure::from)
-            .map(|(_, snapshot)| Arc::new(Figures::of(before.as_ref(), self.snapshot.insert(snapshot))));
+        let figures = measured.map_err(Failure::from).map(|(_, snapshot)| {
+            let snapshot = self.snapshot.insert(snapshot);
+            let mut figures = Figures::of(before.as_ref(), snapshot);
+            block_in(self.runtime, self.details.add(&mut figures, snapshot, &self.admin));
+            Arc::new(figures)
+        });
         drop(before);
         let counts = self.metrics.as_ref().map(|metrics| node::Counts::of(&metrics(), Instant::now()));
         let node = counts.as_ref().map(|counts| counts.since(self.node.as_ref()));

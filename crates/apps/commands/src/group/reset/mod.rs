@@ -12,13 +12,15 @@ mod plan;
 mod scope;
 mod target;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgGroup, Args};
+use client::admin::Admin;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, View, column};
-use types::{ErrorCode, PartitionIndex};
+use types::{ErrorCode, PartitionIndex, TopicPartition};
 
 use self::group::{Move, Outcome, Reset};
 use self::target::Target;
@@ -39,7 +41,7 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 #[command(group(ArgGroup::new("target").required(true).args(["to_earliest", "to_latest", "to_offset", "shift_by",
-    "to_datetime", "by_duration", "to_current", "from_file"])))]
+    "to_datetime", "by_duration", "to_current", "to_group", "from_file"])))]
 pub struct ResetArguments {
     /// The groups; missing ones are created.
     #[arg(value_name = "GROUP", add = completion::groups(), required_unless_present = "all_groups")]
@@ -89,6 +91,10 @@ pub struct ResetArguments {
     #[arg(long)]
     pub to_current: bool,
 
+    /// To the offsets that this other group has committed.
+    #[arg(long, value_name = "GROUP", conflicts_with = "all_groups", add = completion::groups())]
+    pub to_group: Option<String>,
+
     /// To the offsets in this file; each line is TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET.
     #[arg(long, value_name = "FILE", conflicts_with = "topics")]
     pub from_file: Option<PathBuf>,
@@ -112,8 +118,12 @@ pub struct ResetArguments {
 pub(crate) fn reset(arguments: &ResetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let target = target(arguments)?;
     let Outcome { moves, active, failures } = caller.ask(&arguments.ask, async |admin| {
-        let groups = scope::groups(arguments, &target, admin).await?;
         let named = scope::partitions(arguments, admin).await?;
+        let target = match &arguments.to_group {
+            Some(other) => offsets_of(other, &named, arguments, admin).await?,
+            None => target,
+        };
+        let groups = scope::groups(arguments, &target, admin).await?;
         let reset = Reset { arguments, target: &target, admin, named };
         let mut outcome = Outcome::default();
         for group in groups {
@@ -147,6 +157,23 @@ pub(crate) fn reset(arguments: &ResetArguments, caller: &Caller<'_>) -> Result<(
         }
     }
     Failure::of_all(failures)
+}
+
+/// The committed offsets of another group in the `named` partitions, or in all, as the plan for each group.
+async fn offsets_of(
+    other: &str,
+    named: &[TopicPartition],
+    arguments: &ResetArguments,
+    admin: &Admin,
+) -> Result<Target, Failure> {
+    let committed = admin.list_group_offsets(other).await?.into_iter();
+    let wanted = committed.filter(|(partition, _)| named.is_empty() || named.contains(partition));
+    let offsets: BTreeMap<_, _> =
+        wanted.map(|(partition, committed)| (partition, committed.offset.0)).collect();
+    if offsets.is_empty() {
+        return Err(Failure::usage("no-offsets", format!("the group {other} has no such committed offsets")));
+    }
+    Ok(Target::Listed(arguments.groups.iter().map(|group| (group.clone(), offsets.clone())).collect()))
 }
 
 /// The lines of a plan. They contain the group, unless a single group was named.

@@ -59,3 +59,26 @@ fn a_record_is_sent_only_to_a_topic_that_exists() {
     );
     assert_eq!(node.done(&["consume", "t", "-e", "-f", "%k %S %s %h;"]), "k 3 a\nb h=1=2;k -1  ; 4 once ;");
 }
+
+#[test]
+fn old_records_are_deleted_by_time_and_offsets_are_copied() {
+    let (node, visitor) = node_with(&[]);
+    node.done(&["topic", "create", "t", "--config=retention.ms=-1"]);
+    for year in ["2020", "2022", "2024"] {
+        node.ask_with_input(&["produce", "t", &format!("--timestamp={year}-01-01")], year.as_bytes());
+    }
+    let shortened =
+        visitor.change("shorten-topic", &[("topic", "t"), ("time", "2021-06-01"), ("confirm", "on")]);
+    assert_eq!(shortened["done"][0]["records"], 1, "{shortened}");
+    assert_eq!(node.done(&["consume", "t", "-e"]), "2022\n2024\n");
+    node.done(&["group", "reset", "old", "--topic=t", "--to-offset=2", "--execute"]);
+    let copy = |other| {
+        visitor.change(
+            "reset-offsets",
+            &[("group", "new"), ("to", "group"), ("other", other), ("confirm", "on")],
+        )
+    };
+    assert_eq!(copy("none")["errors"][0]["code"], "no-offsets");
+    assert_eq!(copy("old")["done"][0]["new"], 2);
+    assert_eq!(node.answer(&["group", "describe", "new"])[0]["lag"], 1);
+}

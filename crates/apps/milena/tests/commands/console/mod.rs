@@ -107,6 +107,7 @@ fn one_console_shows_several_clusters_below_the_path_of_a_proxy() {
     let ask = |method, path: &str| {
         visitor.send(method, &format!("/api{path}"), &headers, "topic=second&confirm=on")
     };
+    let table = ask("GET", &format!("{}/topics?csv=topics&find=/^SEC/", visitor.cluster)).body;
     let (all, topics) = (ask("GET", "/").json(), ask("GET", &format!("{}/topics", visitor.cluster)).json());
     let refused = ask("POST", &format!("{}/change/delete-topic", visitor.cluster));
     signal(&console, Signal::TERM);
@@ -114,6 +115,10 @@ fn one_console_shows_several_clusters_below_the_path_of_a_proxy() {
     assert!(entered.head.contains("location: /kafka/\r\n"), "{}", entered.head);
     assert!(entered.head.contains("; Path=/kafka/; HttpOnly; SameSite=Lax; Secure"), "{}", entered.head);
     assert_eq!([0, 1].map(|at| all["clusters"][at]["cluster"]["topics"].as_i64()), [Some(0), Some(1)]);
-    assert_eq!(topics["topics"][0]["name"], "second");
+    assert_eq!(
+        ["name", "records", "cleanup_policy"].map(|key| topics["topics"][0][key].to_string()),
+        ["\"second\"", "0", "\"delete\""]
+    );
+    assert!(table.lines().nth(1).is_some_and(|row| row.starts_with("second,in sync,1,1,")), "{table}");
     assert!(refused.status == 403 && refused.body.contains("only reads"), "{}", refused.body);
 }
