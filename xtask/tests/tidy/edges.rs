@@ -32,7 +32,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("telemetry", 2, &["types", "config", "security"]),
     ("io", 3, &["types"]),
     ("net", 3, &["types", "protocol", "metrics", "security", "quota", "io"]),
-    ("web", 3, &["security", "net"]),
+    ("web", 3, &["io", "security", "net"]),
     ("oauth", 3, &["security", "io", "net", "web"]),
     ("storage", 3, &["types", "record", "config", "replication", "io"]),
     ("quorum", 4, &["types", "record", "protocol", "config", "raft", "metadata", "io", "net", "storage"]),

@@ -2,11 +2,11 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::Instant;
 
 use client::Secret;
 use percent_encoding::percent_decode_str;
 use terminal::failure::{Failure, FailureClass};
+use tokio::time::Instant;
 use types::ErrorCode;
 use web::site::header::{self, HeaderName};
 use web::site::{Method, Pages, Request, Response, StatusCode};

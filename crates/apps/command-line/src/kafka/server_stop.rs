@@ -125,7 +125,7 @@ impl Process {
             apart.chain(arguments.iter().filter_map(move |word| word.strip_prefix(option)?.strip_prefix('=')))
         };
         if let Some(value) =
-            values_of("--override").filter_map(|it| it.strip_prefix(key)?.strip_prefix('=')).last()
+            values_of("--override").filter_map(|it| it.strip_prefix(key)?.strip_prefix('=')).next_back()
         {
             return Some(value.to_owned());
         }

@@ -5,6 +5,8 @@ use terminal::cluster_failure::failure;
 use terminal::missing_right;
 use terminal::output::Value;
 
+const UNANSWERED: &str = "this could not be checked";
+
 /// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
@@ -68,7 +70,12 @@ impl Finding {
             }
             error => error.to_string(),
         };
-        Self::new(check, state, "this could not be checked").seen([seen])
+        Self::new(check, state, UNANSWERED).seen([seen])
+    }
+
+    /// Whether it only says that this user may not ask the question.
+    pub fn is_denied(&self) -> bool {
+        self.state == State::Warning && self.text == UNANSWERED
     }
 
     /// Adds evidence.

@@ -66,6 +66,11 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
             let extent = |index| extents.get(&TopicPartition::new(name.as_str(), index)).copied();
             match keys(admin, &name).await {
                 Ok(keys) => items.push(item(topic, keys, extent, &adding)),
+                // A page can show the partitions to somebody who may not see the settings.
+                Err(failure) if failure.is_denied() && matches!(caller, Caller::Program(_)) => {
+                    items.push(item(topic, Vec::new(), extent, &adding));
+                    failures.push(failure);
+                }
                 Err(failure) => failures.push(failure),
             }
         }

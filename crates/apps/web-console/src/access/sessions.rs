@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use maud::Markup;
+use tokio::time::Instant;
 
 use crate::cluster::Login;
 use crate::lock;
@@ -124,7 +125,7 @@ impl Sessions {
         async move {
             let mut ticks = tokio::time::interval(Duration::from_secs(60));
             loop {
-                let now = ticks.tick().await.into_std();
+                let now = ticks.tick().await;
                 lock(&all).retain(|_, entry| entry.is_alive(now));
             }
         }

@@ -114,7 +114,7 @@ pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str)
 pub(crate) fn badge(state: &str) -> Markup {
     let tone = match state {
         "healthy" | "in sync" | "in service" | "online" | "voting" | "Stable" | "CompleteCommit" => "good",
-        "Empty" | "Dead" | "Ongoing" | "CompleteAbort" | "internal" | "skipped" => "",
+        "Empty" | "Dead" | "Ongoing" | "CompleteAbort" | "unchecked" => "",
         "offline" | "problem" | "not reached" | "other cluster" | "partly unavailable" => "bad",
         _ => "warning",
     };

@@ -1,11 +1,10 @@
 //! Sizes, nulls and distinct keys of a topic.
 
-use std::time::Instant;
-
 use client::consumer::IsolationLevel;
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::{Column, column};
+use tokio::time::Instant;
 use web::site::Response;
 
 use super::records::{BOUND, PAGE_TIME, events};

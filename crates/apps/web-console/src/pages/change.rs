@@ -97,9 +97,11 @@ fn check(change: &Change, values: &Query) -> Result<(), Failure> {
 /// The values of the link, and those of the topic (`like`) or the record (`again`) that it names.
 fn suggested(visit: &Visit) -> Result<Query, Failure> {
     let mut values = visit.query.clone();
-    if let Some(like) = visit.query.get("like")
-        && let [topic] = topic::describe(visit, like)?.items()
-    {
+    if let Some(like) = visit.query.get("like") {
+        let described = topic::describe(visit, like)?;
+        // Without the right to see its settings, the new topic would lack them.
+        described.failure.clone().map_or(Ok(()), Err)?;
+        let [topic] = described.items() else { return Ok(values) };
         let Some(Value::Object(settings)) = topic.at("configs") else { return Ok(values) };
         let settings: Vec<_> =
             settings.iter().map(|(key, value)| format!("{key}={}", value.plain())).collect();

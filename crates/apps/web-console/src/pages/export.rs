@@ -72,7 +72,8 @@ fn export(
         return Err(Failure::runtime("partition", text));
     }
     // A missing right shows only in a Fetch, and has to be told before the file begins.
-    reader.read(&ranges, &mut |_| Ok(Next::Stop))?;
+    reader
+        .read(&ranges, &mut |event| Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop }))?;
     let send = move |visit: &Visit, sink: &Sink| {
         let mut chunk = Vec::from(head);
         let mut listen = |happened: Event<'_>| {

@@ -2,11 +2,11 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::Instant;
 
 use client::Secret;
 use maud::html;
 use terminal::failure::Failure;
+use tokio::time::Instant;
 
 use web::site::{Response, StatusCode, header};
 

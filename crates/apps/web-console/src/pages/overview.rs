@@ -60,7 +60,10 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         page.facts(visit, "cluster", FACTS, &summary(&sample)?);
         lists(&mut page, visit, figures);
     }
-    if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node) {
+    if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node)
+        // They come from the process, past the ACLs. Who may describe the cluster gets the sizes of its brokers.
+        && sample.figures.as_ref().is_ok_and(|it| it.nodes.get(id).is_some_and(|(_, flow)| flow.size.is_some()))
+    {
         page.heading(&format!("Node {id}, in which this console runs"));
         page.facts(visit, "node", OF_NODE, &of_node(node));
     }
@@ -70,9 +73,12 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
 /// A cluster in a few numbers.
 pub(super) fn summary(sample: &Sample) -> Result<Value, Failure> {
     let figures = sample.figures.as_ref().map_err(Failure::clone)?;
-    let state = sample.findings.as_ref().map(|all| match all.iter().map(|finding| finding.state).max() {
-        Some(worst @ (State::Problem | State::Warning)) => worst.name(),
-        _ => "healthy",
+    let state = sample.findings.as_ref().map(|all| {
+        match all.iter().filter(|it| !it.is_denied()).map(|it| it.state).max() {
+            Some(worst @ (State::Problem | State::Warning)) => worst.name(),
+            _ if all.iter().any(Finding::is_denied) => "unchecked",
+            _ => "healthy",
+        }
     });
     let running = figures.nodes.values().filter(|(state, _)| *state == "in service").count();
     let own = || figures.topics.iter().filter(|(name, _)| !Figures::is_internal(name));
@@ -91,13 +97,16 @@ pub(super) fn summary(sample: &Sample) -> Result<Value, Failure> {
 
 fn findings(page: &mut Page, sample: &Sample) {
     let mut wrong: Vec<&Finding> = sample.findings.iter().flat_map(|all| all.iter()).collect();
-    wrong.retain(|finding| finding.state >= State::Warning);
+    let is_limited = wrong.iter().any(|finding| finding.is_denied());
+    wrong.retain(|finding| finding.state >= State::Warning && !finding.is_denied());
     wrong.sort_by_key(|finding| std::cmp::Reverse(finding.state));
     let age =
         words::duration_ms(i64::try_from(sample.begun_at.elapsed().as_secs().max(1)).unwrap_or(0) * 1000);
     page.html(html! {
         @if sample.findings.is_none() {
             p.empty { "The cluster is being checked." }
+        } @else if wrong.is_empty() && is_limited {
+            p.empty { "You may not check the whole cluster. What you may see is in order." }
         } @else if wrong.is_empty() {
             p.finding.good { strong { "Nothing is wrong." } " Brokers, partitions, disks and groups were checked " (age) " ago." }
         } @else {

@@ -1,8 +1,9 @@
 //! The records of a topic: a page of them, and the progress of a long search.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use maud::{Markup, html};
+use tokio::time::Instant;
 
 use terminal::failure::Failure;
 use terminal::output::{Value, words};

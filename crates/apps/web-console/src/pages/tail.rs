@@ -1,9 +1,10 @@
 //! The live tail: new records of a topic, as rows for its page.
 
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use terminal::failure::Failure;
+use tokio::time::Instant;
 use types::Uuid;
 use web::site::{Response, Sink};
 

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use client::admin::{OffsetSpec, TopicDescription};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
 use record::{Attributes, RecordView};
 use terminal::failure::{Failure, FailureClass};
+use tokio::time::Instant;
 use types::{Offset, TopicName, TopicPartition, Uuid};
 
 use super::Ranges;
@@ -40,6 +41,8 @@ pub(crate) enum Next {
 }
 
 pub(crate) type Listener<'a> = dyn FnMut(Event<'_>) -> Result<Next, Failure> + 'a;
+
+type Positions = Vec<(TopicPartition, Offset)>;
 
 /// A consumer of one topic.
 pub(crate) struct Reader<'a> {
@@ -201,10 +204,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Waits at most until the next tick. Returns records, and the positions that have moved.
-    fn poll(
-        &self,
-        left: &Ranges,
-    ) -> Result<(Option<PartitionRecords>, Vec<(TopicPartition, Offset)>), Failure> {
+    fn poll(&self, left: &Ranges) -> Result<(Option<PartitionRecords>, Positions), Failure> {
         // A range may end with markers of transactions, which no poll returns.
         let is_read = |partition: &TopicPartition, end: Offset| {
             left.get(&partition.partition.0).is_some_and(|range| end.0 >= range.end)
@@ -218,7 +218,7 @@ impl<'a> Reader<'a> {
                     Ok((Some(records), moved))
                 }
                 ends = self.consumer().reached_ends(is_read) => Ok((None, ends)),
-                () = tokio::time::sleep_until(self.next_tick.into()) => Ok((None, Vec::new())),
+                () = tokio::time::sleep_until(self.next_tick) => Ok((None, Vec::new())),
             }
         })
     }

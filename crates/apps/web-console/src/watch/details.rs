@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
 use commands::snapshot::Snapshot;
+use tokio::time::Instant;
 use types::TopicName;
 
 use super::Figures;

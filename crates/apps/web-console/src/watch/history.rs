@@ -144,7 +144,8 @@ impl Series {
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
-    use std::time::Instant;
+
+    use tokio::time::Instant;
 
     use super::*;
     use crate::watch::{Figures, TopicFigures};

@@ -14,7 +14,7 @@ mod node;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use client::admin::{Admin, FencedBrokers};
 use client::{ClientConfig, ClientError, Clock, NetworkClient, Secret};
@@ -23,6 +23,7 @@ use commands::connect::block_in;
 use commands::snapshot::{Scope, Snapshot};
 use terminal::failure::{Failure, FailureClass};
 use tokio::runtime::Handle;
+use tokio::time::Instant;
 
 use self::details::Details;
 pub(crate) use self::figures::{Figures, Flow, GroupFigures, TopicFigures};

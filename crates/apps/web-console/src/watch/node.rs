@@ -1,6 +1,6 @@
 //! Two pages of metrics as the figures of the node in which the console runs.
 
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// What only the node itself knows. What is `None` is not known yet.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]

@@ -13,9 +13,9 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use io::Blocking;
 use tokio::net::TcpStream;
 use tokio::sync::Notify;
-use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 
 use super::Shared;
@@ -89,7 +89,7 @@ impl Connection {
             return refusal(StatusCode::SERVICE_UNAVAILABLE).map(|_| Sending::Whole(None));
         };
         let (body, write) = Sending::stream(writer);
-        spawn_blocking(move || {
+        Blocking::Threads.spawn(move || {
             write();
             drop(turn);
             self.answered.notify_one();
@@ -120,7 +120,7 @@ impl Connection {
         self.has_asked.store(true, Ordering::Relaxed);
         let (shared, peer) = (self.shared.clone(), self.peer);
         let turn = shared.answers.clone().acquire_owned().await;
-        let answered = spawn_blocking(move || {
+        let answered = Blocking::Threads.spawn(move || {
             // The turn lasts until the work is done, also if the client has gone.
             let _turn = turn;
             shared.pages.clone().answer(&request, peer)

@@ -76,6 +76,8 @@ fn users_see_and_change_what_their_acls_allow_and_may_guess_five_times() {
         let page = guest.get(path);
         assert!(page.status == 403 && !page.body.contains("secret"), "{path}: {}", page.body);
     }
+    assert_eq!(guest.api("/topics/seen")["topic"]["records"], 1);
+    assert_eq!((admin.api("").get("node").is_some(), guest.api("").get("node")), (true, None));
     let refused = guest.change("delete-topic", &[("topic", "seen"), ("confirm", "on")]);
     assert_eq!(refused["errors"][0]["code"], "TOPIC_AUTHORIZATION_FAILED");
     assert_eq!(admin.api("/topics/seen/access?user=guest&operation=read")["answer"][0]["answer"], "may not");

@@ -28,7 +28,11 @@ fn found(visitor: &Visitor, parameters: &[(&str, &str)]) -> Vec<i64> {
     loop {
         let page = visitor.api(&format!("/topics/t/records?{}&next={next}", form(parameters)));
         let records = page["records"].as_array().unwrap_or_else(|| panic!("{page}"));
-        numbers.extend(records.iter().map(|it| it["key"].as_str().unwrap()[1..].parse::<i64>().unwrap()));
+        numbers.extend(
+            records
+                .iter()
+                .map(|it| it["key"].as_str().and_then(|key| key[1..].parse::<i64>().ok()).expect("a key")),
+        );
         match page["next"].as_str() {
             Some(further) => next = further.to_owned(),
             None => return numbers,
