@@ -37,6 +37,7 @@ SUITES = [
     "telemetry",
     "monitoring",
     "metrics",
+    "console",
     "languages",
     "released",
     "java_tools",
@@ -84,8 +85,9 @@ SUITES = [
     "streams",
     "spring",
 ]
-# What CI asks: records written and read with librdkafka and with Java's client. Nothing in it depends on how fast the machine is.
-CI_SUITES = ["kcat", "clients"]
+# What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it
+# depends on how fast the machine is.
+CI_SUITES = ["kcat", "clients", "console"]
 CI_CLIENTS = ["java", "confluent-kafka"]
 CI_SCENARIOS = ["codecs and acks", "record fields", "the end", "seeks", "administration", "refusals", "commit and resume"]
 
@@ -141,7 +143,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--target", choices=sorted(brokers.KINDS), default="milena")
     parser.add_argument("--quick", action="store_true", help="small inputs, for a look while working")
-    short = f"what CI runs: {' and '.join(CI_SUITES)} with small inputs and the clients {' and '.join(CI_CLIENTS)}"
+    short = f"what CI runs: {', '.join(CI_SUITES)} with small inputs and the clients {' and '.join(CI_CLIENTS)}"
     parser.add_argument("--ci", action="store_true", help=short)
     parser.add_argument("suites", nargs="*", metavar="SUITE", help=f"of: {', '.join(SUITES)} (default: all)")
     options = parser.parse_args()
