@@ -27,7 +27,7 @@ class Console(NamedTuple):
 
     def of(self, cluster: Any) -> str:
         """The address of a cluster or a node; its name is the address of its first broker."""
-        return f"{self.root}/clusters/{urllib.parse.quote(cluster.bootstrap.split(',')[0], safe='')}"
+        return f"{self.root}/clusters/{urllib.parse.quote(cluster.bootstrap.split(',')[0], safe=':')}"
 
     def tab(self, browser: Browser, cluster: Any, **options: Any) -> Tab:
         """A new tab that has opened the link."""

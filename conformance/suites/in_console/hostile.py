@@ -83,7 +83,7 @@ def play(tab: Tab, cluster: stock.Brokers) -> None:
         is_text(tab)
         tab.press("Delete the user")
         is_text(tab)
-        tab.open_until("/users", lambda: "No user has" in tab.text(), "no user")
+        tab.open_until("/users", lambda: not tab.alerts() and not tab.rows(having="markup").count(), "the user is gone")
     with tab.case("hostile names: what is typed or in an address comes back as text"):
         tab.open(with_query("/topics", find=NAMES["quotes"]))
         expect(tab.field("Find topics by name")).to_have_value(NAMES["quotes"])
