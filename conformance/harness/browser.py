@@ -30,8 +30,18 @@ OPTIONS = [
 DESKTOP, PHONE = {"width": 1280, "height": 900}, {"width": 390, "height": 844}
 REPORT_VIOLATIONS = """addEventListener("securitypolicyviolation",
     (event) => console.error(`the CSP refused ${event.blockedURI} by ${event.violatedDirective}`))"""
-RUN_AXE = """async () => (await axe.run({preload: false, resultTypes: ["violations"]})).violations.map(
-    (rule) => `${rule.id} at ${rule.nodes[0].html.slice(0, 120)}: ${rule.nodes[0].failureSummary}`)"""
+# Live pages replace their parts. What axe-core has found while this happened is looked for again.
+RUN_AXE = """async () => {
+    for (let attempt = 1; ; attempt++) {
+        let hasChanged = false;
+        const observer = new MutationObserver(() => (hasChanged = true));
+        observer.observe(document.body, {childList: true, subtree: true});
+        const {violations} = await axe.run({preload: false, resultTypes: ["violations"]});
+        observer.disconnect();
+        if (violations.length && hasChanged && attempt < 5) continue;
+        return violations.map(({id, nodes: [node]}) => `${id} at ${node.html.slice(0, 120)}: ${node.failureSummary}`);
+    }
+}"""
 
 Name = str | re.Pattern[str]
 expect.set_options(timeout=SECONDS * 1000)

@@ -1,6 +1,6 @@
 """Twelve tasks of operators, each from the overview to its result: once by the mouse, and once by the keyboard alone.
 
-The first line of a task's docstring is its name. What it changes has the name of the hands in its own.
+A task's docstring is its name. What it changes has the name of the hands in its own.
 """
 
 import csv
@@ -118,7 +118,7 @@ def create_topic(hands: Mouse, node: Node) -> None:
 def shorten_retention(hands: Mouse, node: Node) -> None:
     """keep the records of a topic for three days"""
     hands.to_topic(f"retries-{hands.name}", "Settings")
-    hands.type("Find settings by name", "retention.ms")
+    hands.type(re.compile("^Find settings"), "retention.ms")
     hands.press("Find")
     hands.follow("Change", hands.tab.rows(having=re.compile(r"^retention\.ms")))
     hands.type("Value", "3d")

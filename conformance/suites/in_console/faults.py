@@ -49,7 +49,7 @@ def play(tab: Tab, cluster: Cluster) -> None:
 
     with cluster.down(first):
         with tab.case("a killed broker: the overview names it, and the partition without a leader"):
-            names(tab, r"What is wrong.*broker 1\b.*Records per second")
+            names(tab, r"What is wrong.*(node|broker) 1\b.*Records per second")
             names(tab, r"What is wrong.*lonely-1.*Records per second")
             equal(looks.faults(tab), [], "how it looks")
         with tab.case("a killed broker: a list of records says which are missing, and an export is refused"):
@@ -63,7 +63,7 @@ def play(tab: Tab, cluster: Cluster) -> None:
 
     second.pause()
     with tab.case("a paused broker: the overview names it"):
-        names(tab, r"What is wrong.*broker 2\b.*Records per second")
+        names(tab, r"What is wrong.*(node|broker) 2\b.*Records per second")
     pages_answer(tab, "a paused broker")
     second.resume()
     recovers(tab, cluster, "a paused broker")

@@ -8,7 +8,10 @@ from harness.checks import Mismatch, true
 
 # Whoever needs more presses of Tab to reach something gives up.
 TABS_MAX = 60
-HAS_FOCUS = "(element) => element === document.activeElement"
+# The key that leads towards an element, unless it has the focus or an update of the page has replaced it.
+WAY = """(element) => element === document.activeElement ? "there" : !element.isConnected ? "gone"
+    : document.activeElement.compareDocumentPosition(element) & Node.DOCUMENT_POSITION_FOLLOWING ? "Tab" : "Shift+Tab"
+"""
 SHOWS_FOCUS = "(element) => [getComputedStyle(element)].some((it) => it.outlineStyle != 'none' || it.boxShadow != 'none')"
 
 
@@ -77,15 +80,20 @@ class Mouse:
 
 
 class Keyboard(Mouse):
-    """Only Tab, Enter and typing. What it reaches has to show that it has the focus."""
+    """Only Tab, Shift+Tab, Enter and typing. What it reaches has to show that it has the focus."""
 
     name = "keyboard"
 
     def enter(self, field: Locator) -> None:
+        element = field.element_handle()
         for _ in range(TABS_MAX):
-            if field.evaluate(HAS_FOCUS):
-                return true(field.evaluate(SHOWS_FOCUS), f"the focus is seen on {field}")
-            self.keyboard.press("Tab")
+            match element.evaluate(WAY):
+                case "there":
+                    return true(element.evaluate(SHOWS_FOCUS), f"the focus is seen on {field}")
+                case "gone":
+                    element = field.element_handle()
+                case key:
+                    self.keyboard.press(key)
         raise Mismatch(f"{TABS_MAX} presses of Tab do not reach {field}")
 
     def use(self, target: Locator) -> None:

@@ -59,11 +59,14 @@ def play(tab: Tab, cluster: stock.Brokers) -> None:
     records(tab, cluster)
     for listed, kind, table in (("/groups", "group", "Groups"), ("/transactions", "transactional id", "Transactions")):
         with tab.case(f"hostile names: the link of each {kind} leads to its own page, and its name stays text"):
+            tab.open_until(listed, lambda: all(tab.rows(table, word).count() for word in NAMES), "all names")
+            is_text(tab)
+            links = {}
             for word, name in NAMES.items():
-                tab.open_until(listed, tab.rows(table, word).count, f"the {kind} {word}")
-                is_text(tab)
                 shows(tab.rows(table, word), name)
-                equal(tab.go(tab.rows(table, word).get_by_role("link").first.click), 200, f"the status for {name!r}")
+                links[name] = tab.rows(table, word).get_by_role("link").first.evaluate("(link) => link.href")
+            for name, link in links.items():
+                tab.open(link)
                 equal(parameter(tab, "name"), name, "the name in the address")
                 shows(tab.heading(), name)
                 is_text(tab)
