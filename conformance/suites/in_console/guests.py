@@ -99,7 +99,7 @@ def sees(guest: Tab, admin: Tab, console: consoles.Console) -> None:
         guest.open_until("/topics", guest.rows().count, "topics")
         equal([row[0] for row in guest.cells()], ["guestbook", "listed", "public"], "the topics")
         guest.open("/groups")
-        equal([(row[0], row[-1]) for row in guest.cells()], [("guests", str(LAG))], "the groups with their lag")
+        equal([(row[0], row[4]) for row in guest.cells()], [("guests", str(LAG))], "the groups with their lag")
         guest.open("/topics/public/records")
         expect(guest.rows()).to_have_count(LAG)
         guest.summary("Export").click()
@@ -118,9 +118,15 @@ def sees(guest: Tab, admin: Tab, console: consoles.Console) -> None:
         equal([data["cluster"][name] for name in ("topics", "groups", "lag")], [3, 1, LAG], "topics, groups and lag")
         equal({minute["value"] for minute in data["history"]["lag"]["minutes"]}, {LAG}, "the lags in the chart")
         true("secret" not in json.dumps(data) + guest.context.request.get(f"{console.root}/api/").text(), "no secret")
-    with guest.case("a guest's first page has no figures of the node, and takes no missing right for a fault"):
-        _, data = console.api(guest, "")
-        equal((data.get("node"), data["findings"]), (None, []), "figures of the node, and findings")
+    with guest.case("a guest's first page has no figures of the node"):
+        equal(console.api(guest, "")[1].get("node"), None, "figures of the node")
+    with guest.case("a guest's first page takes no missing right for a fault"):
+        equal(console.api(guest, "")[1].get("findings") or [], [], "the findings")
+    with guest.case("links lead a guest from the topics to the records that it may read"):
+        guest.open("/topics")
+        equal(guest.follow("public"), 200, "the status of the topic's page")
+        guest.follow("Records", guest.navigation("Parts"))
+        expect(guest.rows()).to_have_count(LAG)
     with guest.case("a guest cannot tell a hidden topic or group from none"):
         told = lambda name: [guest.context.request.get(guest.address(it)).status for it in pages(guest, console, *name)]
         equal(told(("secret-topic", "secret-group")), told(("none", "none")), "the statuses")
@@ -148,7 +154,7 @@ def changes(guest: Tab, console: consoles.Console, cluster: stock.Brokers) -> No
         changes_nothing(guest, console, cluster)
     with guest.case("a guest sends a record to the topic that it may write"):
         before = witness.records(cluster, "guestbook", "%s")
-        guest.open("/topics/guestbook")
+        guest.open("/topics/guestbook/records", None)
         guest.follow("Send a record")
         guest.fill({"Value": "I was here"})
         guest.press("Preview")

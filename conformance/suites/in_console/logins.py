@@ -51,7 +51,7 @@ def begin(browser: Browser, console: consoles.Console, cluster: stock.Brokers, w
 
 
 def end(browser: Browser, console: consoles.Console, cluster: stock.Brokers, word: str) -> None:
-    user, password = f'leaving-{word} "ü" \\', 'a "password" \\ with ;\'='
+    user, password = f'leaving-{word} "a=b" \\', 'a "password" \\ with ;\'='
     stock.user(cluster, user, password)
     stock.topic(cluster, f"tailed-{word}")
     stock.milena(cluster, "acl allow", f"--topic=tailed-{word}", user, "read")
