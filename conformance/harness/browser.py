@@ -185,6 +185,11 @@ class Tab:
         """The texts that are seen in these rows."""
         return self.rows(table).evaluate_all("(rows) => rows.map((row) => [...row.cells].map((cell) => cell.innerText.trim()))")
 
+    def column(self, table: str, title: str) -> list[str]:
+        """The texts in one column of the table with this label."""
+        heads = self.main.get_by_role("group", name=table, exact=True).get_by_role("columnheader").all_text_contents()
+        return [row[heads.index(title)] for row in self.cells(table)]
+
     def text(self) -> str:
         """All that is seen on the page."""
         return self.page.evaluate("document.body?.innerText ?? ''")

@@ -1,13 +1,14 @@
 """Every change of the console: what it needs, the links that lead to it, its fields, and what others see before and after."""
 
 import json
+import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from harness import hanging, kcat
-from harness.browser import with_query
+from harness.browser import Name, with_query
 from harness.clusters import Cluster
-from suites.in_console import witness
+from suites.in_console import records, stock, witness
 
 PASSWORD = "it's a $ecret"
 SCRAM = ["SCRAM-SHA-256", "SCRAM-SHA-512"]
@@ -19,7 +20,7 @@ class Change(NamedTuple):
     name: str
     # The page, a text of the row ("" for none, MENU for the menu of changes), and the link to the form.
     way: tuple[str, str, str]
-    fields: Mapping[str, str | bool]
+    fields: Mapping[Name, str | bool]
     ask: Callable[[], object]
     before: object
     after: object
@@ -34,7 +35,8 @@ def all_of(cluster: Cluster, word: str) -> list[Change]:
     # A shell would read much into it.
     odd = f'-{word} it\'s "$HOME" `id`;*'
     topic = f"-{word}"
-    return [*of_topics(cluster, topic, odd), *of_groups(cluster, odd), *of_access(cluster, odd), *of_brokers(cluster, word)]
+    topics = [*of_topics(cluster, topic, odd), *of_old_topics(cluster, word)]
+    return [*topics, *of_groups(cluster, odd), *of_access(cluster, odd), *of_brokers(cluster, word)]
 
 
 def of_topics(cluster: Cluster, topic: str, odd: str) -> Sequence[Change]:
@@ -99,6 +101,20 @@ def of_topics(cluster: Cluster, topic: str, odd: str) -> Sequence[Change]:
     ]
 
 
+def of_old_topics(cluster: Cluster, word: str) -> Sequence[Change]:
+    old, older = f"{word}-old", f"{word}-older"
+    hourly = [{"value": "", "timestamp": records.MIDNIGHT_MS + hour * records.HOUR_MS} for hour in range(3)]
+    create = lambda: [stock.topic(cluster, name, hourly, 1, records.FOR_EVER) for name in (old, older)]
+    offsets = lambda: witness.records(cluster, old)
+    existing = lambda: [name for name in (old, older) if witness.replicas(cluster, name)]
+    shorten, time = (f"/topics/{old}", MENU, "Delete records before a time"), {re.compile("^Time"): "2026-03-01T01:30"}
+    delete = (f"/topics?find={old}", MENU, "Delete or empty the topics found")
+    return [
+        Change("shorten-topic", shorten, time, offsets, ["0", "1", "2"], ["2"], create),
+        Change("delete-topics", delete, {"Topics": f"{old}\n{older}"}, existing, [old, older], []),
+    ]
+
+
 def of_groups(cluster: Cluster, group: str) -> Sequence[Change]:
     page = with_query("/group", name=group)
     offsets = lambda: (witness.offsets(cluster, group, "hours"), witness.offsets(cluster, group, "odd"))
@@ -124,12 +140,17 @@ def of_access(cluster: Cluster, name: str) -> Sequence[Change]:
     writing = {"User": writer, "Topic": "orders", "With the transactional id": "shop"}
     to_read = ["GROUP team LITERAL * READ ALLOW", "TOPIC orders LITERAL * READ ALLOW"]
     to_write = ["TOPIC orders LITERAL * WRITE ALLOW", "TRANSACTIONAL_ID shop LITERAL * WRITE ALLOW"]
+    streamer, to_streams = f"{name} streams", ("/acls", MENU, "Allow an application of Kafka Streams")
+    streams = {"User": streamer, "Application id": "app", "Topics that it reads": "in", "Topics that it writes": "out"}
+    own = [f"{kind} app PREFIXED * ALL ALLOW" for kind in ("GROUP", "TOPIC", "TRANSACTIONAL_ID")]
+    to_stream = sorted([*own, "TOPIC in LITERAL * READ ALLOW", "TOPIC out LITERAL * WRITE ALLOW"])
     of_reader, of_writer = lambda: witness.acls(cluster, reader), lambda: witness.acls(cluster, writer)
     return [
         Change("add-acl", ("/acls", "", "Add an ACL"), acl, acls, [], listed),
         Change("delete-acl", ("/acls", name, "Delete"), {}, acls, listed, []),
         Change("allow-reading", ("/acls", "", "Allow reading"), reading, of_reader, [], to_read),
         Change("allow-writing", ("/acls", "", "Allow writing"), writing, of_writer, [], to_write),
+        Change("allow-streams", to_streams, streams, lambda: witness.acls(cluster, streamer), [], to_stream),
         Change("set-user", ("/users", "", "Create a user"), {"User": name}, mechanisms, [], SCRAM),
         Change("delete-user", ("/users", name, "Delete"), {}, mechanisms, SCRAM, []),
         Change("set-quota", ("/quotas", "", "Set a quota"), quota, quotas, {}, limit),

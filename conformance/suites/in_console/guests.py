@@ -15,6 +15,8 @@ FORBIDDEN = {
     "create-topic": {"topic": "new"},
     "recreate-topic": {"topic": "public"},
     "delete-topic": {"topic": "public"},
+    "delete-topics": {"topics": "public"},
+    "shorten-topic": {"topic": "public", "time": "2100-01-01T00:00:00Z"},
     "empty-topic": {"topic": "public"},
     "delete-records": {"topic": "public", "partition": "0", "offset": "1"},
     "add-partitions": {"topic": "public", "partitions": "2"},
@@ -29,6 +31,7 @@ FORBIDDEN = {
     "elect": {},
     "allow-reading": {"user": "guest", "topic": "secret-topic"},
     "allow-writing": {"user": "guest", "topic": "public"},
+    "allow-streams": {"user": "guest", "application": "secret", "inputs": "public"},
     "add-acl": {"user": "guest", "permission": "allow", "operation": "all", "resource": "cluster"},
     "delete-acl": {"user": "guest", "operation": "read", "resource": "topic", "name": "public"},
     "set-user": {"user": "new", "password": "a password"},
@@ -99,7 +102,7 @@ def sees(guest: Tab, admin: Tab, console: consoles.Console) -> None:
         guest.open_until("/topics", guest.rows().count, "topics")
         equal([row[0] for row in guest.cells()], ["guestbook", "listed", "public"], "the topics")
         guest.open("/groups")
-        equal([(row[0], row[4]) for row in guest.cells()], [("guests", str(LAG))], "the groups with their lag")
+        equal([guest.column("Groups", it) for it in ("Group", "Lag")], [["guests"], [str(LAG)]], "the groups with their lag")
         guest.open("/topics/public/records")
         expect(guest.rows()).to_have_count(LAG)
         guest.summary("Export").click()

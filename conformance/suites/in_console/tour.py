@@ -21,7 +21,7 @@ PAGES = [
     ("/topics/orders/producers", r"orders-0\s+\d+", "producers"),
     ("/topics/orders/access", r"User:ann", "acls"),
     ("/topics/orders/analysis", rf"The whole topic is read.*Records\s+{ORDERS}\s", "totals"),
-    ("/groups", rf"billing\s+Empty\s+1\s+\S+\s+{ORDERS - 15}", "groups"),
+    ("/groups", rf"billing\s+Empty\s[^\n]*\s{ORDERS - 15}\s", "groups"),
     ("/group?name=billing", rf"Lag\s+{ORDERS - 15}\s.*Nobody reads", "offsets"),
     ("/transactions", r"No transaction hangs.*checkout.*CompleteCommit", "transactions"),
     ("/transaction?name=checkout", r"CompleteCommit", "transaction"),
@@ -62,7 +62,7 @@ def play(tab: Tab, console: consoles.Console) -> None:
         tab.open("/topics/orders")
         for is_descending in (True, False):
             tab.follow("Records", tab.main.get_by_role("columnheader"))
-            counts = [int(row[5]) for row in tab.cells("Partitions")]
+            counts = list(map(int, tab.column("Partitions", "Records")))
             equal((sum(counts), counts), (ORDERS, sorted(counts, reverse=is_descending)), "the records of the partitions")
     with tab.case("what does not exist has status 404 and a reason"):
         missing = ["/topics/none", "/topics/none/records", "/topics/orders/records/0/9999", "/topics/orders/records/7/0"]
