@@ -13,11 +13,11 @@ ORDERS = 120
 PAGES = [
     ("", r"Busiest topics.*orders.*furthest behind.*billing", "findings"),
     ("/topics", r"orders\s+in sync\s+3\s", "topics"),
-    ("/topics/orders", rf"Records\s+{ORDERS}\s.*billing\s+Empty\s+{ORDERS - 15}\s", "partitions"),
+    ("/topics/orders", rf"Records, at most\s+{ORDERS}\s.*billing\s+Empty\s+{ORDERS - 15}\s", "partitions"),
     ("/topics/orders/records", r"50 records, newest first.*order-\d+", "records"),
     ("/topics/orders/records/0/0", r'order-\d+.*source\s+shop.*"amount": \d+', "record"),
     ("/topics/orders/partitions/0", r"What orders-0 waits for", "errors"),
-    ("/topics/orders/settings", r"retention\.ms\s+(86400000|1d)", "settings"),
+    ("/topics/orders/settings", r"retention\.ms\n[^\n]*\s+86400000 \(1d\)", "settings"),
     ("/topics/orders/producers", r"orders-0\s+\d+", "producers"),
     ("/topics/orders/access", r"User:ann", "acls"),
     ("/topics/orders/analysis", rf"The whole topic is read.*Records\s+{ORDERS}\s", "totals"),
