@@ -159,10 +159,9 @@ impl Admin {
         &self,
         users: Option<&[String]>,
     ) -> Result<Outcomes<String, Vec<ScramCredential>>, ClientError> {
-        let users = users.map(|users| {
-            let users = users.iter();
-            users.map(|name| UserName { name: name.clone(), ..UserName::default() }).collect()
-        });
+        // An empty list means all, too. Apache Kafka does not answer a null list if it has to refuse the request.
+        let users = users.unwrap_or_default().iter();
+        let users = Some(users.map(|name| UserName { name: name.clone(), ..UserName::default() }).collect());
         let request =
             DescribeUserScramCredentialsRequest { users, ..DescribeUserScramCredentialsRequest::default() };
         let answer = self.ask(Target::Any, &request, |answer| answer.error_code).await?;

@@ -121,3 +121,12 @@ fn a_session_follows_a_topic_that_grows_or_is_created_again() {
     node.ask_with_input(&["produce", "t", "--key=k3"], b"again\n");
     assert_eq!(found(&visitor, &[]), [3]);
 }
+
+#[test]
+fn keys_are_read_as_numbers_and_rows_show_chosen_fields() {
+    let (node, visitor) = node_with(&[]);
+    let line = json!({"key_base64": "AAABAA==", "value": {"a": {"b": 5}, "c": 6}}).to_string();
+    node.ask_with_input(&["produce", "t", "--json"], line.as_bytes());
+    assert_eq!(visitor.api("/topics/t/records?key-as=integer&key=256")["records"][0]["key"], "256");
+    assert!(visitor.get("/topics/t/records?show=a.b").body.contains("a.b: </span>5 </code></summary>"));
+}
