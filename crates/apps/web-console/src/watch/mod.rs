@@ -12,7 +12,6 @@ mod figures;
 mod history;
 mod node;
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -50,9 +49,10 @@ const INTERVAL_FIRST: Duration = Duration::from_secs(1);
 
 /// A large cluster is asked less often: the pause is this many times as long as the sample took.
 const REST_FACTOR: u32 = 10;
+const REST_MAX: Duration = Duration::from_secs(16);
 
 /// How long a page waits for a sample that it has caused, before it shows the one before.
-const PATIENCE: Duration = Duration::from_millis(25);
+const PATIENCE: Duration = Duration::from_millis(15);
 
 /// How long it waits for the first sample, or for the one after a change.
 const PATIENCE_LONG: Duration = Duration::from_secs(3);
@@ -128,7 +128,7 @@ impl Watch {
     /// # Errors
     /// If the first one takes longer than a request may.
     pub(crate) fn look(&self) -> Result<Arc<Sample>, Failure> {
-        let since = Instant::now().checked_sub(INTERVAL_LOOKING * 2);
+        let since = Instant::now().checked_sub(REST_MAX + INTERVAL_LOOKING);
         let is_fresh = |state: &State| state.latest.as_ref().is_some_and(|it| Some(it.begun_at) > since);
         self.0.update(|state| state.is_looked_at = true);
         self.0.wait(self.0.timeout + PATIENCE_LONG, &|state| state.latest.is_some());
@@ -205,15 +205,25 @@ impl Sampler<'_> {
                 }
                 (state.is_looked_at, state.is_wanted) = (false, false);
             });
-            // The panic was printed, and the next sample begins anew.
-            if catch_unwind(AssertUnwindSafe(|| self.sample(begun_at))).is_err() {
+            // On a thread of its own: the allocator keeps what a thread has freed until this thread works again, or ends.
+            let sampled = std::thread::scope(|threads| {
+                let sample = || {
+                    let _context = self.runtime.enter();
+                    self.sample(begun_at);
+                };
+                std::thread::Builder::new()
+                    .spawn_scoped(threads, sample)
+                    .is_ok_and(|thread| thread.join().is_ok())
+            });
+            // A panic was printed, and the next sample begins anew.
+            if !sampled {
                 self.snapshot = None;
             }
             // A sample that has waited for a silent broker was no work, and an outage needs frequent ones.
             let is_whole =
                 self.snapshot.as_ref().is_some_and(|it| it.silent.is_empty() && it.problem.is_none());
             let rest = if is_whole { begun_at.elapsed() * REST_FACTOR } else { Duration::ZERO };
-            let rest = rest.clamp(interval, INTERVAL_LOOKING * 4);
+            let rest = rest.clamp(interval, REST_MAX);
             self.shared.wait(rest, &|state| state.has_ended || state.is_wanted);
             let is_needed = |state: &State| state.has_ended || state.is_wanted || state.is_looked_at;
             if self.shared.password.is_some() && seen_at.elapsed() > UNSEEN_MAX {
