@@ -257,7 +257,8 @@ mod tests {
         assert_eq!(filter, "info,storage::cleaner=debug,storage,storage=warn,net::log=debug,[log]=trace");
         assert_eq!(unknown_word(&filter), None);
         let split = with_current_names("command_line=debug");
-        assert_eq!(split, "command_line=debug,commands=debug,terminal=debug");
+        let crates = ["command_line", "commands", "kafka_commands", "kcat", "web_console", "terminal"];
+        assert_eq!(split, crates.map(|name| format!("{name}=debug")).join(","));
         let inner = with_current_names("command_line::commands::connect=warn,command_line::commands");
         assert_eq!(inner, "commands::connect=warn,commands");
     }
