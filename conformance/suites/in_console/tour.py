@@ -83,7 +83,7 @@ def without_script(tab: Tab) -> None:
         tab.fill({"Key is": "order-7"})
         tab.press("Search")
         equal([row[3] for row in tab.cells()], ["order-7"], "the keys")
-        equal(tab.page.get_by_role("button").all_inner_texts(), ["Log out", "Search"], "the buttons")
+        equal(tab.page.get_by_role("button").all_inner_texts(), ["Log out", "Search", "Apply the filters"], "the buttons")
 
 
 def is_complete(tab: Tab, described: dict, confirmed: set[str]) -> None:
