@@ -6,7 +6,7 @@ import re
 from harness.browser import Locator, Name, Tab, expect
 from harness.checks import Mismatch, true
 
-# Whoever needs more presses of Tab to reach something gives up.
+# A user gives up if something needs more presses of Tab.
 TABS_MAX = 60
 # The key that leads towards an element, unless it has the focus or an update of the page has replaced it.
 WAY = """(element) => element === document.activeElement ? "there" : !element.isConnected ? "gone"

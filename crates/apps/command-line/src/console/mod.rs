@@ -117,5 +117,5 @@ fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failur
     Ok(clusters)
 }
 
-/// In the commands that the console shows: whoever runs one needs a file of their own.
+/// In the commands that the console shows: each user needs their own file.
 const OWN_FILE: &str = "--command-config=client.properties";

@@ -196,7 +196,7 @@ impl Settings {
         let protocol = self.text("security.protocol");
         let typed = self.text(BROKERS).split([',', ' ']).filter(|broker| !broker.is_empty());
         let parsed = typed.map(|broker| match broker.split_once("://") {
-            // Whoever writes ssl:// does not want a connection without it.
+            // An address with ssl:// must not be reached without TLS.
             Some((named, _)) if !named.eq_ignore_ascii_case(protocol) => {
                 Err(format!("the broker {broker} does not match security.protocol={protocol}"))
             }

@@ -72,9 +72,8 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
                 !action.href.contains("/change/allow-") && !action.href.contains("/change/add-acl")
             });
         }
-        return page.html(
-            html! { p.empty { "This cluster has no authorizer: whoever can connect may do everything." } },
-        );
+        return page
+            .html(html! { p.empty { "This cluster has no authorizer: every client may do everything." } });
     }
     page.html(form::find(visit, "Find ACLs by user or name", html! {}));
     let is_found = form::finder(visit);
