@@ -1,21 +1,25 @@
 #!/usr/bin/env python3
 """Runs conformance suites against a node: other people's clients and tools, and Apache Kafka on the same directories.
 
-    run.py [--target milena|oracle] [--quick | --ci] [SUITE...]
+    run.py [--target milena|oracle] [--quick | --ci] [--jobs N] [SUITE...]
 
-A suite with a case that failed runs once more, after all others; the case counts as failed when it fails again. Ends with 0 only
-when no case did.
+A suite with a case that failed runs once more, alone and after all others; the case counts as failed when it fails again. Ends
+with 0 only when no case did.
 """
 
 import argparse
 import importlib
+import json
 import os
+import pathlib
+import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from harness import brokers, checks, results
+from harness import brokers, checks, processes, results
 
 SUITES = [
     "dist",
@@ -131,6 +135,45 @@ def run_suite(name: str, world: World, again: Iterable[str] = ()) -> Outcome:
     return Outcome(list(checks.passed), list(checks.failures), time.monotonic() - started)
 
 
+def run_beside(names: list[str], world: World, jobs: int) -> dict[str, Outcome]:
+    """Runs `jobs` suites at a time, each in a process of its own; what one prints is shown when it has ended."""
+    outcomes, waiting, running = {}, list(names), {}
+    with tempfile.TemporaryDirectory() as scratch:
+        try:
+            while waiting or running:
+                if waiting and len(running) < jobs:
+                    name = waiting.pop(0)
+                    running[name] = start_apart(name, world, pathlib.Path(scratch, name))
+                    continue
+                has_ended = lambda: [name for name, process in running.items() if process.poll() is not None]
+                processes.wait_until(has_ended, float("inf"), "the end of a suite", pause=0.5)
+                for name in has_ended():
+                    processes.forget(running.pop(name))
+                    outcomes[name] = outcome_apart(name, pathlib.Path(scratch, name))
+        finally:
+            # So that they end the nodes that they have started.
+            for process in running.values():
+                processes.stop(process, 60)
+    return {name: outcomes[name] for name in names}
+
+
+def start_apart(name: str, world: World, file: pathlib.Path) -> subprocess.Popen:
+    """Starts the process of a suite, which writes its outcome into `file`, and its output beside it."""
+    options = ["--target", world.target, "--outcome", str(file), *(["--quick"] if world.quick else [])]
+    with file.with_suffix(".out").open("wb") as output:
+        return processes.start([sys.executable, __file__, *options, name], stdout=output, stderr=subprocess.STDOUT)
+
+
+def outcome_apart(name: str, file: pathlib.Path) -> Outcome:
+    """Prints the output of a suite's process that has ended, and takes over what it has found."""
+    print(file.with_suffix(".out").read_text(errors="replace"), end="", flush=True)
+    if not file.exists():
+        return Outcome([], [to_its_end(name)], 0)
+    outcome, cells, partial = json.loads(file.read_text())
+    results.add(cells, partial)
+    return Outcome(*outcome)
+
+
 def run_again(name: str, world: World, first: Outcome) -> Outcome:
     """Runs the failed cases of a suite once more; a case that did not pass then has failed."""
     was_cut_short = to_its_end(name) in first.failed
@@ -148,6 +191,8 @@ def main() -> int:
     parser.add_argument("--quick", action="store_true", help="small inputs, for a look while working")
     short = f"what CI runs: {', '.join(CI_SUITES)} with small inputs and the clients {' and '.join(CI_CLIENTS)}"
     parser.add_argument("--ci", action="store_true", help=short)
+    parser.add_argument("--jobs", type=int, default=1, metavar="N", help="suites that run at the same time (default: 1)")
+    parser.add_argument("--outcome", type=pathlib.Path, help=argparse.SUPPRESS)
     parser.add_argument("suites", nargs="*", metavar="SUITE", help=f"of: {', '.join(SUITES)} (default: all)")
     options = parser.parse_args()
     suites = [name.replace("-", "_") for name in options.suites] or (CI_SUITES if options.ci else SUITES)
@@ -158,10 +203,13 @@ def main() -> int:
         os.environ.setdefault("MILENA_CLIENTS", ",".join(CI_CLIENTS))
         os.environ.setdefault("MILENA_SCENARIOS", ",".join(CI_SCENARIOS))
     world = World(options.target, options.quick or options.ci)
-    outcomes = {}
-    for name in suites:
+    outcomes = run_beside(suites, world, options.jobs) if options.jobs > 1 else {}
+    for name in [name for name in suites if name not in outcomes]:
         print(f"== {name} against {options.target}", flush=True)
         outcomes[name] = run_suite(name, world)
+    if options.outcome:
+        options.outcome.write_text(json.dumps([outcomes[suites[0]], results.cells, sorted(results.partial)]))
+        return 0
     for name, outcome in outcomes.items():
         if outcome.failed:
             print(f"== {name} again, for {len(outcome.failed)} failed cases", flush=True)

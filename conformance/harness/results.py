@@ -22,6 +22,13 @@ def cell(client, scenario, outcome, reason=""):
     of_client["scenarios"][scenario] = {"outcome": outcome, "reason": reason}
 
 
+def add(other_cells: dict[str, dict], other_partial: list[str]) -> None:
+    """Takes over `cells` and `partial` of another process."""
+    partial.update(other_partial)
+    for name, client in other_cells.items():
+        cells.setdefault(name, {**client, "scenarios": {}})["scenarios"].update(client["scenarios"])
+
+
 def save(target, suites):
     """Writes what this run found into the file of its target; `suites` is passed, failed, seconds and quick by name."""
     DIRECTORY.mkdir(parents=True, exist_ok=True)

@@ -43,6 +43,9 @@ pub struct Options {
     /// it).
     #[arg(long)]
     shipped: bool,
+    /// Suites that run at the same time. A case that fails runs again alone.
+    #[arg(long, default_value_t = 1, value_name = "N")]
+    jobs: u8,
     /// Suites to run, by their names in docs/conformance.md (default: all).
     suites: Vec<String>,
 }
@@ -82,7 +85,8 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
         cargo(["build", "--release", "--package", "milena"])?;
     }
     let amount = options.quick.then_some("--quick").into_iter().chain(options.ci.then_some("--ci"));
-    let fixed = ["conformance/run.py", "--target", target].into_iter().chain(amount);
+    let jobs = options.jobs.to_string();
+    let fixed = ["conformance/run.py", "--target", target, "--jobs", &jobs].into_iter().chain(amount);
     let program = environment.as_deref().into_iter().chain(["python3"]);
     run_command("env", program.chain(fixed).chain(options.suites.iter().map(String::as_str)))
 }
