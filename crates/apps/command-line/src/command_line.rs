@@ -2,6 +2,7 @@
 
 use clap::{Parser, Subcommand};
 use commands::acl::AclVerb;
+use commands::balance::BalanceArguments;
 use commands::cluster::ClusterVerb;
 use commands::config::ConfigVerb;
 use commands::consume::ConsumeArguments;
@@ -91,6 +92,8 @@ pub enum Command {
         #[command(subcommand)]
         verb: PartitionVerb,
     },
+    /// Move replicas and leaderships until the brokers have an even load
+    Balance(BalanceArguments),
     /// Features of a cluster, such as metadata.version
     Feature {
         /// The verb.

@@ -3,8 +3,8 @@
 use clap::CommandFactory;
 use commands::caller::Caller;
 use commands::{
-    acl, cluster, config, consume, ctx, feature, group, node, partition, perf, produce, quota, security, top,
-    topic, txn, user, why,
+    acl, balance, cluster, config, consume, ctx, feature, group, node, partition, perf, produce, quota,
+    security, top, topic, txn, user, why,
 };
 use terminal::failure::Failure;
 
@@ -23,6 +23,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Txn { verb } => txn::perform(&verb, &Caller::Shell),
         Command::Config { verb } => config::perform(&verb, &Caller::Shell),
         Command::Partition { verb } => partition::perform(&verb, &Caller::Shell),
+        Command::Balance(arguments) => balance::balance(&arguments, &Caller::Shell),
         Command::Feature { verb } => feature::perform(&verb, &Caller::Shell),
         Command::Quota { verb } => quota::perform(&verb, &Caller::Shell),
         Command::User { verb } => user::perform(&verb, &Caller::Shell),

@@ -1,7 +1,9 @@
 //! Who has called a verb: that decides which client it uses, and where its result goes.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::sync::{Mutex, PoisonError};
 
 use client::Secret;
 use client::admin::Admin;
@@ -11,6 +13,8 @@ use terminal::output::Report;
 use tokio::runtime::Handle;
 
 use crate::arguments::AskArguments;
+use crate::connect::{block_in, no_threads};
+use crate::last_moves;
 
 /// Who has called a verb.
 pub enum Caller<'a> {
@@ -24,14 +28,38 @@ pub enum Caller<'a> {
 pub struct Program<'a> {
     admin: &'a Admin,
     runtime: &'a Handle,
+    last_moves: &'a LastMoves,
     password: Option<Secret>,
     report: RefCell<Option<Report>>,
 }
 
+/// What a program has last moved in each cluster, so that it can undo this. A shell has a file instead.
+#[derive(Debug, Default)]
+pub struct LastMoves(Mutex<BTreeMap<String, String>>);
+
+/// Where a long task says how far it is.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Progress {
+    is_shown: bool,
+}
+
+impl Progress {
+    pub(crate) fn tell(self, line: impl Display) {
+        if self.is_shown {
+            log_output::print(line);
+        }
+    }
+}
+
 impl<'a> Program<'a> {
     /// The requests go through `admin`, whose tasks run in `runtime`. `password` takes the place of standard input.
-    pub fn new(admin: &'a Admin, runtime: &'a Handle, password: Option<Secret>) -> Self {
-        Self { admin, runtime, password, report: RefCell::default() }
+    pub fn new(
+        admin: &'a Admin,
+        runtime: &'a Handle,
+        last_moves: &'a LastMoves,
+        password: Option<Secret>,
+    ) -> Self {
+        Self { admin, runtime, last_moves, password, report: RefCell::default() }
     }
 
     /// What the verb would have printed. It may also have failed, for other items or afterwards.
@@ -53,7 +81,7 @@ impl Caller<'_> {
     ) -> Result<T, Failure> {
         match self {
             Self::Shell => arguments.ask(question),
-            Self::Program(program) => crate::connect::block_in(program.runtime, question(program.admin)),
+            Self::Program(program) => block_in(program.runtime, question(program.admin)),
         }
     }
 
@@ -64,6 +92,51 @@ impl Caller<'_> {
             Self::Program(program) => *program.report.borrow_mut() = Some(report),
         }
         Ok(())
+    }
+
+    /// Does the long rest of a verb. A shell waits for it; for a program, it goes on in a thread, and its failure is logged.
+    pub(crate) async fn carry_on(
+        &self,
+        admin: &Admin,
+        rest: impl AsyncFnOnce(&Admin, Progress) -> Result<(), Failure> + Send + 'static,
+    ) -> Result<(), Failure> {
+        let Self::Program(program) = self else { return rest(admin, Progress { is_shown: true }).await };
+        let (admin, runtime) = (admin.clone(), program.runtime.clone());
+        let run = move || {
+            if let Err(failure) = block_in(&runtime, rest(&admin, Progress { is_shown: false })) {
+                tracing::warn!(%failure, "moves have not ended as planned");
+            }
+        };
+        std::thread::Builder::new().name("milena-moves".to_owned()).spawn(run).map(drop).map_err(no_threads)
+    }
+
+    /// Keeps the note of the last moves in a cluster.
+    pub(crate) fn keep_moves(&self, cluster_id: &str, note: String) {
+        match self {
+            Self::Shell => {
+                if let Err(error) = last_moves::write(cluster_id, &note) {
+                    tracing::warn!(%error, "these moves are not noted, so --undo will not know them");
+                }
+            }
+            Self::Program(program) => {
+                program
+                    .last_moves
+                    .0
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .insert(cluster_id.to_owned(), note);
+            }
+        }
+    }
+
+    /// The note that was kept last for a cluster.
+    pub(crate) fn last_moves(&self, cluster_id: &str) -> Option<String> {
+        match self {
+            Self::Shell => last_moves::read(cluster_id),
+            Self::Program(program) => {
+                program.last_moves.0.lock().unwrap_or_else(PoisonError::into_inner).get(cluster_id).cloned()
+            }
+        }
     }
 
     /// Tells a person in a shell what to type next.

@@ -157,17 +157,17 @@ pub fn runtime() -> Result<Runtime, Failure> {
 /// Runs a command's work to its end. The future is boxed, so that the program contains the code of the runtime once, and not once
 /// for each command.
 pub fn block_on<T>(runtime: &Runtime, work: impl Future<Output = T>) -> T {
-    let mut done = None;
-    let work: Pin<Box<dyn Future<Output = ()> + '_>> = Box::pin(async { done = Some(work.await) });
-    runtime.block_on(work);
-    done.expect("a runtime returns when the work is done")
+    boxed(work, |work| runtime.block_on(work))
 }
 
 /// The same as [`block_on`], for a runtime that another thread drives.
 pub fn block_in<T>(runtime: &Handle, work: impl Future<Output = T>) -> T {
+    boxed(work, |work| runtime.block_on(work))
+}
+
+fn boxed<T>(work: impl Future<Output = T>, run: impl FnOnce(Pin<Box<dyn Future<Output = ()> + '_>>)) -> T {
     let mut done = None;
-    let work: Pin<Box<dyn Future<Output = ()> + '_>> = Box::pin(async { done = Some(work.await) });
-    runtime.block_on(work);
+    run(Box::pin(async { done = Some(work.await) }));
     done.expect("a runtime returns when the work is done")
 }
 
@@ -181,7 +181,7 @@ pub fn impatient(admin: &Admin) -> Admin {
     Admin::new(NetworkClient::new(config))
 }
 
-fn no_threads(error: std::io::Error) -> Failure {
+pub(crate) fn no_threads(error: std::io::Error) -> Failure {
     Failure::runtime("threads", format!("cannot start threads: {error}"))
 }
 

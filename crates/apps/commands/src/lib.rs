@@ -11,6 +11,7 @@
 
 pub mod acl;
 pub mod arguments;
+pub mod balance;
 pub mod broker_address;
 mod by_broker;
 pub mod caller;
@@ -30,8 +31,10 @@ pub mod feature;
 mod fixed_completion;
 pub mod group;
 pub mod key_value;
+mod last_moves;
 mod librdkafka;
 mod missing;
+mod moves;
 pub mod node;
 mod offset_argument;
 pub mod partition;

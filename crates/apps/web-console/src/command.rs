@@ -4,10 +4,13 @@ use clap::Parser;
 use client::Secret;
 use client::admin::Admin;
 use commands::caller::{Caller, Program};
-use commands::{acl, cluster, config, feature, group, node, partition, quota, topic, txn, user, why};
+use commands::{
+    acl, balance, cluster, config, feature, group, node, partition, quota, topic, txn, user, why,
+};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value};
-use tokio::runtime::Handle;
+
+use crate::Console;
 
 /// The nouns that the console uses.
 #[derive(Parser)]
@@ -15,6 +18,7 @@ use tokio::runtime::Handle;
 enum Noun {
     #[command(subcommand)]
     Acl(acl::AclVerb),
+    Balance(balance::BalanceArguments),
     #[command(subcommand)]
     Cluster(cluster::ClusterVerb),
     #[command(subcommand)]
@@ -134,11 +138,12 @@ impl Command {
     }
 
     /// Runs it on this thread. `password` takes the place of standard input.
-    pub(crate) fn run(&self, admin: &Admin, runtime: &Handle, password: Option<Secret>) -> Ran {
-        let program = Program::new(admin, runtime, password);
+    pub(crate) fn run(&self, admin: &Admin, console: &Console, password: Option<Secret>) -> Ran {
+        let program = Program::new(admin, &console.runtime, &console.last_moves, password);
         let caller = &Caller::Program(&program);
         let ended = self.parse().and_then(|noun| match &noun {
             Noun::Acl(verb) => acl::perform(verb, caller),
+            Noun::Balance(arguments) => balance::balance(arguments, caller),
             Noun::Cluster(verb) => cluster::perform(verb, caller),
             Noun::Config(verb) => config::perform(verb, caller),
             Noun::Feature(verb) => feature::perform(verb, caller),

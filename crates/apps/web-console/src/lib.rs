@@ -37,6 +37,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
 use client::Secret;
+use commands::caller::LastMoves;
 use config::ConsoleUrl;
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
@@ -67,6 +68,7 @@ struct Console {
     sessions: Sessions,
     throttle: Throttle,
     is_read_only: bool,
+    last_moves: LastMoves,
     runtime: Handle,
 }
 
@@ -93,6 +95,7 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Fa
         sessions: Sessions::default(),
         throttle: Throttle::default(),
         is_read_only: settings.is_read_only,
+        last_moves: LastMoves::default(),
         runtime: site.runtime().clone(),
     });
     site.serve(console.clone()).map_err(failed)?;

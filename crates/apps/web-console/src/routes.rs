@@ -8,7 +8,8 @@ use web::site::Response;
 
 use crate::html::Page;
 use crate::pages::{
-    access, analysis, export, groups, nodes, overview, record, records, tail, topic, topics, transactions,
+    access, analysis, export, groups, moves, nodes, overview, record, records, tail, topic, topics,
+    transactions,
 };
 use crate::query::Query;
 use crate::visit::Visit;
@@ -90,6 +91,7 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/transaction", "A transactional id, and what it waits for", &[("name", "The transactional id.")], transactions::describe),
     page("/nodes", "The brokers, the quorum and the features", &[], nodes::list),
     page("/nodes/{node}", "The directories, settings and history of a broker", &[FIND], nodes::describe),
+    page("/moves", "Moves between brokers and disks with their time left, and all data directories", &[], moves::show),
     page("/acls", "All ACLs, and which of them decides a question", MAY, access::acls),
     page("/users", "The users with SCRAM credentials", &[FIND], access::users),
     page("/quotas", "The quotas of users, clients and addresses", &[], access::quotas),

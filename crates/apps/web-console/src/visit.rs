@@ -47,7 +47,7 @@ impl Visit {
     }
 
     pub(crate) fn run(&self, command: &Command) -> Ran {
-        command.run(self.admin(), &self.console.runtime, None)
+        command.run(self.admin(), &self.console, None)
     }
 
     /// A topic as it is now. The session's client learns it, too: it may have been changed, or created again.

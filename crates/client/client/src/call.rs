@@ -6,6 +6,7 @@ use protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnRequest
 use protocol::messages::add_raft_voter_request::AddRaftVoterRequest;
 use protocol::messages::alter_client_quotas_request::AlterClientQuotasRequest;
 use protocol::messages::alter_partition_reassignments_request::AlterPartitionReassignmentsRequest;
+use protocol::messages::alter_replica_log_dirs_request::AlterReplicaLogDirsRequest;
 use protocol::messages::alter_user_scram_credentials_request::AlterUserScramCredentialsRequest;
 use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::consumer_group_describe_request::ConsumerGroupDescribeRequest;
@@ -112,6 +113,7 @@ calls! {
     AddOffsetsToTxnRequest throttled since 1,
     OffsetForLeaderEpochRequest,
     DescribeConfigsRequest throttled since 2,
+    AlterReplicaLogDirsRequest throttled since 1,
     DescribeLogDirsRequest throttled since 1,
     CreatePartitionsRequest throttled since 1,
     DeleteGroupsRequest throttled since 1,

@@ -11,6 +11,7 @@
 //! *Boundary:* no IO, no clock, no randomness: time (monotonic, from any fixed start) and random numbers are arguments.
 
 pub mod acls;
+pub mod balance;
 mod batch_records;
 pub mod bootstrap;
 pub mod brokers;

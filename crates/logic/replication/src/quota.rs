@@ -28,6 +28,11 @@ impl ReplicationQuota {
         self.bound = bytes_per_second;
     }
 
+    /// Bytes a second.
+    pub fn bound(&self) -> u64 {
+        self.bound
+    }
+
     /// Notes bytes of throttled replicas, whether the quota is exceeded or not.
     pub fn record(&mut self, bytes: u64, now: Duration) {
         self.measured.record(self.windows, bytes as f64, now);

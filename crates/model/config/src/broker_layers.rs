@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::described_config::DescribedConfig;
 use crate::dynamic_key::{DynamicEffect, DynamicKey};
-use crate::node_key::NodeKey;
+use crate::node_key::{CORDONED_LOG_DIRS, NodeKey};
 use crate::properties::Properties;
 use crate::topic_layers::{ConfigSource, ConfigSynonym};
 
@@ -77,6 +77,14 @@ impl<'a> BrokerLayers<'a> {
                 effective.set(name.clone(), value.clone());
             }
         }
+        effective
+    }
+
+    /// Those of [`Self::effective`] that are checked together, as at a start. Cordoned directories are not: they may be those of
+    /// another node, or have been taken out of `log.dirs` since.
+    pub fn checked_together(&self) -> Properties {
+        let mut effective = self.effective();
+        effective.remove(CORDONED_LOG_DIRS);
         effective
     }
 

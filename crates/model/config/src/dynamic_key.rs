@@ -6,7 +6,7 @@
 use crate::node_key::KeyType::Long;
 use crate::node_key::Mark::Dynamic;
 use crate::node_key::Valid::AtLeast;
-use crate::node_key::{Mark, NodeKey, Support, implemented, not_yet};
+use crate::node_key::{CORDONED_LOG_DIRS, Mark, NodeKey, Support, implemented};
 use crate::topic_key::TopicKey;
 
 /// What altering a key does.
@@ -36,7 +36,7 @@ pub struct DynamicKey {
 pub(crate) const ONLY_DYNAMIC: &[NodeKey] = &[
     implemented("follower.replication.throttled.rate", Long, Some("9223372036854775807"), AtLeast(0)).with(&[Dynamic]),
     implemented("leader.replication.throttled.rate", Long, Some("9223372036854775807"), AtLeast(0)).with(&[Dynamic]),
-    not_yet("replica.alter.log.dirs.io.max.bytes.per.second", Long, Some("9223372036854775807"), AtLeast(0), "moving replicas between directories").with(&[Dynamic]),
+    implemented("replica.alter.log.dirs.io.max.bytes.per.second", Long, Some("9223372036854775807"), AtLeast(0)).with(&[Dynamic]),
 ];
 
 impl DynamicKey {
@@ -61,11 +61,8 @@ impl DynamicKey {
                 Support::NoEffect(reason) => DynamicEffect::Kept(reason),
                 Support::Refused(what) => DynamicEffect::Refused(what),
                 Support::Only(_) => DynamicEffect::Refused("a change of classes while the broker runs"),
-                Support::NotYet(_) if base == "cordoned.log.dirs" => {
-                    DynamicEffect::Refused("directories without new replicas")
-                }
                 Support::NotYet(part) => DynamicEffect::Kept(part),
-                Support::Implemented if !is_per_broker => DynamicEffect::AtOnce,
+                Support::Implemented if !is_per_broker || base == CORDONED_LOG_DIRS => DynamicEffect::AtOnce,
                 Support::Implemented if key.is_of_security() => DynamicEffect::Refused(
                     "a change of the security of all listeners at once (certificates are set for each, with \
                      listener.name.NAME.KEY)",

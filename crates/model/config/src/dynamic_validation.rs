@@ -97,7 +97,7 @@ impl BrokerLayers<'_> {
                 return Err(ConfigError::Invalid { key, value: (*value).to_owned(), expected }.into());
             }
         }
-        let after = self.effective();
+        let after = self.checked_together();
         // The host's name is told to clients, and no rule looks at it.
         NodeConfig::from_properties(after.clone(), "localhost")?;
         check_steps(before, &after)?;
@@ -193,7 +193,7 @@ mod tests {
         assert!(matches!(refused(&[("log.retention.hours", "1")], true), E::ReadOnly { .. }));
         assert!(matches!(refused(&[("listeners", "PLAINTEXT://:1")], true), E::OfOneBroker { .. }));
         assert!(matches!(refused(&[("listeners", "PLAINTEXT://:1")], false), E::NotServed { .. }));
-        assert!(matches!(refused(&[("cordoned.log.dirs", "/x")], false), E::NotServed { .. }));
+        assert!(matches!(refused(&[("cordoned.log.dirs", "*")], true), E::OfOneBroker { .. }));
         assert!(matches!(refused(&[("log.retention.ms", "soon")], true), E::Value(_)));
         assert!(matches!(refused(&[("max.connections", "0")], true), E::Value(_)));
         assert!(matches!(refused(&[("num.io.threads", "17")], true), E::TooLargeStep { old: 8, .. }));

@@ -3,6 +3,7 @@
 //! *Boundary:* texts come in, typed settings go out; files and command lines are read by `milena`.
 
 mod authorizer_keys;
+mod balance_config;
 mod broker_layers;
 mod client_metrics_keys;
 mod client_metrics_subscription;
@@ -47,6 +48,7 @@ mod topic_keys;
 mod topic_layers;
 mod transaction_config;
 
+pub use balance_config::BalanceConfig;
 pub use broker_layers::{BrokerLayers, SET_BY_CONTROLLER};
 pub use client_metrics_keys::{ClientMetricsError, ClientMetricsKey};
 pub use client_metrics_subscription::ClientMetricsSubscription;
@@ -71,7 +73,7 @@ pub use node_config::{
 };
 pub use node_error::{ConfigError, ConfigWarning};
 pub use node_groups::ConsumerGroupsConfig;
-pub use node_key::{KeyType, NodeKey, Support, Valid};
+pub use node_key::{CORDONED_LOG_DIRS, KeyType, NodeKey, Support, Valid};
 pub use node_listeners::{Endpoint, HostPort, Listener, Voter};
 pub use otlp_endpoint::OtlpEndpoint;
 pub use properties::Properties;

@@ -12,6 +12,7 @@ use crate::listener_settings::{of_listener, own_of_listener};
 use crate::monitoring_config::{MonitoringConfig, monitoring};
 use crate::node_error::{ConfigError, ConfigWarning};
 use crate::node_groups::{ConsumerGroupsConfig, consumer_groups};
+use crate::node_key::CORDONED_LOG_DIRS;
 use crate::node_listeners::{
     Endpoint, HostPort, Listener, ListenerSettings, Voter, bootstrap_servers, voters,
 };
@@ -459,14 +460,13 @@ fn check_early_start(values: &NodeValues, listeners: &ListenerSettings) -> Resul
 
 /// Directories that take no new replicas are some of those there are, or `*` for all.
 fn check_cordoned(values: &NodeValues, log_dirs: &[String]) -> Result<(), ConfigError> {
-    const KEY: &str = "cordoned.log.dirs";
-    let cordoned = values.list(KEY);
+    let cordoned = values.list(CORDONED_LOG_DIRS);
     if cordoned == ["*"] {
         return Ok(());
     }
     match cordoned.into_iter().find(|directory| !log_dirs.contains(directory)) {
         Some(value) => Err(ConfigError::Conflict {
-            key: KEY,
+            key: CORDONED_LOG_DIRS,
             value,
             rule: "must be in log.dirs as well, or be only *".to_owned(),
         }),

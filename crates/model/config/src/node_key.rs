@@ -14,6 +14,9 @@ use crate::node_keys;
 use crate::own_keys;
 use crate::topic_key::{TopicKey, shown};
 
+/// The key of the directories that get no new replicas (KIP-1066).
+pub const CORDONED_LOG_DIRS: &str = "cordoned.log.dirs";
+
 /// The type of a value, named as Kafka's documentation names them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the names are Kafka's own; Text is its STRING")]

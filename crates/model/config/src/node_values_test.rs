@@ -76,8 +76,8 @@ fn each_key_takes_the_values_that_kafka_takes_while_it_runs() {
         let after = BTreeMap::from([(name.to_owned(), value.clone())]);
         let layers = BrokerLayers { dynamic_broker: &after, ..before };
         let altered = layers.validate(&BTreeMap::from([(name, value.as_str())]), &before.effective(), false);
-        // With eligible leader replicas the controller refuses it, which is tested there.
-        let is_judged = !key.is_refused() && name != "min.insync.replicas";
+        // With eligible leader replicas the controller refuses the first, and the broker checks the paths of the second.
+        let is_judged = !key.is_refused() && !["min.insync.replicas", "cordoned.log.dirs"].contains(&name);
         if is_judged && altered.is_ok() != is_taken && !is_meant(name, &value) {
             breaches.push(format!("{name}={value:?}: {is_taken} in Kafka, here {altered:?}"));
         }

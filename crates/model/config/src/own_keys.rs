@@ -1,12 +1,21 @@
 //! Keys that Apache Kafka does not have. It ignores them, so that it can start with the same file.
 
 use crate::node_key::KeyType::*;
+use crate::node_key::Mark::Dynamic;
 use crate::node_key::Valid::*;
 use crate::node_key::{NodeKey, implemented};
 
 /// Every key, by name.
 #[rustfmt::skip]
 pub(crate) const KEYS: &[NodeKey] = &[
+    implemented("milena.balance.enable", Boolean, Some("false"), Any).with(&[Dynamic])
+        .meaning("Whether the active controller moves replicas and leaderships by itself, so that the brokers have an even load. Set it for all brokers, or in the files of the controllers."),
+    implemented("milena.balance.interval.ms", Int, Some("300000"), AtLeast(1000)).with(&[Dynamic])
+        .meaning("How long the cluster has to be without moves and without missing brokers before the controller looks at its load."),
+    implemented("milena.balance.threshold.percent", Int, Some("20"), AtLeast(15)).with(&[Dynamic])
+        .meaning("How far the load of a broker has to be from the mean before the controller moves anything."),
+    implemented("milena.balance.throttled.rate", Long, Some("52428800"), AtLeast(1024)).with(&[Dynamic])
+        .meaning("The bytes a second that a broker sends, and that it receives, for the controller's moves; unless leader.replication.throttled.rate and follower.replication.throttled.rate are set."),
     implemented("milena.cluster.id", Text, None, Any)
         .meaning("The cluster of the node. New directories are formatted with this id, and those of other clusters are refused. CLUSTER_ID in the environment overrides it."),
     implemented("milena.console.listener", Text, None, Any)

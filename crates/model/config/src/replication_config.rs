@@ -4,10 +4,18 @@ use types::ReplicaDurability;
 
 use crate::node_values::NodeValues;
 
+/// The only `replica.selector.class` of Apache Kafka (KIP-392).
+pub(crate) const RACK_AWARE_SELECTOR: &str = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+
 /// Replicas that follow a leader on another node, and the leader's view of them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each field is the key of the same name")]
 pub struct ReplicationConfig {
+    /// Windows by which the copies between data directories are measured.
+    pub alter_log_dirs_replication_quota_window_num: i32,
+    pub alter_log_dirs_replication_quota_window_size_seconds: i32,
+    /// `replica.selector.class` is set: consumers are sent to the replica in their rack.
+    pub has_rack_aware_selector: bool,
     /// Connections to each leader. May change while the node runs.
     pub num_replica_fetchers: i32,
     /// How long a partition rests after its fetch failed.
@@ -72,6 +80,12 @@ pub struct PeerConfig {
 
 pub(crate) fn replication(values: &NodeValues) -> ReplicationConfig {
     ReplicationConfig {
+        alter_log_dirs_replication_quota_window_num: values
+            .int("alter.log.dirs.replication.quota.window.num"),
+        alter_log_dirs_replication_quota_window_size_seconds: values
+            .int("alter.log.dirs.replication.quota.window.size.seconds"),
+        has_rack_aware_selector: values.text("replica.selector.class").as_deref()
+            == Some(RACK_AWARE_SELECTOR),
         num_replica_fetchers: values.int("num.replica.fetchers"),
         replica_fetch_backoff_ms: values.int("replica.fetch.backoff.ms"),
         replica_fetch_max_bytes: values.int("replica.fetch.max.bytes"),

@@ -50,6 +50,8 @@ pub struct ReplicationRates {
     pub leader: u64,
     /// `follower.replication.throttled.rate`.
     pub follower: u64,
+    /// `replica.alter.log.dirs.io.max.bytes.per.second`, for all copies between the directories of the broker.
+    pub between_directories: u64,
 }
 
 impl BrokerLayers<'_> {
@@ -67,6 +69,7 @@ impl BrokerLayers<'_> {
         ReplicationRates {
             leader: rate("leader.replication.throttled.rate"),
             follower: rate("follower.replication.throttled.rate"),
+            between_directories: rate("replica.alter.log.dirs.io.max.bytes.per.second"),
         }
     }
 }
@@ -105,7 +108,13 @@ mod tests {
         let rates = |dynamic_default, dynamic_broker| {
             BrokerLayers { properties, dynamic_default, dynamic_broker }.replication_rates()
         };
-        assert_eq!(rates(&all, &own), ReplicationRates { leader: 30, follower: 20 });
-        assert_eq!(rates(&none, &none), ReplicationRates { leader: u64::MAX, follower: u64::MAX });
+        assert_eq!(
+            rates(&all, &own),
+            ReplicationRates { leader: 30, follower: 20, between_directories: u64::MAX }
+        );
+        assert_eq!(
+            rates(&none, &none),
+            ReplicationRates { leader: u64::MAX, follower: u64::MAX, between_directories: u64::MAX }
+        );
     }
 }

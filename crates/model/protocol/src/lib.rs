@@ -16,6 +16,7 @@ mod error_counts;
 mod field_value;
 pub mod frame;
 pub mod layout;
+pub mod load_tags;
 mod message;
 mod older_nodes;
 mod reader;

@@ -6,6 +6,7 @@ mod append;
 pub mod base64;
 mod durability;
 mod error_code;
+pub mod load;
 pub mod measures;
 mod numbers;
 mod recent;

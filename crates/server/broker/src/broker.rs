@@ -23,8 +23,10 @@ use crate::coordinators::groups::{GroupCoordinator, GroupShards, OffsetsTopicSet
 use crate::coordinators::list::Coordinators;
 use crate::coordinators::transactions::{self, TransactionCoordinator, TransactionsTopicSettings};
 use crate::directory_assignments_driver::DirectoryAssignments;
+use crate::directory_moves::DirectoryMoves;
 use crate::fetch::FetchService;
 use crate::lifecycle::BrokerLifecycle;
+use crate::load_meter::LoadMeter;
 use crate::partitions::{PartitionListeners, Partitions};
 use crate::ports::{BrokerIdentity, Ports};
 use crate::produce::ProduceService;
@@ -59,6 +61,8 @@ pub struct Broker {
     topic_creation: TopicCreation,
     lifecycle: Arc<BrokerLifecycle>,
     directory_assignments: Arc<DirectoryAssignments>,
+    directory_moves: Arc<DirectoryMoves>,
+    load_meter: Arc<LoadMeter>,
 }
 
 /// The broker's settings that its services need.
@@ -104,6 +108,10 @@ pub struct BrokerSettings {
     pub telemetry_bytes_max: usize,
     /// How the replication of throttled replicas is measured: `replication.quota.window.…`.
     pub replication_quota_windows: SampleWindows,
+    /// The same for copies between data directories: `alter.log.dirs.replication.quota.window.…`.
+    pub directory_quota_windows: SampleWindows,
+    /// `replica.selector.class` is set.
+    pub has_rack_aware_selector: bool,
 }
 
 /// What a broker is assembled from.
@@ -150,12 +158,15 @@ impl Broker {
         let partitions = Arc::new(partitions);
 
         let windows = settings.replication_quota_windows;
-        let quotas = Arc::new(ReplicationQuotas::new(windows, ports.started_at));
+        let quotas =
+            Arc::new(ReplicationQuotas::new(windows, settings.directory_quota_windows, ports.started_at));
         let client_quotas = ClientQuotas::new(settings.client_quota_windows, ports.started_at);
         let client_telemetry = ClientTelemetry::new(settings.telemetry_bytes_max, ports.clone());
         let produce = Arc::new(ProduceService::new(listeners.clone(), &ports));
-        let (slots, max_bytes) = (settings.fetch_session_slots, settings.fetch_max_bytes);
-        let fetch = FetchService::new(slots, max_bytes, listeners, quotas.clone(), ports.clone());
+        let fetch = FetchService::new(&settings, listeners, quotas.clone(), ports.clone());
+        let directory_assignments = Arc::<DirectoryAssignments>::default();
+        let directory_moves =
+            DirectoryMoves::new(partitions.clone(), directory_assignments.clone(), quotas.clone());
         let replica_fetchers =
             ReplicaFetcherManager::new(identity, config.clone(), partitions.clone(), peers.clone(), quotas);
 
@@ -194,7 +205,9 @@ impl Broker {
             replica_fetchers: Arc::new(replica_fetchers),
             peers,
             lifecycle: Arc::new(lifecycle),
-            directory_assignments: Arc::default(),
+            directory_assignments,
+            directory_moves: Arc::new(directory_moves),
+            load_meter: Arc::default(),
         }
     }
 
@@ -296,5 +309,15 @@ impl Broker {
     /// Replicas whose data directories the controller does not know yet.
     pub fn directory_assignments(&self) -> &Arc<DirectoryAssignments> {
         &self.directory_assignments
+    }
+
+    /// Moves replicas between data directories.
+    pub fn directory_moves(&self) -> &Arc<DirectoryMoves> {
+        &self.directory_moves
+    }
+
+    /// The recent rates of partitions, and the CPU time.
+    pub fn load_meter(&self) -> &Arc<LoadMeter> {
+        &self.load_meter
     }
 }

@@ -36,12 +36,16 @@ pub struct DirectoryAssignments {
 impl DirectoryAssignments {
     /// Compares the directory of a replica with the metadata, if these have directories.
     pub(crate) fn note(&self, partitions: &Partitions, partition: &Partition, image: &PartitionImage) {
-        if !partitions.metadata().committed().borrow().metadata_version().has_directory_assignment() {
-            return;
-        }
         let Some(directory) = partitions.log_dirs().directory_id(partition.name()) else { return };
         if image.directory(partitions.metadata().node_id()) != Some(directory) {
-            self.lock().insert(partition.id(), directory);
+            self.report(partitions, partition.id(), directory);
+        }
+    }
+
+    /// Has the directory of a replica reported, in place of any that is not reported yet; if the metadata have directories.
+    pub(crate) fn report(&self, partitions: &Partitions, replica: TopicIdPartition, directory: Uuid) {
+        if partitions.metadata().committed().borrow().metadata_version().has_directory_assignment() {
+            self.lock().insert(replica, directory);
             self.noted.notify_one();
         }
     }

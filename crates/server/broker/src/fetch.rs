@@ -8,7 +8,6 @@ use tokio::time::Instant;
 use types::{NodeId, TopicIdPartition};
 use waits::WaitingClient;
 
-use crate::Purgatory;
 use crate::fetch_sessions::{FetchSessions, PartitionRequest};
 use crate::partition::{
     FetchingReplica, Isolation, Partition, PartitionRead, PartitionReadError, ReadFrom, ReadRequest,
@@ -16,6 +15,7 @@ use crate::partition::{
 use crate::partitions::PartitionListeners;
 use crate::ports::Ports;
 use crate::replication_quotas::ReplicationQuotas;
+use crate::{BrokerSettings, Purgatory};
 
 pub use crate::partition::FetchResult;
 
@@ -28,6 +28,8 @@ pub struct FetchService {
     quotas: Arc<ReplicationQuotas>,
     /// `fetch.max.bytes`.
     max_bytes: i32,
+    /// Consumers are sent to the replicas in their racks (KIP-392).
+    has_selector: bool,
     ports: Ports,
 }
 
@@ -38,6 +40,8 @@ pub struct FetchEntry {
     pub partition: Arc<Partition>,
     /// What the client requests.
     pub request: PartitionRequest,
+    /// The follower that the consumer is sent to instead.
+    pub nearest: Option<NodeId>,
 }
 
 /// Bounds of a whole fetch.
@@ -71,15 +75,15 @@ pub struct DelayedFetch {
 
 impl FetchService {
     pub(crate) fn new(
-        session_slots: usize,
-        max_bytes: i32,
+        settings: &BrokerSettings,
         listeners: Arc<PartitionListeners>,
         quotas: Arc<ReplicationQuotas>,
         ports: Ports,
     ) -> Self {
-        let sessions = FetchSessions::new(session_slots, ports.entropy.clone());
+        let sessions = FetchSessions::new(settings.fetch_session_slots, ports.entropy.clone());
         let delayed = listeners.delayed_fetches().clone();
-        Self { sessions, delayed, listeners, quotas, max_bytes, ports }
+        let (max_bytes, has_selector) = (settings.fetch_max_bytes, settings.has_rack_aware_selector);
+        Self { sessions, delayed, listeners, quotas, max_bytes, has_selector, ports }
     }
 
     /// The fetch sessions (KIP-227).
@@ -95,6 +99,16 @@ impl FetchService {
     /// `fetch.max.bytes`.
     pub fn max_bytes(&self) -> i32 {
         self.max_bytes
+    }
+
+    /// Whether consumers are sent to the replicas in their racks: `replica.selector.class` is set.
+    pub fn has_selector(&self) -> bool {
+        self.has_selector
+    }
+
+    /// The follower that fetches, if it may have consumers: they wait for each move of the high watermark.
+    fn with_consumers(&self, bounds: &FetchBounds) -> Option<NodeId> {
+        bounds.replica.filter(|_| self.has_selector).map(|replica| replica.id)
     }
 
     /// The time that sessions count in: milliseconds that never decrease.
@@ -142,7 +156,7 @@ impl FetchService {
     /// Whether results answer a fetch now: enough bytes, or news that must not wait.
     pub fn is_answer(results: &[FetchResult], bounds: &FetchBounds) -> bool {
         let is_urgent = |result: &FetchResult| match result {
-            Ok(read) => read.diverging_epoch.is_some(),
+            Ok(read) => read.diverging_epoch.is_some() || read.nearest.is_some() || read.is_awaited,
             Err(_) => true,
         };
         bounds.max_wait.is_zero()
@@ -186,7 +200,9 @@ impl FetchService {
             let (fetch, watched) = (self.clone(), entries.clone());
             let check = move || {
                 let is_over = Instant::now() >= deadline;
-                if !is_over && !watched.iter().any(|entry| has_news(entry, &bounds)) {
+                let has_news =
+                    |entry| has_news(entry, &bounds) || is_awaited(entry, fetch.with_consumers(&bounds));
+                if !is_over && !watched.iter().any(has_news) {
                     return None;
                 }
                 match fetch.read_changed(&watched, &bounds, std::mem::take(&mut results)) {
@@ -243,10 +259,14 @@ impl FetchService {
                 isolation: bounds.isolation,
                 from: bounds.from,
                 replica: bounds.replica,
+                nearest: entry.nearest,
                 max_bytes: if is_held_back { 0 } else { asked.min(bytes_left) },
                 first_batch_always: first_batch_always && !is_held_back,
             };
-            let result = entry.partition.read(&request, patience);
+            let mut result = entry.partition.read(&request, patience);
+            if let (Ok(read), Some(follower)) = (&mut result, self.with_consumers(bounds)) {
+                read.is_awaited = entry.partition.is_unknown_to(follower, read.high_watermark);
+            }
             if let Err(PartitionReadError::Read(ReadError::Log(LogError::NotInMemory))) = result {
                 return None;
             }
@@ -268,14 +288,17 @@ impl FetchService {
     }
 
     /// Counts what is sent. If it is sent to a replica, it counts towards the quota of throttled replicas.
-    pub fn note_sent(&self, entries: &[FetchEntry], results: &[FetchResult], is_to_follower: bool) {
+    pub fn note_sent(&self, entries: &[FetchEntry], results: &[FetchResult], follower: Option<NodeId>) {
         for (entry, result) in entries.iter().zip(results) {
             let bytes = records_bytes(result);
             if bytes > 0 {
-                entry.partition.traffic().note_sent(bytes, is_to_follower);
+                entry.partition.traffic().note_sent(bytes, follower.is_some());
+            }
+            if let (Ok(read @ PartitionRead { is_awaited: true, .. }), Some(follower)) = (result, follower) {
+                entry.partition.note_told(follower, read.high_watermark);
             }
         }
-        if !is_to_follower {
+        if follower.is_none() {
             return;
         }
         let is_throttled = |result: &&FetchResult| result.as_ref().is_ok_and(|read| read.is_throttled);
@@ -294,6 +317,11 @@ fn is_still_so(entry: &FetchEntry, bounds: &FetchBounds, result: &FetchResult) -
     let is_same = (read.log_start_offset, read.last_stable_offset, read.high_watermark)
         == (offsets.log_start, offsets.last_stable, offsets.high_watermark);
     is_same && read.records.is_none() && read.diverging_epoch.is_none() && !is_news(entry, bounds, &offsets)
+}
+
+/// Whether a follower with consumers has not been sent the high watermark yet.
+fn is_awaited(entry: &FetchEntry, follower: Option<NodeId>) -> bool {
+    follower.is_some_and(|id| entry.partition.is_unknown_to(id, entry.partition.log().high_watermark()))
 }
 
 /// Cheap first look of a waiting fetch: is there anything to read, or a reason to fail?

@@ -10,6 +10,8 @@
 //! | [`transaction_verification::TransactionVerifier`] | whether a partition is in a transaction |
 //! | [`txn_markers::TransactionMarkers`] | the markers that end transactions |
 //! | [`replica_fetcher::ReplicaFetcherManager`] | copies of partitions that other brokers lead |
+//! | [`directory_moves::DirectoryMoves`] | moves of replicas between data directories |
+//! | [`load_meter::LoadMeter`] | the recent load, for balancing |
 //! | [`ClientQuotas`] | how much clients may produce, fetch and request |
 //! | [`ClientTelemetry`] | the metrics that clients report |
 //! | [`TopicCreation`] | topics that are created because a client needs them |
@@ -34,6 +36,7 @@ mod client_telemetry;
 pub mod controller_registration_driver;
 pub mod coordinators;
 pub mod directory_assignments_driver;
+pub mod directory_moves;
 pub mod directory_watch_driver;
 mod dynamic_config;
 mod fenced_lately;
@@ -41,6 +44,7 @@ pub mod fetch;
 pub mod fetch_sessions;
 pub mod handover_driver;
 pub mod lifecycle;
+pub mod load_meter;
 pub mod log_cleaner;
 pub mod log_maintenance;
 mod log_retention;

@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use metadata::MetadataImage;
 use net::client::{ApiConnection, ApiConnectionSettings, CallError};
-use protocol::Request;
+use protocol::{Request, load_tags};
 use types::NodeId;
+use types::load::BrokerLoad;
 
 /// Connections to other brokers, opened when they are needed; all calls to a broker share one.
 #[derive(Debug)]
@@ -53,6 +54,15 @@ impl Peers {
         request: &R,
     ) -> Result<R::Response, CallError> {
         self.call_since(R::MIN_VERSION, image, node, request).await
+    }
+
+    /// What a broker has in its directories, and its rates; `None` if this node may not DESCRIBE the cluster there.
+    ///
+    /// # Errors
+    /// Those of [`Self::call`].
+    pub async fn load(&self, image: &MetadataImage, node: NodeId) -> Result<Option<BrokerLoad>, CallError> {
+        let answer = self.call(image, node, &load_tags::question()).await?;
+        Ok((answer.error_code == 0).then(|| load_tags::answered(answer)))
     }
 
     /// As [`Self::call`], for a request that needs the version `oldest` or a newer one.

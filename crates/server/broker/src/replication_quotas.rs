@@ -15,6 +15,8 @@ pub(crate) struct ReplicationQuotas {
     pub(crate) leader: SharedQuota,
     /// What is fetched from leaders.
     pub(crate) follower: SharedQuota,
+    /// What is copied from one data directory to another (KIP-113).
+    pub(crate) between_directories: SharedQuota,
 }
 
 /// A quota that several tasks measure by.
@@ -26,14 +28,15 @@ pub(crate) struct SharedQuota {
 
 impl ReplicationQuotas {
     /// Quotas without bounds, until [`Self::set_rates`] gives them some.
-    pub(crate) fn new(windows: SampleWindows, started_at: Instant) -> Self {
-        let quota = || SharedQuota { started_at, quota: Mutex::new(ReplicationQuota::new(windows)) };
-        Self { leader: quota(), follower: quota() }
+    pub(crate) fn new(windows: SampleWindows, of_directories: SampleWindows, started_at: Instant) -> Self {
+        let quota = |windows| SharedQuota { started_at, quota: Mutex::new(ReplicationQuota::new(windows)) };
+        Self { leader: quota(windows), follower: quota(windows), between_directories: quota(of_directories) }
     }
 
     pub(crate) fn set_rates(&self, rates: ReplicationRates) {
         self.leader.lock().set_bound(rates.leader);
         self.follower.lock().set_bound(rates.follower);
+        self.between_directories.lock().set_bound(rates.between_directories);
     }
 }
 
@@ -43,6 +46,11 @@ impl SharedQuota {
         if bytes > 0 {
             self.lock().record(bytes as u64, self.now());
         }
+    }
+
+    /// Bytes a second.
+    pub(crate) fn bound(&self) -> u64 {
+        self.lock().bound()
     }
 
     /// When to check again, if the measured rate exceeds the quota; `None` if it does not.

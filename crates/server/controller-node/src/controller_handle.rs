@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use controller::acls::{AclsCreated, AclsDeleted};
+use controller::balance::Move;
 use controller::brokers::heartbeat::{Heartbeat, HeartbeatReply};
 use controller::brokers::register::NewBroker;
 use controller::client_quotas::{QuotaAlteration, QuotaOutcome};
@@ -26,7 +27,7 @@ use quorum::{FollowerService, KRaftVersion, QuorumActivity, QuorumInfo, UpgradeR
 use quota::Client;
 use security::acl::{Acl, AclFilter};
 use tokio::sync::{mpsc, oneshot, watch};
-use types::{BrokerEpoch, ErrorCode, NodeId};
+use types::{BrokerEpoch, ErrorCode, NodeId, TopicPartition};
 
 use crate::broker_contacts::HeartbeatConnection;
 use crate::controller_driver::{ControllerContext, Message};
@@ -477,6 +478,22 @@ impl ControllerHandle {
         // If the channel is closed, the controller has already stopped.
         let _ = self.messages.send(Message::Stop).await;
         self.messages.closed().await;
+    }
+
+    /// Begins those moves of continuous balancing that are still safe, at `rate` bytes a second; returns their number.
+    ///
+    /// # Errors
+    /// If this controller is not the active one.
+    pub async fn begin_moves(&self, moves: Vec<Move>, rate: u64) -> Result<usize, CallError> {
+        self.decide(move |context| Ok(context.controller().decide_begin_moves(&moves, rate))).await
+    }
+
+    /// Elects the preferred leaders after such moves, and removes their throttles.
+    ///
+    /// # Errors
+    /// If this controller is not the active one.
+    pub async fn end_moves(&self, moved: Vec<TopicPartition>, rate: u64) -> Result<(), CallError> {
+        self.decide(move |context| Ok(context.controller().decide_end_moves(&moved, rate))).await
     }
 
     /// Makes a decision on the controller's task and waits until it is committed.

@@ -38,6 +38,7 @@ mod simulation_test;
 // The words of the handle's verbs.
 pub use broker_contacts::HeartbeatConnection;
 pub use controller::acls::{AclsCreated, AclsDeleted};
+pub use controller::balance::{Balancer, Move, Step};
 pub use controller::bootstrap::{FeatureChoiceError, default_records, records_at, release_levels};
 pub use controller::brokers::heartbeat::{Heartbeat, HeartbeatReply};
 pub use controller::brokers::liveness::BrokerStart;

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use broker::directory_watch_driver::DirectoriesLost;
 use broker::metadata_applier::BeginReport;
 use broker::{
-    Broker, alter_partition_driver, directory_assignments_driver, directory_watch_driver, handover_driver,
-    lifecycle, log_cleaner, log_maintenance, log_sync_driver, metadata_applier, replica_fetcher, txn_markers,
+    Broker, alter_partition_driver, directory_assignments_driver, directory_moves, directory_watch_driver,
+    handover_driver, lifecycle, load_meter, log_cleaner, log_maintenance, log_sync_driver, metadata_applier,
+    replica_fetcher, txn_markers,
 };
 use config::{HostPort, NodeConfig};
 use controller_node::ControllerHandle;
@@ -168,6 +169,8 @@ impl Node {
             controller.clone(),
             broker.identity(),
         ));
+        self.workers.spawn(directory_moves::run(broker.directory_moves().clone(), self.stop.subscribe()));
+        self.tasks.spawn(load_meter::run(broker.load_meter().clone(), partitions.clone()));
         self.directory_watch = Some(tokio::spawn(directory_watch_driver::run(broker.clone())));
         Ok(report)
     }

@@ -101,6 +101,11 @@ pub(crate) fn broker_settings(config: &NodeConfig) -> BrokerSettings {
             config.replication.replication_quota_window_num,
             config.replication.replication_quota_window_size_seconds,
         ),
+        directory_quota_windows: sample_windows(
+            config.replication.alter_log_dirs_replication_quota_window_num,
+            config.replication.alter_log_dirs_replication_quota_window_size_seconds,
+        ),
+        has_rack_aware_selector: config.replication.has_rack_aware_selector,
         groups: group_settings(&config.groups),
         serves_consumer_groups: config.groups.consumer.is_enabled,
         group_coordinator: CoordinatorSettings {

@@ -23,6 +23,7 @@ mod address_rates;
 pub mod assembly;
 #[cfg(test)]
 mod authentication_test;
+mod balance_driver;
 mod binding;
 mod broker_options;
 #[cfg(test)]

@@ -16,6 +16,7 @@ use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::assembly::panicked;
+use crate::balance_driver::BalanceDriver;
 use crate::controller_part::ControllerPart;
 use crate::security::Security;
 use crate::{Environment, NodeError, active_controller, directories};
@@ -76,6 +77,7 @@ impl LoneController {
         );
         let own = controller.registration().clone();
         followers.spawn(controller_registration_driver::run(channel, own, images.clone()));
+        followers.spawn(BalanceDriver::new(controller.handle(), config, environment, &security).run());
         followers.spawn(security.follow(images.clone()));
         followers.spawn(follow_settings(config.clone(), seen, sender));
         directory_watch.spawn(watched);
@@ -164,7 +166,7 @@ fn publish_settings(
         dynamic_default: image.configs.of(&ConfigResource::broker_defaults()),
         dynamic_broker: image.configs.of(&ConfigResource::broker(config.node_id)),
     };
-    match NodeConfig::from_properties(layers.effective(), "localhost") {
+    match NodeConfig::from_properties(layers.checked_together(), "localhost") {
         Ok((changed, _)) => {
             settings.send_if_modified(|known| {
                 let is_new = known.as_deref() != Some(&changed);

@@ -181,7 +181,7 @@ async fn a_log_that_no_topic_claims_is_set_aside_and_one_being_deleted_goes_on()
         names.iter().any(|name| name.starts_with("stranger-0.") && name.ends_with("-stray")),
         "{names:?}"
     );
-    assert!(names.iter().any(|name| name.ends_with("-future")), "a move that was under way is left alone");
+    assert!(!names.iter().any(|name| name.ends_with("-future")), "a copy of no partition is removed");
     node.broker().partitions().log_dirs().remove_deleted(i64::MAX).expect("removed");
     assert!(
         !environment

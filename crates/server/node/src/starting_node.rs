@@ -15,6 +15,7 @@ use storage::log_dirs::LogDirs;
 use tokio::task::JoinSet;
 use types::{BrokerEpoch, ErrorCode, NodeId};
 
+use crate::balance_driver::BalanceDriver;
 use crate::broker_options::{broker_settings, endpoint, log_settings, millis, peers};
 use crate::directories::{self, Directories};
 use crate::metadata_source::MetadataSource;
@@ -62,6 +63,9 @@ impl StartingNode {
         let channel = active_controller::channel(&config, &environment, &security, metadata.quorum(), local);
         if let Some(own) = metadata.registration() {
             tasks.spawn(controller_registration_driver::run(channel.clone(), own, metadata.images()));
+        }
+        if let Some(controller) = local {
+            tasks.spawn(BalanceDriver::new(controller, &config, &environment, &security).run());
         }
         Ok(Self { config, environment, security, prepared, metadata, channel, tasks })
     }

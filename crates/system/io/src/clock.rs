@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tokio::time::Instant;
 
@@ -46,6 +46,12 @@ impl Clock {
                 begin_ms.load(Ordering::Relaxed).saturating_add(passed_ms(since))
             }
         }
+    }
+
+    /// The CPU time of this process so far; `None` in a simulation, whose runs have to be the same.
+    pub fn cpu_time(&self) -> Option<Duration> {
+        let read = || rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime).try_into().ok();
+        matches!(self, Self::System).then(read).flatten()
     }
 
     /// Sets a clock, for all its clones.

@@ -33,6 +33,7 @@ pub struct ConnectionContext {
     authentication: Option<Box<Authentication>>,
     /// A broker that copies partitions: its Fetch requests are counted apart from those of consumers.
     is_follower: AtomicBool,
+    is_forwarded: AtomicBool,
     opened_at: Instant,
     /// Milliseconds after `opened_at`, before which no request starts; 0: none waits.
     paused_until_ms: AtomicU64,
@@ -76,6 +77,7 @@ impl ConnectionContext {
             tls_session: OnceLock::new(),
             authentication: None,
             is_follower: AtomicBool::new(false),
+            is_forwarded: AtomicBool::new(false),
             opened_at: Instant::now(),
             paused_until_ms: AtomicU64::new(0),
             is_closed: OnceLock::new(),
@@ -126,6 +128,16 @@ impl ConnectionContext {
     /// Remembers what TLS has agreed on.
     pub(crate) fn set_tls_session(&self, session: TlsSession) {
         let _ = self.tls_session.set(Box::new(session));
+    }
+
+    /// Notes that it is a client of a broker, which passes its requests on to the controller (KIP-590).
+    pub fn set_forwarded(&self) {
+        self.is_forwarded.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether a controller has its requests from a broker.
+    pub fn is_forwarded(&self) -> bool {
+        self.is_forwarded.load(Ordering::Relaxed)
     }
 
     /// Notes that a broker uses this connection to copy partitions.

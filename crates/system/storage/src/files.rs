@@ -18,6 +18,13 @@ pub(crate) struct LogDirectory {
     mark: &'static str,
 }
 
+/// Why [`LogDirectory::exchange`] has failed.
+pub(crate) struct FailedExchange {
+    pub(crate) source: std::io::Error,
+    /// The directory has its old name, durably.
+    pub(crate) is_undone: bool,
+}
+
 /// The purpose of a file of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum FileKind {
@@ -89,6 +96,19 @@ impl LogDirectory {
         let mut path = self.path.write().unwrap_or_else(PoisonError::into_inner);
         self.disk.rename(&path, &to)?;
         *path = Arc::new(to);
+        Ok(())
+    }
+
+    /// Renames the directory to `retired`, durably, and continues in `copy`, which is renamed to `current`.
+    pub(crate) fn exchange(&self, retired: &Path, copy: &Path, current: &Path) -> Result<(), FailedExchange> {
+        let mut path = self.path.write().unwrap_or_else(PoisonError::into_inner);
+        let sync = || self.disk.sync_directory(retired.parent().unwrap_or(retired));
+        self.disk.rename(&path, retired).map_err(|source| FailedExchange { source, is_undone: true })?;
+        if let Err(source) = sync().and_then(|()| self.disk.rename(copy, current)) {
+            let is_undone = self.disk.rename(retired, &path).and_then(|()| sync()).is_ok();
+            return Err(FailedExchange { source, is_undone });
+        }
+        *path = Arc::new(current.to_owned());
         Ok(())
     }
 

@@ -87,6 +87,13 @@ impl SegmentFile {
         }
     }
 
+    /// Closes the file, although readers may still have it: the next use opens the one that has its name by then.
+    pub(crate) fn let_go(&self) {
+        if self.write().open.take().is_some() {
+            self.directory.open_files.note_closed();
+        }
+    }
+
     /// Closes the file if it was not used since its last turn. `Continue`: it is still open and gets another turn.
     pub(crate) fn take_turn(&self) -> ControlFlow<()> {
         if self.was_used.swap(false, Ordering::Relaxed) {

@@ -72,7 +72,7 @@ async fn topics(admin: &Admin, brokers: usize) -> Result<Vec<Finding>, ClientErr
 }
 
 /// The first of them.
-fn named(all: &[String]) -> impl Iterator<Item = String> {
+pub(crate) fn named(all: &[String]) -> impl Iterator<Item = String> {
     let rest = all.len().saturating_sub(NAMED_MAX);
     let first = all.iter().take(NAMED_MAX).cloned().collect::<Vec<_>>();
     first.into_iter().chain((rest > 0).then(|| format!("and {rest} more")))

@@ -1,6 +1,8 @@
 //! `milena node`: the brokers of a cluster.
 
 mod describe;
+mod disks;
+mod drain;
 mod list;
 mod unregister;
 
@@ -18,7 +20,11 @@ pub enum NodeVerb {
     /// Show a broker's data directories and their content
     #[command(alias = "get")]
     Describe(describe::DescribeArguments),
-    /// Remove the registration of a broker that will not return
+    /// Show the data directories of brokers, or empty one
+    Disks(disks::DisksArguments),
+    /// Move all replicas and leaderships away from brokers
+    Drain(drain::DrainArguments),
+    /// Remove a broker or a controller that will not return
     Unregister(unregister::UnregisterArguments),
 }
 
@@ -27,6 +33,8 @@ pub fn perform(verb: &NodeVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
         NodeVerb::List(arguments) => list::list(arguments, caller),
         NodeVerb::Describe(arguments) => describe::describe(arguments, caller),
+        NodeVerb::Disks(arguments) => disks::disks(arguments, caller),
+        NodeVerb::Drain(arguments) => drain::drain(arguments, caller),
         NodeVerb::Unregister(arguments) => unregister::unregister(arguments, caller),
     }
 }

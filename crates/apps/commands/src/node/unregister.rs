@@ -1,10 +1,11 @@
 //! `milena node unregister`.
 
 use clap::Args;
-use client::admin::FencedBrokers;
+use client::ClientError;
+use client::admin::{Admin, FencedBrokers, QuorumDescription};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View};
-use types::NodeId;
+use types::{ErrorCode, NodeId};
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -12,33 +13,102 @@ use crate::{completion, missing};
 
 #[derive(Args, Clone, Debug)]
 pub struct UnregisterArguments {
-    /// The broker's id. A running broker cannot be removed.
+    /// The node's id. A running broker cannot be removed; a running controller can.
     #[arg(value_name = "ID", add = completion::nodes())]
     pub node: i32,
+
+    /// Remove only the node's controller, and leave its broker. The last but one voter has to be removed while it
+    /// runs.
+    #[arg(long)]
+    pub controller: bool,
 
     #[command(flatten)]
     pub change: ChangeArguments,
 }
 
 pub(crate) fn unregister(arguments: &UnregisterArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let node = NodeId(arguments.node);
-    caller.ask(&arguments.change.ask, async |admin| {
+    let (node, is_dry) = (NodeId(arguments.node), arguments.change.dry_run);
+    let had_vote = caller.ask(&arguments.change.ask, async |admin| {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
+        let broker = cluster.nodes.iter().find(|known| known.id == node && !arguments.controller);
         // Kafka also removes running brokers, which then register again, or continue without a registration.
-        match cluster.nodes.iter().find(|known| known.id == node) {
-            Some(known) if !known.is_fenced => {
-                let message = format!("node {node} is in service at {}: stop it first", known.address());
-                return Err(Failure::new(FailureClass::Refused, "in-service", message));
+        if let Some(known) = broker.filter(|known| !known.is_fenced) {
+            let message = format!("node {node} is in service at {}: stop it first", known.address());
+            return Err(Failure::new(FailureClass::Refused, "in-service", message));
+        }
+        // A broker can be removed without the right to see the quorum.
+        let quorum = match admin.describe_quorum().await {
+            Err(error) if arguments.controller => return Err(error.into()),
+            quorum => quorum.ok(),
+        };
+        let vote = quorum
+            .as_ref()
+            .and_then(|quorum| Some((quorum.voters.iter().find(|it| it.node == node)?, quorum)));
+        let removed_vote = match vote.map(|(voter, quorum)| (voter, why_it_stays(quorum, node))) {
+            Some((_, Some(reason))) if broker.is_none() => {
+                return Err(Failure::new(FailureClass::Refused, "voter", reason));
             }
-            None if arguments.change.dry_run => return Err(missing::broker(node, &cluster)),
-            _ => {}
+            Some((_, Some(reason))) => {
+                caller.advise(reason);
+                None
+            }
+            Some((voter, None)) => Some(voter.directory_id),
+            None => None,
+        };
+        let is_known = broker.is_some() || removed_vote.is_some();
+        if is_dry {
+            return if is_known { Ok(removed_vote.is_some()) } else { Err(missing::broker(node, &cluster)) };
         }
-        if !arguments.change.dry_run {
+        if let Some(directory) = removed_vote {
+            admin.remove_voter(node, directory).await?;
+        }
+        let was_controller =
+            (vote.is_none() || removed_vote.is_some()) && forget_controller(admin, node).await?;
+        if broker.is_some() || !(is_known || was_controller || arguments.controller) {
             admin.unregister_broker(node).await?;
+        } else if !is_known && !was_controller {
+            return Err(Failure::not_found(
+                "node",
+                format!("node {node} is no controller: milena cluster quorum"),
+            ));
         }
-        Ok(())
+        Ok(removed_vote.is_some())
     })?;
     let outcome = arguments.change.done_in_words("struck from the list", "unregistered");
-    let item = Value::object([("name", node.to_string().into()), ("outcome", outcome)]);
-    caller.show(&arguments.change.ask, Report::one(item, View::Sentences("node {name} {outcome}")))
+    let item = Value::object([
+        ("name", node.to_string().into()),
+        ("outcome", outcome),
+        ("was_voter", had_vote.into()),
+    ]);
+    let view = match (arguments.controller, had_vote) {
+        (true, _) => "controller {name} {outcome}",
+        (false, true) => "node {name} {outcome}, also as a controller",
+        (false, false) => "node {name} {outcome}",
+    };
+    caller.show(&arguments.change.ask, Report::one(item, View::Sentences(view)))
+}
+
+/// Why a voter cannot be removed.
+fn why_it_stays(quorum: &QuorumDescription, node: NodeId) -> Option<String> {
+    if quorum.voters.len() == 1 {
+        Some(format!("node {node} is the only controller"))
+    } else if quorum.voters.iter().all(|voter| voter.directory_id.is_zero()) {
+        Some(format!(
+            "node {node} stays a voter while controller.quorum.voters counts: milena feature set kraft.version=1"
+        ))
+    } else {
+        None
+    }
+}
+
+/// Removes the registration of a controller; false if there is none, or the cluster cannot remove any (KIP-1312).
+async fn forget_controller(admin: &Admin, node: NodeId) -> Result<bool, ClientError> {
+    match admin.unregister_controller(node).await {
+        Ok(()) => Ok(true),
+        Err(ClientError::UnsupportedApi { .. }) => Ok(false),
+        Err(error) => match error.code() {
+            Some(ErrorCode::ControllerIdNotRegistered | ErrorCode::UnsupportedVersion) => Ok(false),
+            _ => Err(error),
+        },
+    }
 }

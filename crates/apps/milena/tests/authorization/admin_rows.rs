@@ -7,6 +7,10 @@ use protocol::messages::alter_partition_reassignments_request::{
     AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
 use protocol::messages::alter_partition_reassignments_response::AlterPartitionReassignmentsResponse;
+use protocol::messages::alter_replica_log_dirs_request::{
+    AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
+};
+use protocol::messages::alter_replica_log_dirs_response::AlterReplicaLogDirsResponse;
 use protocol::messages::describe_log_dirs_request::DescribeLogDirsRequest;
 use protocol::messages::describe_log_dirs_response::DescribeLogDirsResponse;
 use protocol::messages::describe_producers_request::{DescribeProducersRequest, TopicRequest};
@@ -34,6 +38,9 @@ use crate::row::{Row, name};
 
 pub fn rows() -> Vec<Row> {
     vec![
+        alter_replica_log_dirs()
+            .allowed(&["Alter cluster"], "t/0 NONE")
+            .denied(&["Alter cluster"], "t/0 CLUSTER_AUTHORIZATION_FAILED"),
         describe_log_dirs()
             .allowed(&["Describe cluster"], "NONE /data t u")
             .denied(&["Describe cluster"], "CLUSTER_AUTHORIZATION_FAILED"),
@@ -101,6 +108,23 @@ fn remove_raft_voter() -> Row {
     };
     Row::new(api::REMOVE_RAFT_VOTER, 0, "", request, |_, answer: RemoveRaftVoterResponse| {
         vec![name(answer.error_code).to_owned()]
+    })
+}
+
+fn alter_replica_log_dirs() -> Row {
+    let request = |_: &TestNode| {
+        let topics =
+            vec![AlterReplicaLogDirTopic { name: "t".to_owned(), partitions: vec![0], ..Default::default() }];
+        let dirs = vec![AlterReplicaLogDir { path: "/data".to_owned(), topics, ..Default::default() }];
+        AlterReplicaLogDirsRequest { dirs, ..Default::default() }
+    };
+    Row::new(api::ALTER_REPLICA_LOG_DIRS, 2, "", request, |_, answer: AlterReplicaLogDirsResponse| {
+        let topic = &answer.results[0];
+        let told = topic
+            .partitions
+            .iter()
+            .map(|it| format!("{}/{} {}", topic.topic_name, it.partition_index, name(it.error_code)));
+        told.collect()
     })
 }
 

@@ -9,6 +9,7 @@ use crate::node::{Node, milena, run};
 
 /// The tests that provoke the other codes.
 const ELSEWHERE: &[(&str, &[&str])] = &[
+    ("moves.rs", &["move-ended"]),
     ("pipes.rs", &["output"]),
     ("records.rs", &["interrupted", "no-offsets"]),
     ("terminal/src/cluster_failure.rs", &["cluster", "not-milena", "unanswered", "unsupported"]),
@@ -81,7 +82,7 @@ fn with_a_node(provoked: &mut BTreeSet<String>) {
     node.done(&["topic", "create", "rows", "-p", "1"]);
     node.ask_with_input(&["produce", "rows"], b"{\"a\":1}\n{\"b\":1}\n");
     let restart = ["cluster", "restart", "--accept-outage", "--patience", "1ms", "--command"];
-    let cases: [(&str, &[&str]); 13] = [
+    let cases: [(&str, &[&str]); 15] = [
         ("columns", &["consume", "rows", "--exit-at-end", "--csv"]),
         ("topic", &["topic", "describe", "nothing*"]),
         ("yes", &["topic", "delete", "r*"]),
@@ -89,6 +90,8 @@ fn with_a_node(provoked: &mut BTreeSet<String>) {
         ("partition", &["why", "partition", "t-7"]),
         ("node", &["node", "describe", "7"]),
         ("in-service", &["node", "unregister", "1"]),
+        ("cannot-move", &["node", "drain", "1"]),
+        ("voter", &["node", "unregister", "1", "--controller"]),
         ("no-quota", &["quota", "unset", "producer_byte_rate", "--user", "nobody"]),
         ("no-transaction", &["txn", "abort", "t-0", "--start-offset", "0"]),
         ("cannot-restart", &["cluster", "can-restart", "1"]),

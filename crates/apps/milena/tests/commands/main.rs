@@ -17,6 +17,7 @@ mod kubernetes;
 mod lone_controller;
 mod measures;
 mod memory;
+mod moves;
 mod node;
 mod pipes;
 mod records;

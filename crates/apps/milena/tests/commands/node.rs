@@ -84,11 +84,16 @@ impl Node {
 
     /// A broker that joins this node's cluster, with a new directory.
     pub(crate) fn joined_by_another(&self) -> Self {
+        self.joined_with(&[])
+    }
+
+    /// The same with these options.
+    pub(crate) fn joined_with(&self, options: &[&str]) -> Self {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let data = directory.path().join("data");
         let mut command = milena();
         command.args(["start", "--join", &self.bootstrap, "--port", "0", "--data-dir"]).arg(data);
-        Self::start_as(directory, &mut command)
+        Self::start_as(directory, command.args(options))
     }
 
     fn start_in(directory: tempfile::TempDir, data: &Path) -> Self {
@@ -157,6 +162,7 @@ impl Node {
     /// A command for this node.
     pub(crate) fn command(&self, words: &[&str]) -> Command {
         let mut command = milena();
+        command.env("XDG_STATE_HOME", self.directory());
         command.args(words).args(["--bootstrap-server", &self.bootstrap]);
         command
     }

@@ -227,6 +227,7 @@ impl Session {
             .env("MILENA", pages::root())
             .env("HOME", self.folder.path())
             .env_remove("XDG_CONFIG_HOME")
+            .env_remove("XDG_STATE_HOME")
             .env_remove("MILENA_CONTEXT")
             .stdin(Stdio::null())
             .stdout(input.try_clone().expect("a pipe"))

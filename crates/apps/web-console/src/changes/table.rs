@@ -11,6 +11,9 @@ use crate::visit::{group_path, topic_path};
 const TOPIC: Field = Field::new("topic", "Topic", Fixed);
 const GROUP: Field = Field::new("group", "Group", Fixed);
 const PARTITION: Field = Field::new("partition", "Partition", Fixed);
+const NODE: Field = Field::new("node", "Node", Fixed);
+const THROTTLE: Field = Field::new("throttle", "Throttle", Text)
+    .hint("Bytes a second for each broker, such as 200MB, or off. Empty for 50MiB.");
 const PARTITIONS: Field = Field::new("partitions", "Partitions", Number);
 const REPLICAS: Field = Field::new("replicas", "Replicas of each partition", Number);
 const SETTINGS: Field =
@@ -265,6 +268,60 @@ Field::new("other", "Copy from", Text),
         then: |_| "/nodes".to_owned(),
     },
     Change {
+        name: "balance",
+        title: "Balance the brokers",
+        place: Place::Nodes,
+        loss: "",
+        fields: &[THROTTLE],
+        work: Commands(|values| vec![moving("balance", values)]),
+        then: to_moves,
+    },
+    Change {
+        name: "drain",
+        title: "Drain the broker",
+        place: Place::Nodes,
+        loss: "",
+        fields: &[NODE, THROTTLE],
+        work: Commands(|values| vec![moving("node drain", values)]),
+        then: to_moves,
+    },
+    Change {
+        name: "empty-disk",
+        title: "Empty the directory",
+        place: Place::Nodes,
+        loss: "",
+        fields: &[NODE, Field::new("directory", "Directory", Fixed), THROTTLE],
+        work: Commands(|values| vec![moving("node disks", values).option("empty", values.get("directory"))]),
+        then: to_moves,
+    },
+    Change {
+        name: "use-disks",
+        title: "Use all directories again",
+        place: Place::Nodes,
+        loss: "",
+        fields: &[NODE],
+        work: Commands(|values| ["node drain", "node disks"].map(|verb| moving(verb, values).flag("stop")).into()),
+        then: to_moves,
+    },
+    Change {
+        name: "stop-moves",
+        title: "Stop all moves",
+        place: Place::Nodes,
+        loss: "",
+        fields: &[],
+        work: Commands(|_| vec![Command::new("balance").flag("stop")]),
+        then: to_moves,
+    },
+    Change {
+        name: "undo-moves",
+        title: "Undo the last moves of this console",
+        place: Place::Nodes,
+        loss: "",
+        fields: &[THROTTLE],
+        work: Commands(|values| vec![moving("balance", values).flag("undo")]),
+        then: to_moves,
+    },
+    Change {
         name: "allow-reading",
         title: "Allow a user to read",
         place: Place::Access,
@@ -436,4 +493,13 @@ fn to_settings(values: &Query) -> String {
         "topic" => format!("{}/settings{find}", topic_path(name)),
         _ => format!("/nodes/{}{find}", segment(name)),
     }
+}
+
+/// A verb that moves replicas, with the fields `node` and `throttle` if the change has them.
+fn moving(verb: &'static str, values: &Query) -> Command {
+    Command::new(verb).arguments(values.get("node")).option("throttle", values.get("throttle"))
+}
+
+fn to_moves(_: &Query) -> String {
+    "/moves".to_owned()
 }

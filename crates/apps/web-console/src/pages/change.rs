@@ -255,7 +255,7 @@ fn run(
     command: &Command,
     password: Option<Secret>,
 ) -> Result<(), Failure> {
-    let mut ran = command.run(visit.admin(), &visit.console.runtime, password);
+    let mut ran = command.run(visit.admin(), &visit.console, password);
     let failure = ran.failure.take();
     if ran.items().is_empty() && failure.is_none() {
         page.html(html! { p.sentence { "There is nothing to change." } });

@@ -7,6 +7,7 @@ pub(crate) mod clusters;
 pub(crate) mod export;
 pub(crate) mod groups;
 pub(crate) mod login;
+pub(crate) mod moves;
 pub(crate) mod nodes;
 pub(crate) mod overview;
 pub(crate) mod record;

@@ -35,6 +35,8 @@ const DIRECTORIES: &[Column] = &[
 
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     let mut page = Page::new(Place::Nodes, "Nodes");
+    page.actions.push(visit.link("Moves", "/moves"));
+    page.actions.extend(visit.change("Balance", "balance", &Query::default()));
     page.actions.extend(visit.change("Elect the preferred leaders", "elect", &Query::default()));
     let parts = [
         ("Brokers", "node list", Table::new("brokers", Named::Node, "There are no brokers.")),
@@ -52,7 +54,7 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
             threads.spawn(move || {
                 let _context = visit.console.runtime.enter();
                 let admin = commands::connect::impatient(visit.admin());
-                Command::new(verb).run(&admin, &visit.console.runtime, None)
+                Command::new(verb).run(&admin, &visit.console, None)
             })
         };
         parts
@@ -93,6 +95,7 @@ fn with_load(visit: &Visit, brokers: &[Value]) -> Vec<Value> {
 pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     let id: i32 = visit.parts.number("node")?.unwrap_or(0);
     let mut page = Page::new(Place::Nodes, format!("Broker {id}"));
+    page.actions.extend(visit.change("Drain", "drain", &Query::of("node", id)));
     let described = visit.run(&Command::new("node describe").argument(id.to_string())).existing()?;
     let figures = visit.sample()?.figures.clone().unwrap_or_default();
     let flow = figures.nodes.get(&id).map(|(_, flow)| *flow).unwrap_or_default();

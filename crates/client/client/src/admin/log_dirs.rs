@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use protocol::Request;
 use protocol::messages::describe_log_dirs_request::{DescribableLogDirTopic, DescribeLogDirsRequest};
 use protocol::messages::describe_log_dirs_response::DescribeLogDirsResponse;
+use protocol::{Request, load_tags};
+use types::load::BrokerLoad;
 use types::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 
 use super::ask::{RESTART_TIME, Target};
@@ -103,6 +104,17 @@ impl Admin {
         let answers =
             self.ask_every_broker(&request(filter), RESTART_TIME, |answer| answer.error_code).await?;
         Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(described))).collect())
+    }
+
+    /// Returns what each broker stores, and which of its directories are cordoned. Brokers of Milena add the recent rates of their
+    /// replicas, and their CPU time.
+    ///
+    /// # Errors
+    /// As [`Admin::describe_log_dirs_by_broker`].
+    pub async fn describe_loads_by_broker(&self) -> Result<Outcomes<NodeId, BrokerLoad>, ClientError> {
+        let answers =
+            self.ask_every_broker(&load_tags::question(), RESTART_TIME, |answer| answer.error_code).await?;
+        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(load_tags::answered))).collect())
     }
 }
 

@@ -30,6 +30,7 @@
 //! error if there is no answer at all; the inner results are those of the items.
 
 pub mod acls;
+mod alter_log_dirs;
 mod ask;
 mod cluster;
 mod concurrently;
@@ -83,6 +84,7 @@ pub use topics::{
     TopicListing,
 };
 pub use transactions::{TransactionDescription, TransactionListing, TransactionsFilter};
+pub use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
 
 // Earlier names, which remain valid.
 #[doc(no_inline)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use config::{BrokerLayers, GroupLayers};
+use config::{BrokerLayers, CORDONED_LOG_DIRS, GroupLayers};
 use metadata::ConfigResource;
 
 use super::incremental_alter::{MIN_INSYNC_REPLICAS, invalid_request};
@@ -40,6 +40,12 @@ impl Controller {
             Some((name.as_str(), value.as_str()))
         });
         layers.validate(&set.collect(), &before.effective(), of_all)?;
+        if changes.iter().any(|change| change.name == CORDONED_LOG_DIRS)
+            && !self.metadata_version().has_cordoned_log_dirs()
+        {
+            let reason = format!("{CORDONED_LOG_DIRS} needs metadata.version 4.3-IV0");
+            return Err(ControllerError::InvalidConfig { reason });
+        }
         match changes.iter().any(|change| change.name == MIN_INSYNC_REPLICAS) {
             true if self.image().features.has_eligible_leader_replicas() => self.check_min_isr(of_all, after),
             _ => Ok(()),

@@ -80,7 +80,7 @@ impl Controller {
         Decision::sequence(records.into_values().collect(), outcome)
     }
 
-    pub(super) fn elect_leader(
+    pub(crate) fn elect_leader(
         &self,
         kind: ElectionKind,
         topic: &TopicImage,

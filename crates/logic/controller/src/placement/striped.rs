@@ -2,6 +2,8 @@
 //!
 //! Racks are taken in the order of their names starting at a random one, a rack's brokers in the order of their ids,
 //! starting at a random one. Each partition starts one rack further than the last, and each rack one broker further.
+//! A broker that has led is passed over as leader, and so is a rack whose brokers all have: every broker leads once before any
+//! leads again. In Kafka, three racks of three brokers get only three leaders.
 //! The first replica is an unfenced broker, because it becomes leader; for the others, a rack's unfenced brokers are
 //! used before its fenced ones. After as many partitions as there are unfenced brokers everything is shuffled, so that
 //! the same brokers do not always share partitions.
@@ -55,12 +57,32 @@ struct RoundRobin {
     /// How many were returned in this epoch.
     handed_out: usize,
     epoch: usize,
+    /// Those that have led in this round of all brokers.
+    have_led: Vec<NodeId>,
 }
 
 impl RoundRobin {
     fn start_anywhere(&mut self, random: Random<'_>) {
         self.brokers.sort();
         self.offset = below(random, self.brokers.len());
+    }
+
+    /// The first broker of this epoch, which leads: the next one that has not led yet. `None` if each has.
+    fn lead(&mut self, epoch: usize) -> Option<NodeId> {
+        if self.have_all_led() {
+            return None;
+        }
+        let mut leader = self.next(epoch)?;
+        while self.have_led.contains(&leader) {
+            self.offset = (self.offset + 1) % self.brokers.len();
+            leader = self.brokers[self.offset];
+        }
+        self.have_led.push(leader);
+        Some(leader)
+    }
+
+    fn have_all_led(&self) -> bool {
+        self.have_led.len() == self.brokers.len()
     }
 
     /// The next broker of this epoch; `None` if each was returned once.
@@ -116,6 +138,9 @@ impl Racks {
     }
 
     fn next_partition(&mut self, count: usize, random: Random<'_>) -> Vec<NodeId> {
+        if self.racks.iter().all(|rack| rack.unfenced.have_all_led()) {
+            self.racks.iter_mut().for_each(|rack| rack.unfenced.have_led.clear());
+        }
         // With a single unfenced broker there is nothing to vary.
         if self.epoch == self.unfenced && self.unfenced > 1 {
             self.shuffle(random);
@@ -128,7 +153,7 @@ impl Racks {
         let mut leaders_rack = self.offset;
         for step in 0..racks {
             let rack = (self.offset + step) % racks;
-            if let Some(leader) = self.racks[rack].unfenced.next(epoch) {
+            if let Some(leader) = self.racks[rack].unfenced.lead(epoch) {
                 replicas.push(leader);
                 leaders_rack = rack;
                 break;
@@ -203,6 +228,24 @@ mod tests {
         let brokers =
             [broker(1, "a", false), broker(2, "a", false), broker(3, "b", false), broker(4, "c", false)];
         check(&brokers, 3, 3, &[&[1, 3, 4], &[3, 4, 2], &[4, 1, 3]]);
+    }
+
+    #[test]
+    fn every_broker_of_every_rack_leads_as_often_as_the_others() {
+        for sizes in [[3, 3, 3], [2, 2, 2], [1, 2, 5], [6, 6, 6]] {
+            let racks = ["a", "b", "c"].into_iter().zip(sizes).flat_map(|(rack, size)| vec![rack; size]);
+            let brokers: Vec<_> = (0..).zip(racks).map(|(id, rack)| broker(id, rack, false)).collect();
+            for factor in 1..=3 {
+                let placed = place(&brokers, 2 * brokers.len(), factor, &mut zeros()).expect("they suffice");
+                let led = |id: NodeId| placed.iter().filter(|replicas| replicas[0] == id).count();
+                assert!(brokers.iter().all(|broker| led(broker.id) == 2), "{sizes:?}: {placed:?}");
+                let racks = |replicas: &Vec<NodeId>| {
+                    let racks = replicas.iter().map(|id| &brokers[id.0 as usize].rack);
+                    racks.collect::<std::collections::BTreeSet<_>>().len()
+                };
+                assert!(placed.iter().all(|replicas| racks(replicas) == factor as usize), "{placed:?}");
+            }
+        }
     }
 
     #[test]

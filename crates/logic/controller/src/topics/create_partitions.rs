@@ -86,8 +86,10 @@ impl Controller {
             }));
         }
         charge(added)?;
-        // The same number of replicas as the existing partitions.
-        let factor = topic.partitions.values().next().map_or(1, |partition| partition.replicas.len());
+        // The same number of replicas as the existing partitions have after their moves.
+        let staying =
+            |it: &PartitionImage| it.replicas.iter().filter(|id| !it.removing_replicas.contains(id)).count();
+        let factor = topic.partitions.values().next().map_or(1, |partition| staying(partition));
         let partitions = match &wanted.assignments {
             Some(assignments) => self
                 .assigned_additions(assignments, present, factor)
@@ -124,6 +126,7 @@ mod tests {
 
     use super::*;
     use crate::fixture::{Cluster, code_of, no_quota};
+    use crate::partitions::reassign::Reassignment;
 
     fn more(topic: &str, count: i32, assignments: Option<&[&[i32]]>) -> PartitionsToAdd {
         let replicas = |ids: &&[i32]| ids.iter().copied().map(NodeId).collect();
@@ -152,6 +155,20 @@ mod tests {
         cluster.append(&decided.records);
         assert_eq!(cluster.partition("t", 2).replicas, [NodeId(3), NodeId(1)]);
         assert_eq!(cluster.partition("t", 3).leader, Some(NodeId(2)));
+    }
+
+    #[test]
+    fn a_move_under_way_gives_new_partitions_no_further_replica() {
+        let mut cluster = Cluster::of(2);
+        cluster.create("t", 1, 1);
+        let other = NodeId(3 - cluster.partition("t", 0).replicas[0].0);
+        let moved =
+            Reassignment { topic: "t".to_owned(), partition: PartitionIndex(0), replicas: Some(vec![other]) };
+        let decided = cluster.controller.decide_reassign(&[moved], true);
+        cluster.append(&decided.records);
+        assert_eq!(cluster.partition("t", 0).replicas.len(), 2);
+        check(&cluster, more("t", 2, Some(&[&[1]])), ErrorCode::None);
+        check(&cluster, more("t", 2, Some(&[&[1, 2]])), ErrorCode::InvalidReplicaAssignment);
     }
 
     #[test]

@@ -20,6 +20,8 @@ pub struct Follower {
     log_end: Offset,
     /// Where the leader's log ended when the follower fetched last.
     leader_end: Offset,
+    /// The last one that it was sent, if consumers read from followers.
+    pub(super) high_watermark: Offset,
     last_fetch: Option<Duration>,
     last_caught_up: Option<Duration>,
     /// It was sent records after its last fetch.
@@ -95,6 +97,7 @@ impl Follower {
             log_start: UNKNOWN,
             log_end: UNKNOWN,
             leader_end: UNKNOWN,
+            high_watermark: UNKNOWN,
             last_fetch: None,
             last_caught_up: None,
             was_sent_records: false,

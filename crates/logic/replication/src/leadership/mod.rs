@@ -9,6 +9,7 @@
 //! | the controller answered AlterPartition | [`Leadership::isr_answered`] |
 //!
 //! If this replica cannot append any more, [`Leadership::order_of_succession`] returns the replicas that could lead instead.
+//! [`Leadership::nearest_follower`] chooses the replica for a consumer in a rack.
 //!
 //! What comes of the events: the high watermark to set, and the in-sync replicas that the controller is to confirm
 //! ([`Leadership::proposal`]).
@@ -22,6 +23,7 @@ mod high_watermark;
 mod isr;
 #[cfg(test)]
 mod leadership_test;
+mod nearest;
 #[cfg(test)]
 mod simulation_test;
 mod successor;

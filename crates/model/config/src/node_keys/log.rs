@@ -12,7 +12,7 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("compression.lz4.level", Int, Some("9"), Between(1, 17)),
     implemented("compression.type", Text, Some("producer"), OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"])),
     implemented("compression.zstd.level", Int, Some("3"), Between(-131_072, 22)),
-    not_yet("cordoned.log.dirs", List, Some(""), Distinct, "moving replicas between directories").with(&[PerBroker]),
+    implemented("cordoned.log.dirs", List, Some(""), Distinct).with(&[PerBroker]),
     implemented("log.cleaner.backoff.ms", Long, Some("15000"), AtLeast(0)).with(&[Dynamic]),
     implemented("log.cleaner.dedupe.buffer.size", Long, Some("134217728"), Any).with(&[Dynamic]),
     implemented("log.cleaner.delete.retention.ms", Long, Some("86400000"), AtLeast(0)),
@@ -56,5 +56,5 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("min.insync.replicas", Int, Some("1"), AtLeast(1)),
     implemented("num.partitions", Int, Some("1"), AtLeast(1)),
     implemented("num.recovery.threads.per.data.dir", Int, Some("2"), AtLeast(1)).with(&[Dynamic, Threads]),
-    not_yet("num.replica.alter.log.dirs.threads", Int, None, Any, "moving replicas between directories"),
+    no_effect("num.replica.alter.log.dirs.threads", Int, None, Any, "one thread copies the files of all moves in turn"),
 ];

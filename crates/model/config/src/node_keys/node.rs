@@ -4,6 +4,7 @@ use crate::node_key::KeyType::*;
 use crate::node_key::Mark::*;
 use crate::node_key::Valid::*;
 use crate::node_key::{NodeKey, implemented, no_effect, not_yet, only, refused};
+use crate::replication_config::RACK_AWARE_SELECTOR;
 
 const PLUG_IN: &str = "a plug-in class";
 /// Their names are resolved before the settings are read as a whole.
@@ -32,7 +33,7 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("node.id", Int, None, AtLeast(0)),
     no_effect("num.io.threads", Int, Some("8"), AtLeast(1), "the number of threads depends on the machine").with(&[Dynamic, Threads]),
     implemented("process.roles", List, None, ListOf(&["broker", "controller"])),
-    refused("replica.selector.class", Text, None, Any, PLUG_IN),
+    only("replica.selector.class", Text, None, Any, &[RACK_AWARE_SELECTOR]),
     implemented("request.timeout.ms", Int, Some("30000"), Any),
     not_yet("server.max.startup.time.ms", Long, Some("9223372036854775807"), AtLeast(0), "a time limit for the start").with(&[Internal]),
     refused("unstable.api.versions.enable", Boolean, Some("false"), Any, "unstable versions").with(&[Internal]),

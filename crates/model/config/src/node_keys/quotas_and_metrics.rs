@@ -6,13 +6,12 @@ use crate::node_key::Valid::*;
 use crate::node_key::{NodeKey, implemented, not_yet, refused};
 
 const PLUG_IN: &str = "a plug-in class";
-const QUOTAS: &str = "quotas";
 const METRICS: &str = "metrics";
 
 #[rustfmt::skip]
 pub(super) const KEYS: &[NodeKey] = &[
-    not_yet("alter.log.dirs.replication.quota.window.num", Int, Some("11"), AtLeast(1), QUOTAS),
-    not_yet("alter.log.dirs.replication.quota.window.size.seconds", Int, Some("1"), AtLeast(1), QUOTAS),
+    implemented("alter.log.dirs.replication.quota.window.num", Int, Some("11"), AtLeast(1)),
+    implemented("alter.log.dirs.replication.quota.window.size.seconds", Int, Some("1"), AtLeast(1)),
     refused("client.quota.callback.class", Class, None, Any, PLUG_IN),
     not_yet("controller.performance.always.log.threshold.ms", Long, Some("2000"), AtLeast(0), METRICS).with(&[Internal]),
     not_yet("controller.performance.sample.period.ms", Long, Some("60000"), AtLeast(100), METRICS).with(&[Internal]),

@@ -219,12 +219,17 @@ impl BrokerLifecycle {
     }
 
     fn heartbeat(&self) -> BrokerHeartbeatRequest {
+        let image = self.metadata.image();
         BrokerHeartbeatRequest {
             broker_id: self.identity.node_id.0,
             broker_epoch: self.identity.epoch.0,
-            current_metadata_offset: self.metadata.image().provenance.offset.0,
+            current_metadata_offset: image.provenance.offset.0,
             want_fence: !self.is_ready.load(Ordering::Acquire),
             offline_log_dirs: self.log_dirs.failed_ids(),
+            cordoned_log_dirs: image
+                .metadata_version()
+                .has_cordoned_log_dirs()
+                .then(|| self.log_dirs.cordoned_ids()),
             ..Default::default()
         }
     }

@@ -39,7 +39,8 @@ pub(super) fn apply_to_clients(broker: &Broker, before: &MetadataImage, image: &
 /// written; they are logged, and the previous settings remain.
 pub(super) fn apply_to_node(broker: &Broker, image: &MetadataImage) {
     let layers = broker.config().node_layers(image);
-    let config = match NodeConfig::from_properties(layers.effective(), "localhost") {
+    broker.partitions().log_dirs().set_cordoned(&layers.cordoned_log_dirs());
+    let config = match NodeConfig::from_properties(layers.checked_together(), "localhost") {
         Ok((config, _)) => config,
         Err(error) => {
             tracing::error!(code = "dynamic-settings", %error, "dynamic settings of this broker are not applied: they contradict each other");

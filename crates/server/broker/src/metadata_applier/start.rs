@@ -37,6 +37,8 @@ pub struct BeginReport {
 #[derive(Debug)]
 pub struct FoundLogs {
     claimed: Vec<FoundLog>,
+    /// Copies of those, whose moves to other directories continue.
+    futures: Vec<FoundLog>,
     stray: usize,
     offline: usize,
 }
@@ -67,7 +69,7 @@ pub async fn begin(
     found: FoundLogs,
     on_progress: impl Fn(usize, usize) + Send + Sync + 'static,
 ) -> BeginReport {
-    let FoundLogs { claimed, stray, offline } = found;
+    let FoundLogs { claimed, futures, stray, offline } = found;
     let total = claimed.len();
     let queue = Arc::new(Mutex::new(VecDeque::from(claimed)));
     let on_progress = Arc::new(on_progress);
@@ -98,7 +100,16 @@ pub async fn begin(
         }
     }
     let creating = broker.clone();
-    broker.partitions().blocking().run(move || create_missing(&creating)).await;
+    broker
+        .partitions()
+        .blocking()
+        .run(move || {
+            let dirs = creating.partitions().log_dirs();
+            let has_log = |copy: &&FoundLog| dirs.get(&copy.name.partition).is_some();
+            futures.iter().filter(has_log).for_each(|copy| dirs.resume_move(copy));
+            create_missing(&creating);
+        })
+        .await;
     let (opened, failed) = *counts.lock().unwrap_or_else(PoisonError::into_inner);
     BeginReport { opened, failed, stray, offline }
 }
@@ -115,16 +126,22 @@ fn sort_out(broker: &Broker) -> Result<FoundLogs, BeginError> {
     let (dirs, image) = (broker.partitions().log_dirs(), broker.metadata().image());
     let now_ms = broker.partitions().clock().now_ms();
     let delay_ms = broker.config().topic_default(&image).file_delete_delay_ms;
-    let (mut claimed, mut stray) = (Vec::new(), 0);
-    for found in dirs.find()? {
+    let (mut claimed, mut futures, mut stray) = (Vec::new(), Vec::new(), 0);
+    let node_id = broker.identity().node_id;
+    let is_assigned = |copy: &FoundLog, directory| {
+        let partition =
+            copy.topic_id.and_then(|id| image.topics.partition(id, copy.name.partition.partition));
+        partition.is_some_and(|partition| partition.directory(node_id) == Some(directory))
+    };
+    for found in dirs.find_assigned(is_assigned)? {
         match found.name.kind {
             DirectoryKind::Delete => dirs.resume_deletion(found, now_ms, delay_ms),
-            // An operator has to decide about a stray log. The move that created a future log has to continue.
-            DirectoryKind::Stray | DirectoryKind::Future => {}
+            // An operator has to decide about a stray log.
+            DirectoryKind::Stray => {}
+            DirectoryKind::Future if is_claimed(node_id, &image, &found) => futures.push(found),
+            DirectoryKind::Future => dirs.discard_future(&found),
             DirectoryKind::Current if dirs.is_foreign(&found) => {}
-            DirectoryKind::Current if is_claimed(broker.identity().node_id, &image, &found) => {
-                claimed.push(found)
-            }
+            DirectoryKind::Current if is_claimed(node_id, &image, &found) => claimed.push(found),
             DirectoryKind::Current => {
                 // It is tried again, at the latest when a partition of another topic needs the name.
                 if let Err(error) = dirs.set_aside(&found) {
@@ -136,7 +153,7 @@ fn sort_out(broker: &Broker) -> Result<FoundLogs, BeginError> {
         }
     }
     let offline = absent_logs::note(broker.partitions(), &claimed);
-    Ok(FoundLogs { claimed, stray, offline })
+    Ok(FoundLogs { claimed, futures, stray, offline })
 }
 
 /// Whether the partition of this log is still assigned to this broker. A topic that was created again has another id.

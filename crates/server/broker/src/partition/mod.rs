@@ -13,6 +13,7 @@ mod follower;
 mod high_watermark;
 mod leading;
 mod list_offsets;
+mod nearest;
 mod read;
 mod refusal;
 mod synced;

@@ -2,7 +2,7 @@
 
 use io::FileRegion;
 use storage::{AbortedTransaction, LogOffsets, Patience, ReadError, ReadUpTo};
-use types::{LeaderEpoch, Offset};
+use types::{LeaderEpoch, NodeId, Offset};
 
 use super::error::PartitionReadError;
 use super::{FetchingReplica, LeadershipError, Partition};
@@ -50,6 +50,8 @@ pub struct ReadRequest {
     pub from: ReadFrom,
     /// The replica that fetches; `None` for a consumer.
     pub replica: Option<FetchingReplica>,
+    /// The follower that the consumer is sent to instead (KIP-392).
+    pub nearest: Option<NodeId>,
     /// Bytes at most; the first batch may exceed it where `first_batch_always` is set.
     pub max_bytes: usize,
     /// Whether a first batch larger than `max_bytes` is returned whole (KIP-74).
@@ -78,6 +80,10 @@ pub struct PartitionRead {
     pub is_throttled: bool,
     /// Where the client's log diverges from this one, if it does (KIP-595). Then nothing is read.
     pub diverging_epoch: Option<(LeaderEpoch, Offset)>,
+    /// The follower that the consumer is to read from (KIP-392). Then nothing is read.
+    pub nearest: Option<NodeId>,
+    /// The follower that reads has not been sent this high watermark yet, and may have consumers.
+    pub is_awaited: bool,
 }
 
 /// The result of reading one partition.
@@ -106,7 +112,13 @@ impl Partition {
             is_throttled: false,
             aborted_transactions: (request.isolation == Isolation::ReadCommitted).then(Vec::new),
             diverging_epoch: None,
+            nearest: request.nearest,
+            is_awaited: false,
         };
+        if read.nearest.is_some() {
+            read.aborted_transactions = None;
+            return Ok(read);
+        }
         if let Some(fetched_epoch) = request.partition.last_fetched_epoch {
             let end = self.end_offset_for_epoch(fetched_epoch);
             let fetch_offset = request.partition.fetch_offset;

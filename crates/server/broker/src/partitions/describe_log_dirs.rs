@@ -28,14 +28,14 @@ pub struct DescribedReplica {
     pub size_bytes: u64,
     /// How far the end of the log is below the high watermark; `None` if the partition is not served here.
     pub offset_lag: Option<i64>,
+    /// It is the copy of a log in another directory. Its lag is that behind the end of this log.
+    pub is_future: bool,
 }
 
 impl Partitions {
     /// Every data directory, in the order of `log.dirs`. Asks the file system.
     pub fn describe_log_dirs(&self) -> Vec<DescribedLogDir> {
         let image = self.metadata.image();
-        let registration = image.cluster.broker(self.metadata.node_id());
-        let cordoned = registration.and_then(|it| it.cordoned_directories.as_deref()).unwrap_or_default();
         let described = self.log_dirs.describe().into_iter().map(|directory| {
             let replicas = directory.logs.into_iter().map(|(partition, log)| DescribedReplica {
                 offset_lag: self.hosts(&image, &partition).then(|| {
@@ -44,12 +44,21 @@ impl Partitions {
                 }),
                 size_bytes: log.size(),
                 partition,
+                is_future: false,
             });
+            let copies = directory.arriving.iter().map(|moving| DescribedReplica {
+                partition: moving.partition().clone(),
+                size_bytes: moving.progress().bytes,
+                offset_lag: Some(moving.offset_lag()),
+                is_future: true,
+            });
+            let mut replicas: Vec<_> = replicas.chain(copies).collect();
+            replicas.sort_by(|a, b| a.partition.cmp(&b.partition));
             DescribedLogDir {
                 path: directory.path.to_string_lossy().into_owned(),
-                is_cordoned: directory.id.is_some_and(|id| cordoned.contains(&id)),
+                is_cordoned: directory.is_cordoned && image.metadata_version().has_cordoned_log_dirs(),
                 space: directory.space,
-                replicas: replicas.collect(),
+                replicas,
             }
         });
         described.collect()

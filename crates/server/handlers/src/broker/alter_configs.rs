@@ -4,7 +4,7 @@
 //! (`crate::controller::alter_configs` documents versions, authorization and errors). The answer is sent after this broker has
 //! applied the new settings.
 
-use broker::AppliedMetadata;
+use broker::Partitions;
 use controller_channel::ControllerChannel;
 use metadata::ConfigResourceType;
 use net::Request;
@@ -14,15 +14,17 @@ use types::ErrorCode;
 
 use super::common::forwarding;
 use crate::common::altered_resources::AlteredResources;
+use crate::common::cordoned;
 use crate::controller::alter_configs::to_response;
 use crate::exchange::{self, Handled};
 
 /// Answers when the settings are replaced.
 pub(crate) async fn handle(
     controller: &ControllerChannel,
-    metadata: &AppliedMetadata,
+    partitions: &Partitions,
     request: &Request,
 ) -> Handled {
+    let metadata = partitions.metadata();
     let body: AlterConfigsRequest = exchange::decode(request)?;
     let named = body.resources.iter().map(|it| (it.resource_type, it.resource_name.clone()));
     let mut altered = AlteredResources::new(named.collect());
@@ -30,7 +32,13 @@ pub(crate) async fn handle(
     for (place, resource) in body.resources.into_iter().enumerate() {
         let without_value = resource.configs.iter().filter(|config| config.value.is_none());
         let checked = AlteredResources::check_values(without_value.map(|config| config.name.as_str()));
-        match altered.check_on_broker(place, metadata.node_id()).and_then(|kind| checked.map(|()| kind)) {
+        let settings = resource.configs.iter().map(|config| (config.name.as_str(), config.value.as_deref()));
+        let checked = |kind| match kind {
+            ConfigResourceType::Broker => checked.and(cordoned::check_on_broker(partitions, settings)),
+            _ => checked,
+        };
+        match altered.check_on_broker(place, metadata.node_id()).and_then(|kind| checked(kind).map(|()| kind))
+        {
             Ok(ConfigResourceType::BrokerLogger) => {
                 let message = "loggers are altered one by one, by IncrementalAlterConfigs".to_owned();
                 altered.set_outcome(place, Err((ErrorCode::InvalidRequest, Some(message))));

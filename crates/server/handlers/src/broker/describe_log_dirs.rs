@@ -2,13 +2,16 @@
 //!
 //! v2 flexible; v3 an error of the request; v4 (KIP-827) the space on the volume; v5 (KIP-1066) whether it is cordoned. Broker
 //! listeners. Needs DESCRIBE on the cluster. Null topics: all; unknown partitions are omitted. Errors of the request:
-//! CLUSTER_AUTHORIZATION_FAILED; of a directory: KAFKA_STORAGE_ERROR.
+//! CLUSTER_AUTHORIZATION_FAILED; of a directory: KAFKA_STORAGE_ERROR. A tagged field of Milena's own asks for rates, too
+//! (`protocol::load_tags`).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use broker::load_meter::LoadMeter;
 use broker::{DescribedLogDir, DescribedReplica, Partitions};
 use net::Request;
+use protocol::load_tags;
 use protocol::messages::describe_log_dirs_request::{DescribableLogDirTopic, DescribeLogDirsRequest};
 use protocol::messages::describe_log_dirs_response::{
     DescribeLogDirsPartition, DescribeLogDirsResponse, DescribeLogDirsResult, DescribeLogDirsTopic,
@@ -24,6 +27,7 @@ const NO_LAG: i64 = -1;
 /// Asks the file system, then answers.
 pub(crate) async fn handle(
     partitions: &Arc<Partitions>,
+    meter: &LoadMeter,
     authorizer: &Authorizer,
     request: &Request,
 ) -> Handled {
@@ -33,11 +37,16 @@ pub(crate) async fn handle(
         let denied = DescribeLogDirsResponse { error_code, ..Default::default() };
         return exchange::answer(&request.header, &denied);
     }
+    let meter = load_tags::is_asked(&body).then_some(meter);
     let asked = body.topics.map(wanted);
     let describing = partitions.clone();
     let described = partitions.blocking().run(move || describing.describe_log_dirs()).await;
-    let results = described.into_iter().map(|directory| result(directory, asked.as_ref())).collect();
-    exchange::answer(&request.header, &DescribeLogDirsResponse { results, ..Default::default() })
+    let results = described.into_iter().map(|directory| result(directory, asked.as_ref(), meter)).collect();
+    let unknown_tagged_fields = meter.map(|meter| load_tags::of_broker(meter.cpu())).unwrap_or_default();
+    exchange::answer(
+        &request.header,
+        &DescribeLogDirsResponse { results, unknown_tagged_fields, ..Default::default() },
+    )
 }
 
 fn wanted(topics: Vec<DescribableLogDirTopic>) -> BTreeSet<TopicPartition> {
@@ -48,11 +57,16 @@ fn wanted(topics: Vec<DescribableLogDirTopic>) -> BTreeSet<TopicPartition> {
     topics.into_iter().flat_map(of_topic).collect()
 }
 
-fn result(directory: DescribedLogDir, asked: Option<&BTreeSet<TopicPartition>>) -> DescribeLogDirsResult {
+fn result(
+    directory: DescribedLogDir,
+    asked: Option<&BTreeSet<TopicPartition>>,
+    meter: Option<&LoadMeter>,
+) -> DescribeLogDirsResult {
     let space = match directory.space {
         Ok(space) => space,
         Err(error) => {
-            tracing::error!(code = "directory-failed", directory = directory.path, %error, "a data directory cannot be read");
+            // Its failure was logged when it was noticed, and balancing asks often.
+            tracing::debug!(directory = directory.path, %error, "a data directory cannot be read");
             return DescribeLogDirsResult {
                 error_code: ErrorCode::KafkaStorageError.code(),
                 log_dir: directory.path,
@@ -67,8 +81,10 @@ fn result(directory: DescribedLogDir, asked: Option<&BTreeSet<TopicPartition>>) 
             partition_index: replica.partition.partition.0,
             partition_size: bytes(replica.size_bytes),
             offset_lag: replica.offset_lag.unwrap_or(NO_LAG),
-            is_future_key: false,
-            ..Default::default()
+            is_future_key: replica.is_future,
+            unknown_tagged_fields: meter
+                .map(|meter| load_tags::of_replica(meter.rates(&replica.partition)))
+                .unwrap_or_default(),
         };
         // Replicas come by topic.
         match topics.last_mut().filter(|topic| *topic.name == *replica.partition.topic) {

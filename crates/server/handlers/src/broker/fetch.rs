@@ -10,8 +10,8 @@
 //! FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, OFFSET_OUT_OF_RANGE, TOPIC_AUTHORIZATION_FAILED, KAFKA_STORAGE_ERROR. An
 //! error, or news of a diverging epoch, answers at once. The decisions are `broker::fetch`'s and `fetch_sessions`'.
 //!
-//! Since v11 a follower answers consumers, up to the high watermark that it knows. The leader does not tell consumers which replica is
-//! nearest to them: `replica.selector.class` is refused.
+//! Since v11 a follower answers consumers, up to the high watermark that it knows. With `replica.selector.class`, the leader sends
+//! a consumer to the follower in its rack, at once and without records.
 //!
 //! A replica reads up to the end of the log, and its fetch offset reports its position: see `broker::partition`. A replica that
 //! the leader does not know yet receives UNKNOWN_LEADER_EPOCH, and one whose broker has restarted since receives
@@ -32,6 +32,7 @@ use broker::{ClientQuotas, Partitions};
 use net::{Answer, Request};
 use protocol::messages::fetch_request::FetchRequest;
 use tokio::time::Instant;
+use types::NodeId;
 
 use self::admission::{Refusal, admit, is_refused_unread};
 use crate::authorizer::Authorizer;
@@ -52,13 +53,15 @@ pub(crate) fn handle(
     request: &Request,
 ) -> Handled {
     let started_at = quotas.is_limited().then(Instant::now);
-    let body: FetchRequest = exchange::decode(request)?;
+    let mut body: FetchRequest = exchange::decode(request)?;
     let version = request.header.api_version;
     let replica = bounds::replica(&body, version);
     if replica.is_some() {
         request.connection.set_follower();
     }
     let mut bounds = bounds::bounds(fetch.max_bytes(), &body, version, replica);
+    let rack = Some(std::mem::take(&mut body.rack_id)).filter(|rack| !rack.is_empty());
+    let rack = rack.filter(|_| replica.is_none() && fetch.has_selector());
     let context = session::begin(partitions.metadata(), fetch, body, version, replica.is_some());
     let quota = ConsumerQuota::of(quotas, request).filter(|_| replica.is_none());
     if let Some(bytes_max) = quota.as_ref().and_then(ConsumerQuota::bytes_max) {
@@ -66,7 +69,7 @@ pub(crate) fn handle(
         bounds.min_bytes = bounds.min_bytes.min(bytes_max);
     }
     let mut call = Call {
-        is_follower: replica.is_some(),
+        follower: replica.map(|replica| replica.id),
         context,
         quota,
         occupied: Duration::ZERO,
@@ -80,6 +83,12 @@ pub(crate) fn handle(
                 call.refusals.push(None);
             }
             Err(refusal) => call.refusals.push(Some(refusal)),
+        }
+    }
+    if let Some(rack) = rack {
+        let (image, place) = (partitions.metadata().image(), (rack.as_str(), &*request.connection.listener));
+        for entry in &mut call.entries {
+            entry.nearest = entry.partition.nearest_follower(&image, place, entry.request.fetch_offset);
         }
     }
     if call.refusals.len() - call.entries.len() > UNREAD_MAX {
@@ -120,8 +129,8 @@ pub(crate) fn handle(
 
 /// One fetch on its way to an answer.
 struct Call {
-    /// Replicas know the leader's endpoint from the metadata, and receive only its id.
-    is_follower: bool,
+    /// `None` for a consumer. Replicas know the leader's endpoint from the metadata, and receive only its id.
+    follower: Option<NodeId>,
     context: FetchContext,
     /// That of a consumer, if there are quotas.
     quota: Option<ConsumerQuota>,

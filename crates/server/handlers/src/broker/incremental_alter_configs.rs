@@ -5,7 +5,7 @@
 //! does the rest (`crate::controller::incremental_alter_configs` documents versions, authorization and errors). The answer is
 //! sent after this broker has applied the new settings.
 
-use broker::{AppliedMetadata, DynamicConfig};
+use broker::{DynamicConfig, Partitions};
 use controller_channel::ControllerChannel;
 use metadata::ConfigResourceType;
 use net::Request;
@@ -16,7 +16,8 @@ use types::ErrorCode;
 use super::common::forwarding;
 use crate::authorizer::{Authorizer, CLUSTER_DENIED, Operation, Resource};
 use crate::common::altered_resources::AlteredResources;
-use crate::controller::incremental_alter_configs::{alter_loggers, to_response};
+use crate::common::cordoned;
+use crate::controller::incremental_alter_configs::{alter_loggers, changes, to_response};
 use crate::exchange::{self, Handled};
 
 /// The operation that removes a setting, which needs no value.
@@ -25,7 +26,7 @@ const DELETE: i8 = 1;
 /// Answers when the settings are changed.
 pub(crate) async fn handle(
     controller: &ControllerChannel,
-    metadata: &AppliedMetadata,
+    partitions: &Partitions,
     config: &DynamicConfig,
     authorizer: &Authorizer,
     request: &Request,
@@ -39,7 +40,13 @@ pub(crate) async fn handle(
         let without_value =
             resource.configs.iter().filter(|it| it.value.is_none() && it.config_operation != DELETE);
         let checked = AlteredResources::check_values(without_value.map(|it| it.name.as_str()));
-        match altered.check_on_broker(place, config.node_id()).and_then(|kind| checked.map(|()| kind)) {
+        let checked = |kind| match kind {
+            ConfigResourceType::Broker => checked.and_then(|()| {
+                cordoned::check_on_broker(partitions, cordoned::added(&changes(resource.configs.clone())?))
+            }),
+            _ => checked,
+        };
+        match altered.check_on_broker(place, config.node_id()).and_then(|kind| checked(kind).map(|()| kind)) {
             Ok(ConfigResourceType::BrokerLogger) => {
                 let may_alter =
                     authorizer.allows(&request.connection, Operation::AlterConfigs, Resource::Cluster);
@@ -62,9 +69,13 @@ pub(crate) async fn handle(
     }
     if !places.is_empty() {
         let rest = IncrementalAlterConfigsRequest { resources, validate_only, ..Default::default() };
-        let answer =
-            forwarding::ask::<_, IncrementalAlterConfigsResponse>(controller, metadata, request, &rest)
-                .await?;
+        let answer = forwarding::ask::<_, IncrementalAlterConfigsResponse>(
+            controller,
+            partitions.metadata(),
+            request,
+            &rest,
+        )
+        .await?;
         let responses = answer.map(|answer| {
             let responses = answer.responses.into_iter();
             responses.map(|it| (it.resource_type, it.resource_name, it.error_code, it.error_message))

@@ -3,6 +3,7 @@
 pub(crate) mod add_offsets_to_txn;
 pub(crate) mod add_partitions_to_txn;
 pub(crate) mod alter_configs;
+pub(crate) mod alter_replica_log_dirs;
 pub(crate) mod common;
 pub(crate) mod consumer_group_describe;
 pub(crate) mod consumer_group_heartbeat;
@@ -164,11 +165,11 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
             };
             crate::describe_configs::handle(&settings, authorizer, request)
         }
-        api::ALTER_CONFIGS => Box::pin(alter_configs::handle(controller, metadata, request)).await,
+        api::ALTER_CONFIGS => Box::pin(alter_configs::handle(controller, partitions, request)).await,
         api::DELETE_GROUPS => delete_groups::handle(groups, authorizer, request),
         api::OFFSET_DELETE => offset_delete::handle(metadata, groups, authorizer, request),
         api::INCREMENTAL_ALTER_CONFIGS => {
-            Box::pin(incremental_alter_configs::handle(controller, metadata, config, authorizer, request))
+            Box::pin(incremental_alter_configs::handle(controller, partitions, config, authorizer, request))
                 .await
         }
         api::DESCRIBE_CLIENT_QUOTAS => describe_client_quotas::handle(&metadata.image(), authorizer, request),
@@ -176,7 +177,12 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
             crate::describe_user_scram_credentials::handle(&metadata.image(), authorizer, request)
         }
         api::LIST_CONFIG_RESOURCES => list_config_resources::handle(&metadata.image(), authorizer, request),
-        api::DESCRIBE_LOG_DIRS => Box::pin(describe_log_dirs::handle(partitions, authorizer, request)).await,
+        api::ALTER_REPLICA_LOG_DIRS => {
+            Box::pin(alter_replica_log_dirs::handle(broker.directory_moves(), authorizer, request)).await
+        }
+        api::DESCRIBE_LOG_DIRS => {
+            Box::pin(describe_log_dirs::handle(partitions, broker.load_meter(), authorizer, request)).await
+        }
         api::DESCRIBE_PRODUCERS => describe_producers::handle(partitions, authorizer, request),
         api::DESCRIBE_TRANSACTIONS => describe_transactions::handle(transactions, authorizer, request),
         api::LIST_TRANSACTIONS => list_transactions::handle(transactions, authorizer, request),

@@ -3,6 +3,7 @@
 pub(crate) mod altered_resources;
 pub(crate) mod cluster_view;
 pub(crate) mod controlled;
+pub(crate) mod cordoned;
 pub(crate) mod delayed;
 pub(crate) mod described_settings;
 pub(crate) mod internal_topics;

@@ -13,7 +13,7 @@ use types::ErrorCode;
 
 use crate::authorizer::Authorizer;
 use crate::common::altered_resources::AlteredResources;
-use crate::common::controlled;
+use crate::common::{controlled, cordoned};
 use crate::exchange::{self, Handled};
 
 /// Answers when the settings are replaced.
@@ -27,7 +27,10 @@ pub(crate) async fn handle(
     let mut altered = AlteredResources::new(named.collect());
     let (mut places, mut asked) = (Vec::new(), Vec::new());
     for (place, given) in body.resources.into_iter().enumerate() {
-        match altered.check(place, authorizer, request) {
+        let settings = given.configs.iter().map(|config| (config.name.as_str(), config.value.as_deref()));
+        let checked =
+            |known| cordoned::check_on_controller(controller, (request, &known), settings).map(|()| known);
+        match altered.check(place, authorizer, request).and_then(checked) {
             Ok(resource) => {
                 let settings = given.configs.into_iter().map(|config| (config.name, config.value)).collect();
                 places.push(place);

@@ -97,6 +97,7 @@ fn unpack(
         Some(SocketAddr::new(address, 0)),
     );
     connection.decoded_bytes_max = outside.decoded_bytes_max;
+    connection.set_forwarded();
     connection.set_principal(principal);
     Ok(Request {
         header,

@@ -20,7 +20,7 @@ use types::ErrorCode;
 
 use crate::authorizer::Authorizer;
 use crate::common::altered_resources::{AlteredResources, ResourceError};
-use crate::common::controlled;
+use crate::common::{controlled, cordoned};
 use crate::exchange::{self, Handled};
 
 /// Answers when the settings are changed.
@@ -42,8 +42,11 @@ pub(crate) async fn handle(
             continue;
         }
         let accepted = altered.check(place, authorizer, request);
-        let accepted = accepted
-            .and_then(|known| Ok(ResourceChanges { resource: known, changes: changes(resource.configs)? }));
+        let accepted = accepted.and_then(|known| {
+            let changes = changes(resource.configs)?;
+            cordoned::check_on_controller(controller, (request, &known), cordoned::added(&changes))?;
+            Ok(ResourceChanges { resource: known, changes })
+        });
         match accepted {
             Ok(changes) => asked.push((place, changes)),
             Err(refusal) => altered.set_outcome(place, Err(refusal)),

@@ -62,8 +62,7 @@ pub(super) fn write(threads: &ServingThreads, page: &mut Page) {
     let idle = threads.idle();
     page.add(&process::NETWORK_IDLE, &[], idle);
     page.add(&process::HANDLER_IDLE, &[], idle);
-    let cpu = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
-    page.add(&process::CPU_SECONDS, &[], cpu.tv_sec as f64 + cpu.tv_nsec as f64 / 1e9);
+    page.add(&process::CPU_SECONDS, &[], io::Clock::System.cpu_time().unwrap_or_default().as_secs_f64());
     page.add(&process::START_TIME, &[], threads.started_at_ms as f64 / 1e3);
     if let Some(limit) = rustix::process::getrlimit(rustix::process::Resource::Nofile).current {
         page.add(&process::DESCRIPTORS_MAX, &[], limit);

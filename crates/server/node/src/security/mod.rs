@@ -73,11 +73,14 @@ impl Security {
         let controllers = config.controller_listener_names.first();
         let controllers =
             controllers.map(|listener| (listener.as_str(), "sasl.mechanism.controller.protocol"));
-        let brokers = (&*config.inter_broker_listener_name, "sasl.mechanism.inter.broker.protocol");
         Ok(Self {
             tls,
             sasl: sasl::listeners(config, environment, &scram_users)?,
-            brokers: PeerLink::new(config, environment, Some(brokers).filter(|_| config.roles.broker))?,
+            brokers: PeerLink::new(
+                config,
+                environment,
+                Some(of_brokers(config)).filter(|_| config.roles.broker),
+            )?,
             controllers: PeerLink::new(config, environment, controllers)?,
             blocking: environment.blocking,
             access: access(config)?,
@@ -91,6 +94,26 @@ impl Security {
     pub(crate) fn of(config: &NodeConfig) -> Self {
         let environment = Environment::real().expect("the system gives randomness");
         Self::new(config, &environment).expect("the settings are valid")
+    }
+
+    /// How brokers are reached. A node that is only a controller starts without the settings for it, and reads them now.
+    ///
+    /// # Errors
+    /// For the first setting that cannot be used.
+    pub(crate) fn link_to_brokers(
+        &self,
+        config: &NodeConfig,
+        environment: &Environment,
+    ) -> Result<PeerLink, SecurityError> {
+        let listener = &config.inter_broker_listener_name;
+        if config.roles.broker {
+            Ok(self.brokers.clone())
+        } else if config.listener_protocols.contains_key(&listener.to_ascii_uppercase()) {
+            PeerLink::new(config, environment, Some(of_brokers(config)))
+        } else {
+            let (key, reason) = ("listener.security.protocol.map".to_owned(), format!("it lacks {listener}"));
+            Err(SecurityError { key, reason })
+        }
     }
 
     /// Who may do what.
@@ -130,6 +153,11 @@ impl Security {
             }
         }
     }
+}
+
+/// The listener of brokers for other nodes, and the key with its mechanism of SASL.
+fn of_brokers(config: &NodeConfig) -> (&str, &'static str) {
+    (&config.inter_broker_listener_name, "sasl.mechanism.inter.broker.protocol")
 }
 
 /// A controller has a listener even if `listeners` names none for it: it needs the protection of its protocol like the others.

@@ -106,6 +106,8 @@ struct State {
     names: BTreeMap<PathBuf, Node>,
     /// Names as after a power failure: updated by `sync_directory`.
     durable_names: BTreeMap<PathBuf, Node>,
+    /// By the new name of a directory, until this is durable: what is durable below it, by the rest of its path.
+    renamed: BTreeMap<PathBuf, Vec<(PathBuf, Node)>>,
     /// Bytes that may still be written before the disk is full; `None`: no limit.
     bytes_left: Option<u64>,
     /// Files and directories that may still be opened before there is no descriptor left; `None`: no limit.
@@ -138,6 +140,7 @@ impl Default for State {
         Self {
             names: BTreeMap::new(),
             durable_names: BTreeMap::new(),
+            renamed: BTreeMap::new(),
             bytes_left: None,
             opens_left: None,
             reads_left: None,
@@ -175,6 +178,7 @@ impl SimulatedDisk {
     pub fn crash(&self, entropy: &Entropy) {
         let mut state = lock(&self.state);
         state.names = state.durable_names.clone();
+        state.renamed.clear();
         for node in state.names.values() {
             let Node::File(content) = node else { continue };
             let mut content = lock(content);
@@ -321,6 +325,14 @@ impl SimulatedDisk {
         state.reach(from)?;
         let node = state.names.remove(from).ok_or(io::ErrorKind::NotFound)?;
         if let Node::Directory = node {
+            let below = |(path, node): (&PathBuf, &Node)| {
+                Some((path.strip_prefix(from).ok()?.to_owned(), node.clone()))
+            };
+            let durable = state
+                .renamed
+                .remove(from)
+                .unwrap_or_else(|| state.durable_names.iter().filter_map(below).collect());
+            state.renamed.insert(to.to_owned(), durable);
             let below: Vec<PathBuf> =
                 state.names.keys().filter(|path| path.starts_with(from)).cloned().collect();
             for path in below {
@@ -352,6 +364,7 @@ impl SimulatedDisk {
         spend(&mut state.name_changes_left)?;
         state.reach(path)?;
         state.names.retain(|name, _| !name.starts_with(path));
+        state.renamed.remove(path);
         Ok(())
     }
 
@@ -409,6 +422,14 @@ impl SimulatedDisk {
         spend(&mut state.syncs_left)?;
         // A directory that was itself never synced into its parent would vanish with all below it: Linux file systems
         // make a new directory durable with its parent, so callers sync the parent too.
+        let named: Vec<_> = state
+            .renamed
+            .extract_if(.., |name, _| name.parent() == Some(path) || path.starts_with(name))
+            .collect();
+        for (name, below) in named {
+            state.durable_names.retain(|durable, _| !durable.starts_with(&name));
+            state.durable_names.extend(below.into_iter().map(|(rest, node)| (name.join(rest), node)));
+        }
         let gone: Vec<PathBuf> =
             state.durable_names.keys().filter(|name| name.parent() == Some(path)).cloned().collect();
         for name in gone {

@@ -26,7 +26,7 @@ pub struct LeaderEpochCheckpoint {
 impl LeaderEpochCheckpoint {
     /// The checkpoint in the partition directory `directory`.
     pub fn new(disk: Disk, directory: &Path) -> Self {
-        Self { disk, path: directory.join("leader-epoch-checkpoint") }
+        Self { disk, path: directory.join(super::LEADER_EPOCH_CHECKPOINT) }
     }
 
     /// The entries in the file's order; empty if it does not exist.

@@ -17,3 +17,8 @@ pub use meta_properties::{MetaProperties, MetaPropertiesError};
 pub use offsets::{OffsetCheckpoint, OffsetCheckpointKind};
 pub use partition_metadata::PartitionMetadataFile;
 pub use text::CheckpointError;
+
+/// The name of [`LeaderEpochCheckpoint`]'s file.
+pub(crate) const LEADER_EPOCH_CHECKPOINT: &str = "leader-epoch-checkpoint";
+/// The name of [`PartitionMetadataFile`].
+pub(crate) const PARTITION_METADATA: &str = "partition.metadata";

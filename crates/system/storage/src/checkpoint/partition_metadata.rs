@@ -19,7 +19,7 @@ pub struct PartitionMetadataFile {
 impl PartitionMetadataFile {
     /// The file in the partition directory `directory`.
     pub fn new(disk: Disk, directory: &Path) -> Self {
-        Self { disk, path: directory.join("partition.metadata") }
+        Self { disk, path: directory.join(super::PARTITION_METADATA) }
     }
 
     /// The topic id in the file; `None` if there is no file.

@@ -105,7 +105,7 @@ impl Log {
         settings: CleanerSettings,
         now_ms: i64,
     ) -> Option<Cleaning> {
-        if !self.cleaner.is_free() || self.cleaner.is_busy.swap(true, Ordering::AcqRel) {
+        if !self.cleaner.is_free() || !self.cleaner.try_hold() {
             return None;
         }
         let state = self.lock();
@@ -147,7 +147,7 @@ impl Drop for Cleaning {
         if std::thread::panicking() {
             self.log.cleaner.is_unfit.store(true, Ordering::Release);
         }
-        self.log.cleaner.is_busy.store(false, Ordering::Release);
+        self.log.cleaner.release();
     }
 }
 

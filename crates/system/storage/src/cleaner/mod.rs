@@ -36,7 +36,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// The state of a log's cleaning, for the choice of the next log.
 #[derive(Debug, Default)]
 pub(crate) struct CleanerMarks {
-    /// A cleaning is in progress.
+    /// A cleaning is in progress, or a move to another directory.
     is_busy: AtomicBool,
     /// A cleaning has failed permanently.
     is_unfit: AtomicBool,
@@ -58,6 +58,16 @@ impl CleanerMarks {
     /// Whether the last attempt failed. Resets this state.
     pub(crate) fn take_given_up(&self) -> bool {
         self.has_given_up.swap(false, Ordering::AcqRel)
+    }
+
+    /// Keeps cleanings from beginning until [`Self::release`]; false if one is in progress.
+    pub(crate) fn try_hold(&self) -> bool {
+        !self.is_busy.swap(true, Ordering::AcqRel)
+    }
+
+    /// Lets the next cleaning begin.
+    pub(crate) fn release(&self) {
+        self.is_busy.store(false, Ordering::Release);
     }
 
     /// Whether a cleaning may begin.

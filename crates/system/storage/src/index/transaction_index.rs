@@ -165,6 +165,11 @@ impl TransactionIndex {
         Ok(())
     }
 
+    /// Notes that the entries need no sync.
+    pub(crate) fn note_durable(&self) {
+        self.lock().unsynced = None;
+    }
+
     /// The file, if it exists.
     pub(crate) fn file(&self) -> &SegmentFile {
         &self.file

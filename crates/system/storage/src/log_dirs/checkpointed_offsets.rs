@@ -50,6 +50,20 @@ impl CheckpointedOffsets {
         }
     }
 
+    /// Sets the offsets of a log that is about to arrive from another data directory.
+    pub(super) fn set(&mut self, partition: &TopicPartition, offsets: Vec<(OffsetCheckpointKind, Offset)>) {
+        self.remove(partition);
+        for (kind, offset) in offsets {
+            let of_kind = match kind {
+                OffsetCheckpointKind::RecoveryPoint => &mut self.recovery_points,
+                OffsetCheckpointKind::LogStart => &mut self.log_starts,
+                OffsetCheckpointKind::Replication => &mut self.high_watermarks,
+                OffsetCheckpointKind::Cleaner => &mut self.first_dirty,
+            };
+            of_kind.insert(partition.clone(), offset);
+        }
+    }
+
     /// Removes a partition, because its log is open and has the current offsets, or was deleted.
     pub(super) fn remove(&mut self, partition: &TopicPartition) {
         let Self { recovery_points, log_starts, high_watermarks, first_dirty } = self;

@@ -8,7 +8,7 @@ use config::TopicConfig;
 use types::{TopicPartition, Uuid};
 
 use super::open::check_local;
-use super::{DirectoryName, FoundLog, LogDirs, OpenLogError, OpenLogs};
+use super::{DirectoryName, FoundLog, LogDirs, OpenLogError};
 use crate::checkpoint::{CheckpointError, PartitionMetadataFile};
 use crate::{Log, OpenOptions};
 
@@ -41,7 +41,7 @@ impl HalfMade<Replacement> {
 }
 
 impl LogDirs {
-    /// Creates an empty log in the data directory with the fewest logs, and writes the topic's id. If this fails, for
+    /// Creates an empty log in the data directory that `choice` gives it, and writes the topic's id. If this fails, for
     /// example on a full disk, no files are left, and it may be repeated. May be called from several threads at once, for different
     /// partitions.
     ///
@@ -190,32 +190,6 @@ impl LogDirs {
         self.checkpoint_all()?;
         self.lock().stale_names.retain(|name| !stale.contains(name));
         Ok(())
-    }
-
-    /// Chooses the data directory with the fewest logs for a new one, which counts from now on.
-    fn reserve_directory(&self, partition: &TopicPartition) -> Option<usize> {
-        let mut open = self.lock();
-        let is_fit = |directory: &usize| {
-            self.directories[*directory].takes_new_logs() && !open.offline.contains_key(directory)
-        };
-        let fit: Vec<usize> = (0..self.directories.len()).filter(is_fit).collect();
-        let name = DirectoryName::current(partition.clone()).to_string();
-        let is_taken = |directory: usize| self.disk.exists(&self.directories[directory].path().join(&name));
-        let chosen = match fit.as_slice() {
-            // Thousands of logs need not be counted for each new one.
-            [only] => *only,
-            _ => fit.into_iter().min_by_key(|directory| (is_taken(*directory), open.count_in(*directory)))?,
-        };
-        open.being_made.insert(partition.clone(), chosen);
-        Some(chosen)
-    }
-}
-
-impl OpenLogs {
-    /// The number of logs in a data directory, with those that are being created.
-    fn count_in(&self, directory: usize) -> usize {
-        let current = self.current.values().map(|log| log.directory);
-        current.chain(self.being_made.values().copied()).filter(|it| *it == directory).count()
     }
 }
 

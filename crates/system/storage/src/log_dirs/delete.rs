@@ -38,6 +38,14 @@ impl LogDirs {
     /// If the directory cannot be renamed: this is repeated before another log of the partition is created, and with
     /// each [`LogDirs::remove_deleted`].
     pub fn delete(&self, partition: &TopicPartition, now_ms: i64) -> Result<bool, DataDirectoryError> {
+        let _staying = self.while_nothing_switches();
+        let deleted = self.delete_current(partition, now_ms);
+        // Afterwards: without a log, no other move begins.
+        self.cancel_move(partition);
+        deleted
+    }
+
+    fn delete_current(&self, partition: &TopicPartition, now_ms: i64) -> Result<bool, DataDirectoryError> {
         let mut open = self.lock();
         let Some(OpenLog { log, directory }) = open.current.remove(partition) else { return Ok(false) };
         let unmarked = UnmarkedLog {

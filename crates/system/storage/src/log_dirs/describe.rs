@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use ::io::disk::VolumeSpace;
-use types::{TopicPartition, Uuid};
+use types::TopicPartition;
 
-use super::LogDirs;
+use super::{LogDirs, Move};
 use crate::Log;
 
 /// One data directory.
@@ -15,12 +15,14 @@ use crate::Log;
 pub struct DescribedDirectory {
     /// Its absolute path.
     pub path: PathBuf,
-    /// Its `directory.id`, if it is formatted.
-    pub id: Option<Uuid>,
     /// The space on its volume, or why the directory cannot be used.
     pub space: std::io::Result<VolumeSpace>,
     /// Its open logs, by partition.
     pub logs: Vec<(TopicPartition, Arc<Log>)>,
+    /// The logs that are being moved to it.
+    pub arriving: Vec<Arc<Move>>,
+    /// It gets no new logs (KIP-1066).
+    pub is_cordoned: bool,
 }
 
 impl LogDirs {
@@ -48,20 +50,24 @@ impl LogDirs {
             let logs = open.current.iter().filter(|(_, log)| log.directory == index);
             let logs = logs.map(|(partition, open)| (partition.clone(), open.log.clone())).collect();
             let offline = open.offline.get(&index).cloned();
+            let arriving = open.moves.values().filter(|moving| moving.directory == index).cloned().collect();
+            let is_cordoned = open.cordoned.contains(&index);
             drop(open);
             DescribedDirectory {
                 path: std::path::absolute(directory.path()).unwrap_or_else(|_| directory.path().to_owned()),
-                id: directory.id(),
                 space: offline
                     .map_or_else(|| self.disk.space(directory.path()), |why| Err(io::Error::other(why))),
                 logs,
+                arriving,
+                is_cordoned,
             }
         };
         let unusable = self.unusable.iter().map(|directory| DescribedDirectory {
             path: std::path::absolute(&directory.path).unwrap_or_else(|_| directory.path.clone()),
-            id: None,
             space: Err(io::Error::other(directory.reason.clone())),
             logs: Vec::new(),
+            arriving: Vec::new(),
+            is_cordoned: false,
         });
         self.directories.iter().enumerate().map(describe).chain(unusable).collect()
     }

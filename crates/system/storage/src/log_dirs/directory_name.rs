@@ -43,6 +43,16 @@ impl DirectoryName {
         Self { partition, kind, unique }
     }
 
+    /// The name of a log's directory after the copy with this name has taken its place.
+    pub(super) fn retired(&self) -> Self {
+        Self { kind: DirectoryKind::Delete, ..self.clone() }
+    }
+
+    /// Whether it is written with only a part of the topic's name.
+    pub(super) fn is_cut(&self) -> bool {
+        Self::parse(&self.to_string()).as_ref() != Some(self)
+    }
+
     /// Parses a name; `None` for a directory that is not a partition's.
     pub fn parse(name: &str) -> Option<Self> {
         let marks = [

@@ -40,6 +40,18 @@ impl LogDirs {
     /// # Errors
     /// If this happens to the last one.
     pub fn find(&self) -> Result<Vec<FoundLog>, DataDirectoryError> {
+        self.find_assigned(|_, _| false)
+    }
+
+    /// As [`LogDirs::find`]. `is_assigned` returns whether the metadata has the replica of a log in the directory with this id: if
+    /// there is no other log, a copy there takes its place, as in Kafka.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn find_assigned(
+        &self,
+        is_assigned: impl Fn(&FoundLog, Uuid) -> bool,
+    ) -> Result<Vec<FoundLog>, DataDirectoryError> {
         let mut found = Vec::new();
         for directory in (0..self.directories.len()).filter(|directory| self.is_online(*directory)) {
             let listed = match self.list(directory) {
@@ -61,6 +73,8 @@ impl LogDirs {
                 found.push(FoundLog { name, path, topic_id, directory });
             }
         }
+        self.complete_moves(&mut found, is_assigned);
+        found.retain(|found| self.is_online(found.directory));
         self.forget_all_but(&found);
         Ok(found)
     }

@@ -79,6 +79,7 @@ impl LogDirs {
     /// # Errors
     /// The first checkpoint that cannot be written; the others are written anyway.
     pub fn checkpoint_deletions(&self, partitions: &[TopicPartition]) -> Result<(), CheckpointError> {
+        let _staying = self.while_nothing_switches();
         let directories: BTreeSet<usize> =
             partitions.iter().filter_map(|partition| self.directory_of(partition)).collect();
         let write = |directory| self.write_checkpoint(directory, OffsetCheckpointKind::LogStart);
@@ -188,6 +189,13 @@ fn sum_of(
         }
     }
     result.map(|()| sum)
+}
+
+/// The entries of a log in the checkpoints.
+pub(super) fn offsets_of(log: &Log) -> Vec<(OffsetCheckpointKind, Offset)> {
+    use OffsetCheckpointKind::{Cleaner, LogStart, RecoveryPoint, Replication};
+    let kinds = [RecoveryPoint, LogStart, Replication, Cleaner];
+    kinds.into_iter().filter_map(|kind| Some((kind, offset_of(log, kind)?))).collect()
 }
 
 /// The offset of a log for a checkpoint of this kind, if it needs an entry.

@@ -5,6 +5,7 @@
 //! There are no timers here: the owner calls the functions of `maintenance` when they are due.
 
 mod checkpointed_offsets;
+mod choice;
 mod cleaning;
 mod close;
 mod create;
@@ -15,6 +16,7 @@ mod directory_name;
 mod find;
 mod findings;
 mod maintenance;
+mod moves;
 mod offline;
 mod open;
 mod remote_start;
@@ -24,11 +26,13 @@ mod truncate;
 
 #[cfg(test)]
 mod log_dirs_test;
+#[cfg(test)]
+mod moves_test;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 use ::io::{Disk, Entropy};
 use types::{BrokerEpoch, TopicPartition, Uuid};
@@ -46,6 +50,7 @@ pub use describe::DescribedDirectory;
 pub use directory_name::{DirectoryKind, DirectoryName};
 pub use find::FoundLog;
 pub use findings::LogFinding;
+pub use moves::{Move, MoveError};
 pub use offline::{Losses, LostDirectory, OfflineDirectory};
 pub use open::OpenLogError;
 pub use remote_start::has_remote_start;
@@ -71,6 +76,10 @@ pub struct LogDirs {
     open: Mutex<OpenLogs>,
     /// Held while a checkpoint is collected and written, so that none overwrites a newer one. Taken before `open`.
     checkpointing: Mutex<()>,
+    /// Held while a move begins.
+    moving: Mutex<()>,
+    /// Held alone while a log changes its data directory, and shared by those who rely on the directory of one.
+    switching: RwLock<()>,
 }
 
 #[derive(Debug, Default)]
@@ -88,6 +97,12 @@ struct OpenLogs {
     half_made: BTreeSet<PathBuf>,
     /// Partitions whose logs are being created, and the data directory that each one gets.
     being_made: BTreeMap<TopicPartition, usize>,
+    /// Logs that are being copied to another data directory.
+    moves: BTreeMap<TopicPartition, Arc<Move>>,
+    /// The data directories that were asked for, of partitions without a log.
+    preferred: BTreeMap<TopicPartition, usize>,
+    /// Data directories that get no new logs.
+    cordoned: BTreeSet<usize>,
     /// Data directories that have failed since the start, and why.
     offline: BTreeMap<usize, String>,
     /// Checkpoints that a directory has refused one time after the other.
@@ -109,6 +124,11 @@ struct OpenLog {
 struct DeletedLog {
     path: PathBuf,
     remove_at_ms: i64,
+}
+
+/// Whether `name` is `path`, as it is written or from the root.
+fn is_named(path: &Path, name: &Path) -> bool {
+    path == name || std::path::absolute(path).is_ok_and(|path| path == name)
 }
 
 impl LogDirs {
@@ -151,6 +171,8 @@ impl LogDirs {
             clean_shutdown_epochs,
             open: Mutex::new(OpenLogs { unopened, offline, ..OpenLogs::default() }),
             checkpointing: Mutex::default(),
+            moving: Mutex::default(),
+            switching: RwLock::default(),
         })
     }
 

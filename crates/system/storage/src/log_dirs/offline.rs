@@ -103,6 +103,7 @@ impl LogDirs {
         let changed = (0..self.directories.len()).filter(|index| self.directories[*index].has_changed());
         for (partition, log) in changed.flat_map(|index| self.in_directory(index)) {
             if !log.is_on_disk() && self.take_out(&partition, &log) {
+                self.cancel_move(&partition);
                 losses.logs.push(partition);
             }
         }
@@ -137,6 +138,7 @@ impl LogDirs {
 
     /// Takes a directory offline.
     pub(super) fn lose(&self, index: usize, reason: String) -> LostDirectory {
+        let _staying = self.while_nothing_switches();
         let mut open = self.lock();
         let directory = self.offline_directory(index, &reason);
         let is_here = |path: &Path| path.starts_with(self.directories[index].path());
@@ -145,7 +147,17 @@ impl LogDirs {
         open.unmarked.retain(|unmarked| !is_here(&unmarked.path));
         open.half_made.retain(|path| !is_here(path));
         let lost = open.current.extract_if(.., |_, log| log.directory == index);
-        LostDirectory { directory, partitions: lost.map(|(partition, _)| partition).collect() }
+        let partitions: Vec<_> = lost.map(|(partition, _)| partition).collect();
+        open.moves.retain(|partition, moving| {
+            let has_lost_target = moving.directory == index;
+            if has_lost_target {
+                tracing::error!(code = "move-failed", %partition, "a log stays where it is: the directory that it was moved to has failed");
+            }
+            !has_lost_target
+        });
+        drop(open);
+        partitions.iter().for_each(|partition| self.cancel_move(partition));
+        LostDirectory { directory, partitions }
     }
 
     /// Removes an open log whose files no longer exist; false if it was closed or replaced in the meantime.

@@ -50,6 +50,7 @@ impl LogDirs {
         partition: &TopicPartition,
         change: impl FnOnce(&Arc<Log>) -> Result<bool, LogError>,
     ) -> Result<bool, LogError> {
+        let _staying = self.while_nothing_switches();
         let open = self.lock().current.get(partition).cloned();
         let Some(OpenLog { log, directory }) = open else { return Ok(false) };
         let has_changed = change(&log)?;

@@ -31,6 +31,8 @@ pub(crate) struct Segment {
     directory: LogDirectory,
     file: Arc<SegmentFile>,
     size: AtomicU64,
+    /// How often it was truncated: a copy that began before has other bytes.
+    truncations: AtomicU64,
     pub(crate) offset_index: OffsetIndex,
     pub(crate) time_index: TimeIndex,
     pub(crate) transaction_index: TransactionIndex,
@@ -151,6 +153,7 @@ impl Segment {
             directory: directory.clone(),
             file: SegmentFile::new(directory.clone(), base_offset, FileKind::Log),
             size: AtomicU64::new(0),
+            truncations: AtomicU64::new(0),
             offset_index: OffsetIndex::new(directory.clone(), base_offset),
             time_index: TimeIndex::new(directory.clone(), base_offset),
             transaction_index: TransactionIndex::new(directory.clone(), base_offset, has_transaction_index),
@@ -168,6 +171,11 @@ impl Segment {
     /// Bytes of whole batches in the file.
     pub(crate) fn size(&self) -> u64 {
         self.size.load(Ordering::Acquire)
+    }
+
+    /// How often it was truncated. Changes only with the append mutex held.
+    pub(crate) fn truncations(&self) -> u64 {
+        self.truncations.load(Ordering::Relaxed)
     }
 
     fn set_size(&self, size: u64) {
@@ -195,6 +203,13 @@ impl Segment {
     /// Closes files that are not in use; they are opened again on demand.
     pub(crate) fn close_files(&self) {
         self.files().into_iter().for_each(SegmentFile::close);
+    }
+
+    /// Closes all files, after durable copies have taken their places.
+    pub(crate) fn let_go_of_files(&self) {
+        self.progress().unsynced = None;
+        self.transaction_index.note_durable();
+        self.files().into_iter().for_each(SegmentFile::let_go);
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {

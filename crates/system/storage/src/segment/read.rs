@@ -68,6 +68,7 @@ impl Segment {
 
     /// Removes the batch with `offset` and all later ones. Returns the number of removed bytes.
     pub(crate) fn truncate_to(&self, offset: Offset, now_ms: i64) -> Result<u64, LogError> {
+        self.truncations.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let cut_at = self.find(offset, Patience::Waits)?.map(|batch| batch.position);
         self.offset_index.truncate_to(offset)?;
         self.time_index.truncate_to(offset)?;

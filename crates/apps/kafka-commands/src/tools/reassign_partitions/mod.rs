@@ -1,5 +1,6 @@
 //! `kafka-reassign-partitions` (KIP-455).
 
+mod directories;
 mod plan;
 mod throttles;
 
@@ -10,9 +11,10 @@ use controller::PlacementError;
 use controller::placement::{UsableBroker, place};
 use types::{ErrorCode, NodeId, TopicPartition};
 
+use self::directories::Places;
 use self::plan::{Plan, Replicas};
 use crate::connect::{self, COMMAND_CONFIG, CONTROLLER, SERVER};
-use crate::exception::{Exception, Outcome, Stop, failed, not_served};
+use crate::exception::{Exception, Outcome, Stop, failed};
 use crate::json_file::{self, Json};
 use crate::print::{self, joined, plural};
 use crate::syntax::plain::Syntax;
@@ -21,7 +23,7 @@ use crate::{java, say};
 
 const SYNTAX: Syntax = Syntax {
     name: "kafka-reassign-partitions",
-    about: "Moves the replicas of partitions between brokers.",
+    about: "Moves the replicas of partitions between brokers, and between their directories.",
     flags: &[
         SERVER.optional_value(),
         CONTROLLER.optional_value(),
@@ -240,14 +242,6 @@ async fn execute(admin: &Admin, options: &Options, plan: &Plan) -> Outcome {
         .of_call()
         .into());
     }
-    let places = plan::directories(admin, &proposed).await?;
-    if let Some(((partition, broker), path)) =
-        plan.directories.iter().find(|(replica, path)| places.get(replica) != Some(path))
-    {
-        return Err(not_served(format!(
-            "A choice of the directory, such as {path} for {partition} on broker {broker},"
-        )));
-    }
     let rollback = plan::with_directories(admin, &current).await?;
     say!(
         "Current partition replica assignment\n\n{rollback}\n\nSave this to use as the --reassignment-json-file option during rollback"
@@ -277,12 +271,7 @@ async fn execute(admin: &Admin, options: &Options, plan: &Plan) -> Outcome {
         plural(proposed.len()),
         joined(proposed.keys(), ",")
     );
-    for (TopicPartition { topic, partition }, broker, path) in plan.directories_by_broker() {
-        say!(
-            "Successfully started moving log directory to {path} for replica {topic}-{partition} with broker {broker} "
-        );
-    }
-    Ok(())
+    directories::begin(admin, options, plan.directories.clone()).await
 }
 
 /// Prints the errors of partitions below a title, which gets their number.
@@ -318,19 +307,8 @@ async fn verify(admin: &Admin, options: &Options, plan: &Plan) -> Outcome {
             ),
         }
     }
-    let places =
-        if plan.directories.is_empty() { BTreeMap::new() } else { plan::directories(admin, &wanted).await? };
-    let states = plan.directories_by_broker().into_iter().map(|(partition, broker, path)| match places.get(&(partition.clone(), broker)) {
-        Some(place) if place == path => format!("Reassignment of replica {partition}-{broker} completed successfully."),
-        Some(place) => format!("Partition {partition} on broker {broker} is not being moved from log dir {place} to {path}."),
-        None => format!(
-            "Partition {partition} is not found in any live log dir on broker {broker}. There is likely an offline log directory \
-             on the broker."
-        ),
-    });
-    say!("{}", joined(states, "\n"));
-    let has_all = plan.directories.keys().all(|replica| places.contains_key(replica));
-    if under_way.is_empty() && has_all && !options.has("preserve-throttles") {
+    let have_arrived = Places::of(admin, plan).await?.verify(plan);
+    if under_way.is_empty() && have_arrived && !options.has("preserve-throttles") {
         throttles::clear(admin, plan).await
     } else {
         Ok(())
@@ -359,11 +337,11 @@ async fn cancel(admin: &Admin, options: &Options, plan: &Plan) -> Outcome {
             joined(under_way.keys(), ",")
         );
     }
-    if let Some((partition, broker)) = plan::moving_between_directories(admin, plan).await? {
-        return Err(not_served(format!(
-            "Cancelling a move between directories, as of {partition} on broker {broker},"
-        )));
+    match Places::of(admin, plan).await?.moving(plan) {
+        back if back.is_empty() => {
+            print::output(format_args!("None of the specified partition moves are active."))
+        }
+        back => directories::begin(admin, options, back).await?,
     }
-    print::output(format_args!("None of the specified partition moves are active."));
     if options.has("preserve-throttles") { Ok(()) } else { throttles::clear(admin, plan).await }
 }

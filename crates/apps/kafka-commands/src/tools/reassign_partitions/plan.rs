@@ -91,13 +91,6 @@ impl Plan {
             self.partitions.iter().map(|(partition, _)| partition.topic.to_string()).collect::<BTreeSet<_>>(),
         )
     }
-
-    pub(super) fn directories_by_broker(&self) -> Vec<(&TopicPartition, NodeId, &String)> {
-        let mut all: Vec<_> =
-            self.directories.iter().map(|((partition, broker), path)| (partition, *broker, path)).collect();
-        all.sort_by_key(|(_, broker, _)| *broker);
-        all
-    }
 }
 
 /// The replicas that the partitions of these topics have.
@@ -124,7 +117,7 @@ pub(super) async fn replicas_of(admin: &Admin, topics: &[String]) -> Outcome<Rep
 }
 
 /// What those of these brokers that run have in their directories, each with its path.
-async fn logs(
+pub(super) async fn logs(
     admin: &Admin,
     brokers: BTreeSet<NodeId>,
 ) -> Outcome<Vec<(Replica, String, ReplicaDescription)>> {
@@ -144,22 +137,13 @@ async fn logs(
 }
 
 /// Where the logs on the brokers of these replicas are.
-pub(super) async fn directories(admin: &Admin, replicas: &Replicas) -> Outcome<Directories> {
+async fn directories(admin: &Admin, replicas: &Replicas) -> Outcome<Directories> {
     let logs = logs(admin, replicas.values().flatten().copied().collect()).await?;
     Ok(logs
         .into_iter()
         .filter(|(.., log)| !log.is_future)
         .map(|(replica, path, _)| (replica, path))
         .collect())
-}
-
-/// A replica of the plan that its broker is copying to another directory.
-pub(super) async fn moving_between_directories(admin: &Admin, plan: &Plan) -> Outcome<Option<Replica>> {
-    let logs = logs(admin, plan.directories.keys().map(|(_, broker)| *broker).collect()).await?;
-    Ok(logs
-        .into_iter()
-        .find(|(replica, _, log)| log.is_future && plan.directories.contains_key(replica))
-        .map(|(replica, ..)| replica))
 }
 
 /// The plan that leaves these replicas where they are.

@@ -6,6 +6,7 @@ use std::fmt::Display;
 use client::admin::{
     Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, FencedBrokers, Reassignment, ResourceType,
 };
+use controller::balance::{THROTTLED_RATES, THROTTLED_REPLICAS};
 use types::{NodeId, TopicPartition};
 
 use super::plan::{Plan, Replicas};
@@ -14,15 +15,8 @@ use crate::print::{joined, plural};
 use crate::say;
 
 /// Of brokers: for what leaders send, for what followers fetch, and for copies between directories.
-const RATES: [&str; 3] = [
-    "leader.replication.throttled.rate",
-    "follower.replication.throttled.rate",
-    "replica.alter.log.dirs.io.max.bytes.per.second",
-];
-
-/// Of topics: the replicas that send, and those that fetch.
-const REPLICAS: [&str; 2] =
-    ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
+const RATES: [&str; 3] =
+    [THROTTLED_RATES[0], THROTTLED_RATES[1], "replica.alter.log.dirs.io.max.bytes.per.second"];
 
 /// Sets keys of a resource, or removes them if they have no value.
 async fn change(
@@ -70,7 +64,8 @@ pub(super) async fn between_brokers(
         }
     }
     for (topic, lists) in topics {
-        change(admin, ResourceType::Topic, topic, &REPLICAS, &lists.map(|list| joined(list, ","))).await?;
+        change(admin, ResourceType::Topic, topic, &THROTTLED_REPLICAS, &lists.map(|list| joined(list, ",")))
+            .await?;
     }
     for broker in moves.values().flatten().flatten().collect::<BTreeSet<_>>() {
         change(admin, ResourceType::Broker, broker, &RATES[..2], &[rate.to_string(), rate.to_string()])
@@ -102,7 +97,7 @@ pub(super) async fn clear(admin: &Admin, plan: &Plan) -> Outcome {
     let topics = plan.topics();
     say!("Clearing topic-level throttles on topic{} {}", plural(topics.len()), topics.join(","));
     for topic in topics {
-        change(admin, ResourceType::Topic, topic, &REPLICAS, &[]).await?;
+        change(admin, ResourceType::Topic, topic, &THROTTLED_REPLICAS, &[]).await?;
     }
     Ok(())
 }

@@ -86,6 +86,8 @@ async fn forward(
 ) -> Result<Result<Response, Refusal>, CloseReason> {
     let only_reads =
         matches!(request.header.api_key, api::DESCRIBE_QUORUM | api::LIST_PARTITION_REASSIGNMENTS);
+    // A controller in this process gets the client's own connection.
+    request.connection.set_forwarded();
     let error = match controller.forward(request, PATIENCE).await {
         Ok(response) => {
             if !only_reads {

@@ -39,7 +39,7 @@ pub(super) fn admit(
     {
         return Err((ErrorCode::InconsistentTopicId, None));
     }
-    Ok(FetchEntry { partition: found, request: partition.request })
+    Ok(FetchEntry { partition: found, request: partition.request, nearest: None })
 }
 
 /// Whether Apache Kafka returns this error without reading the partition.

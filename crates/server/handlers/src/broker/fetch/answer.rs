@@ -55,7 +55,7 @@ impl Call {
                 }
             }
         }
-        fetch.note_sent(entries, &results, self.is_follower);
+        fetch.note_sent(entries, &results, self.follower);
         let mut results = results.into_iter();
         let mut outcomes: Vec<PartitionOutcome> = (self.refusals.iter())
             .map(|refusal| match refusal {
@@ -80,7 +80,7 @@ impl Call {
         for (partition, outcome) in listed {
             if let Some((leader, _)) = outcome.leader
                 && header.api_version >= LEADERS_SINCE
-                && !self.is_follower
+                && self.follower.is_none()
             {
                 node_endpoints::add_to_fetch(metadata, listener, leader, &mut response.node_endpoints);
             }

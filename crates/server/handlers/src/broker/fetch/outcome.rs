@@ -35,7 +35,8 @@ impl PartitionOutcome {
             high_watermark: read.map_or(Offset(-1), |read| read.high_watermark),
             log_start_offset: read.map_or(Offset(-1), |read| read.log_start_offset),
             error: self.error,
-            has_redirection: read.is_some_and(|read| read.diverging_epoch.is_some()),
+            has_redirection: read
+                .is_some_and(|read| read.diverging_epoch.is_some() || read.nearest.is_some()),
         }
     }
 
@@ -69,6 +70,7 @@ impl PartitionOutcome {
             }
             return data;
         };
+        data.preferred_read_replica = read.nearest.unwrap_or(NodeId::NONE).0;
         data.high_watermark = read.high_watermark.0;
         data.last_stable_offset = read.last_stable_offset.0;
         data.log_start_offset = read.log_start_offset.0;

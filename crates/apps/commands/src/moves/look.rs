@@ -1,0 +1,87 @@
+//! The cluster as the input of a plan.
+
+use std::collections::BTreeMap;
+
+use client::ClientError;
+use client::admin::{Admin, ClusterDescription, FencedBrokers, Reassignment};
+use controller::balance::{Availability, Broker, ClusterLoad, Health, Partition};
+use terminal::failure::Failure;
+use types::load::{BrokerLoad, DirectoryLoad, ReplicaLoad};
+use types::{NodeId, TopicPartition};
+
+use crate::missing;
+
+/// What the brokers have, and what is being moved.
+pub(crate) struct Look {
+    pub(crate) cluster: ClusterDescription,
+    /// Of the brokers that have answered.
+    pub(crate) reports: BTreeMap<NodeId, BrokerLoad>,
+    pub(crate) reassignments: BTreeMap<TopicPartition, Reassignment>,
+}
+
+impl Look {
+    pub(crate) async fn take(admin: &Admin) -> Result<Self, ClientError> {
+        let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
+        // Before the directories: a replica that is added has its log by then, or counts as empty.
+        let reassignments = admin.list_reassignments(None).await?;
+        let mut reports = BTreeMap::new();
+        for (node, report) in admin.describe_loads_by_broker().await? {
+            match report {
+                Ok(report) => _ = reports.insert(node, report),
+                Err(error) if error.is_about_connection() => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(Self { cluster, reports, reassignments })
+    }
+
+    /// Fails for a broker that is not registered.
+    pub(crate) fn expect_broker(&self, node: NodeId) -> Result<(), Failure> {
+        let is_known = self.cluster.nodes.iter().any(|known| known.id == node);
+        if is_known { Ok(()) } else { Err(missing::broker(node, &self.cluster)) }
+    }
+
+    /// Every log, with its broker and its directory.
+    pub(crate) fn logs(&self) -> impl Iterator<Item = (NodeId, &DirectoryLoad, &ReplicaLoad)> {
+        let directories =
+            self.reports.iter().flat_map(|(node, it)| it.directories.iter().map(|it| (*node, it)));
+        directories
+            .flat_map(|(node, directory)| directory.replicas.iter().map(move |it| (node, directory, it)))
+    }
+
+    /// Adds the partitions of all topics.
+    pub(crate) async fn load(&self, admin: &Admin) -> Result<ClusterLoad, ClientError> {
+        let names: Vec<String> = admin.list_topics().await?.into_iter().map(|topic| topic.name).collect();
+        let topics = if names.is_empty() { BTreeMap::new() } else { admin.describe_topics(&names).await? };
+        let mut load = ClusterLoad::default();
+        for topic in topics.into_values().filter_map(Result::ok) {
+            for it in topic.partitions {
+                let name = TopicPartition::new(topic.name.as_str(), it.index);
+                let moving = self.reassignments.get(&name);
+                let health = Health::of(
+                    it.leader.is_some(),
+                    moving.is_some(),
+                    it.replicas.len(),
+                    it.in_sync_replicas.len(),
+                );
+                let replicas = moving.map_or(it.replicas, |it| without(&it.replicas, &it.removing));
+                load.partitions.push(Partition::new(name, replicas, health));
+            }
+        }
+        load.brokers.extend(self.cluster.nodes.iter().map(|node| Broker {
+            id: node.id,
+            rack: node.rack.clone(),
+            availability: match !node.is_fenced && self.reports.contains_key(&node.id) {
+                true => Availability::Serving,
+                false => Availability::Down,
+            },
+            room: u64::MAX,
+        }));
+        load.add_reports(&self.reports);
+        Ok(load)
+    }
+}
+
+pub(crate) fn without(all: &[NodeId], some: &[NodeId]) -> Vec<NodeId> {
+    all.iter().copied().filter(|id| !some.contains(id)).collect()
+}

@@ -1,0 +1,57 @@
+//! What `milena balance`, `milena node drain` and `milena node disks` have in common: a plan is shown, begun, and followed to its end.
+//!
+//! | file | content |
+//! |---|---|
+//! | `look` | the cluster as the input of a plan |
+//! | `work` | what a command changes, its reverse, and its report |
+//! | `carry_out` | begins it, and waits for its end |
+//! | `copies` | the copies that are under way, and how long they still take |
+//! | `throttle` | the settings that limit their speed |
+//! | `cordon` | directories that get no new replicas |
+//! | `stop` | cancels moves |
+//!
+//! All moves of a plan begin at once, with requests that Apache Kafka serves, too. So the cluster has them, and they go on without the
+//! command: only the throttles are left if it is interrupted. The plans are those of `controller::balance`.
+
+pub(crate) mod carry_out;
+pub(crate) mod copies;
+pub(crate) mod cordon;
+pub(crate) mod look;
+pub(crate) mod stop;
+pub(crate) mod throttle;
+pub(crate) mod work;
+
+use clap::Args;
+use terminal::failure::{Failure, FailureClass};
+
+use self::throttle::Rate;
+use crate::arguments::ChangeArguments;
+
+/// Options of the verbs that move replicas.
+#[derive(Args, Clone, Debug)]
+pub struct MoveArguments {
+    /// The bytes a second that each broker sends, and that it receives, for the moves, such as 200MB; or off
+    /// [default: 50MiB].
+    #[arg(long, value_name = "RATE", value_parser = Rate::parse)]
+    pub throttle: Option<Rate>,
+
+    #[command(flatten)]
+    pub change: ChangeArguments,
+}
+
+impl MoveArguments {
+    pub(crate) fn rate(&self) -> Rate {
+        self.throttle.unwrap_or(Rate::DEFAULT)
+    }
+}
+
+/// Why nothing is moved.
+pub(crate) fn refusal(message: impl std::fmt::Display) -> Failure {
+    Failure::new(FailureClass::Refused, "cannot-move", message)
+}
+
+/// The first few of many, and the number of the others.
+pub(crate) fn some_of(all: impl IntoIterator<Item = impl ToString>) -> String {
+    let all: Vec<String> = all.into_iter().map(|it| it.to_string()).collect();
+    crate::checks::named(&all).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,103 @@
+//! Cancels moves. What has arrived stays where it is.
+
+use std::collections::BTreeMap;
+
+use client::admin::Admin;
+use controller::balance::Move;
+use terminal::failure::Failure;
+use terminal::output::{Report, Value, View, words};
+use types::{ErrorCode, TopicPartition};
+
+use super::carry_out::{PARTITIONS_MAX, refused};
+use super::look::{Look, without};
+use super::work::{Shift, Work};
+use super::{cordon, throttle};
+use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
+
+/// All that moves in a cluster. The sizes are not filled in.
+pub(crate) fn under_way(look: &Look) -> Work {
+    let moves = look.reassignments.iter().map(|(partition, it)| Move {
+        partition: partition.clone(),
+        from: without(&it.replicas, &it.adding),
+        to: without(&it.replicas, &it.removing),
+        bytes: 0,
+    });
+    let current = look.logs().filter(|(.., log)| !log.is_future);
+    let current: BTreeMap<_, _> =
+        current.map(|(node, directory, log)| ((node, &log.partition), &directory.path)).collect();
+    let shifts = look.logs().filter(|(.., log)| log.is_future).filter_map(|(node, directory, log)| {
+        let from = (*current.get(&(node, &log.partition))?).clone();
+        Some(Shift { partition: log.partition.clone(), node, from, to: directory.path.clone(), bytes: 0 })
+    });
+    Work { moves: moves.collect(), shifts: shifts.collect(), cordons: BTreeMap::new() }
+}
+
+/// Cancels these moves, sets these cordons, removes the throttles, and says so.
+pub(crate) async fn stop(
+    admin: &Admin,
+    caller: &Caller<'_>,
+    look: &Look,
+    mut work: Work,
+    change: &ChangeArguments,
+) -> Result<(), Failure> {
+    uncordon_sources(look, &mut work);
+    if !change.dry_run {
+        cancel(admin, &work).await?;
+        throttle::clear(admin, &Look::take(admin).await?).await?;
+    }
+    let count = work.moves.len() + work.shifts.len();
+    let mut outcome = format!("{} {}", words::counted(count, "move"), change.done("cancelled"));
+    for node in work.cordons.keys() {
+        outcome += &format!("; directories of node {node} {}", change.done("uncordoned"));
+    }
+    let item = Value::object([
+        ("name", look.cluster.cluster_id.as_str().into()),
+        ("outcome", outcome.into()),
+        ("cancelled", count.into()),
+        ("uncordoned", Value::list(work.cordons.into_keys())),
+    ]);
+    caller.show(&change.ask, Report::one(item, View::Sentences("{outcome}")))
+}
+
+/// Sets the cordons, and cancels the moves.
+pub(crate) async fn cancel(admin: &Admin, work: &Work) -> Result<(), Failure> {
+    for (node, [_, paths]) in &work.cordons {
+        cordon::set(admin, *node, paths).await?;
+    }
+    let mut failures = Vec::new();
+    for some in work.moves.chunks(PARTITIONS_MAX) {
+        let mut outcomes =
+            admin.alter_reassignments(&some.iter().map(|it| (it.partition.clone(), None)).collect()).await?;
+        // It has just arrived.
+        outcomes.retain(|_, outcome| {
+            outcome.as_ref().is_err_and(|it| it.code() != Some(ErrorCode::NoReassignmentInProgress))
+        });
+        failures.extend(refused(outcomes));
+    }
+    for Shift { partition, node, from, .. } in &work.shifts {
+        let back: BTreeMap<TopicPartition, String> = [(partition.clone(), from.clone())].into();
+        failures.extend(refused(admin.alter_replica_log_dirs(*node, &back).await?));
+    }
+    Failure::of_all(failures)
+}
+
+/// A move between directories is cancelled by naming the one that it comes from, which must not be cordoned.
+fn uncordon_sources(look: &Look, work: &mut Work) {
+    for (node, report) in &look.reports {
+        let cordoned = || report.directories.iter().filter(|it| it.is_cordoned).map(|it| it.path.clone());
+        let is_source = |path: &String| work.shifts.iter().any(|it| it.node == *node && it.from == *path);
+        if cordoned().any(|path| is_source(&path)) {
+            let rest = cordoned().filter(|path| !is_source(path)).collect();
+            work.cordons.entry(*node).or_insert([cordon::of(report), rest]);
+        }
+    }
+}
+
+/// Adds that these brokers get replicas in all their directories again.
+pub(crate) fn uncordon(look: &Look, work: &mut Work, nodes: &[types::NodeId]) {
+    let cordoned = nodes.iter().filter_map(|node| Some((*node, cordon::of(look.reports.get(node)?))));
+    work.cordons.extend(
+        cordoned.filter(|(_, paths)| !paths.is_empty()).map(|(node, paths)| (node, [paths, Vec::new()])),
+    );
+}

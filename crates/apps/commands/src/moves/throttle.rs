@@ -1,0 +1,144 @@
+//! The settings that limit the speed of moves (KIP-73): rates of brokers, and lists of replicas in topics.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use client::ClientError;
+use client::admin::{Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
+use controller::balance::{Move, THROTTLED_RATES, THROTTLED_REPLICAS, throttled_replicas};
+use terminal::output::{Value, words};
+use types::{ErrorCode, NodeId};
+
+use super::look::Look;
+use crate::config::value;
+
+/// The rate of copies between the directories of a broker.
+pub(crate) const BETWEEN_DIRECTORIES: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
+
+/// All rates of a broker.
+const RATES: [&str; 3] = [THROTTLED_RATES[0], THROTTLED_RATES[1], BETWEEN_DIRECTORIES];
+
+/// Bytes a second; `None`: as fast as possible.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Rate(pub(crate) Option<u64>);
+
+impl Rate {
+    pub(crate) const DEFAULT: Self = Self(Some(50 << 20));
+
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
+        let amount = text.strip_suffix("/s").unwrap_or(text);
+        match amount
+            .parse()
+            .ok()
+            .or_else(|| value::bytes(amount))
+            .filter(|bytes| (1..1 << 62).contains(bytes))
+        {
+            None if text != "off" => Err("expected bytes a second, such as 200MB, or off".to_owned()),
+            bytes => Ok(Self(bytes)),
+        }
+    }
+
+    pub(crate) fn value(self) -> Value {
+        let in_words = self.0.map_or("off".to_owned(), |rate| format!("{}/s", words::bytes(rate)));
+        Value::from(self.0.map(|rate| rate as i64)).in_words(in_words)
+    }
+
+    /// How long so many bytes take.
+    pub(crate) fn time_ms(self, bytes: u64) -> Option<i64> {
+        self.0.map(|rate| (bytes as f64 / rate as f64 * 1000.0) as i64)
+    }
+}
+
+/// Gives the brokers that answer this rate, and throttles the replicas of these moves. Topics that throttle all replicas stay so.
+pub(crate) async fn set(admin: &Admin, look: &Look, moves: &[Move], rate: Rate) -> Result<(), ClientError> {
+    let mut changes = rates(look, rate);
+    let mut lists = throttled_replicas(moves);
+    lists.retain(|_, _| rate.0.is_some());
+    let topics: Vec<String> = lists.keys().map(ToString::to_string).collect();
+    for (at, key) in THROTTLED_REPLICAS.into_iter().enumerate().filter(|_| !topics.is_empty()) {
+        let before = admin.topic_config_values(&topics, key).await?;
+        for (topic, values) in &lists {
+            // Other moves of the topic may be under way.
+            let is_shared = look.reassignments.keys().any(|it| it.topic == *topic) && values[at] != "*";
+            let operation = match before.get(&**topic).map(String::as_str) {
+                Some("*") => continue,
+                _ if is_shared => ConfigOperation::Append(values[at].clone()),
+                _ => ConfigOperation::Set(values[at].clone()),
+            };
+            changes
+                .entry(of_topic(topic))
+                .or_default()
+                .push(ConfigChange { name: key.to_owned(), operation });
+        }
+    }
+    alter(admin, &changes).await
+}
+
+/// Removes the lists of replicas from the topics without moves, and the rates of the brokers if nothing moves at all.
+pub(crate) async fn clear(admin: &Admin, look: &Look) -> Result<(), ClientError> {
+    let is_still = look.reassignments.is_empty() && !look.logs().any(|(.., log)| log.is_future);
+    let mut changes = if is_still { rates(look, Rate(None)) } else { BTreeMap::new() };
+    let moving: BTreeSet<&str> = look.reassignments.keys().map(|it| &*it.topic).collect();
+    let topics = admin.list_topics().await?.into_iter().map(|topic| topic.name);
+    let topics: Vec<String> = topics.filter(|name| !moving.contains(name.as_str())).collect();
+    for key in THROTTLED_REPLICAS.into_iter().filter(|_| !topics.is_empty()) {
+        let lists = admin.topic_config_values(&topics, key).await?;
+        for (topic, _) in lists.iter().filter(|(_, list)| !["", "*"].contains(&list.as_str())) {
+            let removal = ConfigChange { name: key.to_owned(), operation: ConfigOperation::Delete };
+            changes.entry(of_topic(topic)).or_default().push(removal);
+        }
+    }
+    alter(admin, &changes).await
+}
+
+/// The rate with this key that each of these brokers works by.
+pub(crate) async fn of_brokers(
+    admin: &Admin,
+    brokers: &BTreeSet<NodeId>,
+    key: &str,
+) -> Result<BTreeMap<NodeId, Rate>, ClientError> {
+    let resources: Vec<_> = brokers.iter().map(|node| of_broker(*node)).collect();
+    let described = admin.describe_configs(&resources).await?;
+    let rate = |node: NodeId| {
+        let entry = described.get(&of_broker(node))?.as_ref().ok()?.iter().find(|entry| entry.name == key)?;
+        Rate::parse(entry.value.as_deref()?).ok()
+    };
+    Ok(brokers.iter().map(|node| (*node, rate(*node).unwrap_or(Rate(None)))).collect())
+}
+
+fn rates(look: &Look, rate: Rate) -> BTreeMap<ConfigResource, Vec<ConfigChange>> {
+    let operation = rate.0.map_or(ConfigOperation::Delete, |rate| ConfigOperation::Set(rate.to_string()));
+    let changes = RATES.map(|key| ConfigChange { name: key.to_owned(), operation: operation.clone() });
+    look.reports.keys().map(|node| (of_broker(*node), changes.to_vec())).collect()
+}
+
+/// Topics that were deleted in the meantime need no change.
+pub(super) async fn alter(
+    admin: &Admin,
+    changes: &BTreeMap<ConfigResource, Vec<ConfigChange>>,
+) -> Result<(), ClientError> {
+    let outcomes = admin.incremental_alter_configs(changes, Effect::Apply).await?.into_values();
+    let mut errors = outcomes.filter_map(Result::err);
+    errors.find(|error| error.code() != Some(ErrorCode::UnknownTopicOrPartition)).map_or(Ok(()), Err)
+}
+
+pub(super) fn of_broker(node: NodeId) -> ConfigResource {
+    ConfigResource::new(ResourceType::Broker, node.to_string())
+}
+
+fn of_topic(name: &str) -> ConfigResource {
+    ConfigResource::new(ResourceType::Topic, name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rates_are_read_as_typed() {
+        let parsed = ["200MB", "1KiB/s", "77", "off"].map(|text| Rate::parse(text).map(|rate| rate.0));
+        assert_eq!(parsed, [Ok(Some(200_000_000)), Ok(Some(1024)), Ok(Some(77)), Ok(None)]);
+        assert!(
+            ["0", "-1", "fast", "", "9223372036854775807"].into_iter().all(|text| Rate::parse(text).is_err())
+        );
+    }
+}

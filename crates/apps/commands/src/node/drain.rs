@@ -1,0 +1,141 @@
+//! `milena node drain`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use clap::Args;
+use client::admin::Admin;
+use controller::balance::{self, Obstacle, Plan};
+use terminal::failure::Failure;
+use terminal::output::words;
+use types::{NodeId, TopicPartition};
+
+use crate::caller::{Caller, Progress};
+use crate::completion;
+use crate::moves::look::Look;
+use crate::moves::throttle::Rate;
+use crate::moves::work::Work;
+use crate::moves::{MoveArguments, carry_out, cordon, refusal, some_of, stop};
+
+#[derive(Args, Clone, Debug)]
+pub struct DrainArguments {
+    /// The brokers that are to become empty. They may be down, if their partitions have other leaders.
+    #[arg(required = true, value_name = "ID", add = completion::nodes())]
+    pub nodes: Vec<i32>,
+
+    /// Cancel the moves away from them, and let them get new replicas again.
+    #[arg(long, conflicts_with = "throttle")]
+    pub stop: bool,
+
+    #[command(flatten)]
+    pub moving: MoveArguments,
+}
+
+pub(crate) fn drain(arguments: &DrainArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (nodes, moving) =
+        (arguments.nodes.iter().copied().map(NodeId).collect::<Vec<_>>(), &arguments.moving);
+    caller.ask(&moving.change.ask, async |admin| {
+        let look = Look::take(admin).await?;
+        if arguments.stop {
+            nodes.iter().try_for_each(|node| look.expect_broker(*node))?;
+            let mut work = leaving(&look, &nodes);
+            stop::uncordon(&look, &mut work, &nodes);
+            return stop::stop(admin, caller, &look, work, &moving.change).await;
+        }
+        let plan = plan(admin, &look, &nodes).await?;
+        let mut work = Work { moves: plan.moves.clone(), ..Work::default() };
+        if cordon::is_supported(admin).await? {
+            let before = nodes.iter().filter_map(|node| Some((*node, cordon::of(look.reports.get(node)?))));
+            let open = before.filter(|(_, paths)| *paths != [cordon::ALL]);
+            work.cordons.extend(open.map(|(node, paths)| (node, [paths, vec![cordon::ALL.to_owned()]])));
+        }
+        caller.show(&moving.change.ask, work.report(&look, Some(&plan), moving))?;
+        if moving.change.dry_run {
+            return Ok(());
+        }
+        carry_out::begin_undoably(admin, caller, &look, &work, moving.rate()).await?;
+        let (nodes, rate) = (nodes.clone(), moving.rate());
+        caller
+            .carry_on(admin, async move |admin, progress| {
+                until_empty(admin, &nodes, work, rate, progress).await
+            })
+            .await
+    })
+}
+
+/// Brokers that could not be cordoned get new replicas in the meantime, and moves of others may have named them.
+async fn until_empty(
+    admin: &Admin,
+    nodes: &[NodeId],
+    mut work: Work,
+    rate: Rate,
+    progress: Progress,
+) -> Result<(), Failure> {
+    loop {
+        carry_out::finish(admin, &work, progress).await?;
+        let look = Look::take(admin).await?;
+        work = leaving(&look, nodes);
+        if work.is_empty() {
+            work.moves = plan(admin, &look, nodes).await?.moves;
+            if work.is_empty() {
+                break;
+            }
+            carry_out::begin(admin, &look, &work, rate).await?;
+        }
+    }
+    let quorum = admin.describe_quorum().await.ok();
+    for node in nodes {
+        let voters =
+            quorum.as_ref().map(|it| &it.voters).filter(|voters| voters.iter().any(|it| it.node == *node));
+        progress.tell(match voters.map(Vec::len) {
+            None => format!("node {node} is empty. Stop it, and then: milena node unregister {node}"),
+            Some(1) => format!("node {node} is empty, but it is the only controller: the cluster needs it"),
+            Some(_) => format!(
+                "node {node} is empty. It is also a controller, and hands over when it stops; \
+                 milena node unregister {node} --controller takes its vote away before"
+            ),
+        });
+    }
+    Ok(())
+}
+
+/// The moves under way that take replicas from these brokers.
+fn leaving(look: &Look, nodes: &[NodeId]) -> Work {
+    let mut moves = stop::under_way(look).moves;
+    moves.retain(|it| nodes.iter().any(|node| it.from.contains(node) && !it.to.contains(node)));
+    Work { moves, ..Work::default() }
+}
+
+async fn plan(admin: &Admin, look: &Look, nodes: &[NodeId]) -> Result<Plan, Failure> {
+    let load = look.load(admin).await?;
+    // One that was unregistered too early may still be named by partitions.
+    let is_named = |node: &&NodeId| load.partitions.iter().any(|partition| partition.replicas.contains(node));
+    nodes.iter().filter(|node| !is_named(node)).try_for_each(|node| look.expect_broker(*node))?;
+    balance::drain(&load, nodes).map_err(|obstacles| refusal(cannot_leave(&obstacles)))
+}
+
+/// A line for each obstacle, with its topics.
+fn cannot_leave(obstacles: &[(TopicPartition, Obstacle)]) -> String {
+    let mut topics: BTreeMap<Obstacle, BTreeSet<&str>> = BTreeMap::new();
+    obstacles
+        .iter()
+        .for_each(|(partition, obstacle)| _ = topics.entry(*obstacle).or_default().insert(&partition.topic));
+    let lines = topics.into_iter().map(|(obstacle, topics)| {
+        let why = match obstacle {
+            Obstacle::TooFewBrokers(1) => "no other broker can take replicas; add one".to_owned(),
+            Obstacle::TooFewBrokers(replicas) => format!(
+                "{replicas} replicas need {replicas} other brokers; add one, or milena topic alter TOPIC --replication-factor {}",
+                replicas - 1
+            ),
+            Obstacle::Offline => "no leader to copy from; milena partition list --troubled".to_owned(),
+            Obstacle::Moving => "another move is under way; milena balance --wait".to_owned(),
+            Obstacle::Unassignable(node) => format!("node {node} has a replica, and is cordoned or unregistered; drain it, too"),
+            Obstacle::NoRoom => "no other broker has room; milena node disks".to_owned(),
+        };
+        format!("\n  {}: {why}", some_of(topics))
+    });
+    format!(
+        "nothing is moved, because {} cannot leave:{}",
+        words::counted(obstacles.len(), "partition"),
+        lines.collect::<String>()
+    )
+}

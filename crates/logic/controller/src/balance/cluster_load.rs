@@ -1,0 +1,143 @@
+//! The input of a plan: brokers and partitions, with what the brokers have reported.
+
+use std::collections::BTreeMap;
+
+use metadata::MetadataImage;
+use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
+use types::{NodeId, TopicPartition};
+
+/// A cluster at one moment.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ClusterLoad {
+    /// The registered brokers.
+    pub brokers: Vec<Broker>,
+    /// The partitions of all topics.
+    pub partitions: Vec<Partition>,
+}
+
+/// A broker.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[allow(missing_docs, reason = "the names say it")]
+pub struct Broker {
+    pub id: NodeId,
+    pub rack: Option<String>,
+    pub availability: Availability,
+    /// The bytes that a plan may bring to it.
+    pub room: u64,
+}
+
+/// Whether a broker can get replicas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Availability {
+    /// It can.
+    Serving,
+    /// All its directories are cordoned: controllers refuse every assignment that names it (KIP-1066).
+    Cordoned,
+    /// It is fenced, or about to stop.
+    Down,
+}
+
+/// A partition.
+#[derive(Clone, Debug, PartialEq)]
+#[allow(missing_docs, reason = "the names say it")]
+pub struct Partition {
+    pub name: TopicPartition,
+    /// The preferred leader is the first. Of a reassignment under way: those that it ends with.
+    pub replicas: Vec<NodeId>,
+    pub health: Health,
+    /// The size of its largest replica.
+    pub bytes: u64,
+    /// What its clients write and read, at all replicas together.
+    pub rates: Rates,
+    /// The share of its leader's CPU time, in seconds for each second.
+    pub cpu: f64,
+}
+
+/// The state of a partition's replicas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Health {
+    /// All are in sync.
+    InSync,
+    /// It has a leader, and some are not in sync.
+    Behind,
+    /// It is being reassigned.
+    Moving,
+    /// It has no leader.
+    Offline,
+}
+
+impl Partition {
+    /// A partition whose load is not known yet.
+    pub fn new(name: TopicPartition, replicas: Vec<NodeId>, health: Health) -> Self {
+        Self { name, replicas, health, bytes: 0, rates: Rates::default(), cpu: 0.0 }
+    }
+}
+
+impl Health {
+    /// That of a partition with so many replicas, and so many of them in sync.
+    pub fn of(has_leader: bool, is_reassigning: bool, replicas: usize, in_sync: usize) -> Self {
+        match (has_leader, is_reassigning) {
+            (false, _) => Self::Offline,
+            (true, true) => Self::Moving,
+            (true, false) if in_sync < replicas => Self::Behind,
+            (true, false) => Self::InSync,
+        }
+    }
+}
+
+impl ClusterLoad {
+    /// The cluster in the metadata, without any load.
+    pub fn of_image(image: &MetadataImage) -> Self {
+        let brokers = image.cluster.brokers().map(|broker| Broker {
+            id: broker.id,
+            rack: broker.rack.clone(),
+            availability: match (broker.is_active(), broker.has_uncordoned_directories()) {
+                (_, false) => Availability::Cordoned,
+                (false, true) => Availability::Down,
+                (true, true) => Availability::Serving,
+            },
+            room: u64::MAX,
+        });
+        let partitions = image.topics.iter().flat_map(|topic| {
+            topic.partitions.iter().map(|(index, it)| {
+                let health =
+                    Health::of(it.leader.is_some(), it.is_reassigning(), it.replicas.len(), it.isr.len());
+                let staying = it.replicas.iter().copied().filter(|id| !it.removing_replicas.contains(id));
+                Partition::new(TopicPartition::new(topic.name.clone(), *index), staying.collect(), health)
+            })
+        });
+        Self { brokers: brokers.collect(), partitions: partitions.collect() }
+    }
+
+    /// Adds what brokers have reported. The CPU time of one is divided among the partitions that it leads, by their traffic.
+    pub fn add_reports(&mut self, reports: &BTreeMap<NodeId, BrokerLoad>) {
+        let mut reported: BTreeMap<&TopicPartition, Vec<&ReplicaLoad>> = BTreeMap::new();
+        for replica in reports.values().flat_map(BrokerLoad::replicas) {
+            reported.entry(&replica.partition).or_default().push(replica);
+        }
+        let traffic =
+            |partition: &Partition| partition.rates.bytes_in as f64 + partition.rates.bytes_out as f64;
+        let mut led: BTreeMap<Option<NodeId>, f64> = BTreeMap::new();
+        for partition in &mut self.partitions {
+            let replicas = || reported.get(&partition.name).into_iter().flatten();
+            partition.bytes = replicas().map(|replica| replica.bytes).max().unwrap_or(0);
+            partition.rates = Rates {
+                bytes_in: replicas().map(|replica| replica.rates.bytes_in).max().unwrap_or(0),
+                bytes_out: replicas().map(|replica| replica.rates.bytes_out).fold(0, u64::saturating_add),
+            };
+            *led.entry(partition.replicas.first().copied()).or_default() += traffic(partition);
+        }
+        for partition in self.partitions.iter_mut().filter(|partition| traffic(partition) > 0.0) {
+            let leader = partition.replicas.first().copied();
+            let cpu = leader.and_then(|id| reports.get(&id)?.cpu).unwrap_or(0.0);
+            partition.cpu = cpu * traffic(partition) / led[&leader];
+        }
+        for broker in &mut self.brokers {
+            let Some(BrokerLoad { directories, .. }) = reports.get(&broker.id) else { continue };
+            broker.room = directories.iter().map(DirectoryLoad::room).fold(0, u64::saturating_add);
+            if directories.iter().all(|directory| directory.is_cordoned) {
+                broker.availability = Availability::Cordoned;
+            }
+        }
+    }
+}

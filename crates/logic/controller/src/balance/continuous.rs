@@ -1,0 +1,168 @@
+//! Continuous balancing: when the active controller looks at the load, and which moves it begins.
+//!
+//! An event machine. Its driver calls [`Balancer::next`] now and then, and carries out the [`Step`]. A new controller begins with a
+//! new machine: moves under way end by themselves, and the rest is planned again.
+//!
+//! | it never | because |
+//! |---|---|
+//! | moves for little | a plan has to be [worthwhile](Plan::is_worthwhile) |
+//! | endangers `min.insync.replicas` | only partitions with all replicas in sync move, and old replicas leave after the new ones are in sync |
+//! | adds to an outage | it waits while a broker with replicas is down, or others move partitions |
+//! | oscillates | a plan ends well within the threshold, and a partition rests after its move |
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use config::BalanceConfig;
+use metadata::{MetadataImage, PartitionImage};
+use types::load::BrokerLoad;
+use types::{NodeId, TopicPartition};
+
+use super::{ClusterLoad, Health, Move, Plan, decide, even_out};
+
+/// The replicas that a broker copies at a time.
+const COPIES_MAX: usize = 5;
+/// The partitions that change at a time.
+const MOVES_MAX: usize = 1_000;
+/// How many intervals a partition stays where it was moved to, unless a broker comes or goes.
+const REST_INTERVALS: u32 = 10;
+/// How soon a new broker gets its share, if the interval is longer.
+const NEW_BROKER_DELAY: Duration = Duration::from_secs(30);
+/// How long a move waits for a broker that is down, before it is cancelled.
+const PATIENCE: Duration = Duration::from_secs(300);
+
+/// See the module's text. Times are monotonic.
+#[derive(Clone, Debug, Default)]
+pub struct Balancer {
+    /// The moves of the plan that have not begun.
+    queue: Vec<Move>,
+    /// Those that have, and since when one of them waits for a broker.
+    begun: Vec<Move>,
+    stalled_since: Option<Duration>,
+    /// Since when nothing has moved, and no replica has been on a broker that is down.
+    calm_since: Option<Duration>,
+    /// The brokers that could get replicas at the last plan.
+    planned_for: BTreeSet<NodeId>,
+    moved_at: BTreeMap<TopicPartition, Duration>,
+}
+
+/// What the driver does next.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// Nothing.
+    Wait,
+    /// It asks the brokers for their load, and calls [`Balancer::plan`].
+    Measure,
+    /// It begins these moves ([`crate::Controller::decide_begin_moves`]).
+    Begin(Vec<Move>),
+    /// It cancels the reassignments of these partitions.
+    Cancel(Vec<TopicPartition>),
+    /// These partitions have moved ([`crate::Controller::decide_end_moves`]); none: an earlier controller has left throttles.
+    End(Vec<TopicPartition>),
+}
+
+impl Balancer {
+    /// Whether nothing can happen before the settings change.
+    pub fn is_off(&self, config: &BalanceConfig) -> bool {
+        !config.is_enabled && self.begun.is_empty()
+    }
+
+    /// The next step. `image` has the records of all earlier ones.
+    pub fn next(&mut self, image: &MetadataImage, config: &BalanceConfig, now: Duration) -> Step {
+        if !self.begun.is_empty() {
+            return self.follow(image, config, now);
+        }
+        if !config.is_enabled || !is_calm(image) {
+            (self.queue, self.calm_since) = (Vec::new(), None);
+            return Step::Wait;
+        }
+        if !self.queue.is_empty() {
+            self.begun = self.take_wave();
+            self.moved_at.extend(self.begun.iter().map(|it| (it.partition.clone(), now)));
+            self.calm_since = None;
+            return Step::Begin(self.begun.clone());
+        }
+        let has_new_broker = !serving(image).is_subset(&self.planned_for);
+        let delay = if has_new_broker { config.interval.min(NEW_BROKER_DELAY) } else { config.interval };
+        if now < *self.calm_since.get_or_insert(now) + delay {
+            Step::Wait
+        } else if decide::has_own_rates(image, config.throttled_rate) {
+            Step::End(Vec::new())
+        } else {
+            Step::Measure
+        }
+    }
+
+    /// Makes a plan, and returns it if it is carried out. Partitions count by their number alone where no broker has reported them.
+    pub fn plan(
+        &mut self,
+        image: &MetadataImage,
+        reports: &BTreeMap<NodeId, BrokerLoad>,
+        config: &BalanceConfig,
+        now: Duration,
+    ) -> Option<Plan> {
+        let has_same_brokers = std::mem::replace(&mut self.planned_for, serving(image)) == self.planned_for;
+        self.moved_at.retain(|_, at| has_same_brokers && now < *at + config.interval * REST_INTERVALS);
+        self.calm_since = Some(now);
+        let mut cluster = ClusterLoad::of_image(image);
+        cluster.add_reports(reports);
+        let resting =
+            cluster.partitions.iter_mut().filter(|partition| self.moved_at.contains_key(&partition.name));
+        resting.for_each(|partition| partition.health = Health::Moving);
+        let plan = Some(even_out(&cluster)).filter(|plan| plan.is_worthwhile(config.threshold))?;
+        self.queue.clone_from(&plan.moves);
+        Some(plan)
+    }
+
+    /// Waits for the moves that have begun. They end as they would even if balancing is turned off in the meantime.
+    fn follow(&mut self, image: &MetadataImage, config: &BalanceConfig, now: Duration) -> Step {
+        let under_way = |it: &Move| partition(image, &it.partition).filter(|it| it.is_reassigning());
+        let is_stalled = |it: &&Move| {
+            under_way(it).is_some_and(|it| it.adding_replicas.iter().any(|id| !is_active(image, *id)))
+        };
+        let stalled: Vec<_> = self.begun.iter().filter(is_stalled).map(|it| it.partition.clone()).collect();
+        self.stalled_since = (!stalled.is_empty()).then(|| self.stalled_since.unwrap_or(now));
+        if self.stalled_since.take_if(|since| now >= *since + PATIENCE).is_some() {
+            return Step::Cancel(stalled);
+        }
+        if self.begun.iter().any(|it| under_way(it).is_some()) {
+            return Step::Wait;
+        }
+        // Somebody has cancelled a move, or the cluster is not what it was: the rest of the plan may be wrong.
+        let has_arrived = |it: &Move| partition(image, &it.partition).is_none_or(|now| now.replicas == it.to);
+        if !config.is_enabled || !self.begun.iter().all(has_arrived) {
+            self.queue.clear();
+        }
+        Step::End(self.begun.drain(..).map(|it| it.partition).collect())
+    }
+
+    fn take_wave(&mut self) -> Vec<Move> {
+        let mut copies: BTreeMap<NodeId, usize> = BTreeMap::new();
+        let fits = |next: &mut Move| {
+            let has_room = next.adding().all(|id| copies.get(&id).is_none_or(|count| *count < COPIES_MAX));
+            next.adding().filter(|_| has_room).for_each(|id| *copies.entry(id).or_default() += 1);
+            has_room
+        };
+        self.queue.extract_if(.., fits).take(MOVES_MAX).collect()
+    }
+}
+
+fn is_calm(image: &MetadataImage) -> bool {
+    let mut partitions = image.topics.iter().flat_map(|topic| topic.partitions.values());
+    let is_missed = |id: &NodeId| image.cluster.broker(*id).is_some_and(|broker| !broker.is_active());
+    partitions.all(|partition| !partition.is_reassigning() && !partition.replicas.iter().any(is_missed))
+}
+
+fn serving(image: &MetadataImage) -> BTreeSet<NodeId> {
+    let serving =
+        image.cluster.brokers().filter(|broker| broker.is_active() && broker.has_uncordoned_directories());
+    serving.map(|broker| broker.id).collect()
+}
+
+fn is_active(image: &MetadataImage, id: NodeId) -> bool {
+    image.cluster.broker(id).is_some_and(|broker| broker.is_active())
+}
+
+fn partition<'a>(image: &'a MetadataImage, name: &TopicPartition) -> Option<&'a PartitionImage> {
+    Some(image.topics.by_name(&name.topic)?.partition(name.partition)?)
+}

@@ -1,0 +1,116 @@
+//! The records that begin and end the moves of continuous balancing: reassignments, their throttles (KIP-73), and elections.
+
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use metadata::{ConfigResource, ConfigResourceType, MetadataImage, MetadataRecord};
+use protocol::records::config_record::ConfigRecord;
+use types::{TopicName, TopicPartition};
+
+use super::Move;
+use crate::partitions::elect_leaders::ElectionKind;
+use crate::{Controller, Decision};
+
+/// The settings of brokers: the bytes a second that leaders send, and that followers fetch.
+pub const THROTTLED_RATES: [&str; 2] =
+    ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
+
+/// The settings of topics: the replicas that send, and those that fetch.
+pub const THROTTLED_REPLICAS: [&str; 2] =
+    ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
+
+/// The values of [`THROTTLED_REPLICAS`] for these moves, by topic. Moves that copy nothing need none.
+pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTreeMap<TopicName, [String; 2]> {
+    let mut topics: BTreeMap<TopicName, [Vec<String>; 2]> = BTreeMap::new();
+    for it in moves.into_iter().filter(|it| it.adding().next().is_some()) {
+        let [senders, fetchers] = topics.entry(it.partition.topic.clone()).or_default();
+        senders.extend(it.from.iter().map(|id| format!("{}:{id}", it.partition.partition)));
+        fetchers.extend(it.adding().map(|id| format!("{}:{id}", it.partition.partition)));
+    }
+    // The metadata log takes no longer values.
+    let value = |list: Vec<String>| {
+        Some(list.join(",")).filter(|it| it.len() <= 32_767).unwrap_or_else(|| "*".to_owned())
+    };
+    topics.into_iter().map(|(topic, lists)| (topic, lists.map(value))).collect()
+}
+
+/// Whether all brokers have the rates that [`Controller::decide_begin_moves`] sets.
+pub(super) fn has_own_rates(image: &MetadataImage, rate: u64) -> bool {
+    let settings = image.configs.of(&ConfigResource::broker_defaults());
+    THROTTLED_RATES.iter().all(|key| settings.get(*key) == Some(&rate.to_string()))
+}
+
+impl Controller {
+    /// Begins those moves that are still possible and safe: the partition has the same replicas, all in sync, and the new ones are
+    /// on active brokers. They are throttled to `rate` bytes a second, unless rates are set. Returns their number.
+    pub fn decide_begin_moves(&self, moves: &[Move], rate: u64) -> Decision<usize> {
+        let reassignment = |it: &Move| {
+            let topic = self.image().topics.by_name(&it.partition.topic)?;
+            let now = topic.partition(it.partition.partition)?;
+            let is_safe = now.replicas == it.from
+                && now.isr.len() == now.replicas.len()
+                && !now.is_reassigning()
+                && it.to.iter().all(|id| self.is_active(*id))
+                && self.check_manual_assignment(&it.to, None).is_ok();
+            is_safe.then(|| self.begin_reassignment(topic, it.partition.partition, now, &it.to)).flatten()
+        };
+        let (begun, reassignments): (Vec<&Move>, Vec<_>) =
+            moves.iter().filter_map(|it| Some((it, reassignment(it)?))).unzip();
+        let lists = throttled_replicas(begun.iter().copied());
+        let all_brokers = ConfigResource::broker_defaults();
+        let mut records = Vec::new();
+        if !lists.is_empty() && THROTTLED_RATES.iter().all(|key| self.setting(&all_brokers, key).is_none()) {
+            records.extend(THROTTLED_RATES.map(|key| record(&all_brokers, key, Some(rate.to_string()))));
+        }
+        for (topic, values) in lists {
+            let topic = ConfigResource::topic(&*topic);
+            let own = THROTTLED_REPLICAS
+                .into_iter()
+                .zip(values)
+                .filter(|(key, _)| self.setting(&topic, key) != Some("*"));
+            records.extend(own.map(|(key, value)| record(&topic, key, Some(value))));
+        }
+        records.extend(reassignments);
+        Decision::sequence(records, begun.len())
+    }
+
+    /// Elects the preferred leaders of partitions that have moved, and removes the throttles of their topics; of all topics if `moved`
+    /// is empty. The rates are removed if they are `rate`.
+    pub fn decide_end_moves(&self, moved: &[TopicPartition], rate: u64) -> Decision<()> {
+        let election = |name: &TopicPartition| {
+            let topic = self.image().topics.by_name(&name.topic)?;
+            self.elect_leader(
+                ElectionKind::Preferred,
+                topic,
+                name.partition,
+                &LazyCell::new(|| self.topic_rules(topic)),
+            )
+            .ok()
+        };
+        let mut records: Vec<MetadataRecord> = moved.iter().filter_map(election).collect();
+        let topics: BTreeSet<&str> = moved.iter().map(|name| &*name.topic).collect();
+        let is_meant = |it: &&ConfigResource| {
+            it.resource_type == ConfigResourceType::Topic
+                && (moved.is_empty() || topics.contains(it.name.as_str()))
+        };
+        for topic in self.image().configs.iter().map(|(resource, _)| resource).filter(is_meant) {
+            let own = THROTTLED_REPLICAS
+                .into_iter()
+                .filter(|key| self.setting(topic, key).is_some_and(|it| it != "*"));
+            records.extend(own.map(|key| record(topic, key, None)));
+        }
+        if has_own_rates(self.image(), rate) {
+            records.extend(THROTTLED_RATES.map(|key| record(&ConfigResource::broker_defaults(), key, None)));
+        }
+        Decision::sequence(records, ())
+    }
+
+    fn setting(&self, resource: &ConfigResource, key: &str) -> Option<&str> {
+        self.image().configs.of(resource).get(key).map(String::as_str)
+    }
+}
+
+fn record(resource: &ConfigResource, key: &str, value: Option<String>) -> MetadataRecord {
+    let (resource_type, resource_name) = (resource.resource_type.id(), resource.name.clone());
+    ConfigRecord { resource_type, resource_name, name: key.to_owned(), value, ..Default::default() }.into()
+}

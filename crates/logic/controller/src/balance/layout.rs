@@ -1,0 +1,155 @@
+//! The replicas of a cluster while a plan is made, and what a move would gain. Brokers and partitions are named by their places in
+//! the [`ClusterLoad`].
+
+use std::collections::BTreeMap;
+
+use types::NodeId;
+
+use super::measures::{Load, Measure, Yardstick};
+use super::{Availability, ClusterLoad};
+
+/// What a new preferred leader costs, compared with the copy of a replica.
+const ELECTION_PRICE: f64 = 0.2;
+
+/// See the module's text.
+pub(super) struct Layout<'a> {
+    pub(super) cluster: &'a ClusterLoad,
+    pub(super) yardstick: Yardstick,
+    pub(super) brokers: Vec<Place>,
+    /// By partition: its brokers, the preferred leader first. `None` stands for one that is not registered.
+    pub(super) replicas: Vec<Vec<Option<usize>>>,
+}
+
+/// A broker.
+pub(super) struct Place {
+    pub(super) load: Load,
+    /// It may get replicas and leaderships.
+    pub(super) takes: bool,
+    cost: f64,
+    room: u64,
+    /// The same for the brokers of a rack. One without a rack has its own.
+    rack: usize,
+}
+
+/// Another broker for a replica.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Candidate {
+    pub(super) broker: usize,
+    /// How many more of the other replicas are in its rack than in that of the present broker.
+    pub(super) crowding: isize,
+    /// By how much the cost of the cluster falls, for each share of a broker's replicas and bytes that is copied.
+    pub(super) gain: f64,
+}
+
+impl<'a> Layout<'a> {
+    /// The cluster as it is. The load of the brokers that are `leaving` is to be shared by the others.
+    pub(super) fn new(cluster: &'a ClusterLoad, leaving: &[NodeId], tolerance: f64) -> Self {
+        let places: BTreeMap<NodeId, usize> =
+            cluster.brokers.iter().map(|broker| broker.id).zip(0..).collect();
+        let replicas: Vec<Vec<Option<usize>>> = (cluster.partitions.iter())
+            .map(|partition| partition.replicas.iter().map(|id| places.get(id).copied()).collect())
+            .collect();
+        let place = |(at, broker): (usize, &super::Broker)| Place {
+            load: Load::default(),
+            takes: broker.availability == Availability::Serving && !leaving.contains(&broker.id),
+            cost: 0.0,
+            room: broker.room,
+            rack: cluster
+                .brokers
+                .iter()
+                .position(|it| it.rack.is_some() && it.rack == broker.rack)
+                .unwrap_or(at),
+        };
+        let mut brokers: Vec<Place> = cluster.brokers.iter().enumerate().map(place).collect();
+        for (partition, of_partition) in replicas.iter().enumerate() {
+            for (position, broker) in of_partition.iter().enumerate() {
+                if let Some(broker) = *broker {
+                    brokers[broker].load = brokers[broker].load + weight(cluster, partition, position);
+                }
+            }
+        }
+        let shared =
+            brokers.iter().zip(&cluster.brokers).filter(|(it, of)| it.takes || leaving.contains(&of.id));
+        let total = shared.fold(Load::default(), |total, (place, _)| total + place.load);
+        let takers = brokers.iter().filter(|place| place.takes).count();
+        let yardstick = Yardstick::new(total, takers, &cluster.partitions, tolerance);
+        brokers.iter_mut().for_each(|place| place.cost = yardstick.cost(place.load));
+        Self { cluster, yardstick, brokers, replicas }
+    }
+
+    /// The best other broker for a replica: in the emptiest rack, then with the highest gain. `None` if none has room for it.
+    pub(super) fn best_broker(&self, partition: usize, position: usize) -> Option<Candidate> {
+        let (replicas, weight) = (&self.replicas[partition], weight(self.cluster, partition, position));
+        let others_in = |rack: usize| {
+            let others = replicas.iter().enumerate().filter(|(at, _)| *at != position);
+            others.filter(|(_, broker)| broker.is_some_and(|at| self.brokers[at].rack == rack)).count()
+                as isize
+        };
+        let from = replicas[position].map(|at| &self.brokers[at]);
+        let crowding = from.map_or(0, |from| others_in(from.rack));
+        let relief = from.map_or(0.0, |from| from.cost - self.yardstick.cost(from.load - weight));
+        let share = self.yardstick.share(weight);
+        let price = (share[Measure::Replicas] + share[Measure::Size]) / 2.0;
+        let bytes = self.cluster.partitions[partition].bytes;
+        let mut best: Option<Candidate> = None;
+        for (broker, to) in self.brokers.iter().enumerate() {
+            if to.takes && to.room >= bytes && !replicas.contains(&Some(broker)) {
+                let crowding = others_in(to.rack) - crowding;
+                if best.is_some_and(|best| best.crowding < crowding) {
+                    continue;
+                }
+                let gain = (relief + to.cost - self.yardstick.cost(to.load + weight)) / price;
+                if best.is_none_or(|best| crowding < best.crowding || gain > best.gain) {
+                    best = Some(Candidate { broker, crowding, gain });
+                }
+            }
+        }
+        best
+    }
+
+    /// The position of the follower that would gain most as the preferred leader, and this gain.
+    pub(super) fn best_leader(&self, partition: usize) -> Option<(usize, f64)> {
+        let weight = Load::of_leadership(&self.cluster.partitions[partition]);
+        let from = &self.brokers[self.replicas[partition][0]?];
+        let relief = from.cost - self.yardstick.cost(from.load - weight);
+        let price = ELECTION_PRICE * self.yardstick.share(weight)[Measure::Leaders];
+        let gains = self.replicas[partition].iter().enumerate().skip(1).filter_map(|(position, broker)| {
+            let to = Some(&self.brokers[(*broker)?]).filter(|to| to.takes)?;
+            Some((position, (relief + to.cost - self.yardstick.cost(to.load + weight)) / price))
+        });
+        gains.max_by(|a, b| a.1.total_cmp(&b.1))
+    }
+
+    /// Gives a replica to another broker. The room that it leaves is not counted: it is free only after the move.
+    pub(super) fn relocate(&mut self, partition: usize, position: usize, to: usize) {
+        let from = self.replicas[partition][position].replace(to);
+        self.shift(weight(self.cluster, partition, position), from, Some(to));
+        self.brokers[to].room -= self.cluster.partitions[partition].bytes;
+    }
+
+    /// Makes the replica at `position` the preferred leader.
+    pub(super) fn promote(&mut self, partition: usize, position: usize) {
+        let replicas = &mut self.replicas[partition];
+        let (from, to) = (replicas[0], replicas[position]);
+        replicas[..=position].rotate_right(1);
+        self.shift(Load::of_leadership(&self.cluster.partitions[partition]), from, to);
+    }
+
+    fn shift(&mut self, weight: Load, from: Option<usize>, to: Option<usize>) {
+        for (broker, change) in [(from, Load::default() - weight), (to, weight)] {
+            if let Some(place) = broker.map(|at| &mut self.brokers[at]) {
+                place.load = place.load + change;
+                place.cost = self.yardstick.cost(place.load);
+            }
+        }
+    }
+}
+
+/// What a replica adds to its broker.
+fn weight(cluster: &ClusterLoad, partition: usize, position: usize) -> Load {
+    let partition = &cluster.partitions[partition];
+    match position {
+        0 => Load::of_replica(partition) + Load::of_leadership(partition),
+        _ => Load::of_replica(partition),
+    }
+}

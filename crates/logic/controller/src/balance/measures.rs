@@ -1,0 +1,139 @@
+//! What is balanced, and what a broker's distance from the mean costs.
+
+use std::ops::{Add, Index, Sub};
+
+use super::Partition;
+
+/// How far from the mean a broker may be without any cost, as a share of the mean.
+pub(super) const TOLERANCE: f64 = 0.05;
+/// How far above the mean it should never be, unless a single partition is larger than this.
+const LIMIT: f64 = 0.2;
+/// What it costs to be above that limit at all, and for each square of the excess.
+const LIMIT_COST: (f64, f64) = (10.0, 100.0);
+
+/// Something of which brokers should have about the same.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Measure {
+    /// The number of replicas.
+    Replicas,
+    /// Their bytes.
+    Size,
+    /// The bytes a second that are written to them, by producers or by replication.
+    BytesIn,
+    /// The number of partitions of which it is the preferred leader.
+    Leaders,
+    /// The bytes a second that it sends to their consumers and followers.
+    BytesOut,
+    /// Seconds of CPU time for each second.
+    Cpu,
+}
+
+impl Measure {
+    /// All, in the order of [`Load`].
+    pub const ALL: [Self; 6] =
+        [Self::Replicas, Self::Size, Self::BytesIn, Self::Leaders, Self::BytesOut, Self::Cpu];
+
+    /// A distance from the mean that is too small to move anything for, however low the mean is.
+    const fn noise(self) -> f64 {
+        match self {
+            Self::Replicas | Self::Leaders => 0.01,
+            Self::Size | Self::BytesIn | Self::BytesOut => 100_000.0,
+            Self::Cpu => 0.1,
+        }
+    }
+}
+
+/// An amount of each [`Measure`].
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Load([f64; 6]);
+
+impl Load {
+    /// What each replica of a partition adds to its broker.
+    pub(super) fn of_replica(partition: &Partition) -> Self {
+        Self([1.0, partition.bytes as f64, partition.rates.bytes_in as f64, 0.0, 0.0, 0.0])
+    }
+
+    /// What its leadership adds.
+    pub(super) fn of_leadership(partition: &Partition) -> Self {
+        let to_followers =
+            partition.rates.bytes_in as f64 * partition.replicas.len().saturating_sub(1) as f64;
+        Self([0.0, 0.0, 0.0, 1.0, partition.rates.bytes_out as f64 + to_followers, partition.cpu])
+    }
+
+    fn with(self, other: Self, combine: impl Fn(f64, f64) -> f64) -> Self {
+        Self(std::array::from_fn(|at| combine(self.0[at], other.0[at])))
+    }
+}
+
+impl Index<Measure> for Load {
+    type Output = f64;
+
+    fn index(&self, measure: Measure) -> &f64 {
+        &self.0[measure as usize]
+    }
+}
+
+impl Add for Load {
+    type Output = Self;
+
+    fn add(self, other: Self) -> Self {
+        self.with(other, f64::add)
+    }
+}
+
+impl Sub for Load {
+    type Output = Self;
+
+    fn sub(self, other: Self) -> Self {
+        self.with(other, f64::sub)
+    }
+}
+
+/// What the load of a broker is compared with.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Yardstick {
+    mean: Load,
+    /// Makes an amount a share of the mean, or of more if the mean is near the noise.
+    scale: Load,
+    /// The distance above the mean from which on the cost is steep, as such a share.
+    limit: Load,
+    tolerance: f64,
+}
+
+impl Yardstick {
+    /// For `brokers` brokers that share `total`.
+    pub(super) fn new(total: Load, brokers: usize, partitions: &[Partition], tolerance: f64) -> Self {
+        let mean = Load(total.0.map(|total| total / brokers.max(1) as f64));
+        let noise = Load(Measure::ALL.map(Measure::noise));
+        let scale = mean.with(noise, |mean, noise| 1.0 / mean.max(noise / TOLERANCE));
+        let whole =
+            partitions.iter().map(|partition| Load::of_replica(partition) + Load::of_leadership(partition));
+        let largest = whole.fold(Load::default(), |largest, load| largest.with(load, f64::max));
+        Self {
+            mean,
+            scale,
+            limit: largest.with(scale, |largest, scale| LIMIT.max(largest * scale)),
+            tolerance,
+        }
+    }
+
+    /// How far a load is above the mean in each measure, as a share of the mean; negative below it.
+    pub(super) fn distance(&self, load: Load) -> Load {
+        self.share(load - self.mean)
+    }
+
+    /// Amounts as shares of the mean.
+    pub(super) fn share(&self, load: Load) -> Load {
+        load.with(self.scale, |amount, scale| amount * scale)
+    }
+
+    /// The cost of a broker with this load: the squares of what exceeds the tolerance, so that the worst are mended first.
+    pub(super) fn cost(&self, load: Load) -> f64 {
+        let cost = |distance: f64, limit: f64| {
+            let (outside, above) = ((distance.abs() - self.tolerance).max(0.0), (distance - limit).max(0.0));
+            let breach = if above > 1e-9 { LIMIT_COST.0 + LIMIT_COST.1 * above * above } else { 0.0 };
+            outside * outside + breach
+        };
+        self.distance(load).with(self.limit, cost).0.iter().sum()
+    }
+}

@@ -1,0 +1,186 @@
+//! Plans: the moves that make the load even, or that empty brokers.
+
+use std::collections::BTreeMap;
+
+use types::{NodeId, TopicPartition};
+
+use super::layout::Layout;
+use super::measures::{Load, Measure, TOLERANCE};
+use super::{Availability, ClusterLoad, Health};
+
+/// The gains that a step needs, round by round: what gains most for its bytes is taken first. The last one is the least for which
+/// anything moves: it is that of a move from a broker that is about 1 % outside the tolerance.
+const GAINS: [f64; 6] = [2.0, 1.0, 0.5, 0.2, 0.07, 0.02];
+
+/// How much nearer to the mean a broker has to come for a plan to be worth its moves, as a share of the mean.
+const IMPROVEMENT_MIN: f64 = 0.05;
+
+/// The moves of a plan, and what comes of them.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Plan {
+    /// By the names of their partitions.
+    pub moves: Vec<Move>,
+    /// The load of each broker before and after them.
+    pub loads: BTreeMap<NodeId, (Load, Load)>,
+    /// Whether a partition gets into more racks.
+    mends_racks: bool,
+    /// The largest distance from the mean that becomes noticeably smaller, as a share of the mean.
+    mended_distance: f64,
+}
+
+/// A partition that gets other replicas, or another order of them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[allow(missing_docs, reason = "the names say it")]
+pub struct Move {
+    pub partition: TopicPartition,
+    pub from: Vec<NodeId>,
+    pub to: Vec<NodeId>,
+    /// The size of one replica.
+    pub bytes: u64,
+}
+
+/// Why a partition cannot leave a broker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Obstacle {
+    /// It has this number of replicas, and fewer brokers can take any.
+    TooFewBrokers(usize),
+    /// It has no leader to be copied from.
+    Offline,
+    /// It is being reassigned, and keeps the broker.
+    Moving,
+    /// Another of its replicas is on this broker, which no assignment may name: it is cordoned, or not registered.
+    Unassignable(NodeId),
+    /// No broker that could take it has room.
+    NoRoom,
+}
+
+impl Move {
+    /// The brokers that copy the partition.
+    pub fn adding(&self) -> impl Iterator<Item = NodeId> {
+        self.to.iter().copied().filter(|id| !self.from.contains(id))
+    }
+}
+
+impl Plan {
+    /// Whether it mends racks, or brings a broker that is more than `threshold` from the mean in some measure nearer to it by at least
+    /// 5 % of the mean. `threshold` is a share of the mean.
+    pub fn is_worthwhile(&self, threshold: f64) -> bool {
+        self.mends_racks || self.mended_distance > threshold
+    }
+
+    fn of(layout: &Layout<'_>, before: &[Load], mends_racks: bool) -> Self {
+        let ClusterLoad { brokers, partitions } = layout.cluster;
+        let changed = partitions.iter().zip(&layout.replicas).filter_map(|(partition, replicas)| {
+            let to: Vec<NodeId> =
+                replicas.iter().map(|at| Some(brokers[(*at)?].id)).collect::<Option<_>>()?;
+            let (from, bytes) = (&partition.replicas, partition.bytes);
+            (to != *from).then(|| Move { partition: partition.name.clone(), from: from.clone(), to, bytes })
+        });
+        let mut moves: Vec<Move> = changed.collect();
+        moves.sort_by(|a, b| a.partition.cmp(&b.partition));
+        let mut plan = Self { moves, mends_racks, ..Self::default() };
+        for ((broker, place), before) in brokers.iter().zip(&layout.brokers).zip(before) {
+            plan.loads.insert(broker.id, (*before, place.load));
+            let [before, after] = [*before, place.load].map(|load| layout.yardstick.distance(load));
+            let mended =
+                Measure::ALL.into_iter().filter(|it| before[*it].abs() - after[*it].abs() >= IMPROVEMENT_MIN);
+            plan.mended_distance = mended.map(|it| before[it].abs()).fold(plan.mended_distance, f64::max);
+        }
+        plan
+    }
+}
+
+/// Spreads the replicas of each partition over the racks, and brings the serving brokers within 5 % of their mean in every
+/// [`Measure`], as far as that is possible. Only partitions move whose replicas are all in sync, and on serving brokers.
+pub fn even_out(cluster: &ClusterLoad) -> Plan {
+    let mut layout = Layout::new(cluster, &[], TOLERANCE);
+    let before: Vec<Load> = layout.brokers.iter().map(|place| place.load).collect();
+    let may_move = |at: &usize| {
+        let is_serving = |broker: &Option<usize>| broker.is_some_and(|at| layout.brokers[at].takes);
+        cluster.partitions[*at].health == Health::InSync && layout.replicas[*at].iter().all(is_serving)
+    };
+    let mut movable: Vec<usize> = (0..cluster.partitions.len()).filter(may_move).collect();
+    // A new broker gets some partitions of every topic, and not all of the first ones.
+    movable.sort_by_key(|at| (cluster.partitions[*at].name.partition, &cluster.partitions[*at].name.topic));
+    let mut mends_racks = false;
+    for (round, gain_min) in GAINS.into_iter().enumerate() {
+        loop {
+            let mut steps = movable.iter().filter(|at| choose_leader(&mut layout, **at, gain_min)).count();
+            for partition in movable.iter().copied() {
+                for position in (0..layout.replicas[partition].len()).rev() {
+                    let best = layout.best_broker(partition, position);
+                    if let Some(to) =
+                        best.filter(|to| to.crowding < 0 || (to.crowding == 0 && to.gain >= gain_min))
+                    {
+                        layout.relocate(partition, position, to.broker);
+                        mends_racks |= to.crowding < 0;
+                        steps += 1;
+                    }
+                }
+            }
+            if steps == 0 || round + 1 < GAINS.len() {
+                break;
+            }
+        }
+    }
+    Plan::of(&layout, &before, mends_racks)
+}
+
+/// Gives the replicas of the brokers that are `leaving` to those with the least load, in other racks than the rest of their partitions
+/// if there are any. No other replica moves.
+///
+/// # Errors
+/// The partitions that cannot leave.
+pub fn drain(cluster: &ClusterLoad, leaving: &[NodeId]) -> Result<Plan, Vec<(TopicPartition, Obstacle)>> {
+    let mut layout = Layout::new(cluster, leaving, 0.0);
+    let before: Vec<Load> = layout.brokers.iter().map(|place| place.load).collect();
+    let is_concerned = |at: &usize| cluster.partitions[*at].replicas.iter().any(|id| leaving.contains(id));
+    let mut concerned: Vec<usize> = (0..cluster.partitions.len()).filter(is_concerned).collect();
+    concerned.sort_by_key(|at| std::cmp::Reverse(cluster.partitions[*at].bytes));
+    let obstacle =
+        |at: &usize| Some((cluster.partitions[*at].name.clone(), leave(&mut layout, *at, leaving).err()?));
+    let mut obstacles: Vec<_> = concerned.iter().filter_map(obstacle).collect();
+    if !obstacles.is_empty() {
+        obstacles.sort();
+        return Err(obstacles);
+    }
+    let had_leader_there = |at: &&usize| leaving.contains(&cluster.partitions[**at].replicas[0]);
+    concerned
+        .iter()
+        .filter(had_leader_there)
+        .for_each(|at| _ = choose_leader(&mut layout, *at, GAINS[GAINS.len() - 1]));
+    Ok(Plan::of(&layout, &before, false))
+}
+
+fn leave(layout: &mut Layout<'_>, at: usize, leaving: &[NodeId]) -> Result<(), Obstacle> {
+    let (brokers, partition) = (&layout.cluster.brokers, &layout.cluster.partitions[at]);
+    match partition.health {
+        Health::Offline => return Err(Obstacle::Offline),
+        Health::Moving => return Err(Obstacle::Moving),
+        Health::InSync | Health::Behind => {}
+    }
+    let replicas = || partition.replicas.iter().zip(&layout.replicas[at]);
+    let is_unassignable =
+        |place: &Option<usize>| place.is_none_or(|at| brokers[at].availability == Availability::Cordoned);
+    if let Some((id, _)) = replicas().find(|(id, place)| !leaving.contains(id) && is_unassignable(place)) {
+        return Err(Obstacle::Unassignable(*id));
+    }
+    let positions: Vec<usize> =
+        (0..partition.replicas.len()).filter(|it| leaving.contains(&partition.replicas[*it])).collect();
+    let is_free =
+        |broker: &usize| layout.brokers[*broker].takes && !layout.replicas[at].contains(&Some(*broker));
+    if (0..brokers.len()).filter(is_free).count() < positions.len() {
+        return Err(Obstacle::TooFewBrokers(partition.replicas.len()));
+    }
+    for position in positions {
+        let to = layout.best_broker(at, position).ok_or(Obstacle::NoRoom)?;
+        layout.relocate(at, position, to.broker);
+    }
+    Ok(())
+}
+
+/// Gives a partition another preferred leader, if this gains enough.
+fn choose_leader(layout: &mut Layout<'_>, partition: usize, gain_min: f64) -> bool {
+    let best = layout.best_leader(partition).filter(|(_, gain)| *gain >= gain_min);
+    best.inspect(|(position, _)| layout.promote(partition, *position)).is_some()
+}

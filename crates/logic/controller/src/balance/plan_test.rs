@@ -1,0 +1,170 @@
+//! Plans for random loads.
+
+use std::collections::BTreeSet;
+
+use types::load::Rates;
+use types::{NodeId, TopicPartition};
+
+use super::*;
+
+/// Numbers below a bound, from a seed.
+pub(super) fn numbers(seed: u64) -> impl FnMut(usize) -> usize {
+    let mut state = seed.wrapping_mul(0x9E37_79B9_7F4A_7C15);
+    move |bound| {
+        state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (state >> 33) as usize % bound
+    }
+}
+
+/// Brokers with the ids from 0 on, in so many racks, and partitions without load.
+fn cluster(brokers: i32, racks: i32, partitions: &[&[i32]]) -> ClusterLoad {
+    let broker = |id| Broker {
+        id: NodeId(id),
+        rack: (racks > 0).then(|| format!("rack-{}", id % racks)),
+        availability: Availability::Serving,
+        room: u64::MAX,
+    };
+    let partition = |(index, replicas): (i32, &&[i32])| {
+        Partition::new(
+            TopicPartition::new("t", index),
+            replicas.iter().copied().map(NodeId).collect(),
+            Health::InSync,
+        )
+    };
+    ClusterLoad {
+        brokers: (0..brokers).map(broker).collect(),
+        partitions: (0..).zip(partitions).map(partition).collect(),
+    }
+}
+
+/// Partitions on the first half of the brokers; a few are a hundred times as large, or as busy, as most.
+fn random_cluster(seed: u64, brokers: i32, racks: i32, partitions: usize) -> ClusterLoad {
+    let mut below = numbers(seed);
+    let mut cluster = cluster(brokers, racks, &[]);
+    for number in 0..partitions {
+        let mut old: Vec<_> = (0..(brokers / 2).max(3)).map(NodeId).collect();
+        let replicas = (0..[1, 2, 3, 3][below(4)]).map(|_| old.swap_remove(below(old.len()))).collect();
+        let mut skewed =
+            |unit: u64| unit * [1, 1, 1, 1, 1, 1, 10, 10, 10, 100][below(10)] * below(1000) as u64;
+        let (bytes, rates) = (skewed(100_000), Rates { bytes_in: skewed(100), bytes_out: skewed(200) });
+        let name = TopicPartition::new(format!("topic-{}", number / 12), (number % 12) as i32);
+        let cpu = (rates.bytes_in + rates.bytes_out) as f64 / 1e8;
+        cluster.partitions.push(Partition {
+            bytes,
+            rates,
+            cpu,
+            ..Partition::new(name, replicas, Health::InSync)
+        });
+    }
+    cluster
+}
+
+fn apply(cluster: &mut ClusterLoad, plan: &Plan) {
+    for partition in &mut cluster.partitions {
+        if let Ok(at) = plan.moves.binary_search_by(|it| it.partition.cmp(&partition.name)) {
+            let Move { from, to, .. } = &plan.moves[at];
+            assert_eq!((from, to.iter().collect::<BTreeSet<_>>().len()), (&partition.replicas, from.len()));
+            partition.replicas.clone_from(to);
+        }
+    }
+}
+
+fn ids(plan: &Plan) -> Vec<Vec<i32>> {
+    plan.moves.iter().map(|it| it.to.iter().map(|id| id.0).collect()).collect()
+}
+
+fn check_balanced(mut cluster: ClusterLoad, racks: i32, seed: u64) {
+    let plan = even_out(&cluster);
+    apply(&mut cluster, &plan);
+    for measure in Measure::ALL {
+        let loads: Vec<f64> = plan.loads.values().map(|(_, after)| after[measure]).collect();
+        let mean = loads.iter().sum::<f64>() / loads.len() as f64;
+        let whole =
+            cluster.partitions.iter().map(|it| (Load::of_replica(it) + Load::of_leadership(it))[measure]);
+        let noise = if measure == Measure::Cpu { 0.2 } else { 0.0 };
+        let bound = (1.2 * mean).max(mean + whole.fold(noise, f64::max));
+        assert!(
+            loads.iter().all(|load| *load <= bound),
+            "seed {seed}: {measure:?} of {loads:?} exceeds {bound}"
+        );
+    }
+    for partition in cluster.partitions.iter().filter(|_| racks > 0) {
+        let used: BTreeSet<_> = partition.replicas.iter().map(|id| id.0 % racks).collect();
+        assert_eq!(used.len(), partition.replicas.len(), "seed {seed}: {partition:?}");
+    }
+    assert_eq!(even_out(&cluster).moves, [], "seed {seed}: the second run");
+}
+
+#[test]
+fn no_broker_is_far_above_the_mean_of_a_random_load_and_the_second_run_moves_nothing() {
+    for seed in 0..60 {
+        let mut below = numbers(seed);
+        let (brokers, racks) = (3 * (1 + below(5) as i32), [0, 3][below(2)]);
+        check_balanced(random_cluster(seed, brokers, racks, 20 + below(500)), racks, seed);
+    }
+}
+
+#[test]
+fn a_new_broker_gets_its_share_with_no_more_copies_than_it_takes() {
+    let orders: [&[i32]; 3] = [&[0, 1, 2], &[1, 2, 0], &[2, 0, 1]];
+    let plan = even_out(&cluster(4, 0, &orders.repeat(4)));
+    let counts = |measure| plan.loads.values().map(|(_, after)| after[measure]).collect::<Vec<_>>();
+    assert_eq!((counts(Measure::Replicas), counts(Measure::Leaders)), (vec![9.0; 4], vec![3.0; 4]));
+    assert_eq!(plan.moves.iter().flat_map(Move::adding).count(), 9);
+    assert!(plan.is_worthwhile(0.2));
+}
+
+#[test]
+fn uneven_leaders_are_mended_without_a_copy() {
+    let plan = even_out(&cluster(3, 0, &[&[0, 1, 2][..]; 3]));
+    assert_eq!(ids(&plan).iter().map(|to| to[0]).collect::<BTreeSet<_>>(), [1, 2].into());
+    assert_eq!(plan.moves.iter().flat_map(Move::adding).count(), 0);
+}
+
+#[test]
+fn nothing_moves_to_brokers_that_are_down_cordoned_or_full_nor_does_what_is_behind() {
+    let changes: [fn(&mut ClusterLoad); 4] = [
+        |cluster| cluster.brokers[1].availability = Availability::Down,
+        |cluster| cluster.brokers[1].availability = Availability::Cordoned,
+        |cluster| cluster.brokers[1].room = 9,
+        |cluster| cluster.partitions.iter_mut().for_each(|it| it.health = Health::Behind),
+    ];
+    let mut uneven = cluster(2, 0, &[&[0][..]; 4]);
+    uneven.partitions.iter_mut().for_each(|partition| partition.bytes = 10);
+    assert_eq!(ids(&even_out(&uneven)), [[1], [1]]);
+    for change in changes {
+        let mut cluster = uneven.clone();
+        change(&mut cluster);
+        assert_eq!(even_out(&cluster).moves, []);
+    }
+}
+
+#[test]
+fn a_drain_moves_only_the_replicas_of_its_brokers_and_keeps_the_racks() {
+    for seed in 0..20 {
+        let mut cluster = random_cluster(seed, 9, 3, 200);
+        let even = even_out(&cluster);
+        apply(&mut cluster, &even);
+        let leaving = [NodeId(0), NodeId(4)];
+        let plan = drain(&cluster, &leaving).expect("there are brokers enough");
+        for Move { from, to, .. } in &plan.moves {
+            assert!(from.iter().all(|id| to.contains(id) != leaving.contains(id)), "{from:?} to {to:?}");
+            assert_eq!(to.iter().map(|id| id.0 % 3).collect::<BTreeSet<_>>().len(), to.len());
+        }
+        assert!(leaving.iter().all(|id| plan.loads[id].1[Measure::Replicas] == 0.0));
+    }
+}
+
+#[test]
+fn a_drain_names_every_partition_that_cannot_leave() {
+    let mut cluster = cluster(4, 0, &[&[0, 1, 2], &[0], &[0], &[0, 3], &[0], &[0, 9], &[0], &[1, 3]]);
+    cluster.brokers[3].availability = Availability::Cordoned;
+    cluster.brokers.iter_mut().for_each(|broker| broker.room = 100);
+    (cluster.partitions[1].health, cluster.partitions[2].health) = (Health::Offline, Health::Moving);
+    cluster.partitions[4].bytes = 101;
+    let obstacles = drain(&cluster, &[NodeId(0)]).expect_err("most cannot leave");
+    use Obstacle::*;
+    let expected =
+        [TooFewBrokers(3), Offline, Moving, Unassignable(NodeId(3)), NoRoom, Unassignable(NodeId(9))];
+    assert_eq!(obstacles.into_iter().map(|(_, obstacle)| obstacle).collect::<Vec<_>>(), expected);
+}

@@ -1,0 +1,114 @@
+//! The recent load of this broker, for balancing: the rates of its partitions, and its CPU time.
+//!
+//! Counters are read every few seconds. A rate is their mean, in which older times count less and less.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tokio::time::{MissedTickBehavior, interval};
+use types::TopicPartition;
+use types::load::Rates;
+
+use crate::partitions::Partitions;
+
+/// The time between two readings.
+const INTERVAL: Duration = Duration::from_secs(10);
+/// What a reading counts after the next one: about a third after a minute.
+const DECAY: f64 = 0.85;
+
+/// See the module's text.
+#[derive(Debug, Default)]
+pub struct LoadMeter(Mutex<Means>);
+
+#[derive(Debug, Default)]
+struct Means {
+    cpu: Mean,
+    /// Bytes in and out; partitions without any traffic are omitted.
+    partitions: BTreeMap<TopicPartition, [Mean; 2]>,
+}
+
+/// How fast a counter grows.
+#[derive(Clone, Copy, Debug, Default)]
+struct Mean {
+    last: Option<f64>,
+    growth: f64,
+    seconds: f64,
+}
+
+impl Mean {
+    /// Takes the next reading; `None` if what has happened since the last one, or until the next one, does not count.
+    fn read(&mut self, counter: Option<f64>, seconds: f64) {
+        if let Some((last, counter)) = std::mem::replace(&mut self.last, counter).zip(counter) {
+            self.growth = self.growth * DECAY + (counter - last).max(0.0);
+            self.seconds = self.seconds * DECAY + seconds;
+        }
+    }
+
+    fn per_second(&self) -> f64 {
+        if self.seconds > 0.0 { self.growth / self.seconds } else { 0.0 }
+    }
+}
+
+impl LoadMeter {
+    /// Seconds of CPU time for each second.
+    pub fn cpu(&self) -> f64 {
+        self.lock().cpu.per_second()
+    }
+
+    /// The rates of a partition; zero in its first seconds.
+    pub fn rates(&self, partition: &TopicPartition) -> Rates {
+        let means = self.lock().partitions.get(partition).copied().unwrap_or_default();
+        let [bytes_in, bytes_out] = means.map(|mean| mean.per_second() as u64);
+        Rates { bytes_in, bytes_out }
+    }
+
+    fn read(&self, partitions: &Partitions, seconds: f64) {
+        let mut means = self.lock();
+        means.cpu.read(partitions.clock().cpu_time().map(|time| time.as_secs_f64()), seconds);
+        let mut before = std::mem::take(&mut means.partitions);
+        for partition in partitions.all() {
+            let counts = partition.traffic().counts();
+            let bytes_in = counts.bytes_in + counts.replication_bytes_in;
+            if bytes_in + counts.bytes_out > 0 {
+                // A replica that catches up gets more than producers write.
+                let is_in_sync = partition.leadership().isr().contains(&partitions.metadata().node_id());
+                let mut both = before.remove(partition.name()).unwrap_or_default();
+                both[0].read(is_in_sync.then_some(bytes_in as f64), seconds);
+                both[1].read(Some(counts.bytes_out as f64), seconds);
+                means.partitions.insert(partition.name().clone(), both);
+            }
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Means> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Reads the counters until dropped.
+pub async fn run(meter: Arc<LoadMeter>, partitions: Arc<Partitions>) {
+    let mut ticks = interval(INTERVAL);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut last = ticks.tick().await;
+    loop {
+        let now = ticks.tick().await;
+        meter.read(&partitions, (now - std::mem::replace(&mut last, now)).as_secs_f64());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rate_is_right_from_its_second_reading_and_follows_a_change_within_minutes() {
+        let mut mean = Mean::default();
+        for counter in [Some(5e6), None, Some(9e6), Some(9e6 + 1000.0)] {
+            mean.read(counter, 10.0);
+        }
+        assert_eq!(mean.per_second(), 100.0);
+        (0..30).for_each(|_| mean.read(Some(9e6 + 1000.0), 10.0));
+        assert!(mean.per_second() < 1.0);
+    }
+}
