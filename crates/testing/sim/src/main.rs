@@ -1,4 +1,4 @@
-//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum]`.
+//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth]`.
 
 use std::process::ExitCode;
 
@@ -24,8 +24,11 @@ struct Options {
     /// Runs three brokers with three controllers, and with more kinds of faults.
     #[arg(long, conflicts_with_all = ["long", "cluster"])]
     quorum: bool,
+    /// Runs three nodes that become twelve, and three again.
+    #[arg(long, conflicts_with_all = ["long", "cluster", "quorum"])]
+    growth: bool,
     /// A scenario of a known failure, such as `last-replica-standing`.
-    #[arg(long, value_parser = Scenario::by_name, conflicts_with_all = ["long", "cluster", "quorum"])]
+    #[arg(long, value_parser = Scenario::by_name, conflicts_with_all = ["long", "cluster", "quorum", "growth"])]
     scenario: Option<Scenario>,
     /// Continues after a failure, and shows no traces.
     #[arg(long)]
@@ -53,6 +56,7 @@ fn main() -> ExitCode {
             Some(scenario) => sim::run_scenario(scenario, seed),
             None if options.cluster => sim::run_cluster(seed),
             None if options.quorum => sim::run_quorum(seed),
+            None if options.growth => sim::run_growth(seed),
             None => sim::run(seed, size),
         };
         match run {

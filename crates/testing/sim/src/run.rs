@@ -51,6 +51,8 @@ pub struct Counts {
     pub transactions_aborted: u64,
     pub voter_changes: u64,
     pub topics_made_and_deleted: u64,
+    pub moves_between_brokers: u64,
+    pub moves_between_directories: u64,
     pub simulated_ms: u64,
 }
 
@@ -102,6 +104,8 @@ impl Counts {
         self.transactions_aborted += other.transactions_aborted;
         self.voter_changes += other.voter_changes;
         self.topics_made_and_deleted += other.topics_made_and_deleted;
+        self.moves_between_brokers += other.moves_between_brokers;
+        self.moves_between_directories += other.moves_between_directories;
         self.simulated_ms += other.simulated_ms;
     }
 }

@@ -9,7 +9,7 @@
 //! (`committed_metadata_stays`, in one of ten seeds); controllers that do not sync what they fetch (`nodes_come_up_again` and
 //! `committed_metadata_stays`, in one of three).
 
-use sim::{Counts, Failure, Report, Scenario, run_cluster, run_quorum, run_scenario};
+use sim::{Counts, Failure, Report, Scenario, run_cluster, run_growth, run_quorum, run_scenario};
 
 /// Seeds of the test tier: so many in each of the tests below, so that they run in parallel.
 const SEEDS_PER_TEST: u64 = 40;
@@ -44,6 +44,12 @@ fn a_cluster_with_several_controllers_keeps_every_promise() {
     let counts = check(0, run_quorum);
     assert!(counts.voter_changes > 10 && counts.topics_made_and_deleted > 80, "{counts:?}");
     assert!(counts.power_cuts > 20 && counts.clock_jumps > 5, "{counts:?}");
+}
+
+#[test]
+fn a_cluster_that_grows_and_shrinks_keeps_every_promise() {
+    let counts = run_growth(0).unwrap_or_else(|failure| panic!("{failure}")).counts;
+    assert!(counts.moves_between_brokers > 10, "{counts:?}");
 }
 
 #[test]

@@ -6,6 +6,9 @@ use std::time::Duration;
 use protocol::messages::alter_partition_reassignments_request::{
     AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
+use protocol::messages::alter_replica_log_dirs_request::{
+    AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
+};
 use protocol::messages::elect_leaders_request::ElectLeadersRequest;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
@@ -13,7 +16,7 @@ use tokio::time::sleep;
 use super::client::Client;
 use super::machine::{End, fall_and_rise};
 use super::network::{CLIENTS, Place};
-use super::plan::{Fault, PlannedFault};
+use super::plan::{DIRECTORIES, Fault, PlannedFault};
 use super::{Cluster, voters, whole};
 
 /// Executes all planned faults; when this returns, all of them are over.
@@ -29,7 +32,8 @@ pub(super) async fn happen(cluster: &Rc<Cluster>) {
     }
 }
 
-async fn befall(cluster: Rc<Cluster>, trouble: PlannedFault) {
+/// Executes one; when this returns, it is over.
+pub(super) async fn befall(cluster: Rc<Cluster>, trouble: PlannedFault) {
     let PlannedFault { lasts, what, .. } = trouble;
     let ways: Vec<(Place, Place)> = match what {
         Fault::Node(id, end) => return fall_and_rise(&cluster, id, end, lasts).await,
@@ -45,6 +49,12 @@ async fn befall(cluster: Rc<Cluster>, trouble: PlannedFault) {
             return clock.set_ms(clock.now_ms() + jump_ms);
         }
         Fault::Leaderships => return move_leaderships(&cluster).await,
+        Fault::Directories(id, end) => {
+            move_directories(&cluster, id).await;
+            let Some(end) = end else { return };
+            sleep(Duration::from_millis(cluster.entropy.below(150))).await;
+            return fall_and_rise(&cluster, id, end, lasts).await;
+        }
         Fault::Voter(id) => return voters::leave_and_return(&cluster, id, lasts).await,
         Fault::Lossy(one, other) => {
             cluster.trace.line("network", &format!("{what:?} for {lasts:?}"));
@@ -103,4 +113,24 @@ async fn move_leaderships(cluster: &Rc<Cluster>) {
     let node = admin.draw_node();
     let is_moved = admin.call(node, &reassign).await.is_ok() && admin.call(node, &elect).await.is_ok();
     admin.tell(if is_moved { "leaderships are moved" } else { "leaderships may be moved" });
+}
+
+/// Moves all replicas of a broker to one of its directories.
+async fn move_directories(cluster: &Rc<Cluster>, id: Place) {
+    let Some(active) = whole::active_controller(cluster) else { return };
+    let image = active.controller.image();
+    let topics = image.topics.iter().map(|topic| {
+        let own = topic.partitions.iter().filter(|(_, it)| it.replicas.iter().any(|replica| replica.0 == id));
+        let partitions = own.map(|(index, _)| index.0).collect();
+        AlterReplicaLogDirTopic { name: topic.name.to_string(), partitions, ..Default::default() }
+    });
+    let path = DIRECTORIES[cluster.entropy.below(2) as usize].to_owned();
+    let mut admin = Client::new(cluster, "mover".to_owned());
+    admin.tell(&format!("the replicas of node {id} move to {path}"));
+    let dirs = vec![AlterReplicaLogDir { path, topics: topics.collect(), ..Default::default() }];
+    if let Ok(answer) = admin.call(id, &AlterReplicaLogDirsRequest { dirs, ..Default::default() }).await {
+        let partitions = answer.results.iter().flat_map(|topic| &topic.partitions);
+        cluster.counts.borrow_mut().moves_between_directories +=
+            partitions.filter(|partition| partition.error_code == 0).count() as u64;
+    }
 }

@@ -1,6 +1,6 @@
 //! A machine of the cluster: a disk, and one process after the other on it.
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,6 +41,8 @@ pub(super) enum End {
 pub(super) struct Machine {
     pub(super) id: Place,
     config: NodeConfig,
+    /// Whether its node is part of the cluster: no process starts on any other.
+    is_member: Cell<bool>,
     disk: RefCell<SimulatedDisk>,
     /// Its wall clock, which goes on without a process.
     clock: OnceCell<Clock>,
@@ -92,9 +94,24 @@ struct Process {
 }
 
 impl Machine {
-    pub(super) fn new(id: Place, config: NodeConfig) -> Self {
+    pub(super) fn new(id: Place, config: NodeConfig, is_member: bool) -> Self {
         let (disk, clock, process, served) = Default::default();
-        Self { id, config, disk, clock, process, served }
+        Self { id, config, is_member: Cell::new(is_member), disk, clock, process, served }
+    }
+
+    pub(super) fn is_member(&self) -> bool {
+        self.is_member.get()
+    }
+
+    /// Starts its first process.
+    pub(super) fn join(&self, cluster: &Rc<Cluster>) {
+        self.is_member.set(true);
+        self.start(cluster);
+    }
+
+    /// Its process is the last one.
+    pub(super) fn retire(&self) {
+        self.is_member.set(false);
     }
 
     /// Its disk, before its first process.
@@ -119,7 +136,7 @@ impl Machine {
 
     /// Starts a process, unless one runs.
     pub(super) fn start(&self, cluster: &Rc<Cluster>) {
-        if self.is_up() {
+        if self.is_up() || !self.is_member() {
             return;
         }
         cluster.trace.line(&self.name(), "starts");

@@ -14,6 +14,8 @@ use crate::invariants::Violation;
 
 /// How often the metadata is looked at.
 const LOOK: Duration = Duration::from_millis(20);
+/// `min.insync.replicas` of all topics.
+const IN_SYNC_MIN: usize = 2;
 
 /// Checks the committed metadata of the controllers whenever there is something new. All records are from this program, so every
 /// invariant of its decisions holds.
@@ -33,9 +35,36 @@ pub(super) async fn watch(cluster: Rc<Cluster>) {
                 let detail = format!("node {} at offset {offset}: {breach}", machine.id);
                 cluster.fail(Violation::new("metadata_stays_consistent", detail));
             }
+            let ended = ended_moves(&newest, &image);
+            cluster.check(ended.map(|moves| cluster.counts.borrow_mut().moves_between_brokers += moves));
             newest = image;
         }
     }
+}
+
+/// The partitions that have lost a replica between two images.
+///
+/// # Errors
+/// If this very change has left one with fewer in sync than before, and than its minimum.
+fn ended_moves(before: &MetadataImage, after: &MetadataImage) -> Result<u64, Violation> {
+    let mut count = 0;
+    for topic in after.topics.iter() {
+        for (index, now) in &topic.partitions {
+            let Some(then) = before.topics.partition(topic.id, *index) else { continue };
+            if then.replicas.iter().all(|id| now.replicas.contains(id)) {
+                continue;
+            }
+            count += 1;
+            if now.partition_epoch == then.partition_epoch + 1
+                && now.isr.len() < then.isr.len().min(IN_SYNC_MIN)
+            {
+                let detail =
+                    format!("{}-{index} had {:?} in sync, and has {:?}", topic.name, then.isr, now.isr);
+                return Err(Violation::new("moves_keep_the_minimum_in_sync", detail));
+            }
+        }
+    }
+    Ok(count)
 }
 
 /// Nodes that know the same part of the metadata log have the same metadata.

@@ -14,6 +14,7 @@
 //! | `story` | a run from the first start to the final checks |
 //! | `faults` | executes the planned faults |
 //! | `scenarios` | known failures of other clusters, by name |
+//! | `growth` | brokers that join, get their share, and are drained |
 //! | `client` | the common part of all clients |
 //! | `producer`, `reader`, `committer`, `transactor`, `administrator` | the clients |
 //! | `voters` | the voters of several controllers, how they change, and what must hold for them |
@@ -29,12 +30,14 @@
 //! `partitions_become_whole`, `every_partition_takes_records`, `clients_come_to_an_end`.
 //!
 //! With several controllers also `an_epoch_has_one_leader`, `committed_metadata_stays`, `controllers_agree`,
-//! `voters_can_be_changed`, `acknowledged_topics_stay` and `deleted_topics_stay_away`.
+//! `voters_can_be_changed`, `acknowledged_topics_stay` and `deleted_topics_stay_away`. In a cluster that grows and
+//! shrinks also `new_brokers_get_their_share`, `drains_end` and `moves_keep_the_minimum_in_sync`.
 
 mod administrator;
 mod client;
 mod committer;
 mod faults;
+mod growth;
 mod ledger;
 mod machine;
 mod metadata;
@@ -94,7 +97,9 @@ impl Cluster {
         let fork = || Entropy::from_seed(entropy.next_u64());
         Self {
             network: Network::new(entropy.next_u64(), plan.delay),
-            machines: (1..=plan.machines()).map(|id| Machine::new(id, plan.config(id))).collect(),
+            machines: (1..=plan.machines())
+                .map(|id| Machine::new(id, plan.config(id), plan.is_founder(id)))
+                .collect(),
             clock: OnceCell::new(),
             began_at: OnceCell::new(),
             entropy: fork(),
@@ -154,6 +159,14 @@ pub fn run_cluster(seed: u64) -> Result<Report, Box<Failure>> {
 /// As [`run_cluster`].
 pub fn run_quorum(seed: u64) -> Result<Report, Box<Failure>> {
     run(seed, Plan::of_quorum, " --quorum".to_owned(), async |cluster| faults::happen(cluster).await)
+}
+
+/// Three nodes become twelve, and three again, with faults while partitions move between brokers and between directories.
+///
+/// # Errors
+/// As [`run_cluster`].
+pub fn run_growth(seed: u64) -> Result<Report, Box<Failure>> {
+    run(seed, Plan::of_growth, " --growth".to_owned(), async |cluster| growth::happen(cluster).await)
 }
 
 /// Runs a scenario of a known failure, with settings and times from the seed.

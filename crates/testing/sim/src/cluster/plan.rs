@@ -9,8 +9,12 @@ use io::Entropy;
 use super::machine::End;
 use super::network::{CLIENTS, Place};
 
-/// Brokers of a cluster: the first machines. See [`Plan::controllers`].
+/// The brokers with which a cluster begins: the first machines. See [`Plan::controllers`].
 pub(super) const NODES: usize = 3;
+/// The brokers of a cluster that has grown.
+const GROWN: Place = 12;
+/// The data directories of their nodes; others have only the first.
+pub(super) const DIRECTORIES: [&str; 2] = ["/data", "/more"];
 /// The cluster's id.
 pub(super) const CLUSTER_ID: &str = "c2ltdWxhdGVkLWNsdXN0ZQ";
 /// The port of every controller.
@@ -21,6 +25,8 @@ const JUMP_MS_MAX: u64 = 3 * 3_600_000;
 /// The plan of a run.
 pub(super) struct Plan {
     pub(super) troubles: Vec<PlannedFault>,
+    /// The machines that have a broker, at some time.
+    pub(super) brokers: Place,
     pub(super) partitions: i32,
     pub(super) idempotent_producers: usize,
     pub(super) plain_producers: usize,
@@ -82,6 +88,8 @@ pub(super) enum Fault {
     Leaderships,
     /// Not a fault: a controller is removed from the voters, and added again.
     Voter(Place),
+    /// Not a fault: a broker moves all its replicas to one of its directories. It may end in this way in the meantime.
+    Directories(Place, Option<End>),
 }
 
 impl Plan {
@@ -97,6 +105,7 @@ impl Plan {
         let draw = |values: &[&'static str]| values[entropy.below(values.len() as u64) as usize];
         Self {
             troubles: (0..1 + entropy.below(5)).map(|_| PlannedFault::draw(entropy)).collect(),
+            brokers: NODES as Place,
             partitions: 1 + entropy.below(3) as i32,
             idempotent_producers: 1 + entropy.below(2) as usize,
             plain_producers: entropy.below(2) as usize,
@@ -128,9 +137,30 @@ impl Plan {
         plan
     }
 
+    /// Nine more brokers come and go. The first three have the controllers, which balance all the time.
+    pub(super) fn of_growth(entropy: &Entropy) -> Self {
+        let mut plan = Self::draw(entropy);
+        (plan.brokers, plan.partitions) = (GROWN, 12);
+        plan.quorum = Some(Quorum { is_apart: false, is_dynamic: entropy.below(2) == 0 });
+        plan.administrators = entropy.below(2) as usize;
+        plan.troubles = (0..4 + entropy.below(9)).map(|_| PlannedFault::in_growth(entropy)).collect();
+        plan.settings.extend([
+            ("log.dirs", "/data,/more"),
+            ("log.message.timestamp.after.max.ms", "604800000"),
+            ("milena.balance.enable", "true"),
+            ("milena.balance.interval.ms", "1000"),
+        ]);
+        plan
+    }
+
     /// The number of machines.
     pub(super) fn machines(&self) -> Place {
-        *self.controllers().end().max(&(NODES as Place))
+        self.brokers.max(*self.controllers().end())
+    }
+
+    /// Whether a machine is in the cluster from its beginning.
+    pub(super) fn is_founder(&self, id: Place) -> bool {
+        id <= NODES as Place || self.controllers().contains(&id)
     }
 
     /// The machines with a controller.
@@ -163,7 +193,7 @@ impl Plan {
         let mut properties = NodeConfig::embedded_defaults();
         let (client, controller) =
             (format!("PLAINTEXT://{}", address(id)), format!("CONTROLLER://{}", controller_address(id)));
-        let (roles, listeners) = match (id <= NODES as Place, self.controllers().contains(&id)) {
+        let (roles, listeners) = match (id <= self.brokers, self.controllers().contains(&id)) {
             (true, true) => ("broker,controller", format!("{client},{controller}")),
             (true, false) => ("broker", client),
             (false, _) => ("controller", controller),
@@ -178,7 +208,7 @@ impl Plan {
             _ => ("controller.quorum.bootstrap.servers", addresses(&|_| String::new())),
         };
         let fixed = [
-            ("log.dirs", "/data"),
+            ("log.dirs", DIRECTORIES[0]),
             ("min.insync.replicas", "2"),
             ("default.replication.factor", "3"),
             ("offsets.topic.replication.factor", "3"),
@@ -266,6 +296,21 @@ impl PlannedFault {
             _ => Fault::Voter(one),
         };
         Self::at_any_time(entropy, what)
+    }
+
+    /// Half of them concern the first nodes, which have the controllers and all data at first.
+    fn in_growth(entropy: &Entropy) -> Self {
+        let machines = [NODES as Place, GROWN][entropy.below(2) as usize];
+        let one = 1 + entropy.below(machines as u64) as Place;
+        let end =
+            [None, Some(End::Death), Some(End::PowerCut), Some(End::CleanStop)][entropy.below(4) as usize];
+        let planned = Self::in_quorum(entropy, machines);
+        match planned.what {
+            Fault::Leaderships | Fault::Voter(_) | Fault::Clock(..) => {
+                Self { what: Fault::Directories(one, end), ..planned }
+            }
+            _ => planned,
+        }
     }
 
     fn at_any_time(entropy: &Entropy, what: Fault) -> Self {

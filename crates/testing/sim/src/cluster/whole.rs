@@ -15,7 +15,7 @@ use crate::invariants::Violation;
 /// What is missing so that every node is running, and every partition has a leader and all its replicas in sync; `None` if nothing is.
 pub(super) fn missing(cluster: &Cluster) -> Option<String> {
     let served: Vec<_> = cluster.machines.iter().filter_map(|machine| machine.served()).collect();
-    if served.len() < cluster.machines.len() {
+    if served.len() < cluster.machines.iter().filter(|machine| machine.is_member()).count() {
         return Some(format!("{} nodes serve", served.len()));
     }
     let Some(active) = active_controller(cluster) else { return Some("no controller leads".to_owned()) };
