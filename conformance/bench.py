@@ -36,6 +36,8 @@ synced      three nodes as in `cluster`, with records in the page cache as in Ka
             are acknowledged (Milena's default; Kafka's figures are the same in both rows): CPU-seconds of all for a gigabyte
             produced, the 50th and 99th percentile of the latency of 1,000 records a second, and the 99th percentile of the wait
             for a sync (fdatasync) of another file on the same disk meanwhile
+moves       three nodes as in `cluster`: CPU-seconds of all for a gigabyte that moves to another broker, and to another directory,
+            in rounds of N megabytes; the 99th percentile of the latency of 1,000 records a second before and during a move
 failover    three brokers and three controllers of each, with Kafka's timeouts, and a producer of Java with acks=all: its longest
             pause for each of 20 kills (kill -9) of the leader that it writes to, and for as many clean restarts; and the time
             from the kill of the active controller until a topic can be created (--kills N: so many)
@@ -75,6 +77,7 @@ from harness import (
     kcat,
     many_partitions,
     metrics_costs,
+    move_costs,
     processes,
     rounds,
     security_costs,
@@ -84,7 +87,7 @@ from harness import (
 
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
-    *("cluster", "many"),
+    *("cluster", "many", "moves"),
     *("failover", "synced", "acls", "silent", "quota", "metrics", "console", "clients"),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
@@ -159,6 +162,12 @@ def cluster(kind, megabytes):
     """What replication costs."""
     records = megabytes * 1_000_000 // throughput.RECORD_BYTES
     yield from cluster_costs.measured(kind_name(kind), records, records * throughput.RECORD_BYTES / 1e9, produce)
+
+
+def moves(kind, megabytes):
+    """What moves cost."""
+    records = megabytes * 1_000_000 // throughput.RECORD_BYTES
+    yield from move_costs.measured(kind_name(kind), records, records * throughput.RECORD_BYTES / 1e9, produce)
 
 
 def failover(kind, _):

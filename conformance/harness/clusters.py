@@ -98,6 +98,11 @@ class Member(brokers.Node):
         """Whether its process is there and not paused."""
         return self.process is not None and self.process.poll() is None and not self.paused
 
+    def log_of(self, topic: str, index: int) -> pathlib.Path:
+        """The directory of a replica, in whichever data directory it is."""
+        paths = [pathlib.Path(path, f"{topic}-{index}") for path in str(self.settings.get("log.dirs", self.data)).split(",")]
+        return next((path for path in paths if path.exists()), self.data / f"{topic}-{index}")
+
     def spawn(self, command: Sequence[str]) -> None:
         """Starts its process, in its place."""
         super().spawn([*self.within, *command])

@@ -10,6 +10,7 @@ import urllib.request
 from harness import brokers, processes
 
 RULES = brokers.ROOT / "packaging/prometheus/milena-alerts.yml"
+CRUISE_CONTROL = RULES.with_name("milena-cruise-control.yml")
 DASHBOARDS = brokers.ROOT / "packaging/grafana"
 # What Grafana puts in the place of its variables.
 VARIABLES = {"job": "milena", "node": ".*", "topic": ".*", "group": ".*", "client": ".*", "__rate_interval": "10s"}
@@ -31,7 +32,7 @@ class Prometheus:
         # JSON is YAML, too.
         settings = {
             "global": {"scrape_interval": "1s", "scrape_timeout": "1s", "evaluation_interval": "1s"},
-            "rule_files": [str(rules)],
+            "rule_files": [str(rules), str(CRUISE_CONTROL)],
             "scrape_configs": jobs,
         }
         (self.scratch / "prometheus.yml").write_text(json.dumps(settings))
@@ -95,3 +96,21 @@ def dashboard_expressions() -> list[tuple[str, str]]:
             if values:
                 found.append((f"{board['title']}: variable {variable['name']}", f"count by ({values[2]}) ({values[1]})"))
     return [(title, re.sub(r"\$(\w+)", lambda name: VARIABLES[name[1]], expression)) for title, expression in found]
+
+
+def cruise_control_queries() -> list[str]:
+    """What Cruise Control's DefaultPrometheusQuerySupplier asks of brokers, except for flushes and for replication by topic."""
+    of_topics = ("BytesIn", "BytesOut", "MessagesIn", "TotalProduceRequests", "TotalFetchRequests")
+    rates = [(name, topic) for name in of_topics for topic in ('topic=""', 'topic!=""')]
+    rates += [(f"ReplicationBytes{way}", 'topic=""') for way in ("In", "Out")]
+    requests = [f'request="{name}"' for name in ("Produce", "FetchConsumer", "FetchFollower")]
+    times = [f'name="{stage}TimeMs",{request}' for stage in ("RequestQueue", "Local", "Total") for request in requests]
+    of_requests = "kafka_network_RequestMetrics"
+    return [
+        *(f'kafka_server_BrokerTopicMetrics_OneMinuteRate{{name="{name}PerSec",{topic}}}' for name, topic in rates),
+        *(f'sum by (instance) ({of_requests}_OneMinuteRate{{name="RequestsPerSec",{request}}})' for request in requests),
+        *(f"{of_requests}_{kind}{{{time}}}" for time in times for kind in ("Max", "Mean", "50thPercentile", "999thPercentile")),
+        *(f'kafka_network_RequestChannel_Value{{name="{kind}QueueSize"}}' for kind in ("Request", "Response")),
+        'kafka_server_KafkaRequestHandlerPool_OneMinuteRate{name="RequestHandlerAvgIdlePercent"}',
+        'kafka_log_Log_Value{name="Size",topic!="",partition!=""}',
+    ]

@@ -37,7 +37,7 @@ def copies_in(cluster: "clusters.Cluster", topic: str) -> set[tuple[int, int]]:
     epochs = {}
     for each in cluster.partitions(topic):
         leader = cluster.broker(each.leader)
-        replica = replicas.Replica(leader.name, leader.data / f"{topic}-{each.index}")
+        replica = replicas.Replica(leader.name, leader.log_of(topic, each.index))
         for batch in replica.batches(0, 1 << 62):
             epochs.update({(each.index, offset): batch.producer_epoch for offset in range(batch.base, batch.last + 1)})
     lines = (map(int, line.split()) for line in kcat.consume(cluster, topic, format="%p %o %s\\n"))

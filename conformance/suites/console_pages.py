@@ -10,7 +10,7 @@ from harness.browser import Browser, Tab, chromium, expect
 from harness.checks import case, equal, titled
 from harness.clusters import Cluster
 from harness.feeder import Feeder
-from suites.in_console import changes, faults, hostile, looks, records, stock, tour, witness
+from suites.in_console import change_table, changes, faults, hostile, looks, moving, records, stock, tour, witness
 
 SETTINGS = {**consoles.WITH_ACLS, **hanging.OVERRIDES, "auto.leader.rebalance.enable": "false"}
 # Beside those of the tour: pages with long names and wide values.
@@ -26,9 +26,10 @@ def run(world: Any) -> None:
         consoles.started("-b", ours.bootstrap, "-b", kafkas.bootstrap) as console,
         chromium() as browser,
     ):
+        moved = moving.play(browser)
         for title, cluster in (("Milena", ours), ("Kafka", kafkas)):
             with titled(title), case("all was tried"), under_load(cluster):
-                play(browser, console, cluster, with_looks=cluster is ours)
+                play(browser, console, cluster, moved, with_looks=cluster is ours)
         with console.tab(browser, ours) as tab:
             side_by_side(tab, console, ours, kafkas)
             kafkas.close()
@@ -52,7 +53,8 @@ def described(tab: Tab, console: consoles.Console) -> dict:
     return tab.context.request.get(f"{console.root}/api/openapi.json").json()
 
 
-def play(browser: Browser, console: consoles.Console, cluster: Cluster, with_looks: bool) -> None:
+def play(browser: Browser, console: consoles.Console, cluster: Cluster, moved: set[str], with_looks: bool) -> None:
+    """`moved` are the changes that were made in another cluster."""
     for part in (tour, records, hostile):
         part.fill(cluster)
     with console.tab(browser, cluster) as tab:
@@ -63,10 +65,10 @@ def play(browser: Browser, console: consoles.Console, cluster: Cluster, with_loo
             looks.check(tab, ["/topics/none"], 404)
             looks.themes(tab)
         hostile.play(tab, cluster)
-        confirmed = changes.by_buttons(tab, cluster, "button", with_looks)
+        confirmed = changes.by_buttons(tab, change_table.all_of(cluster, "button"), with_looks)
         changes.by_shell(tab, cluster)
         changes.refusals(tab, cluster)
-        tour.is_complete(tab, described(tab, console), confirmed)
+        tour.is_complete(tab, described(tab, console), confirmed | moved)
     with console.tab(browser, cluster, timezone_id="Asia/Kolkata") as tab:
         records.in_india(tab, cluster)
     with console.tab(browser, cluster, java_script_enabled=False) as tab:

@@ -3,6 +3,7 @@
 It needs Debian's package prometheus, and root for a small disk.
 """
 
+import contextlib
 import http.server
 import pathlib
 import shutil
@@ -44,6 +45,11 @@ def run(world):
             cluster.create_topic("single", [[3]], min_insync_replicas=1)
             with Load(cluster) as load:
                 dashboards(server, load)
+                with case("the recording rules answer the queries of Cruise Control"):
+                    missing = lambda: [query for query in prometheus.cruise_control_queries() if not server.series(query)]
+                    with contextlib.suppress(processes.Overdue):
+                        processes.wait_until(lambda: not missing(), 40, "data", alive=load.producer, pause=0.5)
+                    equal(missing(), [], "the queries without data")
                 with case("a collector gets the numbers of the page"):
                     collected(collector)
                 fired = faults(server, cluster, disks, crowded)

@@ -171,7 +171,6 @@ def doubled_words(question, found, expected):
 
 REFUSED = [
     "config.providers",
-    "cordoned.log.dirs",
     "listener.security.protocol.map",
     "listeners",
     "metric.reporters",

@@ -8,6 +8,7 @@ import org.apache.kafka.common.message.AddRaftVoterRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
@@ -42,6 +43,7 @@ final class AdminCases {
             exchange.ask(ApiKeys.PRODUCE, 12, Batches.produce(12, -1, TOPIC, id, 0, records));
         }
         logDirs(exchange);
+        moves(exchange);
         producers(exchange);
         quorum(exchange);
         voters(exchange);
@@ -76,6 +78,23 @@ final class AdminCases {
 
     private static DescribableLogDirTopic logDir(String topic, Integer... partitions) {
         return new DescribableLogDirTopic().setTopic(topic).setPartitions(List.of(partitions));
+    }
+
+    /** Moves that succeed are in the suite `directories`: each node has other paths. */
+    private static void moves(Exchange exchange) throws IOException {
+        exchange.each(ApiKeys.ALTER_REPLICA_LOG_DIRS, "nothing", v -> new AlterReplicaLogDirsRequestData());
+        for (String path : List.of("/nowhere", "relative", "")) {
+            for (String topic : List.of(TOPIC, "nobody")) {
+                exchange.each(ApiKeys.ALTER_REPLICA_LOG_DIRS, topic + " to '" + path + "'", v -> {
+                    var moved = new AlterReplicaLogDirsRequestData.AlterReplicaLogDirTopic().setName(topic);
+                    var directory = new AlterReplicaLogDirsRequestData.AlterReplicaLogDir().setPath(path);
+                    directory.topics().add(moved.setPartitions(List.of(0)));
+                    var request = new AlterReplicaLogDirsRequestData();
+                    request.dirs().add(directory);
+                    return request;
+                });
+            }
+        }
     }
 
     private static void producers(Exchange exchange) throws IOException {

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+from collections.abc import Sequence
 
 from harness import brokers, processes
 from harness.browser import Tab, expect
@@ -37,11 +38,11 @@ def confirm(tab: Tab) -> int:
     return tab.press(tab.heading().inner_text())
 
 
-def by_buttons(tab: Tab, cluster: Cluster, word: str, with_looks: bool) -> set[str]:
+def by_buttons(tab: Tab, table: Sequence[Change], with_looks: bool) -> set[str]:
     """Returns the names of the changes that were made."""
     confirmed, faults = set(), []
     look = lambda name: faults.extend(f"{name}, {fault}" for fault in (looks.faults(tab) if with_looks else []))
-    for change in change_table.all_of(cluster, word):
+    for change in table:
         with tab.case(f"{change.name} from {shortly(change)} does what it says, and only when it is confirmed"):
             change.prepare()
             witness.becomes(change.ask, change.before, "before")

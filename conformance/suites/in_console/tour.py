@@ -27,6 +27,7 @@ PAGES = [
     ("/transaction?name=checkout", r"CompleteCommit", "transaction"),
     ("/nodes", r"Brokers.*127\.0\.0\.1.*Quorum of controllers.*metadata\.version", "brokers"),
     ("/nodes/1", r"Data directories.*/data.*Settings.*min\.insync\.replicas", "settings"),
+    ("/moves", r"Data directories.*/data\s+online", "directories"),
     ("/acls", r"User:ann.*orders|orders.*User:ann", "acls"),
     ("/users", r"ann\s+SCRAM-SHA", "users"),
     ("/quotas", r"importer.*producer_byte_rate", "quotas"),

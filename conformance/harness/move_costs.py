@@ -1,0 +1,68 @@
+"""What moves cost: CPU time of the brokers, and the waits of a producer meanwhile."""
+
+import json
+import re
+from collections.abc import Iterator
+
+from harness import kafka, moves, processes, rounds
+from harness.cluster_costs import RECORDS_PER_SECOND, Figure, Produce, made, spent
+from harness.clusters import Cluster
+
+ROUNDS_MAX = 8
+WARM_UP_SECONDS, PACED_SECONDS = 5, 20
+
+
+def measured(kind: str, records: int, gigabytes: float, produce: Produce) -> Iterator[Figure]:
+    """One partition moves to and fro; the waits are those of a producer that writes to all three brokers."""
+    with moves.with_two_disks(made(kind, {"log.segment.delete.delay.ms": 0})) as cluster:
+        cluster.create_topic("moved", [[2]], min_insync_replicas=1)
+        produce(cluster, "moved", records)
+
+        def cost(node: int, directory: object) -> float:
+            before = spent(cluster)
+            reassign(cluster, node, directory, "--execute")
+            await_arrival(cluster, node, directory)
+            return (spent(cluster) - before) / gigabytes
+
+        def to_other_disk(_: int) -> float:
+            (node,) = (cluster.broker(each.leader) for each in cluster.partitions("moved"))
+            return cost(node.node_id, moves.second_disk(node) if "moved-0" in moves.logs_in(node.data) else node.data)
+
+        other_broker = lambda: 5 - cluster.partitions("moved")[0].leader
+        for title, round_of in (
+            ("CPU time of all nodes per GB moved to another broker", lambda _: cost(other_broker(), "any")),
+            ("CPU time of all nodes per GB moved to another directory", to_other_disk),
+        ):
+            yield title, rounds.cheapest(f"{kind}: {title}", round_of, ROUNDS_MAX), "s"
+        cluster.create_topic("paced", [[1, 2, 3], [2, 3, 1], [3, 1, 2]])
+        slowest(cluster)
+        yield "latency of a producer before a move, 99th percentile", slowest(cluster), "ms"
+        # The move outlasts the producer.
+        rate = int(gigabytes * 1e9 / (2 * (WARM_UP_SECONDS + PACED_SECONDS)))
+        reassign(cluster, other_broker(), "any", "--execute", "--throttle", rate)
+        yield f"the same during a move with a throttle of {rate / 1e6:.0f} MB/s", slowest(cluster), "ms"
+        if len(cluster.partitions("moved")[0].replicas) == 1:
+            raise SystemExit("the move has ended before the producer")
+
+
+def reassign(cluster: Cluster, node: int, directory: object, *options: object) -> None:
+    plan = cluster.scratch / "plan.json"
+    partition = {"topic": "moved", "partition": 0, "replicas": [node], "log_dirs": [str(directory)]}
+    plan.write_text(json.dumps({"version": 1, "partitions": [partition]}))
+    kafka.tool("kafka-reassign-partitions", "--bootstrap-server", cluster.bootstrap, "--reassignment-json-file", plan, *options)
+
+
+def await_arrival(cluster: Cluster, node: int, directory: object) -> None:
+    cluster.await_partitions("moved", lambda each: each.replicas == [node], 600, "moved")
+    if directory != "any":
+        processes.wait_until(lambda: "moved-0" in moves.logs_in(directory), 600, "the log has moved", pause=0.1)
+
+
+def slowest(cluster: Cluster) -> float:
+    """The 99th percentile of the latency of an even producer, in milliseconds."""
+    count = RECORDS_PER_SECOND * (WARM_UP_SECONDS + PACED_SECONDS)
+    load = ("--num-records", count, "--record-size", 1024, "--throughput", RECORDS_PER_SECOND)
+    settings = ("--warmup-records", RECORDS_PER_SECOND * WARM_UP_SECONDS, "--command-property", "acks=all", "linger.ms=0")
+    arguments = ("--bootstrap-server", cluster.bootstrap, "--topic", "paced", *load, *settings)
+    command = kafka.java(kafka.TOOLS["kafka-producer-perf-test"], *arguments, jvm=["-Xmx512M"])
+    return float(re.search(r"([\d.]+) ms 99th", processes.run(command, seconds=600).decode().strip().splitlines()[-1])[1])
