@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 19] = [
+const PAGES: [&str; 20] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -26,6 +26,7 @@ const PAGES: [&str; 19] = [
     "kcat.md",
     "metrics.md",
     "migrate.md",
+    "moving.md",
     "operating.md",
     "production.md",
     "quickstart.md",
@@ -36,12 +37,13 @@ const PAGES: [&str; 19] = [
 ];
 
 /// Alerts, dashboards and licences in `packaging/`, which are installed beside the pages.
-const BESIDE: [&str; 5] = [
+const BESIDE: [&str; 6] = [
     "grafana/milena-clients.json",
     "grafana/milena-cluster.json",
     "grafana/milena-topics.json",
     "licenses.txt",
     "prometheus/milena-alerts.yml",
+    "prometheus/milena-cruise-control.yml",
 ];
 
 /// The directories of each shell, on Debian.
