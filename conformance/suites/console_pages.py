@@ -9,7 +9,7 @@ from harness import consoles, hanging
 from harness.browser import Browser, Tab, chromium, expect
 from harness.checks import case, equal, titled
 from harness.clusters import Cluster
-from harness.feeder import Feeder
+from harness.feeder import ClusterFeeder, Feeder
 from suites.in_console import change_table, changes, faults, hostile, looks, moving, records, stock, tour, witness
 
 SETTINGS = {**consoles.WITH_ACLS, **hanging.OVERRIDES, "auto.leader.rebalance.enable": "false"}
@@ -33,16 +33,17 @@ def run(world: Any) -> None:
         with console.tab(browser, ours) as tab:
             side_by_side(tab, console, ours, kafkas)
             kafkas.close()
-            faults.play(tab, ours)
+            with under_load(ours, "fed-in-faults", ClusterFeeder):
+                faults.play(tab, ours)
 
 
 @contextlib.contextmanager
-def under_load(cluster: Cluster) -> Iterator[None]:
-    """kcat writes to the topic `fed`, and the group `followers` reads it."""
-    stock.topic(cluster, "fed", partitions=6)
-    feeder = Feeder(cluster, "fed", 100)
+def under_load(cluster: Cluster, topic: str = "fed", kind: type[Feeder] = Feeder) -> Iterator[None]:
+    """A producer writes to a new topic, and the group `followers` reads it."""
+    stock.topic(cluster, topic, partitions=6)
+    feeder = kind(cluster, topic, 100)
     try:
-        with stock.member(cluster, "followers", "fed", "follower"):
+        with stock.member(cluster, "followers", topic, "follower"):
             yield
     finally:
         feeder.finish()

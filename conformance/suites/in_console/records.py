@@ -56,6 +56,14 @@ def search(tab: Tab, topic: str, fields: dict) -> int:
 def play(tab: Tab, cluster: stock.Brokers) -> None:
     for part in (paging, filters, exports, long_searches, saved_searches):
         part(tab, cluster)
+    with tab.case("keys in MessagePack and values in CBOR are shown and searched as JSON"):
+        encoded = lambda data: base64.b64encode(data).decode()
+        packed = [{"key_base64": encoded(b"\x81\xa2id%c" % at), "value_base64": encoded(b"\xa1\x61n%c" % at)} for at in range(3)]
+        stock.topic(cluster, "packed", packed)
+        search(
+            tab, "packed", {"Read keys as": "MessagePack", "Read values as": "CBOR", "Expression (CEL)": "record.value.n == 2"}
+        )
+        equal(keys(tab), ['{"id":2}'], "the keys")
     with tab.case("the records of __consumer_offsets are decoded"):
         tab.open("/topics")
         tab.fill({"Internal topics": True})

@@ -58,7 +58,7 @@ def transaction(cluster: Brokers, transactional_id: str, written: str) -> None:
 def member(cluster: Brokers, group_id: str, read: str, client_id: str) -> Iterator[None]:
     """A consumer in a group, which commits often."""
     settings = ("-X", f"client.id={client_id}", "-X", "auto.commit.interval.ms=200", "-X", "auto.offset.reset=earliest")
-    process = kcat.start(cluster, *settings, "-G", group_id, read, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    process = kcat.start(cluster, *settings, "-E", "-G", group_id, read, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         yield
     finally:

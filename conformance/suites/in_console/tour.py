@@ -65,6 +65,15 @@ def play(tab: Tab, console: consoles.Console) -> None:
             tab.follow("Records", tab.main.get_by_role("columnheader"))
             counts = list(map(int, tab.column("Partitions", "Records")))
             equal((sum(counts), counts), (ORDERS, sorted(counts, reverse=is_descending)), "the records of the partitions")
+    with tab.case("settings are limited to a category"):
+        tab.open("/topics/orders/settings")
+        tab.field("Category").select_option("retention")
+        tab.press("Find")
+        names = sorted(row[0].split()[0] for row in tab.cells())
+        equal(names, ["cleanup.policy", "file.delete.delay.ms", "retention.bytes", "retention.ms"], "the settings")
+    with tab.case("the form for the offsets of a group begins with those that it has"):
+        tab.open("/change/edit-offsets?group=billing")
+        equal(tab.field("Offsets").input_value().split(), [f"orders-{at}=5" for at in range(3)], "its lines")
     with tab.case("what does not exist has status 404 and a reason"):
         missing = ["/topics/none", "/topics/none/records", "/topics/orders/records/0/9999", "/topics/orders/records/7/0"]
         missing += ["/topics/none/settings", "/topics/none/producers", "/topics/none/analysis", "/topics/orders/partitions/7"]

@@ -44,6 +44,7 @@ const fn page(
 }
 
 const FIND: (&str, &str) = ("find", "Only names that contain this text, or match a /pattern/, in any case.");
+const CATEGORY: (&str, &str) = ("category", "Only the settings of this category.");
 
 const SEARCH: &[(&str, &str)] = &[
     ("text", "Key, value or a header contains this text, in any case."),
@@ -81,7 +82,7 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/topics/{topic}/records", "Records, or those that a search finds within a second", SEARCH, records::show),
     page("/topics/{topic}/records/{partition}/{offset}", "One record", &[], record::show),
     page("/topics/{topic}/partitions/{partition}", "What a partition waits for", &[], topic::why),
-    page("/topics/{topic}/settings", "The settings of a topic", &[FIND], topic::settings),
+    page("/topics/{topic}/settings", "The settings of a topic", &[FIND, CATEGORY], topic::settings),
     page("/topics/{topic}/producers", "The active producers of a topic", &[], topic::producers),
     page("/topics/{topic}/access", "The ACLs for a topic", MAY, access::of_topic),
     page("/topics/{topic}/analysis", "Sizes, nulls and distinct keys, as far as they are read within a second", &[], analysis::show),
@@ -90,7 +91,7 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/transactions", "Hanging transactions, and all transactional ids", &[FIND, ("silent", "How long the producer of a hanging one has been silent; the default is 15m.")], transactions::list),
     page("/transaction", "A transactional id, and what it waits for", &[("name", "The transactional id.")], transactions::describe),
     page("/nodes", "The brokers, the quorum and the features", &[], nodes::list),
-    page("/nodes/{node}", "The directories, settings and history of a broker", &[FIND], nodes::describe),
+    page("/nodes/{node}", "The directories, settings and history of a broker", &[FIND, CATEGORY], nodes::describe),
     page("/moves", "Moves between brokers and disks with their time left, and all data directories", &[], moves::show),
     page("/acls", "All ACLs, and which of them decides a question", MAY, access::acls),
     page("/users", "The users with SCRAM credentials", &[FIND], access::users),

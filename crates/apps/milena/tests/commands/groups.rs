@@ -73,6 +73,21 @@ fn a_plan_that_moves_nothing_asks_for_nothing() {
 }
 
 #[test]
+fn each_partition_is_set_to_its_own_offset() {
+    let node = node();
+    node.done(&["topic", "create", "u", "-p", "2"]);
+    let planned =
+        node.done(&["group", "reset", "g", "--set", "t-0=1", "--set", "u-1=9", "--export", "--execute"]);
+    assert_eq!(planned, "t,0,1\nu,1,0\n", "an offset stays within its log");
+    assert_eq!(node.done(&["group", "reset", "g", "--to-current", "--export"]), planned);
+    assert_ne!(
+        node.ask(&["group", "reset", "g", "--set", "t-0=2", "--set", "t-7=0", "--execute"]).code,
+        Some(0)
+    );
+    assert_eq!(node.done(&["group", "reset", "g", "--to-current", "--export"]), planned, "all or nothing");
+}
+
+#[test]
 fn offsets_of_all_groups_are_kept_in_a_file_and_restored() {
     let node = node();
     let all = |words: &[&str]| node.done(&[&["group", "reset", "--all-groups"], words].concat());

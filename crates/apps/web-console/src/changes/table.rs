@@ -210,7 +210,7 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
             TARGET,
             Field::new("time", "Time", Time),
             Field::new("number", "Offset, or number of records", Number).hint("A negative number goes back."),
-Field::new("other", "Copy from", Text),
+            Field::new("other", "Copy from", Text),
         ],
         work: Commands(|values| {
             let reset = Command::new("group reset").argument(values.text("group"));
@@ -219,11 +219,28 @@ Field::new("other", "Copy from", Text),
                 "earliest" => reset.flag("to-earliest"),
                 "latest" => reset.flag("to-latest"),
                 "group" => reset.option("to-group", [values.text("other")]),
-"offset" => reset.option("to-offset", [values.text("number")]),
+                "offset" => reset.option("to-offset", [values.text("number")]),
                 "shift" => reset.option("shift-by", [values.text("number")]),
                 _ => reset.option("to-datetime", [values.text("time")]),
             };
             vec![reset.flag("execute")]
+        }),
+        then: to_group,
+    },
+    Change {
+        name: "edit-offsets",
+        title: "Set these offsets",
+        place: Place::Groups,
+        loss: "The group reads records again, or skips them.",
+        fields: &[
+            GROUP,
+            Field::new("offsets", "Offsets", Lines)
+                .hint("One on each line, such as orders-0=42. Other partitions keep theirs. The group must have no members.")
+                .required(),
+        ],
+        work: Commands(|values| {
+            let reset = Command::new("group reset").argument(values.text("group"));
+            vec![reset.option("set", lines(values, "offsets")).flag("execute")]
         }),
         then: to_group,
     },

@@ -1,5 +1,7 @@
 //! Fields with their labels.
 
+use std::collections::BTreeMap;
+
 use maud::{Markup, html};
 use regex::RegexBuilder;
 
@@ -62,6 +64,23 @@ pub(crate) fn find(visit: &Visit, label: &str, more: Markup) -> Markup {
                 spellcheck="false" autocapitalize="off" autocomplete="off" data-find;
             (more)
             button { "Find" }
+        }
+    }
+}
+
+/// A field for [`find`] that offers each of the `values` once, with its frequency.
+pub(crate) fn choice_among<'a>(
+    visit: &Visit,
+    name: &str,
+    label: &str,
+    values: impl Iterator<Item = &'a str>,
+) -> Markup {
+    let (wanted, mut counts) = (visit.query.get(name), BTreeMap::new());
+    values.for_each(|value| *counts.entry(value).or_insert(0) += 1);
+    html! {
+        select name=(name) aria-label=(label) {
+            option value="" { "Every " (name) }
+            @for (value, count) in counts { option value=(value) selected[wanted == Some(value)] { (value) " (" (count) ")" } }
         }
     }
 }

@@ -22,7 +22,9 @@ const SENT_AGAIN_MAX: usize = 1 << 20;
 pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {
     let named = CHANGES.iter().find(|change| change.name == visit.parts.text("change"));
     let change = named.ok_or_else(|| Failure::not_found("usage", "there is no such change"))?;
-    let Some(form) = form else { return Ok(frame.page(ask(visit, change, &suggested(visit)?, None))) };
+    let Some(form) = form else {
+        return Ok(frame.page(ask(visit, change, &suggested(visit, change)?, None)));
+    };
     let values = values(change, &visit.query, &form);
     if form.has("edit") {
         return Ok(frame.page(ask(visit, change, &values, None)));
@@ -94,8 +96,8 @@ fn check(change: &Change, values: &Query) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The values of the link, and those of the topic (`like`) or the record (`again`) that it names.
-fn suggested(visit: &Visit) -> Result<Query, Failure> {
+/// The values of the link, and those of the topic (`like`), the record (`again`) or the group that it names.
+fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
     let mut values = visit.query.clone();
     if let Some(like) = visit.query.get("like") {
         let described = topic::describe(visit, like)?;
@@ -108,6 +110,17 @@ fn suggested(visit: &Visit) -> Result<Query, Failure> {
         values = (values.with("partitions", list(topic, "partitions").len()))
             .with("replicas", text(topic, "replication_factor"))
             .with("settings", settings.join("\n"));
+    }
+    if let Some(group) =
+        visit.query.get("group").filter(|_| change.fields.iter().any(|it| it.name == "offsets"))
+    {
+        let described = visit.run(&Command::new("group describe").argument(group)).found()?;
+        let offsets = described.items().iter().flat_map(|group| list(group, "offsets"));
+        let line = |it: &Value| {
+            let offset: i64 = text(it, "committed").parse().ok()?;
+            Some(format!("{}-{}={offset}", text(it, "topic"), text(it, "partition")))
+        };
+        values = values.with("offsets", offsets.filter_map(line).collect::<Vec<_>>().join("\n"));
     }
     if let Some((partition, offset)) = visit.query.text("again").split_once('.') {
         let parts =

@@ -1,7 +1,6 @@
 //! Groups: their lag, their members, and what they wait for.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 
 use maud::html;
 use terminal::failure::Failure;
@@ -58,14 +57,9 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     let mut page = Page::new(Place::Groups, "Groups").live();
     page.actions.extend(visit.change("Create a group", "reset-offsets", &Query::of("to", "earliest")));
     let (figures, is_found) = (visit.sample()?.figures.clone()?, form::finder(visit));
-    let (wanted, mut states) = (visit.query.get("state"), BTreeMap::new());
-    figures.groups.values().for_each(|group| *states.entry(group.state.as_str()).or_insert(0) += 1);
-    let choice = html! {
-        select name="state" aria-label="State" {
-            option value="" { "Every state" }
-            @for (state, count) in states { option value=(state) selected[wanted == Some(state)] { (state) " (" (count) ")" } }
-        }
-    };
+    let wanted = visit.query.get("state");
+    let choice =
+        form::choice_among(visit, "state", "State", figures.groups.values().map(|it| it.state.as_str()));
     page.html(form::find(visit, "Find groups by name", choice));
     warn_if_partial(&mut page, &figures);
     if figures.group_count > figures.groups.len() {
@@ -114,7 +108,7 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     let (offsets, members) = (super::list(group, "offsets"), super::list(group, "members"));
     let own = Query::of("group", name);
     page.actions.extend(visit.change("Reset offsets", "reset-offsets", &own));
-
+    page.more_actions.extend(visit.change("Edit the offsets", "edit-offsets", &own));
     page.more_actions.extend(visit.change("Delete the group", "delete-group", &own));
     page.facts(visit, "group", FACTS, group);
     let figures = visit.sample()?.figures.clone().unwrap_or_default();

@@ -12,6 +12,7 @@ pub(crate) mod nodes;
 pub(crate) mod overview;
 pub(crate) mod record;
 pub(crate) mod records;
+mod setting_category;
 mod settings;
 pub(crate) mod tail;
 pub(crate) mod topic;

@@ -29,6 +29,8 @@ const FORMS: Kind = Kind::Choice(&[
     ("float", "numbers with a fraction"),
     ("uuid", "UUIDs"),
     ("hex", "hex digits"),
+    ("cbor", "CBOR"),
+    ("messagepack", "MessagePack"),
 ]);
 
 const FILTERS: &[Field] = &[

@@ -1,11 +1,10 @@
-//! The settings of a topic or a broker: first those that are set, then the defaults.
+//! The settings of a topic or a broker: first those that are set, then the defaults, each by category.
 
 use config::{KeyFamily, KeyType, KnownKey, Valid};
-use maud::html;
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 
-use super::{list, text};
+use super::{list, setting_category, text};
 use crate::command::{Command, Ran};
 use crate::html::{Named, Page, Table, form};
 use crate::query::Query;
@@ -15,6 +14,7 @@ const COLUMNS: &[Column] = &[
     column("setting", "name"),
     column("value", "value"),
     column("from", "source"),
+    column("category", "category"),
     column("otherwise", "otherwise"),
 ];
 
@@ -40,8 +40,10 @@ pub(super) fn choices(known: &KnownKey) -> &'static [&'static str] {
 }
 
 pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: &str) -> Result<(), Failure> {
-    page.html(form::find(visit, "Find settings by name or meaning", html! {}));
     let ran = describe(visit, resource, name).existing()?;
+    let category = |row: &Value| setting_category::of(&text(row, "name"));
+    let choice = form::choice_among(visit, "category", "Category", ran.items().iter().map(category));
+    page.html(form::find(visit, "Find settings by name or meaning", choice));
     if let Some(failure) = &ran.failure {
         page.failure(failure);
         return Ok(());
@@ -56,13 +58,15 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
             [
                 ("meaning", known(resource, &text(row, "name")).map(|it| it.doc).into()),
                 ("otherwise", otherwise.into()),
+                ("category", category(row).into()),
             ],
         )
     };
     let mut rows: Vec<_> = ran.items().iter().map(explained).collect();
     rows.retain(|row| is_found(&text(row, "name")) || is_found(&text(row, "meaning")));
+    rows.retain(|row| visit.query.get("category").is_none_or(|wanted| wanted == category(row)));
     rows.sort_by_cached_key(|row| {
-        (!is_found(&text(row, "name")), !is_own(row), text(row, "source") == "default")
+        (!is_found(&text(row, "name")), !is_own(row), text(row, "source") == "default", category(row))
     });
     let actions = |row: &Value| {
         let (given, value) = (

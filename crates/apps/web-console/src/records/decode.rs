@@ -3,6 +3,8 @@
 
 use kafka_commands::internal_records::{Coordinator, Json};
 
+use super::packed;
+
 /// How the records of a topic are written.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Decoder {
@@ -36,16 +38,24 @@ pub(super) enum Form {
     Float,
     Uuid,
     Hex,
+    Cbor,
+    MessagePack,
 }
 
 impl Form {
     pub(super) fn named(name: &str) -> Option<Self> {
-        let all =
-            [("integer", Self::Integer), ("float", Self::Float), ("uuid", Self::Uuid), ("hex", Self::Hex)];
+        let all = [
+            ("integer", Self::Integer),
+            ("float", Self::Float),
+            ("uuid", Self::Uuid),
+            ("hex", Self::Hex),
+            ("cbor", Self::Cbor),
+            ("messagepack", Self::MessagePack),
+        ];
         all.into_iter().find(|(known, _)| *known == name).map(|(_, form)| form)
     }
 
-    /// `None` for bytes of another length. Numbers are big-endian.
+    /// `None` for bytes of another length or form. Numbers are big-endian.
     pub(super) fn decode(self, bytes: &[u8]) -> Option<String> {
         let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
         match (self, bytes.len()) {
@@ -56,6 +66,8 @@ impl Form {
                 Some([0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex(&bytes[part])).join("-"))
             }
             (Self::Hex, ..=65_536) => Some(hex(bytes)),
+            (Self::Cbor, _) => packed::cbor(bytes),
+            (Self::MessagePack, _) => packed::message_pack(bytes),
             _ => None,
         }
     }

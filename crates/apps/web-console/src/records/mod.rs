@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `reader` | reads ranges of offsets from the partitions of a topic |
 //! | `decode` | the records of Kafka's own topics as JSON, and numbers as text |
+//! | `packed` | CBOR and MessagePack as JSON |
 //! | `filter` | which records are wanted |
 //! | `found` | what is kept of a record |
 //! | `search` | which ranges are read next, and which records make a page; without IO |
@@ -14,6 +15,7 @@ mod analysis;
 mod decode;
 mod filter;
 mod found;
+mod packed;
 mod reader;
 mod search;
 mod wanted;

@@ -41,7 +41,7 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 #[command(group(ArgGroup::new("target").required(true).args(["to_earliest", "to_latest", "to_offset", "shift_by",
-    "to_datetime", "by_duration", "to_current", "to_group", "from_file"])))]
+    "to_datetime", "by_duration", "to_current", "to_group", "set", "from_file"])))]
 pub struct ResetArguments {
     /// The groups; missing ones are created.
     #[arg(value_name = "GROUP", add = completion::groups(), required_unless_present = "all_groups")]
@@ -94,6 +94,10 @@ pub struct ResetArguments {
     /// To the offsets that this other group has committed.
     #[arg(long, value_name = "GROUP", conflicts_with = "all_groups", add = completion::groups())]
     pub to_group: Option<String>,
+
+    /// One partition to this offset, such as orders-0=42; may be repeated.
+    #[arg(long, value_name = "PARTITION=OFFSET", value_parser = target::partition_and_offset, conflicts_with_all = ["topics", "all_groups"])]
+    pub set: Vec<(TopicPartition, i64)>,
 
     /// To the offsets in this file; each line is TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET.
     #[arg(long, value_name = "FILE", conflicts_with = "topics")]
@@ -173,7 +177,7 @@ async fn offsets_of(
     if offsets.is_empty() {
         return Err(Failure::usage("no-offsets", format!("the group {other} has no such committed offsets")));
     }
-    Ok(Target::Listed(arguments.groups.iter().map(|group| (group.clone(), offsets.clone())).collect()))
+    Ok(Target::for_each(&arguments.groups, &offsets))
 }
 
 /// The lines of a plan. They contain the group, unless a single group was named.
@@ -196,6 +200,9 @@ fn target(arguments: &ResetArguments) -> Result<Target, Failure> {
         ResetArguments { by_duration: Some(duration), .. } => {
             let back = i64::try_from(duration.as_millis()).unwrap_or(i64::MAX);
             Target::Time(io::Clock::System.now_ms().saturating_sub(back))
+        }
+        ResetArguments { set, groups, .. } if !set.is_empty() => {
+            Target::for_each(groups, &set.iter().cloned().collect())
         }
         ResetArguments { from_file: Some(path), .. } => {
             let text = std::fs::read_to_string(path)

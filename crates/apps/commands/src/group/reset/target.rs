@@ -1,8 +1,11 @@
 //! The new offset of a group: pure arithmetic.
 
+use std::collections::BTreeMap;
+
 use types::{PartitionIndex, TopicPartition};
 
 use super::plan::Plan;
+use crate::topic_partition;
 
 /// The target that the options describe.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,6 +33,11 @@ pub(super) struct Known {
 }
 
 impl Target {
+    /// The same offsets for each of the groups.
+    pub(super) fn for_each(groups: &[String], offsets: &BTreeMap<TopicPartition, i64>) -> Self {
+        Self::Listed(groups.iter().map(|group| (group.clone(), offsets.clone())).collect())
+    }
+
     /// The offset to commit, within the range of the log; `None` if the partition does not change.
     pub(super) fn offset(&self, group: &str, partition: &TopicPartition, known: Known) -> Option<i64> {
         let wanted = match self {
@@ -60,10 +68,20 @@ pub(super) fn topic_and_partitions(text: &str) -> Result<(String, Option<Vec<Par
     }
 }
 
+/// Parses the value of `--set`.
+pub(super) fn partition_and_offset(text: &str) -> Result<(TopicPartition, i64), String> {
+    let parse = || {
+        let (partition, offset) = text.split_once('=')?;
+        Some((
+            topic_partition::parse(partition.trim()).ok()?,
+            offset.trim().parse().ok().filter(|it| *it >= 0)?,
+        ))
+    };
+    parse().ok_or_else(|| "expected a partition and its offset, such as orders-0=42".to_owned())
+}
+
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-
     use super::*;
 
     fn partition() -> TopicPartition {
@@ -97,6 +115,14 @@ mod tests {
         assert_eq!(Target::Shift(1).offset("g", &partition(), known), None);
         assert_eq!(Target::Current.offset("g", &partition(), known), Some(100));
         assert_eq!(Target::Time(0).offset("g", &partition(), known), Some(100), "every record is older");
+    }
+
+    #[test]
+    fn a_partition_is_named_with_its_offset() {
+        assert_eq!(partition_and_offset("t-1 = 7"), Ok((partition(), 7)));
+        for typed in ["t-1", "t=7", "t-1=", "t-1=-7", "t-1=7=8"] {
+            assert!(partition_and_offset(typed).is_err(), "{typed}");
+        }
     }
 
     #[test]
