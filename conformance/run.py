@@ -82,6 +82,7 @@ SUITES = [
     "cluster_replicas",
     "cluster_tools",
     "cluster_moves",
+    "cluster_move_corners",
     "cluster_secured",
     "cluster_switched",
     "cluster_migrated",

@@ -9,13 +9,12 @@ import time
 import urllib.request
 from collections.abc import Iterator
 
-from harness import brokers, kcat, processes, wire
+from harness import brokers, kcat, latency, processes, wire
 
 TOPICS, GROUPS = 10_000, 1_000
 RECORDS, RECORD_BYTES = 500_000, 1_000
 # Rounds of a client's requests, with and without somebody who looks; each is longer than the pause between two samples.
 ROUNDS, ROUND_SECONDS = 3, 20
-RATE = 1_000
 Figure = tuple[str, float, str]
 
 
@@ -121,12 +120,7 @@ def looking(node: Watched) -> Iterator[None]:
 
 def disturbance(node: Watched) -> float:
     """The ratio of the medians of the rounds, which take turns."""
-
-    def percentile() -> float:
-        load = ["perf", "produce", "timed", "--count", str(ROUND_SECONDS * RATE), "--rate", str(RATE), "--linger", "0ms"]
-        latencies = json.loads(processes.run([node.binary(), *load, "-b", node.bootstrap, "-o", "json"]))["latencies"]
-        return next(each["ms"] for each in latencies if each["percentile"] == "p99")
-
+    percentile = lambda: latency.slowest(node.bootstrap, "timed", ROUND_SECONDS)
     alone, watched = [], []
     for _ in range(ROUNDS):
         alone.append(percentile())

@@ -1,15 +1,15 @@
 """What moves cost: CPU time of the brokers, and the waits of a producer meanwhile."""
 
-import json
-import re
+import statistics
+import sys
 from collections.abc import Iterator
 
-from harness import kafka, moves, processes, rounds
-from harness.cluster_costs import RECORDS_PER_SECOND, Figure, Produce, made, spent
+from harness import kafka, latency, moves, processes, rounds
+from harness.cluster_costs import Figure, Produce, made, spent
 from harness.clusters import Cluster
 
 ROUNDS_MAX = 8
-WARM_UP_SECONDS, PACED_SECONDS = 5, 20
+PACED_ROUNDS, PACED_SECONDS = 3, 15
 
 
 def measured(kind: str, records: int, gigabytes: float, produce: Produce) -> Iterator[Figure]:
@@ -35,34 +35,30 @@ def measured(kind: str, records: int, gigabytes: float, produce: Produce) -> Ite
         ):
             yield title, rounds.cheapest(f"{kind}: {title}", round_of, ROUNDS_MAX), "s"
         cluster.create_topic("paced", [[1, 2, 3], [2, 3, 1], [3, 1, 2]])
-        slowest(cluster)
-        yield "latency of a producer before a move, 99th percentile", slowest(cluster), "ms"
+        slowest = lambda: latency.slowest(cluster.bootstrap, "paced", PACED_SECONDS)
+        slowest()
         # The move outlasts the producer.
-        rate = int(gigabytes * 1e9 / (2 * (WARM_UP_SECONDS + PACED_SECONDS)))
-        reassign(cluster, other_broker(), "any", "--execute", "--throttle", rate)
-        yield f"the same during a move with a throttle of {rate / 1e6:.0f} MB/s", slowest(cluster), "ms"
-        if len(cluster.partitions("moved")[0].replicas) == 1:
-            raise SystemExit("the move has ended before the producer")
+        rate = int(gigabytes * 1e9 / (2 * PACED_SECONDS))
+        without, during = [], []
+        for _ in range(PACED_ROUNDS):
+            without.append(slowest())
+            reassign(cluster, target := other_broker(), "any", "--execute", "--throttle", rate)
+            during.append(slowest())
+            if len(cluster.partitions("moved")[0].replicas) == 1:
+                raise SystemExit("the move has ended before the producer")
+            await_arrival(cluster, target, "any")
+            reassign(cluster, target, "any", "--verify")
+        print(f"{kind}: 99th percentiles without a move {without}, and during one {during}", file=sys.stderr, flush=True)
+        yield "latency of a producer before a move, 99th percentile", statistics.median(without), "ms"
+        yield f"the same during a move with a throttle of {rate / 1e6:.0f} MB/s", statistics.median(during), "ms"
 
 
 def reassign(cluster: Cluster, node: int, directory: object, *options: object) -> None:
-    plan = cluster.scratch / "plan.json"
-    partition = {"topic": "moved", "partition": 0, "replicas": [node], "log_dirs": [str(directory)]}
-    plan.write_text(json.dumps({"version": 1, "partitions": [partition]}))
-    kafka.tool("kafka-reassign-partitions", "--bootstrap-server", cluster.bootstrap, "--reassignment-json-file", plan, *options)
+    plan = moves.plan(cluster, "moved", node, directory)
+    kafka.tool("kafka-reassign-partitions", "--bootstrap-server", cluster.bootstrap, *plan, *options)
 
 
 def await_arrival(cluster: Cluster, node: int, directory: object) -> None:
     cluster.await_partitions("moved", lambda each: each.replicas == [node], 600, "moved")
     if directory != "any":
         processes.wait_until(lambda: "moved-0" in moves.logs_in(directory), 600, "the log has moved", pause=0.1)
-
-
-def slowest(cluster: Cluster) -> float:
-    """The 99th percentile of the latency of an even producer, in milliseconds."""
-    count = RECORDS_PER_SECOND * (WARM_UP_SECONDS + PACED_SECONDS)
-    load = ("--num-records", count, "--record-size", 1024, "--throughput", RECORDS_PER_SECOND)
-    settings = ("--warmup-records", RECORDS_PER_SECOND * WARM_UP_SECONDS, "--command-property", "acks=all", "linger.ms=0")
-    arguments = ("--bootstrap-server", cluster.bootstrap, "--topic", "paced", *load, *settings)
-    command = kafka.java(kafka.TOOLS["kafka-producer-perf-test"], *arguments, jvm=["-Xmx512M"])
-    return float(re.search(r"([\d.]+) ms 99th", processes.run(command, seconds=600).decode().strip().splitlines()[-1])[1])

@@ -1,14 +1,19 @@
 """Nodes with two data directories, and `milena`'s verbs that move replicas."""
 
+import collections
 import json
 import os
 import pathlib
 import subprocess
+from collections.abc import Sequence
 
-from harness import brokers, processes
+from harness import brokers, doors, kcat, processes
 from harness.clusters import Cluster, Member
 
 SECONDS = 180
+# Each partition of the ballast needs several fetches, and minutes at this throttle.
+BALLAST = [b"%01000d" % number for number in range(4000)]
+SLOWLY = ("--throttle", "20KB")
 
 
 def with_two_disks(cluster: Cluster) -> Cluster:
@@ -31,9 +36,29 @@ def logs_in(directory: pathlib.Path, suffix: str = "") -> list[str]:
     return sorted(name for name in names if name.rpartition("-")[2].isdigit())
 
 
+def replicas(cluster: Cluster) -> collections.Counter[int]:
+    """The number of replicas on each broker."""
+    return collections.Counter(node for partition in cluster.partitions() for node in partition.replicas)
+
+
+def ballast(cluster: Cluster, topic: str, assignment: Sequence[Sequence[int]], **settings: object) -> None:
+    """Creates a topic with `BALLAST` in each partition."""
+    cluster.create_topic(topic, assignment, **settings)
+    for partition in range(len(assignment)):
+        kcat.produce(cluster, topic, BALLAST, "-p", partition, "-X", "batch.size=50000")
+
+
+def plan(cluster: Cluster, topic: str, node: int, directory: object) -> tuple[str, pathlib.Path]:
+    """The options of kafka-reassign-partitions that move the first partition of a topic there."""
+    path = cluster.scratch / "plan.json"
+    partition = {"topic": topic, "partition": 0, "replicas": [node], "log_dirs": [str(directory)]}
+    path.write_text(json.dumps({"version": 1, "partitions": [partition]}))
+    return "--reassignment-json-file", path
+
+
 def command(cluster: Cluster, *words: object) -> tuple[list[str], dict[str, str]]:
     """A verb for the cluster, and its environment."""
-    line = [brokers.Milena.binary(), *map(str, words), "--bootstrap-server", cluster.bootstrap]
+    line = [brokers.Milena.binary(), *map(str, doors.with_settings((*words, "--bootstrap-server", cluster.bootstrap)))]
     return line, {**os.environ, "XDG_STATE_HOME": str(cluster.scratch)}
 
 

@@ -110,7 +110,7 @@ class Judge:
                 if end < 0:
                     raise Mismatch(f"{topic}-{each.index} has no leader that tells its high watermark")
                 nodes = [cluster.broker(node_id) for node_id in each.replicas]
-                self.replicas[topic, each.index] = [Replica(n.name, n.data / f"{topic}-{each.index}") for n in nodes]
+                self.replicas[topic, each.index] = [Replica(n.name, n.log_of(topic, each.index)) for n in nodes]
                 self.ends[topic, each.index] = end
 
     def topics(self) -> list[str]:

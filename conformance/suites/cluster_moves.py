@@ -1,21 +1,18 @@
 """Drains, balancing and emptied disks while clients work and nodes are killed; and consumers that read in their zone."""
 
-import collections
 import shutil
 from collections.abc import Sequence
 from typing import Any
 
 from harness import kafka, kcat, moves, processes
 from harness.checks import case, equal, titled, true
-from harness.cluster_load import Load, spread
+from harness.cluster_load import MOVED, RECORDED, Load, spread
 from harness.clusters import Cluster, Member
-from harness.moves import milena
+from harness.moves import BALLAST, SLOWLY, ballast, milena, replicas
+from suites.cluster_replicas import stopped_alike
 
 SETTINGS = {"auto.create.topics.enable": "false", "log.cleaner.backoff.ms": 1000, "log.segment.bytes": 1 << 20}
 SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
-# Each partition of the ballast needs several fetches, and minutes at this throttle.
-BALLAST = [b"%01000d" % number for number in range(4000)]
-SLOWLY = ("--throttle", "20KB")
 
 
 def run(world: Any) -> None:
@@ -36,19 +33,9 @@ def run(world: Any) -> None:
             by_itself(cluster)
 
 
-def replicas(cluster: Cluster) -> collections.Counter[int]:
-    return collections.Counter(node for partition in cluster.partitions() for node in partition.replicas)
-
-
 def await_empty(cluster: Cluster, node: Member) -> None:
     is_empty = lambda: not (replicas(cluster)[node.node_id] or moves.logs_in(node.data) or moves.logs_in(moves.second_disk(node)))
     processes.wait_until(is_empty, 60, f"{node.name} has no logs", pause=0.2)
-
-
-def ballast(cluster: Cluster, topic: str, assignment: Sequence[Sequence[int]], **settings: object) -> None:
-    cluster.create_topic(topic, assignment, **settings)
-    for partition in range(len(assignment)):
-        kcat.produce(cluster, topic, BALLAST, "-p", partition, "-X", "batch.size=50000")
 
 
 def under_load(cluster: Cluster) -> None:
@@ -109,6 +96,8 @@ def under_load(cluster: Cluster) -> None:
         load.check()
         with case("the ballast is whole"):
             equal(sorted(kcat.consume(cluster, "ballast")) == sorted(BALLAST * 4), True, "whether all records are there")
+        cluster.await_replicas(moves.SECONDS)
+        stopped_alike(cluster, ["ballast", RECORDED, MOVED])
     finally:
         load.close()
 

@@ -60,10 +60,7 @@ def filled(kind: str) -> Iterator[tuple[Cluster, pathlib.Path, pathlib.Path]]:
 
 def plan(cluster: Cluster, directory: object) -> tuple[str, pathlib.Path]:
     """The options for a plan that moves t-0 there."""
-    path = cluster.scratch / "plan.json"
-    partition = {"topic": "t", "partition": 0, "replicas": [1], "log_dirs": [str(directory)]}
-    path.write_text(json.dumps({"version": 1, "partitions": [partition]}))
-    return "--reassignment-json-file", path
+    return moves.plan(cluster, "t", 1, directory)
 
 
 def await_log(directory: pathlib.Path, suffix: str = "") -> None:

@@ -125,7 +125,10 @@ impl BalanceDriver {
             tracing::warn!(%reason, "balancing: the load of a broker is not known; its partitions may count by their number alone");
         };
         let link = self.security.link_to_brokers(&self.config, &self.environment);
-        let Ok(link) = link.inspect_err(|error| unknown(error)) else { return BTreeMap::new() };
+        let advice = "a controller asks brokers at its own inter.broker.listener.name";
+        let Ok(link) = link.inspect_err(|error| unknown(&format!("{error}; {advice}"))) else {
+            return BTreeMap::new();
+        };
         let peers: Arc<Peers> = Arc::new(peers(&self.config, &self.environment, &link));
         let mut calls = JoinSet::new();
         for id in image.cluster.brokers().filter(|broker| broker.is_active()).map(|broker| broker.id) {

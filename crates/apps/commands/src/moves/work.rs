@@ -141,6 +141,7 @@ impl Work {
                     .into_values()
                     .max()
                     .and_then(|most| rate.time_ms(most))
+                    .filter(|ms| *ms > 0)
                     .map(Value::duration_ms)
                     .into(),
             ),

@@ -63,8 +63,8 @@ pub(crate) fn disks(arguments: &DisksArguments, caller: &Caller<'_>) -> Result<(
         caller.show(&moving.change.ask, work.report(&look, None, moving))?;
         if let Some(path) = metadata_directory(admin, node).await.filter(|path| is_among(path, &arguments.empty)) {
             caller.advise(format!(
-                "{path} also has the metadata log, which stays: while the node is stopped, move its __cluster_metadata-0 to the \
-                 directory that is then metadata.log.dir, or the first of log.dirs"
+                "{path} also has the metadata log, which stays: while the node is stopped, move the emptied directory to another \
+                 disk, and name it as metadata.log.dir"
             ));
         }
         balance::run(admin, caller, &look, work, moving).await
