@@ -92,6 +92,8 @@ class Reader:
                 if terminal == "node":
                     # Nobody types on before.
                     processes.wait_until(lambda: b"is ready" in said.read_bytes(), 60, "the node says that it is ready", started)
+                if terminal == "console":
+                    processes.wait_until((self.output / terminal).read_bytes, 60, "the console prints its link", started)
             else:
                 # What asks about the group does so until there is one.
                 seconds = 60 if "readers" in command else 0
