@@ -25,6 +25,7 @@ FORBIDDEN = {
     "set": {"resource": "topic", "name": "public", "key": "retention.ms", "value": "1"},
     "unset": {"resource": "topic", "name": "public", "key": "retention.ms"},
     "reset-offsets": {"group": "guests", "topics": "public", "to": "latest"},
+    "edit-offsets": {"group": "guests", "offsets": "public-0=1"},
     "delete-offsets": {"group": "guests", "topic": "public"},
     "delete-group": {"group": "guests"},
     "abort": {"partition": "secret-topic-0", "start": "0"},
