@@ -63,6 +63,7 @@ SUITES = [
     "exchange_consumer_groups",
     "exchange_transactions",
     "directories",
+    "object_stores",
     "compaction",
     "crash",
     "full_disk",

@@ -33,7 +33,11 @@ const BANNED: &[(&str, &[&str], &str)] = &[
         "the codec is generated here; a body of 4 bytes aborts a process that uses this one",
     ),
     ("openssl", &[], "TLS will be rustls: one static binary without a C library of the machine"),
-    ("rand", &["proptest"], "randomness comes through io::Entropy, so that a seed replays a run"),
+    (
+        "rand",
+        &["proptest", "object_store"],
+        "randomness comes through io::Entropy, so that a seed replays a run",
+    ),
 ];
 
 const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";

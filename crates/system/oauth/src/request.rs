@@ -25,7 +25,7 @@ impl ServiceError {
     pub(crate) fn is_final(&self) -> bool {
         match self {
             Self::Status { status, .. } => FINAL.contains(status),
-            Self::Redirect(_) | Self::Request(RequestError::Forbidden(_) | RequestError::TooLong) => true,
+            Self::Redirect(_) | Self::Request(RequestError::Forbidden(_) | RequestError::TooLong(_)) => true,
             Self::Request(_) => false,
         }
     }

@@ -1,6 +1,7 @@
-//! `milena storage`: the data directories of a stopped node, which have Kafka's format.
+//! `milena storage`: the data directories of a stopped node, which have Kafka's format, and its remote storage.
 
 mod add_scram;
+mod check;
 pub(crate) mod directory;
 mod forget;
 pub(crate) mod format;
@@ -13,13 +14,14 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use commands::completion;
-use config::KeyFamily;
+use config::{KeyFamily, Properties};
 use terminal::failure::Failure;
 use terminal::failure::with_help;
 use terminal::logging::LogArguments;
 
-use crate::settings::{self, NodeSettings};
+use crate::settings::{self, NodeSettings, SettingsError};
 use crate::start_arguments::StartArguments;
+use crate::written_settings::WrittenSettings;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum StorageVerb {
@@ -27,6 +29,8 @@ pub enum StorageVerb {
     Format(format::FormatArguments),
     /// Show the node, state and content of data directories
     Info(info::InfoArguments),
+    /// Try the bucket or directory that the settings name for tiered storage: write, read, list and delete objects there
+    Check(check::CheckArguments),
     /// Abandon the logs in a data directory that is permanently lost
     Forget(forget::ForgetArguments),
     /// Rebuild the metadata log from its intact parts and the partitions' directories, and restore stray
@@ -40,6 +44,7 @@ pub(crate) fn perform(verb: &StorageVerb) -> Result<(), Failure> {
     match verb {
         StorageVerb::Format(arguments) => format::format(arguments),
         StorageVerb::Info(arguments) => info::info(arguments),
+        StorageVerb::Check(arguments) => check::check(arguments),
         StorageVerb::Forget(arguments) => forget::forget(arguments),
         StorageVerb::Recover(arguments) => recover::recover(arguments),
         StorageVerb::RandomUuid(arguments) => random_uuid::random_uuid(arguments),
@@ -66,16 +71,29 @@ pub struct NodeArguments {
 impl NodeArguments {
     /// The settings of the node.
     pub(crate) fn settings(&self) -> Result<NodeSettings, Failure> {
-        let start = StartArguments {
+        settings::resolve(&self.start(), std::env::vars_os()).map_err(wrong)
+    }
+
+    /// Its settings as they are written, also those with which it would not start.
+    fn written(&self) -> Result<Properties, Failure> {
+        WrittenSettings::read(&self.start(), std::env::vars_os())
+            .map(|written| written.properties)
+            .map_err(wrong)
+    }
+
+    fn start(&self) -> StartArguments {
+        StartArguments {
             config: self.config.clone(),
             overrides: self.overrides.clone(),
             data_dir: self.data_dir.clone(),
             log: LogArguments::default(),
             ..StartArguments::default()
-        };
-        settings::resolve(&start, std::env::vars_os())
-            .map_err(|error| Failure::usage(error.code(), with_help(error.code(), &error, &error.help())))
+        }
     }
+}
+
+fn wrong(error: SettingsError) -> Failure {
+    Failure::usage(error.code(), with_help(error.code(), &error, &error.help()))
 }
 
 /// All directories of a node; the one with the metadata log is the first.

@@ -170,6 +170,17 @@ impl Disk {
         dispatch!(self, std::fs::remove_dir_all(path), disk => disk.remove_directory(path))
     }
 
+    /// Removes a directory unless there is something in it.
+    ///
+    /// # Errors
+    /// As the file system reports them: `DirectoryNotEmpty`, `NotFound`.
+    pub fn remove_empty_directory(&self, path: &Path) -> io::Result<()> {
+        dispatch!(self, std::fs::remove_dir(path), disk => match disk.read_directory(path)?.is_empty() {
+            true => disk.remove_directory(path),
+            false => Err(io::ErrorKind::DirectoryNotEmpty.into()),
+        })
+    }
+
     /// Creates a directory and its parents; an existing one is not an error.
     ///
     /// # Errors

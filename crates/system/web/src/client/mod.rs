@@ -1,17 +1,21 @@
-//! Requests to services whose addresses are in the settings: one connection for each, with limits for its time and its answer.
+//! Requests to services whose addresses are in the settings: one connection for each, or a [`Pool`] of them, with limits for the time and the
+//! size of an answer.
 //!
 //! *Invariant:* a request goes only to the address that its caller gives: redirects are answers, and are not followed.
-//! *Invariant:* an answer has at most 1 MiB, and has to be complete before its timeout.
+//! *Invariant:* an answer has at most 1 MiB unless its pool allows more, and has to be complete before its timeout.
 
 mod address;
+mod pool;
 mod proxy;
 
 use std::convert::Infallible;
+use std::error::Error;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
+use hyper::body::{Body, Incoming};
 use hyper::client::conn::http1;
 use hyper::{Response, header};
 use hyper_util::rt::TokioIo;
@@ -22,6 +26,7 @@ use tokio::time::timeout;
 
 pub use address::{AddressError, HttpAddress};
 pub use hyper::Request;
+pub use pool::Pool;
 pub use proxy::{Proxy, ProxySettings};
 
 const BODY_BYTES_MAX: usize = 1 << 20;
@@ -69,8 +74,8 @@ pub enum RequestError {
     #[error("there is no complete answer within {} ms", .0.as_millis())]
     TimedOut(Duration),
     /// The body of the answer is too long.
-    #[error("its answer has more than {BODY_BYTES_MAX} bytes")]
-    TooLong,
+    #[error("its answer has more than {0} bytes")]
+    TooLong(usize),
     /// The answer does not follow the rules of HTTP.
     #[error("its answer is not HTTP: {0}")]
     Malformed(String),
@@ -86,21 +91,24 @@ impl Client {
         address: &HttpAddress,
         mut request: Request<Full<Bytes>>,
     ) -> Result<Response<Bytes>, RequestError> {
-        let fields = [
-            (header::HOST, address.host_field()),
-            (header::CONNECTION, "close".to_owned()),
-            (header::USER_AGENT, concat!("milena/", env!("CARGO_PKG_VERSION")).to_owned()),
-        ];
-        for (name, value) in fields {
-            let value = value
-                .parse()
-                .map_err(|_| RequestError::Unreachable("its name is not a host name".to_owned()))?;
-            request.headers_mut().insert(name, value);
-        }
-        let stream = timeout(self.connect_timeout, self.connect(address)).await;
-        let stream = stream.map_err(|_| RequestError::ConnectTimedOut(self.connect_timeout))??;
+        Self::add_headers(address, &mut request)?;
+        request.headers_mut().insert(header::CONNECTION, header::HeaderValue::from_static("close"));
+        let stream = self.connect_in_time(address).await?;
         let answer = timeout(self.answer_timeout, exchange(stream, request)).await;
         answer.map_err(|_| RequestError::TimedOut(self.answer_timeout))?
+    }
+
+    fn add_headers<B>(address: &HttpAddress, request: &mut Request<B>) -> Result<(), RequestError> {
+        let host = address.host_field().parse();
+        let host = host.map_err(|_| RequestError::Unreachable("its name is not a host name".to_owned()))?;
+        let agent = header::HeaderValue::from_static(concat!("milena/", env!("CARGO_PKG_VERSION")));
+        request.headers_mut().extend([(header::HOST, host), (header::USER_AGENT, agent)]);
+        Ok(())
+    }
+
+    async fn connect_in_time(&self, address: &HttpAddress) -> Result<Box<dyn Stream>, RequestError> {
+        let stream = timeout(self.connect_timeout, self.connect(address)).await;
+        stream.map_err(|_| RequestError::ConnectTimedOut(self.connect_timeout))?
     }
 
     async fn connect(&self, address: &HttpAddress) -> Result<Box<dyn Stream>, RequestError> {
@@ -108,6 +116,7 @@ impl Client {
             None => self.reach.open(&address.host, address.port).await?,
             Some(proxy) => proxy.connect(address, self.reach).await?,
         };
+        stream.set_nodelay(true).map_err(|error| RequestError::Unreachable(error.to_string()))?;
         match &self.tls {
             None => Ok(Box::new(stream)),
             Some(tls) => {
@@ -155,23 +164,9 @@ async fn exchange(
     stream: Box<dyn Stream>,
     request: Request<Full<Bytes>>,
 ) -> Result<Response<Bytes>, RequestError> {
-    let malformed = |error: hyper::Error| RequestError::Malformed(error.to_string());
-    let mut client = http1::Builder::new();
-    client.max_buf_size(HEAD_BYTES_MAX);
-    let (mut sender, connection) = client.handshake(TokioIo::new(stream)).await.map_err(malformed)?;
-    let answer = async {
-        let (head, body) = sender.send_request(request).await.map_err(malformed)?.into_parts();
-        if head.status.is_redirection() {
-            // Its caller needs no more to refuse it.
-            return Ok(Response::from_parts(head, Bytes::new()));
-        }
-        let body = Limited::new(body, BODY_BYTES_MAX).collect().await;
-        let body = body.map_err(|error| match error.is::<LengthLimitError>() {
-            true => RequestError::TooLong,
-            false => RequestError::Malformed(error.to_string()),
-        })?;
-        Ok(Response::from_parts(head, body.to_bytes()))
-    };
+    let (mut sender, connection) = handshake(stream).await?;
+    let answer =
+        async { whole(sender.send_request(request).await.map_err(malformed)?, BODY_BYTES_MAX).await };
     // It moves the bytes. If it fails, the answer does, too, and names the error.
     let connection = async {
         let _ = connection.await;
@@ -182,6 +177,38 @@ async fn exchange(
         answer = answer => answer,
         never = connection => match never {},
     }
+}
+
+async fn handshake<B>(
+    stream: Box<dyn Stream>,
+) -> Result<(http1::SendRequest<B>, http1::Connection<TokioIo<Box<dyn Stream>>, B>), RequestError>
+where
+    B: Body<Data = Bytes, Error: Error + Send + Sync> + 'static,
+{
+    http1::Builder::new()
+        .max_buf_size(HEAD_BYTES_MAX)
+        .handshake(TokioIo::new(stream))
+        .await
+        .map_err(malformed)
+}
+
+/// Reads the body of an answer.
+async fn whole(answer: Response<Incoming>, bytes_max: usize) -> Result<Response<Bytes>, RequestError> {
+    let (head, body) = answer.into_parts();
+    if head.status.is_redirection() {
+        // Its caller needs no more to refuse it.
+        return Ok(Response::from_parts(head, Bytes::new()));
+    }
+    let body = Limited::new(body, bytes_max).collect().await;
+    let body = body.map_err(|error| match error.is::<LengthLimitError>() {
+        true => RequestError::TooLong(bytes_max),
+        false => RequestError::Malformed(error.to_string()),
+    })?;
+    Ok(Response::from_parts(head, body.to_bytes()))
+}
+
+fn malformed(error: hyper::Error) -> RequestError {
+    RequestError::Malformed(error.to_string())
 }
 
 #[cfg(test)]

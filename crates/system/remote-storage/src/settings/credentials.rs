@@ -1,0 +1,171 @@
+//! Who asks S3: the keys in the settings, or the first source in the order of the SDK for Java.
+
+use std::fmt;
+use std::io::ErrorKind;
+
+use security::Secret;
+use security::java_options::{self, system_property};
+
+use super::{Environment, PlugIn, SettingError};
+
+const ID: &str = "storage.aws.access.key.id";
+const SECRET: &str = "storage.aws.secret.access.key";
+const PROVIDER: &str = "storage.aws.credentials.provider.class";
+const PACKAGE: &str = "software.amazon.awssdk.auth.credentials.";
+
+type Source = fn(Environment<'_>) -> Result<Option<Credentials>, SettingError>;
+
+/// Each with the class that uses it alone.
+const SOURCES: [(&str, Source); 6] = [
+    ("SystemPropertyCredentialsProvider", of_java_options),
+    ("EnvironmentVariableCredentialsProvider", of_variables),
+    ("WebIdentityTokenFileCredentialsProvider", of_web_identity),
+    ("ProfileCredentialsProvider", of_profile),
+    ("ContainerCredentialsProvider", of_container),
+    ("InstanceProfileCredentialsProvider", of_instance),
+];
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Credentials {
+    Keys {
+        id: Secret,
+        secret: Secret,
+        token: Option<Secret>,
+        origin: String,
+    },
+    /// A service account of Kubernetes, whose token STS exchanges.
+    WebIdentity {
+        token_file: String,
+        role: String,
+        session: Option<String>,
+    },
+    /// A task of ECS.
+    Task {
+        path: String,
+    },
+    /// A pod of EKS.
+    Pod {
+        url: String,
+        token_file: String,
+    },
+    /// A machine of EC2; `None` for the usual address of its metadata.
+    Instance {
+        endpoint: Option<String>,
+    },
+}
+
+impl Credentials {
+    pub(super) fn find(plug_in: &PlugIn<'_>, environment: Environment<'_>) -> Result<Self, SettingError> {
+        let class = plug_in.get(PROVIDER);
+        if plug_in.get(ID).or(plug_in.get(SECRET)).is_some() {
+            let (id, secret) = (plug_in.required(ID)?.into(), plug_in.required(SECRET)?.into());
+            return match class {
+                Some(_) => Err(plug_in.wrong(PROVIDER, "it cannot be set together with keys")),
+                None => Ok(Self::Keys { id, secret, token: None, origin: "the settings".to_owned() }),
+            };
+        }
+        let only = class
+            .map(|it| it.strip_prefix(PACKAGE).unwrap_or(it))
+            .filter(|it| *it != "DefaultCredentialsProvider");
+        if only.is_some_and(|only| SOURCES.iter().all(|(name, _)| *name != only)) {
+            return Err(plug_in.wrong(
+                PROVIDER,
+                format!("only the providers in {PACKAGE}* for variables, files and roles are supported"),
+            ));
+        }
+        let set = |name: &str| environment(name).filter(|value| !value.is_empty());
+        let mut sources = SOURCES.iter().filter(|(name, _)| only.is_none_or(|only| only == *name));
+        let found = sources.find_map(|(_, source)| source(&set).transpose());
+        found.unwrap_or_else(|| {
+            Err(plug_in.wrong(
+                only.map_or(ID, |_| PROVIDER),
+                "there are no credentials here, nor in the environment",
+            ))
+        })
+    }
+}
+
+/// `names` are those of the id, the secret and the token of a session.
+fn keys(get: impl Fn(&str) -> Option<String>, names: [&str; 3], origin: &str) -> Option<Credentials> {
+    let [id, secret, token] = names.map(|name| get(name).map(Secret::from));
+    Some(Credentials::Keys { id: id?, secret: secret?, token, origin: origin.to_owned() })
+}
+
+fn of_java_options(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
+    let options = environment(java_options::VARIABLE).unwrap_or_default();
+    let property = |name: &str| system_property(&options, name).map(str::to_owned);
+    Ok(keys(property, ["aws.accessKeyId", "aws.secretAccessKey", "aws.sessionToken"], java_options::VARIABLE))
+}
+
+fn of_variables(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
+    Ok(keys(
+        environment,
+        ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"],
+        "the environment",
+    ))
+}
+
+fn of_web_identity(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
+    let (both, session) = (
+        environment("AWS_WEB_IDENTITY_TOKEN_FILE").zip(environment("AWS_ROLE_ARN")),
+        environment("AWS_ROLE_SESSION_NAME"),
+    );
+    Ok(both.map(|(token_file, role)| Credentials::WebIdentity { token_file, role, session }))
+}
+
+/// A profile that is asked for but has no keys is an error: the next source would be another identity.
+fn of_profile(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
+    let path = environment("AWS_SHARED_CREDENTIALS_FILE")
+        .or_else(|| Some(environment("HOME")? + "/.aws/credentials"));
+    let (path, named) = (path.unwrap_or_default(), environment("AWS_PROFILE"));
+    let text = match std::fs::read_to_string(&path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => return Err(SettingError::new(path, error)),
+        text => text.unwrap_or_default(),
+    };
+    let heading = format!("[{}]", named.as_deref().unwrap_or("default"));
+    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+    let lines = lines.skip_while(|line| *line != heading).skip(1).take_while(|line| !line.starts_with('['));
+    let value = |name: &str| {
+        let mut pairs = lines.clone().filter_map(|line| line.split_once('='));
+        pairs.find(|(key, _)| key.trim() == name).map(|(_, value)| value.trim().to_owned())
+    };
+    let found = keys(
+        value,
+        ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"],
+        &format!("{heading} of {path}"),
+    );
+    if found.is_none() && (named.is_some() || lines.clone().any(|line| line.contains('='))) {
+        return Err(SettingError::new(
+            path,
+            format!("{heading} has no keys; profiles with roles, processes or SSO are not supported"),
+        ));
+    }
+    Ok(found)
+}
+
+fn of_container(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
+    const TOKEN_FILE: &str = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
+    if let Some(path) = environment("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") {
+        return Ok(Some(Credentials::Task { path }));
+    }
+    let Some(url) = environment("AWS_CONTAINER_CREDENTIALS_FULL_URI") else { return Ok(None) };
+    let token_file = environment(TOKEN_FILE).ok_or_else(|| SettingError::new(TOKEN_FILE, "it is not set"))?;
+    Ok(Some(Credentials::Pod { url, token_file }))
+}
+
+fn of_instance(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
+    let is_off = environment("AWS_EC2_METADATA_DISABLED").is_some_and(|it| it.eq_ignore_ascii_case("true"));
+    Ok((!is_off)
+        .then(|| Credentials::Instance { endpoint: environment("AWS_EC2_METADATA_SERVICE_ENDPOINT") }))
+}
+
+impl fmt::Display for Credentials {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Keys { origin, .. } => write!(f, "keys in {origin}"),
+            Self::WebIdentity { role, .. } => write!(f, "the role {role}"),
+            Self::Task { .. } | Self::Pod { .. } => f.write_str("the role of this container"),
+            Self::Instance { .. } => f.write_str("the role of this machine"),
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Settings as users of the plug-ins have them. Nothing here opens a store.
+
+use super::*;
+
+/// The settings for a bucket with more lines, each without `rsm.config.storage.`.
+fn read(lines: &[&str], variables: &[(&str, &str)]) -> Result<StoreSettings, SettingError> {
+    let mut properties = Properties::default();
+    properties.set(MANAGER, AIVEN);
+    let backend = format!("backend.class={S3}");
+    for line in [&backend, "s3.bucket.name=logs", "s3.region=eu-west-1"].iter().chain(lines) {
+        let (key, value) = line.split_once('=').expect("a setting");
+        properties.set(format!("rsm.config.storage.{key}"), value);
+    }
+    StoreSettings::read(&properties, &|name| {
+        variables.iter().find(|it| it.0 == name).map(|it| it.1.to_owned())
+    })
+}
+
+fn origin(lines: &[&str], variables: &[(&str, &str)]) -> Result<String, String> {
+    read(lines, variables).map(|it| it.origin_of_credentials().expect("a bucket")).map_err(|error| error.key)
+}
+
+#[test]
+fn the_bucket_is_in_the_host_unless_that_cannot_work() {
+    for (lines, address) in [
+        (&[][..], "https://logs.s3.eu-west-1.amazonaws.com:443"),
+        (&["s3.bucket.name=a.b"], "https://s3.eu-west-1.amazonaws.com:443/a.b"),
+        (&["s3.endpoint.url=http://minio:9000/"], "http://logs.minio:9000"),
+        (
+            &["s3.endpoint.url=http://minio:9000/s3/", "s3.path.style.access.enabled=TRUE "],
+            "http://minio:9000/s3/logs",
+        ),
+        (&["s3.endpoint.url=http://[::1]:9000"], "http://[::1]:9000/logs"),
+    ] {
+        assert_eq!(read(lines, &[]).expect("valid").address(), address);
+    }
+}
+
+#[test]
+fn what_is_wrong_is_named_by_its_whole_key() {
+    for line in [
+        "backend.class=io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage",
+        "s3.bucket.name=",
+        "s3.bucket.name=logs/kafka",
+        "s3.region=evil.example/",
+        "s3.endpoint.url=minio:9000",
+        "s3.multipart.upload.part.size=1000",
+        "s3.path.style.access.enabled=yes",
+        "aws.certificate.check.enabled=false",
+        "aws.credentials.provider.class=com.example.Provider",
+    ] {
+        let key = line.split('=').next().expect("a key");
+        assert_eq!(origin(&[line], &[]), Err(format!("rsm.config.storage.{key}")));
+    }
+    assert_eq!(
+        origin(&["aws.access.key.id=a"], &[]),
+        Err("rsm.config.storage.aws.secret.access.key".to_owned())
+    );
+    assert_eq!(read(&["s3.bucketname=x"], &[]).expect("valid").unknown, ["rsm.config.storage.s3.bucketname"]);
+}
+
+#[test]
+fn credentials_come_from_the_first_source_that_has_some() {
+    let home = tempfile::tempdir().expect("a temporary directory");
+    let file = home.path().join("credentials").display().to_string();
+    let profiles = "\u{feff}[default]\r\naws_access_key_id = a\r\naws_secret_access_key=b=\r\n[sso]\r\nsso_session = x\r\n";
+    std::fs::write(&file, profiles).expect("written");
+    let variables = [
+        ("AWS_ACCESS_KEY_ID", "a"),
+        ("AWS_SECRET_ACCESS_KEY", "b"),
+        ("AWS_ROLE_ARN", "kafka"),
+        ("AWS_WEB_IDENTITY_TOKEN_FILE", "token"),
+        ("AWS_SHARED_CREDENTIALS_FILE", &file),
+        ("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2"),
+    ];
+    let in_file = format!("keys in [default] of {file}");
+    for (from, expected) in [
+        (0, "keys in the environment"),
+        (2, "the role kafka"),
+        (4, &in_file),
+        (5, "the role of this container"),
+        (6, "the role of this machine"),
+    ] {
+        assert_eq!(origin(&[], &variables[from..]).as_deref(), Ok(expected));
+    }
+    let keys = ["aws.access.key.id=a", "aws.secret.access.key=tiger"];
+    assert_eq!(origin(&keys, &variables).as_deref(), Ok("keys in the settings"));
+    assert!(!format!("{:?}", read(&keys, &[])).contains("tiger"));
+    let only =
+        "aws.credentials.provider.class=software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider";
+    assert_eq!(origin(&[only], &variables), Ok(in_file));
+    assert_eq!(origin(&[], &[variables[4], ("AWS_PROFILE", "sso")]), Err(file.clone()));
+    assert!(origin(&[], &[("AWS_EC2_METADATA_DISABLED", "true")]).is_err());
+}
+
+#[test]
+fn both_plug_ins_can_use_a_directory() {
+    let read =
+        |text: String| StoreSettings::read(&Properties::parse(text.as_bytes()).expect("lines"), &|_| None);
+    let local = read(format!("{MANAGER}={LOCAL}\nremote.log.storage.manager.impl.prefix=x.\nx.dir=/tier"))
+        .expect("valid");
+    assert_eq!((local.address().as_str(), local.prefix.as_str()), ("/tier", "kafka-tiered-storage/"));
+    let aiven = |prefix| {
+        read(format!(
+            "{MANAGER}={AIVEN}\nrsm.config.{BACKEND}={FILE_SYSTEM}\nrsm.config.storage.root=/tier\nrsm.config.key.prefix={prefix}"
+        ))
+    };
+    assert_eq!(aiven("west/a-").expect("valid").prefix, "west/a-");
+    assert_eq!(aiven("../").expect_err("it leads out").key, "rsm.config.key.prefix");
+    assert_eq!(read(String::new()).expect_err("no plug-in").key, MANAGER);
+}

@@ -1,0 +1,64 @@
+//! What every store does.
+
+use std::ops::Range;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+
+use crate::{Key, StoreError};
+
+/// The most that one read returns.
+pub(crate) const READ_BYTES_MAX: u64 = 64 << 20;
+
+/// A bucket, or what stands for one. Each method makes one attempt, and fails with a [`StoreError`].
+#[async_trait]
+pub trait ObjectStore: Send + Sync {
+    /// Writes an object with one request.
+    async fn put(&self, key: &Key, content: Bytes) -> Result<(), StoreError>;
+
+    /// Begins an object that is written in parts.
+    async fn upload(&self, key: &Key) -> Result<Box<dyn Upload>, StoreError>;
+
+    /// Exactly these bytes of an object, or all of it; at most 64 MiB.
+    async fn get(&self, key: &Key, range: Option<Range<u64>>) -> Result<Bytes, StoreError>;
+
+    /// Removes objects. Those that do not exist are no error; after an error, any may be left.
+    async fn delete(&self, keys: &[Key]) -> Result<(), StoreError>;
+
+    /// Up to 1,000 of the objects whose keys begin with `prefix`, by key. `after` is [`Page::next`] of the page before. The latest
+    /// changes may be missing.
+    async fn list(&self, prefix: &str, after: Option<String>) -> Result<Page, StoreError>;
+}
+
+/// An object that is being written. It does not exist until it is finished. If this is dropped, its parts stay, and cost money.
+#[async_trait]
+pub trait Upload: Send {
+    /// Adds the next part. All but the last one need the same size, of at least 5 MiB.
+    async fn add(&mut self, part: Bytes) -> Result<(), StoreError>;
+
+    /// Makes the parts an object.
+    async fn finish(&mut self) -> Result<(), StoreError>;
+
+    /// Removes the parts, also after an error.
+    async fn abort(&mut self) -> Result<(), StoreError>;
+}
+
+/// A part of a listing.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Page {
+    /// There may be none, although more pages follow.
+    pub objects: Vec<Object>,
+    /// `None` on the last page.
+    pub next: Option<String>,
+}
+
+/// An object in a listing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Object {
+    /// Its key.
+    pub key: Key,
+    /// Its size.
+    pub bytes: u64,
+    /// When it was written: milliseconds since 1970, by the clock of the store.
+    pub modified_ms: i64,
+}

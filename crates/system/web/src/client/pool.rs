@@ -1,0 +1,90 @@
+//! Many requests to one service, over connections that stay open.
+
+use std::error::Error;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use hyper::body::{Body, Incoming};
+use hyper::client::conn::http1::SendRequest;
+use hyper::{Request, Response, Uri, header};
+use tokio::time::{Instant, timeout};
+
+use super::{Client, HttpAddress, RequestError, handshake, malformed, whole};
+
+const IDLE_CONNECTIONS_MAX: usize = 16;
+/// Gateways forget silent connections without telling anybody.
+const IDLE_TIME_MAX: Duration = Duration::from_secs(15);
+
+/// The connections to a service, for requests with bodies of the type `B`. They end when this is dropped.
+#[derive(Debug)]
+pub struct Pool<B> {
+    client: Client,
+    address: HttpAddress,
+    body_bytes_max: usize,
+    /// With the time of their last answer; the latest one is last.
+    idle: Mutex<Vec<(Instant, SendRequest<B>)>>,
+}
+
+impl<B> Pool<B>
+where
+    B: Body<Data = Bytes, Error: Error + Send + Sync> + Clone + Send + 'static,
+{
+    /// The path of the address does not count. An answer may have `body_bytes_max` bytes.
+    pub fn new(client: Client, address: HttpAddress, body_bytes_max: usize) -> Self {
+        Self { client, address, body_bytes_max, idle: Mutex::default() }
+    }
+
+    /// Whether this is an address of its service.
+    pub fn serves(&self, address: &HttpAddress) -> bool {
+        let own = &self.address;
+        (address.has_tls, address.port) == (own.has_tls, own.port)
+            && address.host.eq_ignore_ascii_case(&own.host)
+    }
+
+    /// Sends a request for the path of its URI, and returns the answer, whatever its status. If an earlier connection ends instead of an
+    /// answer, it is sent again on a new one, so it must be harmless to repeat.
+    ///
+    /// # Errors
+    /// If there is no complete answer in time, or none that can be read.
+    pub async fn send(&self, mut request: Request<B>) -> Result<Response<Bytes>, RequestError> {
+        *request.uri_mut() = request.uri().path_and_query().cloned().map_or_else(Uri::default, Uri::from);
+        // One that is there may be signed.
+        let host = request.headers().get(header::HOST).cloned();
+        Client::add_headers(&self.address, &mut request)?;
+        request.headers_mut().extend(host.map(|host| (header::HOST, host)));
+        let time = self.client.answer_timeout;
+        timeout(time, self.exchange(request)).await.map_err(|_| RequestError::TimedOut(time))?
+    }
+
+    async fn exchange(&self, request: Request<B>) -> Result<Response<Bytes>, RequestError> {
+        let (head, sender) = match self.on_idle_connection(request.clone()).await {
+            Some(answered) => answered,
+            None => {
+                let (mut sender, connection) =
+                    handshake(self.client.connect_in_time(&self.address).await?).await?;
+                // It ends with its sender. If it fails, the answer does, too, and names the error.
+                tokio::spawn(connection);
+                (sender.send_request(request).await.map_err(malformed)?, sender)
+            }
+        };
+        let answer = whole(head, self.body_bytes_max).await?;
+        let mut idle = self.idle();
+        if idle.len() < IDLE_CONNECTIONS_MAX {
+            idle.push((Instant::now(), sender));
+        }
+        Ok(answer)
+    }
+
+    async fn on_idle_connection(&self, request: Request<B>) -> Option<(Response<Incoming>, SendRequest<B>)> {
+        let (_, mut sender) = self.idle().pop()?;
+        sender.ready().await.ok()?;
+        Some((sender.send_request(request).await.ok()?, sender))
+    }
+
+    fn idle(&self) -> MutexGuard<'_, Vec<(Instant, SendRequest<B>)>> {
+        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        idle.retain(|(since, sender)| since.elapsed() < IDLE_TIME_MAX && !sender.is_closed());
+        idle
+    }
+}
