@@ -48,6 +48,10 @@ def await_counts(cluster: Cluster, expected: dict[int, int]) -> None:
     processes.wait_until(lambda: replicas(cluster) == expected, moves.SECONDS, f"brokers have {expected}", pause=0.2)
 
 
+def await_fenced(cluster: Cluster, node: int) -> None:
+    processes.wait_until(lambda: node not in cluster.described().brokers, 60, f"broker {node} is fenced", pause=0.2)
+
+
 def is_whole(cluster: Cluster, topic: str, partitions: int) -> None:
     equal(sorted(kcat.consume(cluster, topic)) == sorted(BALLAST * partitions), True, "whether all records are there")
 
@@ -70,7 +74,7 @@ def without_cordons(cluster: Cluster) -> None:
         balancing.communicate(timeout=moves.SECONDS)
         processes.forget(balancing)
         cluster.broker(3).pause()
-        processes.wait_until(lambda: 3 not in cluster.described().brokers, 60, "it is fenced", pause=0.2)
+        await_fenced(cluster, 3)
         cluster.broker(3).resume()
         milena(cluster, "balance", "--wait", "--throttle", "off")
         await_counts(cluster, {3: 4})
@@ -82,14 +86,14 @@ def shrinks(cluster: Cluster) -> None:
     with case("a drained node that is stopped is unregistered as a broker and as a voter"):
         milena(cluster, "node", "drain", 3)
         cluster.broker(3).stop()
-        processes.wait_until(lambda: 3 not in cluster.described().brokers, 60, "it is fenced", pause=0.2)
+        await_fenced(cluster, 3)
         equal(milena(cluster, "node", "unregister", 3)["was_voter"], True, "whether it had a vote")
         equal(sorted(voters(cluster)), [1, 2], "the voters")
     with case("the last but one voter leaves while it runs, and the last one goes on alone"):
         milena(cluster, "node", "drain", 2)
         milena(cluster, "node", "unregister", 2, "--controller")
         cluster.broker(2).stop()
-        processes.wait_until(lambda: 2 not in cluster.described().brokers, 60, "it is fenced", pause=0.2)
+        await_fenced(cluster, 2)
         milena(cluster, "node", "unregister", 2)
         cluster.broker(1).stop()
         cluster.broker(1).start()

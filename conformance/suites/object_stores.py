@@ -62,7 +62,7 @@ def works(server: Seaweed) -> None:
     for title, settings, variables in (
         ("the settings of the page", {}, {}),
         ("TLS with an authority of its own", tls, {"SSL_CERT_FILE": server.authority.certificate}),
-        ("keys in the environment", NO_KEYS, {"AWS_ACCESS_KEY_ID": "kafka", "AWS_SECRET_ACCESS_KEY": server.secret}),
+        ("keys in the environment", NO_KEYS, {"AWS_ACCESS_KEY_ID": "kafka\n", "AWS_SECRET_ACCESS_KEY": server.secret}),
         (
             "checksums and a storage class",
             {"storage.aws.checksum.check.enabled": "true", "storage.s3.storage.class": "STANDARD_IA"},

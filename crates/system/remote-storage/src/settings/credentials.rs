@@ -56,6 +56,20 @@ pub(crate) enum Credentials {
 
 impl Credentials {
     pub(super) fn find(plug_in: &PlugIn<'_>, environment: Environment<'_>) -> Result<Self, SettingError> {
+        let found = Self::first(plug_in, environment)?;
+        // Both become headers, and the library panics if they cannot.
+        if let Self::Keys { id, token, .. } = &found
+            && !token.iter().chain([id]).all(|it| it.reveal().bytes().all(|byte| byte.is_ascii_graphic()))
+        {
+            return Err(SettingError::new(
+                found.to_string(),
+                "an id and a token may only have visible ASCII",
+            ));
+        }
+        Ok(found)
+    }
+
+    fn first(plug_in: &PlugIn<'_>, environment: Environment<'_>) -> Result<Self, SettingError> {
         let class = plug_in.get(PROVIDER);
         if plug_in.get(ID).or(plug_in.get(SECRET)).is_some() {
             let (id, secret) = (plug_in.required(ID)?.into(), plug_in.required(SECRET)?.into());
@@ -73,7 +87,8 @@ impl Credentials {
                 format!("only the providers in {PACKAGE}* for variables, files and roles are supported"),
             ));
         }
-        let set = |name: &str| environment(name).filter(|value| !value.is_empty());
+        // Secrets of Kubernetes often end with a line feed.
+        let set = |name: &str| Some(environment(name)?.trim().to_owned()).filter(|value| !value.is_empty());
         let mut sources = SOURCES.iter().filter(|(name, _)| only.is_none_or(|only| only == *name));
         let found = sources.find_map(|(_, source)| source(&set).transpose());
         found.unwrap_or_else(|| {

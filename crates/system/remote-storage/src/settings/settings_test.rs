@@ -94,6 +94,13 @@ fn credentials_come_from_the_first_source_that_has_some() {
 }
 
 #[test]
+fn a_key_may_end_with_a_line_feed_but_not_contain_one() {
+    let with_id = |id| origin(&[], &[("AWS_ACCESS_KEY_ID", id), ("AWS_SECRET_ACCESS_KEY", "b\n")]);
+    assert_eq!(with_id("a\n").as_deref(), Ok("keys in the environment"));
+    assert!(with_id("a\nb").is_err() && with_id("ä").is_err());
+}
+
+#[test]
 fn both_plug_ins_can_use_a_directory() {
     let read =
         |text: String| StoreSettings::read(&Properties::parse(text.as_bytes()).expect("lines"), &|_| None);
