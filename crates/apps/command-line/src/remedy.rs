@@ -210,7 +210,9 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
         }
         E::TransactionalIdNotFound => "milena txn list shows the transactional ids",
         E::IneligibleReplica => "nothing to do: the replica joins when its broker is in service",
-        E::OffsetMovedToTieredStorage => "read these records from a broker that has tiered storage",
+        E::OffsetMovedToTieredStorage => {
+            "give this broker the settings of tiered storage that the leader has"
+        }
         E::UnsupportedAssignor => {
             "set group.remote.assignor to one of group.consumer.assignors of the brokers, or use the same strategy in all members"
         }

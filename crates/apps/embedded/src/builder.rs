@@ -212,6 +212,7 @@ impl Builder {
             blocking,
             descriptors,
             connector: Connector::Tcp,
+            remote_store: None,
         };
         Ok(Plan { config: self.config()?, environment, virtual_epoch_ms })
     }

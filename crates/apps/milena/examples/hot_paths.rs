@@ -75,6 +75,7 @@ async fn start() -> anyhow::Result<Node> {
         blocking: Blocking::Inline,
         descriptors: Descriptors::UNLIMITED,
         connector: Connector::Tcp,
+        remote_store: None,
     };
     let listener = BoundListener { name: "PLAINTEXT".to_owned(), host: "localhost".to_owned(), port: 9092 };
     Ok(Node::start(config, environment, &[listener]).await?)

@@ -9,7 +9,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 /// A test cannot fill the disk of the machine: `node::error_test` fills a simulated one. `supervised` has a start that takes long
 /// enough to be ended, `commands` a node whose controller nobody reaches, `quorum` records of a newer version, and
-/// `controller_node::inspection_test` topics with remote storage, which only Kafka can make.
+/// `controller_node::inspection_test` topics with remote storage on a node without.
 const PROVOKED_ELSEWHERE: &[&str] =
     &["no-space", "ended-at-once", "join-controllers", "metadata-too-new", "remote-records"];
 
@@ -191,6 +191,8 @@ fn every_failure_says_what_which_value_and_what_helps() {
     check(provoked, "config-missing", &["--config", &file], &["node.id", &file]);
     let options = ["--override", "authorizer.class.name=x.Y"];
     check(provoked, "config-not-served", &options, &["authorizer.class.name=x.Y", "config explain"]);
+    let options = ["--override", "remote.log.storage.system.enable=true"];
+    check(provoked, "remote-storage", &options, &["remote.log.storage.manager.class.name"]);
     let options = ["--override", "log.retention.ms=0"];
     check(provoked, "config-conflict", &options, &["log.retention.ms=0", "at least 1"]);
     let options = ["--override", "advertised.listeners=PLAINTEXT://0.0.0.0:9092"];

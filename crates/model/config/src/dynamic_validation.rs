@@ -10,6 +10,7 @@ use crate::node_config::NodeConfig;
 use crate::node_error::ConfigError;
 use crate::node_key::{Mark, NodeKey};
 use crate::properties::Properties;
+use crate::tiering_config;
 use crate::topic_layers::TopicLayers;
 
 /// Why a broker cannot have these settings.
@@ -113,15 +114,8 @@ impl BrokerLayers<'_> {
             ("log.local.retention.bytes", "log.remote.copy.lag.bytes", retained.retention_bytes),
         ] {
             let local = number(after, key);
-            if whole > -1 && local != -2 && (local == -1 || local > whole) {
-                let rule = format!("must not be above the total retention, which is {whole}");
-                return Err(ConfigError::Conflict { key, value: local.to_string(), rule }.into());
-            }
-            let (lag, local) = (number(after, lag_key), if local == -2 { whole } else { local });
-            if local >= 0 && lag > local {
-                let rule = format!("must not be above the local retention, which is {local}");
-                return Err(ConfigError::Conflict { key: lag_key, value: lag.to_string(), rule }.into());
-            }
+            let local = if local == -2 { whole } else { local };
+            tiering_config::check_local_retention([key, lag_key], whole, local, number(after, lag_key))?;
         }
         Ok(())
     }

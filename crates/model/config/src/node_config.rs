@@ -25,6 +25,7 @@ use crate::replication_config::{
     replication,
 };
 use crate::roles::{self, QuorumAddresses, Roles};
+use crate::tiering_config::{TieringConfig, tiering};
 use crate::transaction_config::{TransactionConfig, transactions};
 
 /// The settings of one node. Field names are the keys', dots for underscores; times in milliseconds, sizes in bytes.
@@ -92,6 +93,8 @@ pub struct NodeConfig {
     pub groups: GroupCoordinatorConfig,
     /// Transactions.
     pub transactions: TransactionConfig,
+    /// `None` without `remote.log.storage.system.enable`.
+    pub tiering: Option<TieringConfig>,
     /// Metrics and health.
     pub monitoring: MonitoringConfig,
     /// The console of this node.
@@ -355,6 +358,7 @@ impl NodeConfig {
             producers: producers(&values),
             groups: groups(&values)?,
             transactions: transactions(&values),
+            tiering: tiering(&values, &properties)?,
             monitoring: monitoring(&values)?,
             console: console(&values)?,
             properties,

@@ -146,7 +146,6 @@ fn what_must_not_be_ignored_stops_the_start_by_name() {
     refusal("principal.builder.class", "org.example.Builder", "a plug-in class");
     refusal("config.providers", "file", "a plug-in class");
     refusal("group.consumer.assignors", "org.example.Assignor", "a plug-in class");
-    refusal("remote.log.storage.system.enable", "true", "tiered storage");
     // The advice leads to an authorizer, not to a node that is open to everybody.
     for setting in [
         "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",

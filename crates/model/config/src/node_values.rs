@@ -44,7 +44,7 @@ impl NodeValues {
     /// The first value that its key does not take, or that asks for something that must not be ignored.
     pub(crate) fn check(properties: &Properties) -> Result<(Self, Vec<ConfigWarning>), ConfigError> {
         let mut values = Self { set: BTreeMap::new(), of_listeners: BTreeMap::new() };
-        let mut warnings = Vec::new();
+        let (mut warnings, has_tiering) = (Vec::new(), properties.has_tiering());
         for (name, text) in properties.iter() {
             if let Some((listener, key)) = NodeKey::of_listener(name) {
                 values.check_listener_key(name, listener, key, text, &mut warnings)?;
@@ -57,7 +57,7 @@ impl NodeValues {
             } else if let Some(key) = NodeKey::find(name) {
                 values.set.insert(key.name, key.parse(text)?);
                 warnings.extend(judge(key, name, text)?);
-            } else {
+            } else if !(has_tiering && properties.is_of_plug_in(name)) {
                 warnings.push(unknown(name));
             }
         }

@@ -3,7 +3,9 @@
 use crate::node_key::KeyType::*;
 use crate::node_key::Mark::Dynamic;
 use crate::node_key::Valid::*;
-use crate::node_key::{NodeKey, implemented};
+use crate::node_key::{NodeKey, Valid, implemented};
+
+const PRICE: Valid = BetweenDoubles(0.0, 1e9);
 
 /// Every key, by name.
 #[rustfmt::skip]
@@ -40,4 +42,14 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("When the records of a partition with several replicas count as replicated to this node: once they are synced to the disk (synced), or once they are written, as in Apache Kafka (page-cache)."),
     implemented("milena.replicate.on.growth", Boolean, Some("false"), Any)
         .meaning("Whether a single node that gets further brokers begins to replicate. Its internal topics get replicas on the second and the third broker; with the third one, default.replication.factor becomes 3 and min.insync.replicas 2. A node whose settings name the controllers leaves min.insync.replicas as it is, and one with either key in its file leaves both. Only controllers read this key."),
+    implemented("milena.tiering.price.download", Double, Some("0"), PRICE).with(&[Dynamic])
+        .meaning("What it costs to read a GiB from remote storage."),
+    implemented("milena.tiering.price.reads", Double, Some("0.0004"), PRICE).with(&[Dynamic])
+        .meaning("What 1,000 requests cost that read from remote storage. The default is that of S3 Standard in us-east-1, in US dollars."),
+    implemented("milena.tiering.price.storage", Double, Some("0.023"), PRICE).with(&[Dynamic])
+        .meaning("What a GiB in remote storage costs a month. The default is that of S3 Standard in us-east-1, in US dollars."),
+    implemented("milena.tiering.price.writes", Double, Some("0.005"), PRICE).with(&[Dynamic])
+        .meaning("What 1,000 requests cost that write to remote storage, or list it. The default is that of S3 Standard in us-east-1, in US dollars."),
+    implemented("milena.tiering.sweep.interval.ms", Long, Some("21600000"), AtLeast(100))
+        .meaning("The time between two comparisons of the objects in remote storage with __remote_log_metadata. The first one after a start comes after a tenth of it."),
 ];

@@ -52,6 +52,10 @@ pub struct TopicConfig {
     pub follower_replication_throttled_replicas: ThrottledReplicas,
     pub index_interval_bytes: i32,
     pub leader_replication_throttled_replicas: ThrottledReplicas,
+    /// −2: as `retention_bytes`; see [`TopicConfig::local_retention`].
+    pub local_retention_bytes: i64,
+    /// −2: as `retention_ms`.
+    pub local_retention_ms: i64,
     pub max_compaction_lag_ms: i64,
     pub max_decompressed_message_bytes: i32,
     pub max_message_bytes: i32,
@@ -62,6 +66,11 @@ pub struct TopicConfig {
     pub min_compaction_lag_ms: i64,
     pub min_insync_replicas: i32,
     pub preallocate: bool,
+    /// −1: as the local retention; see [`TopicConfig::remote_copy_lag`].
+    pub remote_copy_lag_bytes: i64,
+    /// −1: as the local retention.
+    pub remote_copy_lag_ms: i64,
+    pub remote_log_copy_disable: bool,
     pub remote_storage_enable: bool,
     /// −1: no bound.
     pub retention_bytes: i64,
@@ -72,6 +81,43 @@ pub struct TopicConfig {
     pub segment_jitter_ms: i64,
     pub segment_ms: i64,
     pub unclean_leader_election_enable: bool,
+}
+
+/// An amount of records by size and by age. Negative: there is no such bound.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Extent {
+    /// Bytes of batches.
+    pub bytes: i64,
+    /// Milliseconds since the largest timestamp of a segment.
+    pub ms: i64,
+}
+
+impl TopicConfig {
+    /// What is kept in all: everything, unless `cleanup.policy` has `delete`.
+    pub fn retention(&self) -> Extent {
+        match self.cleanup_policy.delete {
+            true => Extent { bytes: self.retention_bytes, ms: self.retention_ms },
+            false => Extent { bytes: -1, ms: -1 },
+        }
+    }
+
+    /// What is kept on the local disk, if the rest is in remote storage (KIP-405).
+    pub fn local_retention(&self) -> Extent {
+        let or_whole = |local, whole| if local == -2 { whole } else { local };
+        Extent {
+            bytes: or_whole(self.local_retention_bytes, self.retention_bytes),
+            ms: or_whole(self.local_retention_ms, self.retention_ms),
+        }
+    }
+
+    /// How far copies to remote storage stay behind the end of the log (KIP-1241).
+    pub fn remote_copy_lag(&self) -> Extent {
+        let (or_local, local) = (|lag, local| if lag == -1 { local } else { lag }, self.local_retention());
+        Extent {
+            bytes: or_local(self.remote_copy_lag_bytes, local.bytes),
+            ms: or_local(self.remote_copy_lag_ms, local.ms),
+        }
+    }
 }
 
 impl Default for TopicConfig {
@@ -87,6 +133,8 @@ impl Default for TopicConfig {
             follower_replication_throttled_replicas: ThrottledReplicas::None,
             index_interval_bytes: 4096,
             leader_replication_throttled_replicas: ThrottledReplicas::None,
+            local_retention_bytes: -2,
+            local_retention_ms: -2,
             max_compaction_lag_ms: i64::MAX,
             max_decompressed_message_bytes: 2_147_483_639,
             max_message_bytes: 1_048_588,
@@ -97,6 +145,9 @@ impl Default for TopicConfig {
             min_compaction_lag_ms: 0,
             min_insync_replicas: 1,
             preallocate: false,
+            remote_copy_lag_bytes: -1,
+            remote_copy_lag_ms: 0,
+            remote_log_copy_disable: false,
             remote_storage_enable: false,
             retention_bytes: -1,
             retention_ms: 604_800_000,

@@ -1,7 +1,7 @@
 //! Every topic key of Apache Kafka 4.4.0 with its broker synonyms.
 
 use crate::node_key::KeyType::*;
-use crate::node_key::Support::{NoEffect, NotYet, Refused};
+use crate::node_key::Support::{NoEffect, NotYet};
 use crate::node_key::Valid::*;
 use crate::topic_key::Unit::{Hours, MillisOrForever, Minutes, Same};
 use crate::topic_key::{BrokerSynonym, TopicKey, Unit, topic_key};
@@ -10,7 +10,6 @@ const fn of(name: &'static str, unit: Unit) -> BrokerSynonym {
     BrokerSynonym { name, unit }
 }
 
-const TIERED: &str = "tiered storage";
 pub(crate) const LEADER_THROTTLED: &str = "leader.replication.throttled.replicas";
 pub(crate) const FOLLOWER_THROTTLED: &str = "follower.replication.throttled.replicas";
 
@@ -64,10 +63,10 @@ pub(crate) const KEYS: &[TopicKey] = &[
         "Replicas from which others fetch with a limited rate, as partition:broker; * means all."),
     topic_key("local.retention.bytes", Long, Some("-2"), AtLeast(-2),
         &[of("log.local.retention.bytes", Same)],
-        "The size of the part of a tiered partition that stays on the local disk; -2 means retention.bytes.").but(NotYet(TIERED)),
+        "The size of the part of a tiered partition that stays on the local disk; -2 means retention.bytes."),
     topic_key("local.retention.ms", Long, Some("-2"), AtLeast(-2),
         &[of("log.local.retention.ms", Same)],
-        "How long records of a tiered partition stay on the local disk; -2 means retention.ms.").but(NotYet(TIERED)),
+        "How long records of a tiered partition stay on the local disk; -2 means retention.ms."),
     topic_key("max.compaction.lag.ms", Long, Some("9223372036854775807"), AtLeast(1),
         &[of("log.cleaner.max.compaction.lag.ms", Same)],
         "The maximum time before a record is included in compaction."),
@@ -100,16 +99,16 @@ pub(crate) const KEYS: &[TopicKey] = &[
         "Whether the file of a segment gets its full size when it is created.").but(NoEffect("segment files grow with their data")),
     topic_key("remote.copy.lag.bytes", Long, Some("-1"), AtLeast(-1),
         &[of("log.remote.copy.lag.bytes", Same)],
-        "How much newer data a partition has before a segment is copied to remote storage; -1 means local.retention.bytes.").but(NotYet(TIERED)),
+        "How much newer data a partition has before a segment is copied to remote storage; -1 means local.retention.bytes."),
     topic_key("remote.copy.lag.ms", Long, Some("0"), AtLeast(-1),
         &[of("log.remote.copy.lag.ms", Same)],
-        "How old a segment is before it is copied to remote storage; -1 means local.retention.ms.").but(NotYet(TIERED)),
+        "How old a segment is before it is copied to remote storage; -1 means local.retention.ms."),
     topic_key("remote.log.copy.disable", Boolean, Some("false"), Any, &[],
-        "Whether copying to remote storage is stopped. Existing remote data can still be read.").but(NotYet(TIERED)),
+        "Whether copying to remote storage is stopped. Existing remote data can still be read."),
     topic_key("remote.log.delete.on.disable", Boolean, Some("false"), Any, &[],
-        "Whether remote data is deleted when remote storage is disabled.").but(NotYet(TIERED)),
+        "Whether remote data is deleted when remote storage is disabled."),
     topic_key("remote.storage.enable", Boolean, Some("false"), Any, &[],
-        "Whether old segments are moved to remote storage.").but(Refused(TIERED)),
+        "Whether old segments are moved to remote storage."),
     topic_key("retention.bytes", Long, Some("-1"), Any,
         &[of("log.retention.bytes", Same)],
         "The size of a partition above which old segments are deleted; -1 means no limit."),

@@ -9,6 +9,7 @@ use crate::node_error::ConfigError;
 use crate::node_key::{KeyType, Value};
 use crate::properties::Properties;
 use crate::replication_throttles::ThrottledReplicas;
+use crate::tiering_config;
 use crate::topic_key::{TopicKey, TopicOverrides, shown};
 use crate::topic_keys::{FOLLOWER_THROTTLED, LEADER_THROTTLED};
 use crate::{CleanupPolicy, CompressionSetting, TimestampType, TopicConfig};
@@ -112,8 +113,11 @@ impl<'a> TopicLayers<'a> {
         let text = |name: &str| value(name).map(|value| shown(&value)).unwrap_or_default();
         let policies = text("cleanup.policy");
         let has = |policy: &str| policies.split(',').any(|entry| entry == policy);
+        let remote_storage_enable = boolean("remote.storage.enable");
+        // Only a change of the brokers' default can ask for both.
+        let compact = has("compact") && !remote_storage_enable;
         TopicConfig {
-            cleanup_policy: CleanupPolicy { delete: has("delete"), compact: has("compact") },
+            cleanup_policy: CleanupPolicy { delete: has("delete"), compact },
             compression: match text("compression.type").as_str() {
                 "uncompressed" => CompressionSetting::Uncompressed,
                 "gzip" => CompressionSetting::Gzip { level: int("compression.gzip.level") },
@@ -129,6 +133,8 @@ impl<'a> TopicLayers<'a> {
             follower_replication_throttled_replicas: ThrottledReplicas::parse(&text(FOLLOWER_THROTTLED)),
             index_interval_bytes: int("index.interval.bytes"),
             leader_replication_throttled_replicas: ThrottledReplicas::parse(&text(LEADER_THROTTLED)),
+            local_retention_bytes: long("local.retention.bytes"),
+            local_retention_ms: long("local.retention.ms"),
             max_compaction_lag_ms: long("max.compaction.lag.ms"),
             max_decompressed_message_bytes: int("max.decompressed.message.bytes"),
             max_message_bytes: int("max.message.bytes"),
@@ -145,7 +151,10 @@ impl<'a> TopicLayers<'a> {
             min_compaction_lag_ms: long("min.compaction.lag.ms"),
             min_insync_replicas: int("min.insync.replicas"),
             preallocate: boolean("preallocate"),
-            remote_storage_enable: boolean("remote.storage.enable"),
+            remote_copy_lag_bytes: long("remote.copy.lag.bytes"),
+            remote_copy_lag_ms: long("remote.copy.lag.ms"),
+            remote_log_copy_disable: boolean("remote.log.copy.disable"),
+            remote_storage_enable,
             retention_bytes: long("retention.bytes"),
             retention_ms: long("retention.ms"),
             segment_bytes: match value("internal.segment.bytes") {
@@ -241,15 +250,45 @@ impl<'a> TopicLayers<'a> {
                 format!("must not be above max.compaction.lag.ms, which is {}", config.max_compaction_lag_ms),
             ));
         }
-        let remote = |settings: &TopicOverrides| {
-            settings.get("remote.storage.enable").is_some_and(|text| text.trim().eq_ignore_ascii_case("true"))
-        };
-        if remote(overrides) {
-            return Err(TopicConfigError::TieredStorageDisabled);
+        if config.remote_storage_enable {
+            return self.validate_tiered(overrides, &config);
         }
         let deletes = self.effective(known("remote.log.delete.on.disable"), overrides);
-        if remote(existing) && deletes != Some(Value::Boolean(true)) {
+        if self.resolve(existing).remote_storage_enable && deletes != Some(Value::Boolean(true)) {
             return Err(TopicConfigError::RemoteDataWouldBeLost);
+        }
+        Ok(())
+    }
+
+    fn validate_tiered(
+        &self,
+        overrides: &TopicOverrides,
+        config: &TopicConfig,
+    ) -> Result<(), TopicConfigError> {
+        if !self.properties.has_tiering() {
+            return Err(TopicConfigError::TieredStorageDisabled);
+        }
+        let policies = self.effective(known("cleanup.policy"), overrides);
+        if matches!(policies, Some(Value::List(policies)) if policies.iter().any(|it| it == "compact")) {
+            return Err(TopicConfigError::TieredAndCompacted);
+        }
+        let (local, lag) = (config.local_retention(), config.remote_copy_lag());
+        for (key, lag_key, whole, local, lag) in [
+            (
+                "local.retention.bytes",
+                "remote.copy.lag.bytes",
+                config.retention_bytes,
+                local.bytes,
+                lag.bytes,
+            ),
+            ("local.retention.ms", "remote.copy.lag.ms", config.retention_ms, local.ms, lag.ms),
+        ] {
+            tiering_config::check_local_retention([key, lag_key], whole, local, lag)?;
+            if config.remote_log_copy_disable && local != whole {
+                let rule =
+                    format!("must be -2 or the total retention, {whole}, with remote.log.copy.disable=true");
+                return Err(conflict(key, local, rule));
+            }
         }
         Ok(())
     }
@@ -278,8 +317,13 @@ pub enum TopicConfigError {
     #[error("{0}")]
     Value(#[from] ConfigError),
     /// The cluster has no remote storage.
-    #[error("remote.storage.enable=true: this cluster has no remote storage")]
+    #[error(
+        "remote.storage.enable=true: this cluster has no remote storage (remote.log.storage.system.enable)"
+    )]
     TieredStorageDisabled,
+    /// Segments in remote storage are never compacted.
+    #[error("remote.storage.enable=true: cleanup.policy has to be delete, or empty")]
+    TieredAndCompacted,
     /// Switching remote storage off must say what becomes of the data there.
     #[error(
         "remote.storage.enable=false: set remote.log.delete.on.disable=true to delete the remote data, or keep it \

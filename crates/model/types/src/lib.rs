@@ -8,6 +8,7 @@ mod durability;
 mod error_code;
 pub mod load;
 pub mod measures;
+mod murmur;
 mod numbers;
 mod recent;
 mod samples;
@@ -20,12 +21,13 @@ mod uuid;
 pub use append::{AppendOrigin, TimestampType};
 pub use durability::ReplicaDurability;
 pub use error_code::ErrorCode;
+pub use murmur::murmur2;
 pub use numbers::{
     BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, Sequence,
 };
 pub use recent::Recent;
 pub use samples::{Sample, SampleWindows, Samples};
 pub use security_protocol::SecurityProtocol;
-pub use topic::{TopicIdPartition, TopicName, TopicPartition};
+pub use topic::{REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, TopicName, TopicPartition};
 pub use transaction_version::TransactionVersion;
 pub use uuid::{ParseUuidError, Uuid};

@@ -5,6 +5,9 @@ use std::sync::Arc;
 
 use crate::{PartitionIndex, Uuid};
 
+/// The topic that lists the segments in remote storage (KIP-405).
+pub const REMOTE_LOG_METADATA_TOPIC: &str = "__remote_log_metadata";
+
 /// A topic's name; cheap to clone.
 pub type TopicName = Arc<str>;
 

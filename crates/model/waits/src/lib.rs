@@ -7,6 +7,7 @@
 mod group;
 mod not_reached;
 mod partition;
+mod tier;
 mod together;
 mod transaction;
 mod unopened_log;
@@ -18,6 +19,7 @@ use std::fmt;
 pub use group::{GroupWait, LaggingPartition, LastCommit, WaitingMember};
 pub use not_reached::Needed;
 pub use partition::{OpenTransaction, PartitionWait, WaitingClient, WaitingFetch};
+pub use tier::{TierWait, TierWork};
 pub use transaction::TransactionWait;
 pub use unopened_log::UnopenedLog;
 pub use unread_log::UnreadLog;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use types::{NodeId, Offset, ProducerEpoch, ProducerId};
 
-use super::{Explanation, UnreadLog};
+use super::{Explanation, TierWait, UnreadLog};
 
 /// A client whose request waits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -185,6 +185,8 @@ pub enum PartitionWait {
         /// First offset that was not cleaned.
         first_dirty: Offset,
     },
+    /// Its remote storage.
+    Tier(TierWait),
     /// A producer with acks=all waits until its records are committed.
     ProduceNotCommitted {
         /// The client of the request.
@@ -211,6 +213,8 @@ pub enum PartitionWait {
     FetchAtEnd(WaitingFetch),
     /// A read_committed consumer has read everything before an open transaction.
     FetchBehindTransaction(WaitingFetch),
+    /// A consumer waits for a download from remote storage.
+    FetchFromTier(WaitingFetch),
     /// A consumer requested more bytes than are available.
     FetchBelowMinBytes(WaitingFetch),
 }
@@ -247,7 +251,7 @@ impl From<&PartitionWait> for Explanation {
             ),
             PartitionWait::LogNotOpenedYet { node, reason } => Self::of(
                 "partition.log-not-opened-yet",
-                "the leader cannot open the log: it lacks space on its disk, or a file descriptor, or the topic uses remote storage",
+                "the leader cannot open the log: it lacks space on its disk, or a file descriptor, or the remote storage of the topic",
                 reason.clone(),
                 &format!("the removal of this cause: node {node} tries again every second"),
             ),
@@ -352,6 +356,7 @@ impl From<&PartitionWait> for Explanation {
                 ),
                 "a restart of the node; its own log shows the error",
             ),
+            PartitionWait::Tier(wait) => wait.into(),
             PartitionWait::ProduceNotCommitted { client, end, waited_ms, left_ms } => Self::of(
                 "partition.produce-not-committed",
                 "a producer with acks=all waits until its records are committed",
@@ -378,6 +383,13 @@ impl From<&PartitionWait> for Explanation {
                 "a read_committed consumer waits for the end of a transaction",
                 reader(fetch),
                 "the commit or abort of the oldest open transaction",
+            )
+            .within(fetch.left_ms),
+            PartitionWait::FetchFromTier(fetch) => Self::of(
+                "partition.fetch-from-tier",
+                "a consumer waits for records from remote storage",
+                reader(fetch),
+                "their download, at the rate of remote.log.manager.fetch.max.bytes.per.second",
             )
             .within(fetch.left_ms),
             PartitionWait::FetchBelowMinBytes(fetch) => Self::of(

@@ -6,11 +6,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use config::Properties;
+use config::{Properties, TieringConfig};
 use controller_channel::ControllerChannel;
 use group_coordinator::GroupSettings;
 use io::{Blocking, Clock, Entropy};
 use metadata::MetadataImage;
+use remote_storage::RemoteSegments;
 use replication::ReplicaDurability;
 use storage::log_dirs::LogDirs;
 use tokio::sync::watch;
@@ -32,6 +33,7 @@ use crate::ports::{BrokerIdentity, Ports};
 use crate::produce::ProduceService;
 use crate::replica_fetcher::ReplicaFetcherManager;
 use crate::replication_quotas::ReplicationQuotas;
+use crate::tiered_storage::{LedgerTopic, TieredStorage};
 use crate::transaction_verification::{JoinPatience, TransactionVerifier};
 use crate::txn_markers::TransactionMarkers;
 use crate::{
@@ -63,6 +65,7 @@ pub struct Broker {
     directory_assignments: Arc<DirectoryAssignments>,
     directory_moves: Arc<DirectoryMoves>,
     load_meter: Arc<LoadMeter>,
+    tiered_storage: Option<Arc<TieredStorage>>,
 }
 
 /// The broker's settings that its services need.
@@ -127,6 +130,8 @@ pub struct BrokerParts {
     pub log_dirs: Arc<LogDirs>,
     pub controller: ControllerChannel,
     pub peers: Peers,
+    /// The store of tiered storage, and the settings of the file for it.
+    pub remote_storage: Option<(RemoteSegments, TieringConfig)>,
     /// Committed metadata, as this node receives it.
     pub images: watch::Receiver<Arc<MetadataImage>>,
     /// The last record whose ACLs and users count for clients.
@@ -163,12 +168,24 @@ impl Broker {
         let client_quotas = ClientQuotas::new(settings.client_quota_windows, ports.started_at);
         let client_telemetry = ClientTelemetry::new(settings.telemetry_bytes_max, ports.clone());
         let produce = Arc::new(ProduceService::new(listeners.clone(), &ports));
-        let fetch = FetchService::new(&settings, listeners, quotas.clone(), ports.clone());
+        let tiered_storage = parts.remote_storage.map(|store| {
+            let ledger =
+                LedgerTopic::new(partitions.clone(), produce.clone(), peers.apart(), store.1.ledger_topic);
+            Arc::new(TieredStorage::new(store, ledger, &config, controller.clone(), ports.clone()))
+        });
+        let fetch =
+            FetchService::new(&settings, listeners, quotas.clone(), tiered_storage.clone(), ports.clone());
         let directory_assignments = Arc::<DirectoryAssignments>::default();
         let directory_moves =
             DirectoryMoves::new(partitions.clone(), directory_assignments.clone(), quotas.clone());
-        let replica_fetchers =
-            ReplicaFetcherManager::new(identity, config.clone(), partitions.clone(), peers.clone(), quotas);
+        let replica_fetchers = ReplicaFetcherManager::new(
+            identity,
+            config.clone(),
+            partitions.clone(),
+            peers.clone(),
+            quotas,
+            tiered_storage.clone(),
+        );
 
         let groups = Arc::new(GroupCoordinator::new(group_shards, partitions.clone(), &settings, ports));
         let producer_ids = ProducerIds::of_broker(controller.clone(), identity);
@@ -208,6 +225,7 @@ impl Broker {
             directory_assignments,
             directory_moves: Arc::new(directory_moves),
             load_meter: Arc::default(),
+            tiered_storage,
         }
     }
 
@@ -314,6 +332,11 @@ impl Broker {
     /// Moves replicas between data directories.
     pub fn directory_moves(&self) -> &Arc<DirectoryMoves> {
         &self.directory_moves
+    }
+
+    /// `None` without `remote.log.storage.system.enable`.
+    pub fn tiered_storage(&self) -> Option<&Arc<TieredStorage>> {
+        self.tiered_storage.as_ref()
     }
 
     /// The recent rates of partitions, and the CPU time.

@@ -10,11 +10,13 @@ use waits::WaitingClient;
 
 use crate::fetch_sessions::{FetchSessions, PartitionRequest};
 use crate::partition::{
-    FetchingReplica, Isolation, Partition, PartitionRead, PartitionReadError, ReadFrom, ReadRequest,
+    FetchingReplica, Isolation, Partition, PartitionRead, PartitionReadError, ReadFrom, ReadRequest, Source,
+    TierError,
 };
 use crate::partitions::PartitionListeners;
 use crate::ports::Ports;
 use crate::replication_quotas::ReplicationQuotas;
+use crate::tiered_storage::TieredStorage;
 use crate::{BrokerSettings, Purgatory};
 
 pub use crate::partition::FetchResult;
@@ -26,6 +28,7 @@ pub struct FetchService {
     delayed: DelayedFetches,
     listeners: Arc<PartitionListeners>,
     quotas: Arc<ReplicationQuotas>,
+    tiered_storage: Option<Arc<TieredStorage>>,
     /// `fetch.max.bytes`.
     max_bytes: i32,
     /// Consumers are sent to the replicas in their racks (KIP-392).
@@ -78,12 +81,13 @@ impl FetchService {
         settings: &BrokerSettings,
         listeners: Arc<PartitionListeners>,
         quotas: Arc<ReplicationQuotas>,
+        tiered_storage: Option<Arc<TieredStorage>>,
         ports: Ports,
     ) -> Self {
         let sessions = FetchSessions::new(settings.fetch_session_slots, ports.entropy.clone());
         let delayed = listeners.delayed_fetches().clone();
         let (max_bytes, has_selector) = (settings.fetch_max_bytes, settings.has_rack_aware_selector);
-        Self { sessions, delayed, listeners, quotas, max_bytes, has_selector, ports }
+        Self { sessions, delayed, listeners, quotas, tiered_storage, max_bytes, has_selector, ports }
     }
 
     /// The fetch sessions (KIP-227).
@@ -153,13 +157,15 @@ impl FetchService {
         self.ports.blocking.run(read).await.expect("who waits finds what is not in memory")
     }
 
-    /// Whether results answer a fetch now: enough bytes, or news that must not wait.
+    /// Whether results answer a fetch now: enough bytes, or news that must not wait. Records from remote storage do not wait for more.
     pub fn is_answer(results: &[FetchResult], bounds: &FetchBounds) -> bool {
         let is_urgent = |result: &FetchResult| match result {
+            _ if awaits_tier(result) => false,
+            Ok(read) if read.source != Source::Local => true,
             Ok(read) => read.diverging_epoch.is_some() || read.nearest.is_some() || read.is_awaited,
             Err(_) => true,
         };
-        bounds.max_wait.is_zero()
+        bounds.max_wait.is_zero() && !results.iter().any(awaits_tier)
             || results.is_empty()
             || results.iter().map(records_bytes).sum::<usize>() >= bounds.min_bytes
             || results.iter().any(is_urgent)
@@ -175,10 +181,8 @@ impl FetchService {
         client: WaitingClient,
     ) -> (Arc<Vec<FetchEntry>>, Vec<FetchResult>) {
         let since = Instant::now();
-        let deadline = since + bounds.max_wait;
         let keys: Vec<TopicIdPartition> = entries.iter().map(|entry| entry.partition.id()).collect();
         let entries = Arc::new(entries);
-        let note = DelayedFetch { client, entries: entries.clone(), bounds, since };
         let mut is_over = false;
         let mut seen = match seen {
             Some(results) => Some(results),
@@ -188,6 +192,15 @@ impl FetchService {
                 Some(results)
             }
         };
+        let tier = self.tiered_storage.as_ref().filter(|_| seen.iter().flatten().any(awaits_tier));
+        let max_wait = tier.map_or(bounds.max_wait, |tier| tier.config().fetch_wait.max(bounds.max_wait));
+        let note = DelayedFetch {
+            client,
+            entries: entries.clone(),
+            bounds: FetchBounds { max_wait, ..bounds },
+            since,
+        };
+        let deadline = since + max_wait;
         loop {
             let mut results = match seen {
                 Some(results) => results,
@@ -224,7 +237,7 @@ impl FetchService {
         let Some(replica) = bounds.replica else { return };
         for (entry, result) in entries.iter().zip(results) {
             let Ok(read) = result.as_ref() else { continue };
-            if read.diverging_epoch.is_some() {
+            if read.diverging_epoch.is_some() || read.source == Source::MovedToTier {
                 continue;
             }
             match entry.partition.follower_fetched(replica, &entry.request, read) {
@@ -263,7 +276,10 @@ impl FetchService {
                 max_bytes: if is_held_back { 0 } else { asked.min(bytes_left) },
                 first_batch_always: first_batch_always && !is_held_back,
             };
-            let mut result = entry.partition.read(&request, patience);
+            let mut result = match &self.tiered_storage {
+                Some(tier) => tier.read(&entry.partition, request, patience),
+                None => entry.partition.read(&request, patience),
+            };
             if let (Ok(read), Some(follower)) = (&mut result, self.with_consumers(bounds)) {
                 read.is_awaited = entry.partition.is_unknown_to(follower, read.high_watermark);
             }
@@ -294,6 +310,11 @@ impl FetchService {
             if bytes > 0 {
                 entry.partition.traffic().note_sent(bytes, follower.is_some());
             }
+            if let (Ok(PartitionRead { source: Source::Tier, .. }), Some(tier)) =
+                (result, &self.tiered_storage)
+            {
+                tier.note_sent(&entry.partition, bytes);
+            }
             if let (Ok(read @ PartitionRead { is_awaited: true, .. }), Some(follower)) = (result, follower) {
                 entry.partition.note_told(follower, read.high_watermark);
             }
@@ -303,6 +324,15 @@ impl FetchService {
         }
         let is_throttled = |result: &&FetchResult| result.as_ref().is_ok_and(|read| read.is_throttled);
         self.quotas.leader.record(results.iter().filter(is_throttled).map(records_bytes).sum());
+    }
+}
+
+/// Whether a download is under way. An error of remote storage waits, too: another attempt may succeed, and clients ask again at once.
+fn awaits_tier(result: &FetchResult) -> bool {
+    match result {
+        Ok(read) => read.source == Source::Tier && read.records.is_none(),
+        Err(PartitionReadError::Tier(error)) => !matches!(error, TierError::NoSegment(_)),
+        Err(_) => false,
     }
 }
 

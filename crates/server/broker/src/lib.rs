@@ -11,6 +11,7 @@
 //! | [`txn_markers::TransactionMarkers`] | the markers that end transactions |
 //! | [`replica_fetcher::ReplicaFetcherManager`] | copies of partitions that other brokers lead |
 //! | [`directory_moves::DirectoryMoves`] | moves of replicas between data directories |
+//! | [`tiered_storage::TieredStorage`] | old segments in an object store |
 //! | [`load_meter::LoadMeter`] | the recent load, for balancing |
 //! | [`ClientQuotas`] | how much clients may produce, fetch and request |
 //! | [`ClientTelemetry`] | the metrics that clients report |
@@ -64,6 +65,7 @@ mod purgatory_test;
 pub mod record_times;
 pub mod replica_fetcher;
 mod replication_quotas;
+pub mod tiered_storage;
 mod topic_creation;
 pub mod transaction_verification;
 pub mod txn_markers;

@@ -167,6 +167,7 @@ fn load(options: &ControllerOptions) -> Result<(Controller, RaftDriver), Control
         node_id: options.quorum.local.key.id,
         metadata_directory: &options.data_directory,
         log_directories: &options.log_directories,
+        has_remote_storage: options.settings.properties.has_tiering(),
     });
     let repairs = inspected.map_err(refused)?;
     let repaired = repairs.perform(&options.quorum.disk);

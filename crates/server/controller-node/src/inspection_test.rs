@@ -175,7 +175,7 @@ async fn topics_with_records_in_remote_storage_are_refused_by_name() {
     let refusal = refused(&node).await;
     assert_eq!(
         refusal.to_string(),
-        "the topic topic-1 has records in remote storage (remote.storage.enable=true), which Milena does not read"
+        "the topic topic-1 has records in remote storage (remote.storage.enable=true), and this node has none (remote.log.storage.system.enable)"
     );
 }
 

@@ -8,7 +8,7 @@ use broker::metadata_applier::BeginReport;
 use broker::{
     Broker, alter_partition_driver, directory_assignments_driver, directory_moves, directory_watch_driver,
     handover_driver, lifecycle, load_meter, log_cleaner, log_maintenance, log_sync_driver, metadata_applier,
-    replica_fetcher, txn_markers,
+    replica_fetcher, tiered_storage, txn_markers,
 };
 use config::{HostPort, NodeConfig};
 use controller_node::ControllerHandle;
@@ -171,6 +171,10 @@ impl Node {
         ));
         self.workers.spawn(directory_moves::run(broker.directory_moves().clone(), self.stop.subscribe()));
         self.tasks.spawn(load_meter::run(broker.load_meter().clone(), partitions.clone()));
+        if let Some(tier) = broker.tiered_storage() {
+            self.tasks.spawn(tiered_storage::run(tier.clone(), broker.topic_creation().clone()));
+            self.tasks.spawn(tiered_storage::run_reads(tier.clone()));
+        }
         self.directory_watch = Some(tokio::spawn(directory_watch_driver::run(broker.clone())));
         Ok(report)
     }

@@ -14,6 +14,7 @@ use group_coordinator::assignors::ServerAssignor;
 use group_coordinator::consumer::{ConsumerSettings, MigrationPolicy};
 use metadata::Endpoint;
 use net::client::{ApiConnectionSettings, ConnectionSettings};
+use remote_storage::{RemoteSegments, SettingError, StoreSettings};
 use storage::{Expiration, FlushedBytes, LogSettings, OpenFiles, Switch};
 use transaction_coordinator::TransactionSettings;
 use types::SampleWindows;
@@ -36,12 +37,30 @@ pub(crate) fn log_settings(config: &NodeConfig, environment: &Environment) -> Lo
     LogSettings {
         producer_id_expiration: Expiration::of_ms(config.producers.producer_id_expiration_ms.into()),
         transaction_verification: Switch::new(config.transactions.transaction_partition_verification_enable),
+        has_remote_storage: config.tiering.is_some(),
         open_files: OpenFiles::bounded(
             environment.descriptors.log_files_max(),
             environment.descriptors.log_files_limit(),
         ),
         flushed_bytes: FlushedBytes::default(),
     }
+}
+
+/// The store of tiered storage, if the node has that. Nothing is sent to it: a node starts while its store is away.
+pub(crate) fn remote_segments(
+    config: &NodeConfig,
+    environment: &Environment,
+) -> Result<Option<RemoteSegments>, SettingError> {
+    if config.tiering.is_none() {
+        return Ok(None);
+    }
+    let settings = StoreSettings::read(&config.properties, &|name| std::env::var(name).ok())?;
+    for key in &settings.unknown {
+        tracing::warn!(key, "this setting of the plug-in for tiered storage has no effect");
+    }
+    let Environment { disk, blocking, clock, remote_store, .. } = environment;
+    let store = remote_store.clone().map_or_else(|| settings.open(disk, *blocking, clock), Ok)?;
+    RemoteSegments::new(&settings, store, disk, *blocking).map(Some)
 }
 
 /// Where a listener is reached, as others are told.

@@ -38,6 +38,7 @@ async fn start_on(disk: SimulatedDisk) -> ServedNode {
         blocking: Blocking::Threads,
         descriptors: Descriptors::UNLIMITED,
         connector: Connector::Tcp,
+        remote_store: None,
     };
     let started = ServedNode::start_with(config, environment, Box::new(Silent), |handlers| handlers);
     started.await.expect("it starts")

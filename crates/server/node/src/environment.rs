@@ -1,7 +1,10 @@
 //! The ports of a node.
 
+use std::sync::Arc;
+
 use io::{Blocking, Clock, Disk, Entropy};
 use net::client::Connector;
+use remote_storage::ObjectStore;
 
 use crate::Descriptors;
 
@@ -20,6 +23,8 @@ pub struct Environment {
     pub descriptors: Descriptors,
     /// The connector to other nodes.
     pub connector: Connector,
+    /// Stands for the store that the settings of tiered storage name, in a simulation.
+    pub remote_store: Option<Arc<dyn ObjectStore>>,
 }
 
 impl Environment {
@@ -35,6 +40,7 @@ impl Environment {
             blocking: Blocking::Threads,
             descriptors: Descriptors::of_this_process(),
             connector: Connector::Tcp,
+            remote_store: None,
         })
     }
 

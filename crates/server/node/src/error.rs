@@ -135,6 +135,9 @@ pub enum NodeError {
     /// A setting for TLS, authentication or access rules cannot be used.
     #[error(transparent)]
     Security(#[from] SecurityError),
+    /// A setting for the store of tiered storage cannot be used.
+    #[error(transparent)]
+    RemoteStorage(#[from] remote_storage::SettingError),
     /// The controller does not start or has failed.
     #[error("the controller: {0}")]
     Controller(#[source] ControllerFailure),
@@ -229,6 +232,7 @@ impl NodeError {
         "port-taken",
         "listen-address",
         "security-settings",
+        "remote-storage",
         "directory-locked",
         "directory-unusable",
         "directory-not-mounted",
@@ -274,6 +278,7 @@ impl NodeError {
             (Self::Format(FormatError::PartlyFormatted { .. }), _) => "directory-not-mounted",
             (Self::Directory(_) | Self::Format(_) | Self::Begin(_), _) => "directory-unusable",
             (Self::Security(_), _) => "security-settings",
+            (Self::RemoteStorage(_), _) => "remote-storage",
             (Self::Survey(error), _) => error.code(),
             (Self::Metadata { refusal, .. }, _) => match refusal {
                 MetadataRefusal::UnknownPartitions { .. } => "partitions-unknown",
@@ -351,6 +356,7 @@ impl NodeError {
             Self::Format(FormatError::PartlyFormatted { fresh, .. }) => {
                 format!("mount the disk of {0}: findmnt --target {0}", fresh.display())
             }
+            Self::RemoteStorage(_) => "correct the setting, and try the store: milena storage check".to_owned(),
             Self::Survey(error) => error.help(),
             Self::DirectoriesLost(lost) => {
                 format!(
@@ -386,8 +392,8 @@ impl NodeError {
                 format!("ls -ld {}", existing(path).display())
             }
             Self::Metadata { refusal: MetadataRefusal::RemoteRecords(_), .. } => {
-                "nothing was changed; start Kafka again, and copy the topic to one without remote storage, or have its old records deleted: \
-                 remote.storage.enable=false,remote.log.delete.on.disable=true"
+                "nothing was changed; give the node the settings of its store, remote.log.storage.… and rsm.config.…, and try them: \
+                 milena storage check"
                     .to_owned()
             }
             Self::Metadata { directories, .. } => {

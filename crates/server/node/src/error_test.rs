@@ -19,6 +19,7 @@ async fn start(disk: &SimulatedDisk) -> Result<Node, NodeError> {
         blocking: Blocking::Inline,
         descriptors: Descriptors::UNLIMITED,
         connector: net::client::Connector::Tcp,
+        remote_store: None,
     };
     let listener = BoundListener { name: "PLAINTEXT".to_owned(), host: "localhost".to_owned(), port: 9092 };
     Node::start(config, environment, &[listener]).await

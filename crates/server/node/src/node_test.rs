@@ -23,6 +23,7 @@ pub(super) fn environment(disk: &SimulatedDisk) -> Environment {
         blocking: Blocking::Inline,
         descriptors: Descriptors::UNLIMITED,
         connector: net::client::Connector::Tcp,
+        remote_store: None,
     }
 }
 

@@ -36,6 +36,7 @@ async fn start() -> ServedNode {
         blocking: Blocking::Threads,
         descriptors: Descriptors::UNLIMITED,
         connector: Connector::Tcp,
+        remote_store: None,
     };
     let started = ServedNode::start_with(config, environment, Box::new(Silent), |handlers| handlers);
     started.await.expect("it starts")

@@ -109,6 +109,7 @@ pub(crate) async fn start_on(
         blocking: Blocking::Threads,
         descriptors: Descriptors::UNLIMITED,
         connector: Connector::Tcp,
+        remote_store: None,
     };
     let started = ServedNode::start_with(config, environment, Box::new(Silent), |handlers| handlers);
     timeout(PATIENCE, started).await.expect("in time").expect("it starts")

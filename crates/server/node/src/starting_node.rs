@@ -11,12 +11,13 @@ use controller_node::ControllerHandle;
 use handlers::Handlers;
 use metadata::{MetadataImage, supported_features};
 use quorum::QuorumActivity;
+use remote_storage::RemoteSegments;
 use storage::log_dirs::LogDirs;
 use tokio::task::JoinSet;
 use types::{BrokerEpoch, ErrorCode, NodeId};
 
 use crate::balance_driver::BalanceDriver;
-use crate::broker_options::{broker_settings, endpoint, log_settings, millis, peers};
+use crate::broker_options::{broker_settings, endpoint, log_settings, millis, peers, remote_segments};
 use crate::directories::{self, Directories};
 use crate::metadata_source::MetadataSource;
 use crate::security::Security;
@@ -28,6 +29,7 @@ pub struct StartingNode {
     config: NodeConfig,
     environment: Environment,
     security: Security,
+    remote_segments: Option<RemoteSegments>,
     prepared: Directories,
     metadata: MetadataSource,
     channel: ControllerChannel,
@@ -54,6 +56,7 @@ impl StartingNode {
         environment: Environment,
         security: Security,
     ) -> Result<Self, NodeError> {
+        let remote_segments = remote_segments(&config, &environment)?;
         let prepared = directories::prepare(&config, &environment)?;
         let metadata = MetadataSource::start(&config, &environment, &security.controllers, &prepared).await?;
         security.apply(&metadata.images().borrow());
@@ -67,7 +70,7 @@ impl StartingNode {
         if let Some(controller) = local {
             tasks.spawn(BalanceDriver::new(controller, &config, &environment, &security).run());
         }
-        Ok(Self { config, environment, security, prepared, metadata, channel, tasks })
+        Ok(Self { config, environment, security, remote_segments, prepared, metadata, channel, tasks })
     }
 
     /// The controller of this process; `None` if the controllers are on other nodes.
@@ -86,7 +89,16 @@ impl StartingNode {
     /// # Errors
     /// See [`NodeError`].
     pub async fn register(self, listeners: &[BoundListener]) -> Result<Node, NodeError> {
-        let Self { config, environment, security, prepared, mut metadata, channel, mut tasks } = self;
+        let Self {
+            config,
+            environment,
+            security,
+            remote_segments,
+            prepared,
+            mut metadata,
+            channel,
+            mut tasks,
+        } = self;
         metadata.caught_up(&config).await?;
         let image = metadata.images().borrow().clone();
         let cluster_id = prepared.cluster_id.clone();
@@ -131,6 +143,7 @@ impl StartingNode {
             log_dirs: Arc::new(log_dirs),
             controller: channel,
             peers: peers(&config, &environment, &security.brokers),
+            remote_storage: remote_segments.zip(config.tiering),
             images: metadata.images(),
             secured: security.applied(),
         }));

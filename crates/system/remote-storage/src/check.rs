@@ -4,9 +4,11 @@ use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::stream;
 use io::{Clock, Entropy};
 use tokio::time::Instant;
 
+use crate::store::complete;
 use crate::{Cause, Key, Object, ObjectStore, StoreError, StoreSettings};
 
 /// Larger parts would show nothing more.
@@ -44,7 +46,7 @@ impl Step {
             Self::Read => ("read", "s3:GetObject"),
             Self::Upload => ("write in parts", "s3:PutObject"),
             Self::ReadRange => ("read a range", "s3:GetObject"),
-            Self::Abort => ("abort an upload", "s3:AbortMultipartUpload"),
+            Self::Abort => ("abort an upload", "s3:AbortMultipartUpload and s3:ListBucketMultipartUploads"),
             Self::List => ("list", "s3:ListBucket"),
             Self::Delete => ("delete", "s3:DeleteObject"),
         }
@@ -95,7 +97,7 @@ pub async fn check(
         findings
             .step(Step::ReadRange, read(store, &large, Some(start as u64..end as u64), &content[start..end]))
             .await;
-        findings.step(Step::Abort, async { store.upload(&aborted).await?.abort().await }).await;
+        findings.step(Step::Abort, abort(store, &aborted)).await;
     }
     let listed = findings.step(Step::List, list(store, &directory, &written)).await.unwrap_or_default();
     findings.clock_ahead_ms = listed.iter().find(|it| it.key == small).map(|it| it.modified_ms - began_ms);
@@ -145,18 +147,14 @@ async fn upload(
     content: &Bytes,
     part_bytes: usize,
 ) -> Result<(), StoreError> {
-    let mut upload = store.upload(key).await?;
-    let written = async {
-        upload.add(content.slice(..part_bytes)).await?;
-        upload.add(content.slice(part_bytes..)).await?;
-        upload.finish().await
-    };
-    let written = written.await;
-    if written.is_err() {
-        // The first error is the cause.
-        _ = upload.abort().await;
-    }
-    written
+    let parts = [content.slice(..part_bytes), content.slice(part_bytes..)];
+    complete(store.upload(key).await?, stream::iter(parts.map(Ok))).await
+}
+
+/// Brokers also abort the uploads of others, which they have to find first.
+async fn abort(store: &dyn ObjectStore, key: &Key) -> Result<(), StoreError> {
+    store.upload(key).await?.abort().await?;
+    store.abort_uploads(key).await
 }
 
 async fn list(store: &dyn ObjectStore, directory: &str, written: &[Key]) -> Result<Vec<Object>, StoreError> {
@@ -187,8 +185,14 @@ mod tests {
     async fn with(fault: Option<(Operation, Fault)>) -> (Vec<(Step, Option<Cause>)>, usize, usize) {
         let store = SimulatedStore::new(Clock::simulated(90_000));
         let place = Place::Directory("unused".into());
-        let settings =
-            StoreSettings { place, prefix: "west-".to_owned(), part_bytes: 4096, unknown: Vec::new() };
+        let settings = StoreSettings {
+            format: crate::settings::Format::Files,
+            upload_rate: None,
+            place,
+            prefix: "west-".to_owned(),
+            part_bytes: 4096,
+            unknown: Vec::new(),
+        };
         fault.inspect(|(operation, fault)| store.set_fault(*operation, Some(*fault)));
         let findings = check(&store, &settings, &Clock::simulated(30_000), &Entropy::from_seed(1)).await;
         fault.inspect(|(operation, _)| store.set_fault(*operation, None));

@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use futures_util::stream;
 use io::disk::OpenMode;
 use io::{Blocking, Disk, DiskFile};
 
-use crate::store::READ_BYTES_MAX;
+use crate::store::{READ_BYTES_MAX, complete};
 use crate::{Cause, Key, Object, ObjectStore, Page, StoreError, Upload};
 
 /// Of a file that is still being written.
@@ -125,17 +126,7 @@ fn unless_deleted<T>(found: std::io::Result<T>) -> std::io::Result<Option<T>> {
 #[async_trait]
 impl ObjectStore for Directory {
     async fn put(&self, key: &Key, content: Bytes) -> Result<(), StoreError> {
-        let mut upload = self.upload(key).await?;
-        let written = async {
-            upload.add(content).await?;
-            upload.finish().await
-        };
-        let written = written.await;
-        if written.is_err() {
-            // The first error is the cause.
-            _ = upload.abort().await;
-        }
-        written
+        complete(self.upload(key).await?, stream::iter([Ok(content)])).await
     }
 
     async fn upload(&self, key: &Key) -> Result<Box<dyn Upload>, StoreError> {
@@ -162,6 +153,10 @@ impl ObjectStore for Directory {
             self.at(key.as_str(), Self::remove).await?;
         }
         Ok(())
+    }
+
+    async fn abort_uploads(&self, key: &Key) -> Result<(), StoreError> {
+        self.at(&format!("{key}{UNFINISHED}"), Self::remove).await
     }
 
     async fn list(&self, prefix: &str, after: Option<String>) -> Result<Page, StoreError> {
@@ -203,6 +198,6 @@ impl Upload for NewFile {
     }
 
     async fn abort(&mut self) -> Result<(), StoreError> {
-        self.directory.at(&self.name(), Directory::remove).await
+        self.directory.abort_uploads(&self.key).await
     }
 }

@@ -43,13 +43,17 @@ pub enum Cause {
     /// There is no connection, no complete answer in time, or an error of the server.
     #[error("the store is not available")]
     Away,
+    /// An object has other content than was written.
+    #[error("an object is damaged")]
+    Damaged,
     /// Anything else.
     #[error("the request has failed")]
     Other,
 }
 
 impl Cause {
-    pub(crate) fn because(self, detail: impl fmt::Display) -> StoreError {
+    /// An error with this cause.
+    pub fn because(self, detail: impl fmt::Display) -> StoreError {
         StoreError { cause: self, detail: detail.to_string() }
     }
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use io::{Blocking, Clock, Disk};
 
+use crate::cloud::Bucket;
 use crate::directory::Directory;
-use crate::s3::Bucket;
 use crate::settings::{Place, SettingError, StoreSettings};
 use crate::store::ObjectStore;
 
@@ -22,7 +22,7 @@ impl StoreSettings {
     ) -> Result<Arc<dyn ObjectStore>, SettingError> {
         Ok(match &self.place {
             Place::Directory(root) => Arc::new(Directory::new(disk.clone(), blocking, root.clone())),
-            Place::Bucket(settings) => Arc::new(Bucket::open(settings, clock)?),
+            Place::Bucket(settings) => Arc::new(Bucket::open(settings, blocking, clock)?),
         })
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use io::disk::SimulatedDisk;
-use io::{Blocking, Clock, Disk};
+use io::{Blocking, Clock, Disk, Entropy};
 
 use crate::directory::Directory;
 use crate::{Cause, Key, ObjectStore, Page, StoreError, Upload};
@@ -21,7 +21,7 @@ pub enum Operation {
     Put,
     /// [`Upload::add`].
     Part,
-    /// [`Upload::abort`].
+    /// [`Upload::abort`] and [`ObjectStore::abort_uploads`].
     Abort,
     /// [`ObjectStore::get`].
     Get,
@@ -40,7 +40,7 @@ pub enum Fault {
     Unanswered,
     /// It takes effect after this time.
     Slow(Duration),
-    /// A read has a wrong bit.
+    /// A read has a wrong bit, each time another.
     FlippedBit,
     /// A listing lacks the objects that are younger than this.
     Stale(Duration),
@@ -51,6 +51,7 @@ pub enum Fault {
 pub struct SimulatedStore {
     objects: Directory,
     clock: Clock,
+    entropy: Entropy,
     faults: Arc<Mutex<BTreeMap<Operation, Fault>>>,
 }
 
@@ -66,6 +67,7 @@ impl SimulatedStore {
         Self {
             objects: Directory::new(disk, Blocking::Inline, root.to_owned()),
             clock,
+            entropy: Entropy::from_seed(0),
             faults: Arc::default(),
         }
     }
@@ -122,12 +124,16 @@ impl ObjectStore for SimulatedStore {
             return Ok(content);
         }
         let mut wrong = content.to_vec();
-        wrong[content.len() / 2] ^= 1;
+        wrong[self.entropy.below(content.len() as u64) as usize] ^= 1 << self.entropy.below(8);
         Ok(wrong.into())
     }
 
     async fn delete(&self, keys: &[Key]) -> Result<(), StoreError> {
         self.serve(Operation::Delete, self.objects.delete(keys)).await
+    }
+
+    async fn abort_uploads(&self, key: &Key) -> Result<(), StoreError> {
+        self.serve(Operation::Abort, self.objects.abort_uploads(key)).await
     }
 
     async fn list(&self, prefix: &str, after: Option<String>) -> Result<Page, StoreError> {

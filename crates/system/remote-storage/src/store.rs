@@ -1,9 +1,12 @@
 //! What every store does.
 
+use std::fmt;
 use std::ops::Range;
+use std::pin::pin;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use futures_util::{Stream, StreamExt};
 
 use crate::{Key, StoreError};
 
@@ -25,6 +28,9 @@ pub trait ObjectStore: Send + Sync {
     /// Removes objects. Those that do not exist are no error; after an error, any may be left.
     async fn delete(&self, keys: &[Key]) -> Result<(), StoreError>;
 
+    /// Removes the parts of unfinished uploads of an object, whoever has begun them.
+    async fn abort_uploads(&self, key: &Key) -> Result<(), StoreError>;
+
     /// Up to 1,000 of the objects whose keys begin with `prefix`, by key. `after` is [`Page::next`] of the page before. The latest
     /// changes may be missing.
     async fn list(&self, prefix: &str, after: Option<String>) -> Result<Page, StoreError>;
@@ -41,6 +47,32 @@ pub trait Upload: Send {
 
     /// Removes the parts, also after an error.
     async fn abort(&mut self) -> Result<(), StoreError>;
+}
+
+/// Adds the parts and finishes the upload; after an error, it is aborted.
+pub(crate) async fn complete(
+    mut upload: Box<dyn Upload>,
+    parts: impl Stream<Item = Result<Bytes, StoreError>>,
+) -> Result<(), StoreError> {
+    let written = async {
+        let mut parts = pin!(parts);
+        while let Some(part) = parts.next().await {
+            upload.add(part?).await?;
+        }
+        upload.finish().await
+    };
+    let written = written.await;
+    if written.is_err() {
+        // The first error is the cause.
+        _ = upload.abort().await;
+    }
+    written
+}
+
+impl fmt::Debug for dyn ObjectStore {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ObjectStore")
+    }
 }
 
 /// A part of a listing.

@@ -40,6 +40,11 @@ impl Log {
         entries(&self.epochs())
     }
 
+    /// A copy of the leader epochs.
+    pub fn leader_epochs(&self) -> LeaderEpochs {
+        self.epochs().clone()
+    }
+
     /// The epoch of the record at `offset`, which may not exist.
     pub fn epoch_at(&self, offset: Offset) -> Option<LeaderEpoch> {
         self.epochs().epoch_at(offset)
@@ -131,6 +136,6 @@ pub(crate) fn write_epochs(directory: &LogDirectory, epochs: &LeaderEpochs) -> R
     Ok(checkpoint.write(&entries(epochs))?)
 }
 
-fn entries(epochs: &LeaderEpochs) -> Vec<EpochEntry> {
+pub(crate) fn entries(epochs: &LeaderEpochs) -> Vec<EpochEntry> {
     epochs.entries().map(|(epoch, start_offset)| EpochEntry { epoch, start_offset }).collect()
 }

@@ -34,6 +34,7 @@ mod roll;
 mod segment;
 mod segment_file;
 mod switch;
+mod tier;
 mod timestamps;
 mod transactions;
 mod truncate;
@@ -44,7 +45,7 @@ pub use error::LogError;
 pub use expiration::Expiration;
 pub use future_log::CopyProgress;
 pub use index::AbortedTransaction;
-pub use log::{FlushedBytes, Log, LogOffsets, LogSettings};
+pub use log::{FlushedBytes, Log, LogSettings};
 pub use open::{OpenOptions, RecoveryProgress};
 pub use open_files::OpenFiles;
 pub use patience::Patience;
@@ -52,4 +53,8 @@ pub use producer_snapshot::decode as decode_producer_snapshot;
 pub use read::{ReadError, ReadRequest, ReadSlice, ReadUpTo};
 pub use replication::producer_state::{AppendOrigin, ProducerEntry, ProducerStateError, VerificationGuard};
 pub use switch::Switch;
+pub use tier::{
+    ClosedSegment, SegmentCopy, SegmentIndexes, SparseIndex, TierStart, Window, WindowFile, copied,
+};
 pub use timestamps::{FoundOffset, OffsetQuery};
+pub use view::LogOffsets;

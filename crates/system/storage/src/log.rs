@@ -19,7 +19,7 @@ use crate::files::LogDirectory;
 use crate::producer_snapshot::ProducerSnapshots;
 use crate::segment::Segment;
 use crate::switch::Switch;
-use crate::view::{LogEnd, View};
+use crate::view::{LogEnd, LogOffsets, View};
 use crate::{LogError, OpenFiles, Patience};
 
 /// A partition's log. All methods take `&self`: one writer and any number of readers at a time.
@@ -56,6 +56,8 @@ pub struct LogSettings {
     pub producer_id_expiration: Expiration,
     /// `transaction.partition.verification.enable`.
     pub transaction_verification: Switch,
+    /// `remote.log.storage.system.enable`.
+    pub has_remote_storage: bool,
     /// The open files of all logs of the node.
     pub open_files: OpenFiles,
     /// What their flushes have made durable.
@@ -66,11 +68,19 @@ pub struct LogSettings {
 #[derive(Clone, Debug, Default)]
 pub struct FlushedBytes(pub(crate) Arc<AtomicU64>);
 
+impl LogSettings {
+    /// Whether the old records of a topic with these settings may be in remote storage.
+    pub(crate) fn is_tiered(&self, config: &TopicConfig) -> bool {
+        self.has_remote_storage && config.remote_storage_enable
+    }
+}
+
 impl Default for LogSettings {
     fn default() -> Self {
         Self {
             producer_id_expiration: Expiration::of_ms(86_400_000),
             transaction_verification: Switch::new(true),
+            has_remote_storage: false,
             open_files: OpenFiles::default(),
             flushed_bytes: FlushedBytes::default(),
         }
@@ -114,19 +124,6 @@ impl State {
 pub(crate) struct DeletedFile {
     pub(crate) path: PathBuf,
     pub(crate) remove_at_ms: i64,
-}
-
-/// A consistent set of the log's offsets.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LogOffsets {
-    /// First offset that can be read.
-    pub log_start: Offset,
-    /// First offset of an open transaction below the high watermark, else the high watermark.
-    pub last_stable: Offset,
-    /// First offset not yet replicated to every in-sync replica.
-    pub high_watermark: Offset,
-    /// Offset of the next record.
-    pub log_end: Offset,
 }
 
 impl Log {
@@ -184,20 +181,17 @@ impl Log {
         self.config.load_full()
     }
 
-    /// Replaces the settings.
+    /// Replaces the settings. A log whose remote storage they switch off begins with its local records from then on.
     pub fn update_config(&self, config: Arc<TopicConfig>) {
-        self.config.store(config);
+        let was_tiered = self.settings.is_tiered(&self.config.swap(config));
+        if was_tiered && !self.is_tiered() {
+            self.forget_tier();
+        }
     }
 
     /// A consistent set of the log's offsets.
     pub fn offsets(&self) -> LogOffsets {
-        let view = self.view();
-        LogOffsets {
-            log_start: view.log_start,
-            last_stable: view.last_stable(),
-            high_watermark: view.high_watermark,
-            log_end: view.end.offset,
-        }
+        self.view().offsets()
     }
 
     /// First offset that can be read.
@@ -205,7 +199,7 @@ impl Log {
         self.view().log_start
     }
 
-    /// Base offset of the first segment; the log's start may be higher.
+    /// Base offset of the first segment; the log's start may be higher, and in a tiered log lower.
     pub fn first_segment_offset(&self) -> Offset {
         self.view().segments[0].base_offset
     }
@@ -322,7 +316,7 @@ impl Log {
     pub fn update_high_watermark(&self, offset: Offset) -> Offset {
         let mut state = self.lock();
         let view = self.view();
-        let new = offset.max(view.log_start).min(view.end.offset);
+        let new = offset.max(view.local_start()).min(view.end.offset);
         if new != view.high_watermark {
             self.set_high_watermark(&mut state, new);
         }

@@ -176,6 +176,22 @@ impl ProducerSnapshots {
         Ok(None)
     }
 
+    /// The files at or below `offset`, the newest first.
+    pub(crate) fn up_to(&self, offset: Offset) -> Vec<(Offset, PathBuf)> {
+        self.files.range(..=offset).rev().map(|(offset, _)| (*offset, self.path(*offset))).collect()
+    }
+
+    /// Writes a snapshot of `state` that is durable at once, with its name.
+    pub(crate) fn take_durably(&mut self, state: &ProducerState) -> Result<(), LogError> {
+        let path = self.path(state.end_offset());
+        self.directory
+            .disk
+            .write_atomically(&path, &encode(state.producers()))
+            .map_err(LogError::io(&path))?;
+        self.files.insert(state.end_offset(), Durability::Synced);
+        Ok(())
+    }
+
     /// Removes the snapshots for which `is_out_of_range` is true.
     pub(crate) fn remove_where(&mut self, is_out_of_range: impl Fn(Offset) -> bool) -> Result<(), LogError> {
         for offset in self.offsets().into_iter().filter(|offset| is_out_of_range(*offset)) {

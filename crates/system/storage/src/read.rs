@@ -6,9 +6,8 @@ use ::io::FileRegion;
 use types::Offset;
 
 use crate::index::AbortedTransaction;
-use crate::log::LogOffsets;
 use crate::transactions::collect_aborted;
-use crate::view::View;
+use crate::view::{LogOffsets, View};
 use crate::{Log, LogError, Patience};
 
 /// Up to which offset a reader may read.
@@ -73,6 +72,9 @@ pub enum ReadError {
         /// Offset of the next record.
         log_end: Offset,
     },
+    /// The offset is between the start of the log and that of its local part.
+    #[error("the records are in remote storage only")]
+    InTier,
     /// The disk failed, or its content is damaged.
     #[error(transparent)]
     Log(#[from] LogError),
@@ -112,6 +114,9 @@ impl Log {
 /// See [`Log::read_with`].
 pub(crate) fn read(view: &View, request: ReadRequest, patience: Patience) -> Result<ReadSlice, ReadError> {
     let from = request.from;
+    if (view.log_start..view.local_start()).contains(&from) {
+        return Err(ReadError::InTier);
+    }
     let floor = view.floor(from).filter(|_| (view.log_start..=view.end.offset).contains(&from));
     let Some(floor) = floor else {
         let (log_start, log_end) = (view.log_start, view.end.offset);
@@ -163,12 +168,7 @@ fn nothing(view: &View, from: Offset, up_to: ReadUpTo) -> ReadSlice {
             .map_or(view.log_start, |index| view.segments[index].base_offset),
         is_first_batch_incomplete: false,
         aborted_transactions: (up_to == ReadUpTo::LastStable).then(Vec::new),
-        offsets: LogOffsets {
-            log_start: view.log_start,
-            last_stable: view.last_stable(),
-            high_watermark: view.high_watermark,
-            log_end: view.end.offset,
-        },
+        offsets: view.offsets(),
     }
 }
 

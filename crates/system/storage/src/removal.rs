@@ -1,7 +1,7 @@
 //! The settings that decide which records are removed. Who changes them must not lose records to the old ones: a deletion or a cleaning
 //! that was prepared with others is given up.
 
-use config::{CleanupPolicy, TopicConfig};
+use config::{CleanupPolicy, Extent, TopicConfig};
 
 use crate::Log;
 
@@ -9,8 +9,9 @@ use crate::Log;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RemovalSettings {
     pub(crate) cleanup_policy: CleanupPolicy,
-    pub(crate) retention_bytes: i64,
-    pub(crate) retention_ms: i64,
+    pub(crate) retention: Extent,
+    /// `None` unless old segments are copied to remote storage.
+    pub(crate) local_retention: Option<Extent>,
     min_compaction_lag_ms: i64,
     delete_retention_ms: i64,
 }
@@ -19,8 +20,9 @@ impl From<&TopicConfig> for RemovalSettings {
     fn from(config: &TopicConfig) -> Self {
         Self {
             cleanup_policy: config.cleanup_policy,
-            retention_bytes: config.retention_bytes,
-            retention_ms: config.retention_ms,
+            retention: config.retention(),
+            local_retention: (config.remote_storage_enable && !config.remote_log_copy_disable)
+                .then(|| config.local_retention()),
             min_compaction_lag_ms: config.min_compaction_lag_ms,
             delete_retention_ms: config.delete_retention_ms,
         }

@@ -5,6 +5,7 @@
 
 use std::sync::{Arc, PoisonError};
 
+use config::Extent;
 use types::Offset;
 
 use crate::log::{DeletedFile, State};
@@ -30,13 +31,17 @@ impl Log {
             return Ok(false);
         }
         self.check_not_failed(&state)?;
-        self.forget_epochs_before(&mut state, offset);
+        self.raise_log_start(&mut state, offset);
+        Ok(true)
+    }
+
+    pub(crate) fn raise_log_start(&self, state: &mut State, offset: Offset) {
+        self.forget_epochs_before(state, offset);
         state.producers.on_log_start_incremented(offset);
         let latest = state.snapshots.latest().unwrap_or(Offset(0));
         state.snapshots.set_last_offset(latest);
         // The recovery point stays: a power failure may restore records below it that are not known to be durable.
-        self.publish(&state, |view| view.log_start = offset);
-        Ok(true)
+        self.publish(state, |view| view.log_start = offset);
     }
 
     /// The log's start is known from its segments and from `log-start-offset-checkpoint`: the checkpoint of epochs can
@@ -50,6 +55,9 @@ impl Log {
     /// removed, a new one is created first; the last one stays while there is no space for this. Returns the number of
     /// removed segments.
     ///
+    /// A log that is copied to remote storage goes by `local.retention.*` instead, keeps its start, and loses only what is there. If its
+    /// active segment is due, a new one begins, so that it can be copied.
+    ///
     /// # Errors
     /// If the disk fails.
     pub fn delete_old_segments(&self, now_ms: i64) -> Result<usize, LogError> {
@@ -62,10 +70,8 @@ impl Log {
         let mut deleted = self.delete_while(&mut state, settings, now_ms, |_, next| {
             Ok(next.is_some_and(|next| next.base_offset <= log_start))
         })?;
-        if !settings.cleanup_policy.delete {
-            return Ok(deleted);
-        }
-        if let Ok(retention_bytes) = u64::try_from(settings.retention_bytes)
+        let kept = self.local_retention(settings).unwrap_or(settings.retention);
+        if let Ok(retention_bytes) = u64::try_from(kept.bytes)
             && let Some(surplus) = self.size().checked_sub(retention_bytes)
         {
             let mut surplus = surplus;
@@ -75,10 +81,10 @@ impl Log {
                 Ok(left.is_some())
             })?;
         }
-        if settings.retention_ms >= 0 {
+        if kept.ms >= 0 {
             deleted += self.delete_while(&mut state, settings, now_ms, |segment, _| {
                 let age_ms = now_ms.saturating_sub(segment.largest_timestamp_ms()?);
-                Ok(age_ms > settings.retention_ms)
+                Ok(age_ms > kept.ms)
             })?;
         }
         Ok(deleted)
@@ -94,6 +100,7 @@ impl Log {
         mut is_old: impl FnMut(&Segment, Option<&Segment>) -> Result<bool, LogError>,
     ) -> Result<usize, LogError> {
         let view = self.view();
+        let keeps_start = self.local_retention(settings).is_some();
         let mut count = 0;
         for (index, segment) in view.segments.iter().enumerate() {
             let next = view.segments.get(index + 1);
@@ -102,6 +109,14 @@ impl Log {
                 || !is_old(segment, next.map(Arc::as_ref))?
                 || is_empty_active
             {
+                break;
+            }
+            if keeps_start && view.end_of_segment(index) > view.copied_end() {
+                if next.is_none()
+                    && let Err(error) = self.begin_segment(state, &self.config.load(), Offset(0), now_ms)
+                {
+                    tracing::warn!(%error, "an old segment has to wait until it can be copied");
+                }
                 break;
             }
             count += 1;
@@ -126,7 +141,7 @@ impl Log {
         let view = self.view();
         let removed = view.segments[..count].to_vec();
         let kept: Arc<[Arc<Segment>]> = view.segments[count..].into();
-        let start = kept[0].base_offset;
+        let start = if keeps_start { view.log_start } else { kept[0].base_offset };
         if start > view.log_start {
             self.forget_epochs_before(state, start);
             state.producers.on_log_start_incremented(start);
@@ -139,6 +154,10 @@ impl Log {
         let latest = state.snapshots.latest().unwrap_or(Offset(0));
         state.snapshots.set_last_offset(latest);
         Ok(count)
+    }
+
+    fn local_retention(&self, settings: RemovalSettings) -> Option<Extent> {
+        settings.local_retention.filter(|_| self.settings.has_remote_storage)
     }
 
     /// Marks the files of removed segments for deletion, with the producer snapshots at their beginnings.

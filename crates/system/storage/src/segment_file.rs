@@ -144,6 +144,13 @@ impl SegmentFile {
     fn write(&self) -> RwLockWriteGuard<'_, State> {
         self.state.write().unwrap_or_else(PoisonError::into_inner)
     }
+
+    /// Its first bytes.
+    pub(crate) fn beginning(self: &Arc<Self>, length: usize) -> Result<Vec<u8>, LogError> {
+        let mut bytes = vec![0; length];
+        self.get(Patience::Waits)?.read_exact_at(&mut bytes, 0).map_err(LogError::io(self.path()))?;
+        Ok(bytes)
+    }
 }
 
 impl Drop for SegmentFile {

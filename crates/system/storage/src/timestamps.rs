@@ -4,7 +4,7 @@ use record::{AnyBatch, Limits, RecordError};
 use types::{LeaderEpoch, Offset};
 
 use crate::read::ReadError;
-use crate::segment::scan::LOOKUP_BYTES;
+use crate::segment::scan::{HeaderScan, LOOKUP_BYTES, ScannedFile};
 use crate::segment::{BatchPosition, Segment};
 use crate::view::View;
 use crate::{Log, LogError, Patience};
@@ -56,22 +56,25 @@ pub struct FoundOffset {
 }
 
 impl Log {
-    /// Answers a query; `None` if no record matches.
+    /// Answers a query; `None` if no record matches. Timestamps are only looked for on the local disk.
     ///
     /// # Errors
     /// If the disk fails or its content is damaged.
     pub fn find_offset(&self, query: OffsetQuery) -> Result<Option<FoundOffset>, ReadError> {
         let end = |offset, leader_epoch| Ok(Some(FoundOffset { timestamp_ms: -1, offset, leader_epoch }));
+        let (at, unknown) =
+            (|offset| end(offset, self.epoch_at(offset)), || end(Offset(-1), Some(LeaderEpoch::NONE)));
+        let view = self.view();
         match query {
             OffsetQuery::Latest => end(self.log_end_offset(), self.latest_epoch()),
-            OffsetQuery::Earliest | OffsetQuery::EarliestLocal => {
-                let log_start = self.log_start_offset();
-                let first = self.epochs().first_entry().filter(|(_, start)| *start <= log_start);
-                end(log_start, first.map(|(epoch, _)| epoch))
-            }
-            OffsetQuery::LatestTiered | OffsetQuery::EarliestPendingUpload => {
-                end(Offset(-1), Some(LeaderEpoch::NONE))
-            }
+            OffsetQuery::Earliest => at(view.log_start),
+            OffsetQuery::EarliestLocal => at(view.local_start()),
+            OffsetQuery::LatestTiered => view.tiered_end.map_or_else(unknown, |end| at(end.plus(-1))),
+            OffsetQuery::EarliestPendingUpload => match view.tiered_end {
+                Some(end) => at(end.max(view.log_start)),
+                None if self.is_tiered() && view.log_start == view.local_start() => at(view.log_start),
+                None => unknown(),
+            },
             OffsetQuery::MaxTimestamp => self.answer(|view| Ok(find_max_timestamp(view)?)),
             OffsetQuery::AtOrAfter(timestamp_ms) => {
                 self.answer(|view| Ok(find_at_or_after(view, timestamp_ms)?))
@@ -96,7 +99,7 @@ fn find_max_timestamp(view: &View) -> Result<Option<FoundOffset>, LogError> {
         // The first format has no timestamps at all.
         if located.header.max_timestamp_ms == wanted.timestamp_ms && located.header.magic > 0 {
             let is_wanted = |timestamp_ms, _| timestamp_ms == wanted.timestamp_ms;
-            return find_record(segment, located.into(), is_wanted);
+            return find_record(scan.scanned(), located.into(), is_wanted);
         }
     }
     Ok(None)
@@ -125,13 +128,21 @@ pub(crate) fn find_at_or_after(view: &View, timestamp_ms: i64) -> Result<Option<
 fn find_in(segment: &Segment, log_start: Offset, timestamp_ms: i64) -> Result<Option<FoundOffset>, LogError> {
     let entry = segment.time_index.lookup(timestamp_ms)?;
     let from = segment.offset_index.lookup(entry.offset.max(log_start), Patience::Waits)?;
-    let mut scan = segment.scan(from.position, LOOKUP_BYTES);
+    find_from(&mut segment.scan(from.position, LOOKUP_BYTES), log_start, timestamp_ms)
+}
+
+/// The first record in the batches of `scan` that is neither below `log_start` nor older than `timestamp_ms`.
+pub(crate) fn find_from(
+    scan: &mut HeaderScan<'_>,
+    log_start: Offset,
+    timestamp_ms: i64,
+) -> Result<Option<FoundOffset>, LogError> {
     while let Some(located) = scan.next()? {
         if located.header.max_timestamp_ms < timestamp_ms {
             continue;
         }
         let is_wanted = |timestamp, offset| timestamp >= timestamp_ms && offset >= log_start;
-        if let Some(found) = find_record(segment, located.into(), is_wanted)? {
+        if let Some(found) = find_record(scan.scanned(), located.into(), is_wanted)? {
             return Ok(Some(found));
         }
     }
@@ -140,7 +151,7 @@ fn find_in(segment: &Segment, log_start: Offset, timestamp_ms: i64) -> Result<Op
 
 /// The first record of a batch that `is_wanted`, by timestamp and offset.
 fn find_record(
-    segment: &Segment,
+    segment: ScannedFile<'_>,
     batch: BatchPosition,
     is_wanted: impl Fn(i64, Offset) -> bool,
 ) -> Result<Option<FoundOffset>, LogError> {
@@ -148,7 +159,7 @@ fn find_record(
     let mut bytes =
         vec![0; usize::try_from(batch.header.size).map_err(|_| corrupt("a batch too large to read"))?];
     segment
-        .file(Patience::Waits)?
+        .open(Patience::Waits)?
         .read_exact_at(&mut bytes, batch.position)
         .map_err(LogError::io(segment.path()))?;
     let whole = AnyBatch::new(bytes.into()).map_err(|_| corrupt("a broken batch"))?;

@@ -37,7 +37,8 @@ impl Log {
                 "truncating below the high watermark");
         }
         if view.segments[0].base_offset > offset {
-            self.start_over(&mut state, offset, now_ms)?;
+            // A tiered log must not forget where it starts: its leader has the rest.
+            self.start_over(&mut state, offset.min(view.log_start), now_ms)?;
             return Ok(true);
         }
         let kept = view.segments.partition_point(|segment| segment.base_offset <= offset);
@@ -62,6 +63,7 @@ impl Log {
         let mut next = View {
             segments: view.segments[..kept].into(),
             log_start: view.log_start.min(offset),
+            tiered_end: view.tiered_end.map(|tiered_end| tiered_end.min(offset)),
             end,
             ..view.clone()
         };
@@ -94,7 +96,7 @@ impl Log {
         self.start_over(&mut state, offset, now_ms)
     }
 
-    fn start_over(&self, state: &mut State, offset: Offset, now_ms: i64) -> Result<(), LogError> {
+    pub(crate) fn start_over(&self, state: &mut State, offset: Offset, now_ms: i64) -> Result<(), LogError> {
         let view = self.view();
         // It comes before anything is removed: where it cannot be created, the log stays as it is. After a crash in between, recovery
         // keeps either it or the others.
@@ -127,6 +129,7 @@ impl Log {
         self.publish(state, |view| {
             view.segments = [first.clone()].into();
             view.log_start = offset;
+            view.tiered_end = None;
             view.high_watermark = offset;
             view.recovery_point = view.recovery_point.min(offset);
             view.end = LogEnd { offset, base_offset: offset, position: 0 };

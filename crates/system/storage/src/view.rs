@@ -6,18 +6,36 @@ use types::Offset;
 
 use crate::segment::Segment;
 
-/// A consistent view: `log_start <= last stable <= high_watermark <= end.offset`.
+/// A consistent view: `log_start <= last stable <= high_watermark <= end.offset`. The log start is below the first segment only in a
+/// tiered log.
 #[derive(Clone, Debug)]
 pub(crate) struct View {
     /// Ascending, never empty; the last one is the active one.
     pub(crate) segments: Arc<[Arc<Segment>]>,
     pub(crate) log_start: Offset,
+    /// The records from the local start up to here are in remote storage, too; `None` if none are known to be there.
+    pub(crate) tiered_end: Option<Offset>,
     pub(crate) end: LogEnd,
     pub(crate) high_watermark: Offset,
     /// First offset of a transaction that is open or whose end is not below the high watermark.
     pub(crate) first_unstable: Option<Offset>,
     /// Everything below is durable.
     pub(crate) recovery_point: Offset,
+}
+
+/// A consistent set of the log's offsets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LogOffsets {
+    /// First offset that can be read.
+    pub log_start: Offset,
+    /// First offset that can be read from the local disk: above the log start if older records are only in remote storage (KIP-405).
+    pub local_start: Offset,
+    /// First offset of an open transaction below the high watermark, else the high watermark.
+    pub last_stable: Offset,
+    /// First offset not yet replicated to every in-sync replica.
+    pub high_watermark: Offset,
+    /// Offset of the next record.
+    pub log_end: Offset,
 }
 
 /// The position of the next batch.
@@ -37,6 +55,26 @@ impl View {
     /// The index of the segment with `offset`, if any begins at or below it.
     pub(crate) fn floor(&self, offset: Offset) -> Option<usize> {
         self.segments.partition_point(|segment| segment.base_offset <= offset).checked_sub(1)
+    }
+
+    /// The first offset that can be read from the segments.
+    pub(crate) fn local_start(&self) -> Offset {
+        self.log_start.max(self.segments[0].base_offset)
+    }
+
+    /// The first offset that still has to be copied to remote storage.
+    pub(crate) fn copied_end(&self) -> Offset {
+        self.tiered_end.unwrap_or_default().max(self.log_start)
+    }
+
+    pub(crate) fn offsets(&self) -> LogOffsets {
+        LogOffsets {
+            log_start: self.log_start,
+            local_start: self.local_start(),
+            last_stable: self.last_stable(),
+            high_watermark: self.high_watermark,
+            log_end: self.end.offset,
+        }
     }
 
     pub(crate) fn last_stable(&self) -> Offset {

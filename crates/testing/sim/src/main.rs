@@ -1,4 +1,4 @@
-//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth]`.
+//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered]`.
 
 use std::process::ExitCode;
 
@@ -27,8 +27,11 @@ struct Options {
     /// Runs three nodes that become twelve, and three again.
     #[arg(long, conflicts_with_all = ["long", "cluster", "quorum"])]
     growth: bool,
+    /// Runs a cluster with tiered storage, whose store fails.
+    #[arg(long, conflicts_with_all = ["long", "cluster", "quorum", "growth"])]
+    tiered: bool,
     /// A scenario of a known failure, such as `last-replica-standing`.
-    #[arg(long, value_parser = Scenario::by_name, conflicts_with_all = ["long", "cluster", "quorum", "growth"])]
+    #[arg(long, value_parser = Scenario::by_name, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered"])]
     scenario: Option<Scenario>,
     /// Continues after a failure, and shows no traces.
     #[arg(long)]
@@ -57,6 +60,7 @@ fn main() -> ExitCode {
             None if options.cluster => sim::run_cluster(seed),
             None if options.quorum => sim::run_quorum(seed),
             None if options.growth => sim::run_growth(seed),
+            None if options.tiered => sim::run_tiered(seed),
             None => sim::run(seed, size),
         };
         match run {

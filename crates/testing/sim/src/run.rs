@@ -54,6 +54,9 @@ pub struct Counts {
     pub moves_between_brokers: u64,
     pub moves_between_directories: u64,
     pub simulated_ms: u64,
+    pub store_faults: u64,
+    pub segments_copied: u64,
+    pub remote_segments_deleted: u64,
 }
 
 /// A run that broke a promise.
@@ -103,6 +106,9 @@ impl Counts {
         self.transactions_committed += other.transactions_committed;
         self.transactions_aborted += other.transactions_aborted;
         self.voter_changes += other.voter_changes;
+        self.store_faults += other.store_faults;
+        self.segments_copied += other.segments_copied;
+        self.remote_segments_deleted += other.remote_segments_deleted;
         self.topics_made_and_deleted += other.topics_made_and_deleted;
         self.moves_between_brokers += other.moves_between_brokers;
         self.moves_between_directories += other.moves_between_directories;

@@ -87,6 +87,7 @@ impl Simulation {
             blocking: Blocking::Inline,
             descriptors: Descriptors::UNLIMITED,
             connector: Connector::Tcp,
+            remote_store: None,
         }
     }
 

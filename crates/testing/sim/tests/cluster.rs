@@ -9,7 +9,7 @@
 //! (`committed_metadata_stays`, in one of ten seeds); controllers that do not sync what they fetch (`nodes_come_up_again` and
 //! `committed_metadata_stays`, in one of three).
 
-use sim::{Counts, Failure, Report, Scenario, run_cluster, run_growth, run_quorum, run_scenario};
+use sim::{Counts, Failure, Report, Scenario, run_cluster, run_growth, run_quorum, run_scenario, run_tiered};
 
 /// Seeds of the test tier: so many in each of the tests below, so that they run in parallel.
 const SEEDS_PER_TEST: u64 = 40;
@@ -50,6 +50,17 @@ fn a_cluster_with_several_controllers_keeps_every_promise() {
 fn a_cluster_that_grows_and_shrinks_keeps_every_promise() {
     let counts = run_growth(0).unwrap_or_else(|failure| panic!("{failure}")).counts;
     assert!(counts.moves_between_brokers > 10, "{counts:?}");
+}
+
+#[test]
+fn a_cluster_with_tiered_storage_keeps_every_promise() {
+    let mut counts = Counts::default();
+    (0..6)
+        .for_each(|seed| counts.add(&run_tiered(seed).unwrap_or_else(|failure| panic!("{failure}")).counts));
+    assert!(
+        counts.store_faults > 10 && counts.segments_copied > 100 && counts.remote_segments_deleted > 30,
+        "{counts:?}"
+    );
 }
 
 #[test]

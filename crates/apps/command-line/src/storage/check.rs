@@ -5,7 +5,7 @@ use commands::arguments::OutputArguments;
 use commands::connect;
 use io::{Blocking, Clock, Disk};
 use remote_storage::check::{self, Findings, Step};
-use remote_storage::{Cause, SettingError, StoreError, StoreSettings};
+use remote_storage::{Cause, RemoteSegments, SettingError, StoreError, StoreSettings};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, Value, View, column, words};
 
@@ -37,6 +37,7 @@ pub(crate) fn check(arguments: &CheckArguments) -> Result<(), Failure> {
     let settings =
         StoreSettings::read(&arguments.node.written()?, &|name| std::env::var(name).ok()).map_err(wrong)?;
     let store = settings.open(&Disk::Real, Blocking::Threads, &Clock::System).map_err(wrong)?;
+    RemoteSegments::new(&settings, store.clone(), &Disk::Real, Blocking::Threads).map_err(wrong)?;
     let (runtime, entropy) = (connect::runtime()?, connect::entropy()?);
     let findings = connect::block_on(&runtime, check::check(&*store, &settings, &Clock::System, &entropy));
     let item = Value::object([
@@ -52,9 +53,8 @@ pub(crate) fn check(arguments: &CheckArguments) -> Result<(), Failure> {
     ]);
     let view = View::Pages { facts: FACTS, tables: &[("steps", STEPS), ("warnings", WARNINGS)] };
     Report::one(item, view).print(&arguments.output.output)?;
-    let is_bucket = settings.origin_of_credentials().is_some();
     let failed = findings.steps.iter().filter_map(|(step, outcome)| Some((*step, outcome.as_ref().err()?)));
-    Failure::of_all(failed.map(|(step, error)| failure(step, error, is_bucket)))
+    Failure::of_all(failed.map(|(step, error)| failure(step, error, &settings)))
 }
 
 fn row(step: Step, findings: &Findings) -> Value {
@@ -68,8 +68,7 @@ fn row(step: Step, findings: &Findings) -> Value {
 }
 
 fn warnings(settings: &StoreSettings, findings: &Findings) -> impl Iterator<Item = String> {
-    let unknown =
-        settings.unknown.iter().map(|key| format!("{key} is no setting of this store, and has no effect"));
+    let unknown = settings.unknown.iter().map(|key| format!("{key} has no effect"));
     let clock = findings.clock_ahead_ms.map(i64::saturating_abs).filter(|ms| *ms > CLOCK_TOLERANCE_MS);
     let clock = clock.map(|ms| {
         format!("the clocks of this machine and of the store differ by {}", words::duration_ms(ms))
@@ -77,19 +76,21 @@ fn warnings(settings: &StoreSettings, findings: &Findings) -> impl Iterator<Item
     unknown.chain(clock).chain(findings.left.iter().map(|key| format!("the object {key} is left: delete it")))
 }
 
-fn failure(step: Step, error: &StoreError, is_bucket: bool) -> Failure {
+fn failure(step: Step, error: &StoreError, settings: &StoreSettings) -> Failure {
     let (name, right) = step.name_and_right();
     let (class, advice) = match error.cause {
-        Cause::Denied if is_bucket => (FailureClass::Denied, format!("allow {right}")),
+        Cause::Denied if settings.is_s3() => (FailureClass::Denied, format!("allow {right}")),
+        Cause::Denied if settings.is_bucket() => (FailureClass::Denied, "allow to read, write, list and delete objects".to_owned()),
         Cause::Denied => (FailureClass::Denied, "run this as the user of the node, who has to read and write there".to_owned()),
         Cause::Credentials => (FailureClass::Denied, "see above where they come from".to_owned()),
         Cause::NoBucket => (FailureClass::NotFound, "create it".to_owned()),
         Cause::WrongRegion => (FailureClass::Refused, "correct storage.s3.region".to_owned()),
         Cause::Clock => (FailureClass::Refused, "set the clock of this machine".to_owned()),
-        Cause::Away if is_bucket => (
+        Cause::Away if settings.is_s3() => (
             FailureClass::Unreachable,
             "check storage.s3.endpoint.url; most servers of your own need storage.s3.path.style.access.enabled=true".to_owned(),
         ),
+        Cause::Away if settings.is_bucket() => (FailureClass::Unreachable, "check its address above".to_owned()),
         _ => return Failure::runtime("remote-storage", error).about(name),
     };
     Failure::new(class, "remote-storage", error).about(name).with(advice)

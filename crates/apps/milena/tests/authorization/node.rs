@@ -48,6 +48,7 @@ impl TestNode {
             blocking: Blocking::Inline,
             descriptors: Descriptors::UNLIMITED,
             connector: net::client::Connector::Tcp,
+            remote_store: None,
         };
         let listener =
             BoundListener { name: "PLAINTEXT".to_owned(), host: "localhost".to_owned(), port: 9092 };

@@ -7,6 +7,7 @@
 //! received `batch.size` bytes; then another one is chosen (KIP-794).
 
 use types::PartitionIndex;
+pub use types::murmur2;
 
 use crate::metadata::TopicMetadata;
 use crate::producer::ProducerRecord;
@@ -15,26 +16,6 @@ use crate::producer::ProducerRecord;
 pub fn partition_of_key(key: &[u8], partitions: usize) -> PartitionIndex {
     let positive = murmur2(key) & 0x7fff_ffff;
     PartitionIndex((positive as usize % partitions) as i32)
-}
-
-/// The 32-bit MurmurHash2 with Kafka's seed.
-pub fn murmur2(bytes: &[u8]) -> u32 {
-    const MULTIPLIER: u32 = 0x5bd1_e995;
-    let mix = |word: u32| {
-        let word = word.wrapping_mul(MULTIPLIER);
-        (word ^ (word >> 24)).wrapping_mul(MULTIPLIER)
-    };
-    let mut hash = 0x9747_b28c ^ bytes.len() as u32;
-    let (words, rest) = bytes.as_chunks::<4>();
-    for word in words {
-        hash = hash.wrapping_mul(MULTIPLIER) ^ mix(u32::from_le_bytes(*word));
-    }
-    if !rest.is_empty() {
-        let tail = rest.iter().rev().fold(0, |tail, byte| tail << 8 | u32::from(*byte));
-        hash = (hash ^ tail).wrapping_mul(MULTIPLIER);
-    }
-    hash = (hash ^ (hash >> 13)).wrapping_mul(MULTIPLIER);
-    hash ^ (hash >> 15)
 }
 
 /// A custom partitioner, which replaces the default one (`partitioner.class`).

@@ -8,10 +8,9 @@ use metadata::{ConfigResource, MetadataRecord, PartitionImage, TopicImage};
 use protocol::records::config_record::ConfigRecord;
 use types::{NodeId, PartitionIndex};
 
-use super::{BROKERS, FACTOR, MINIMUM, cluster_setting, setting};
+use super::{BROKERS, FACTOR, MINIMUM, cluster_setting, is_of_brokers, setting};
 use crate::Controller;
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
-use crate::topics::name_rules::COORDINATOR_TOPICS;
 
 impl Controller {
     /// The changes for a broker that was not registered before, and is in this image. If only the first of them are applied, the
@@ -56,7 +55,7 @@ impl Controller {
             let resource = ConfigResource::topic(&*topic.name);
             let has_its_own = self.image().configs.of(&resource).contains_key(MIN_INSYNC_REPLICAS);
             let replicas = topic.partitions.values().map(|partition| partition.replicas.len()).max();
-            match COORDINATOR_TOPICS.contains(&&*topic.name) {
+            match is_of_brokers(&topic.name) {
                 true if has_its_own => records.push(setting(resource, MIN_INSYNC_REPLICAS, None)),
                 false if !has_its_own && replicas == Some(2) => {
                     records.push(setting(resource, MIN_INSYNC_REPLICAS, Some(self.cluster_minimum())));
@@ -92,7 +91,7 @@ fn replicas_with(
     }
     let stays = |replica: &NodeId| !partition.removing_replicas.contains(replica);
     let mut replicas: Vec<_> = partition.replicas.iter().copied().filter(stays).collect();
-    if COORDINATOR_TOPICS.contains(&&*topic.name) && brokers.len() <= BROKERS {
+    if is_of_brokers(&topic.name) && brokers.len() <= BROKERS {
         let is_missing = brokers.iter().any(|broker| !replicas.contains(broker));
         replicas = brokers.to_vec();
         // A different preferred leader for each partition.

@@ -63,6 +63,8 @@ enum State {
     Fetching,
     /// The leader's log does not contain the end of this one.
     OutOfRange,
+    /// The leader has the next records only in remote storage. The driver looks for the offset at which the log can go on.
+    BelowTier,
     /// The leader has a newer epoch. Metadata with this epoch will follow.
     Fenced,
 }
@@ -224,6 +226,18 @@ impl Followers {
         self.change_state(id, State::OutOfRange);
     }
 
+    /// The next records are in remote storage (KIP-405): nothing is fetched until [`Followers::resume`] is called.
+    pub fn below_tier(&mut self, id: TopicIdPartition) {
+        self.change_state(id, State::BelowTier);
+    }
+
+    /// Whether a partition waits for that, in this epoch of its leader.
+    pub fn is_below_tier(&self, id: &TopicIdPartition, leader_epoch: LeaderEpoch) -> bool {
+        self.followers
+            .get(id)
+            .is_some_and(|it| it.state == State::BelowTier && it.leader_epoch == leader_epoch)
+    }
+
     /// The leader has a newer epoch: nothing is fetched until [`Followers::follow`] is called with it.
     pub fn fenced(&mut self, id: TopicIdPartition) {
         self.change_state(id, State::Fenced);
@@ -267,7 +281,7 @@ impl Followers {
                 self.to_repair.insert(id);
                 self.session.forget(&id);
             }
-            State::Fenced => self.session.forget(&id),
+            State::BelowTier | State::Fenced => self.session.forget(&id),
         }
     }
 

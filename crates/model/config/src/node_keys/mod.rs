@@ -11,6 +11,7 @@ mod security;
 mod tiered_storage;
 
 pub(crate) use coordinators::ALWAYS_OFFLOADED;
+pub use tiered_storage::{AIVEN_PLUG_IN, LOCAL_TIERED_STORAGE};
 
 use crate::node_key::NodeKey;
 

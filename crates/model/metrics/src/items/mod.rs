@@ -32,6 +32,7 @@ pub mod purgatories;
 pub mod quotas;
 pub mod replicas;
 pub mod requests;
+pub mod tiering;
 pub mod topics;
 
 use crate::Metric;
@@ -41,6 +42,7 @@ pub const SOURCES: &[(&str, &[&Metric])] = &[
     ("Topics", topics::ALL),
     ("Partitions and replicas", replicas::ALL),
     ("Logs and data directories", logs::ALL),
+    ("Tiered storage", tiering::ALL),
     ("Consumer groups and topics, as kafka_exporter names them", exported_topics::ALL),
     ("Coordinator of groups", groups::ALL),
     ("Requests", requests::ALL),

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use config::{TopicConfig, TopicLayers};
 use metadata::{ConfigResource, MetadataImage};
-use types::Offset;
+use types::{Offset, REMOTE_LOG_METADATA_TOPIC};
 
 use super::DynamicConfig;
 use crate::coordinators::durability;
@@ -34,7 +34,9 @@ impl DynamicConfig {
             true => self.topic_default(image),
             false => Arc::new(self.topic_layers(image).resolve(overrides)),
         };
-        let is_flushed = durability::COORDINATOR_TOPICS.contains(&topic) && self.flushes_coordinators(image);
+        // Local segments are deleted because of what the ledger says: it must not forget that after a power failure.
+        let is_flushed = topic == REMOTE_LOG_METADATA_TOPIC
+            || durability::COORDINATOR_TOPICS.contains(&topic) && self.flushes_coordinators(image);
         let flushed = if is_flushed { durability::flushed(image, topic, &config) } else { None };
         flushed.map_or(config, Arc::new)
     }

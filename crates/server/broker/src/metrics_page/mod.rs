@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `replicas` | partitions, replicas and logs |
 //! | `topics` | what clients write and read |
+//! | `tiering` | remote storage |
 //! | `directories` | data directories |
 //! | `groups` | groups, their offsets and lag |
 //! | `remote_offsets` | the ends of partitions that other brokers lead |
@@ -16,6 +17,7 @@ mod directories;
 mod groups;
 mod remote_offsets;
 mod replicas;
+mod tiering;
 mod topics;
 mod waits;
 
@@ -45,6 +47,9 @@ impl Broker {
         let partitions = self.partitions();
         replicas::write(partitions, &image, content, page);
         topics::write(partitions, &image, page);
+        if let Some(tier) = self.tiered_storage() {
+            tiering::write(tier, partitions, content, page);
+        }
         directories::write(partitions, page);
         groups::write(known, partitions, &image, content, remote, page);
         groups::write_activity(self.groups(), page);

@@ -1,7 +1,8 @@
 //! Why a partition refuses.
 
+use remote_storage::StoreError;
 use storage::{AppendError, LogError, ReadError};
-use types::{LeaderEpoch, NodeId};
+use types::{LeaderEpoch, NodeId, Offset};
 
 /// This broker does not lead the partition in the epoch the client knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -65,4 +66,36 @@ pub enum PartitionReadError {
     /// The log has no such offset, or cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
+    /// The records are in remote storage, and cannot be had from there.
+    #[error(transparent)]
+    Tier(#[from] TierError),
+}
+
+/// Why something that needs remote storage was not done.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TierError {
+    /// A request to the store has failed.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// The topic with the list of remote segments cannot be read or written.
+    #[error("__remote_log_metadata: {0}")]
+    Ledger(String),
+    /// The local disk has failed.
+    #[error("{0}")]
+    Disk(String),
+    /// The leader of the partition has not answered as a follower needs it.
+    #[error("the leader: {0}")]
+    Leader(String),
+    /// No segment of this log has the offset.
+    #[error("no segment in remote storage has offset {0}")]
+    NoSegment(Offset),
+    /// The request has had its time.
+    #[error("remote storage has not answered in time")]
+    TimedOut,
+}
+
+impl From<LogError> for TierError {
+    fn from(error: LogError) -> Self {
+        Self::Disk(error.to_string())
+    }
 }

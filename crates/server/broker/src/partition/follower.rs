@@ -10,7 +10,7 @@ use ::replication::EpochEnd;
 use ::replication::follower::{LocalLog, Repair, truncation_offset};
 use bytes::Bytes;
 use storage::log_dirs::LogDirs;
-use storage::{AppendError, LogError};
+use storage::{AppendError, LogError, TierStart};
 use types::{LeaderEpoch, NodeId, Offset};
 
 use super::Partition;
@@ -160,6 +160,22 @@ impl Partition {
                 tracing::warn!(%partition, %log_end, %offset, "log emptied, and restarted at the log start offset of its leader");
             }
         }
+        Ok(())
+    }
+
+    /// Empties the log, and lets it go on where a segment in remote storage ends.
+    ///
+    /// # Errors
+    /// See [`FollowError`].
+    pub(crate) fn start_after_tier(
+        &self,
+        leader_epoch: LeaderEpoch,
+        start: &TierStart,
+        now_ms: i64,
+    ) -> Result<(), FollowError> {
+        let _writing = self.following(leader_epoch)?;
+        self.truncate(|dirs| dirs.start_after_tier(&self.name, start, now_ms))?;
+        tracing::info!(partition = %self.name, offset = %start.local_start, "the log goes on after the records in remote storage");
         Ok(())
     }
 

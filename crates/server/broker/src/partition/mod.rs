@@ -18,12 +18,13 @@ mod read;
 mod refusal;
 mod synced;
 mod throttled;
+mod tier;
 mod traffic;
 mod written;
 
 use std::hint::spin_loop;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, TryLockError, Weak};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, TryLockError, Weak};
 
 use ::replication::Leadership;
 use ::replication::leadership::{BrokerState, Conditions, LeaderLog};
@@ -38,13 +39,15 @@ pub use ::replication::producer_state::{ProducerEntry, ProducerStateError};
 pub use append::{Appended, CheckedAppend, TransactionTerms};
 pub use context::{IsrChanges, PartitionContext};
 pub use delete_records::DeleteRecordsError;
-pub use error::{LeadershipError, PartitionAppendError, PartitionReadError};
+pub use error::{LeadershipError, PartitionAppendError, PartitionReadError, TierError};
 pub(crate) use follower::{Fetched, FollowError};
 pub use high_watermark::Advance;
 pub use leading::{Acknowledgement, FetchingReplica, ReplicationProgress};
 pub use list_offsets::{ListOffsetsError, OffsetsRequest};
-pub use read::{FetchResult, Isolation, PartitionRead, ReadFrom, ReadRequest};
+pub use read::{FetchResult, Isolation, PartitionRead, ReadFrom, ReadRequest, Source};
 pub use storage::{AbortedTransaction, AppendError, FoundOffset, OffsetQuery, ReadError, VerificationGuard};
+pub use tier::{Amount, TierSummary};
+pub(crate) use tier::{Findings, TierStatus};
 pub use traffic::{Traffic, TrafficCounts};
 
 use high_watermark::TRIES;
@@ -68,6 +71,8 @@ pub struct Partition {
     has_sync_failed: AtomicBool,
     refusals: Refusals,
     traffic: Traffic,
+    /// Made when it is first needed.
+    tier: OnceLock<Box<TierStatus>>,
     /// The high watermark when this broker last stopped leading; −1: it never has.
     committed_as_leader: AtomicI64,
     /// The log was truncated, and its checkpoints may not contain that yet.
@@ -97,6 +102,7 @@ impl Partition {
             has_sync_failed: AtomicBool::new(false),
             refusals: Refusals::default(),
             traffic: Traffic::default(),
+            tier: OnceLock::new(),
             committed_as_leader: AtomicI64::new(-1),
             is_truncation_incomplete,
         })

@@ -84,6 +84,19 @@ pub struct PartitionRead {
     pub nearest: Option<NodeId>,
     /// The follower that reads has not been sent this high watermark yet, and may have consumers.
     pub is_awaited: bool,
+    /// Where the records at the requested offset are.
+    pub source: Source,
+}
+
+/// Where records are (KIP-405).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// On the local disk, if there are any.
+    Local,
+    /// In remote storage, from where a consumer gets them.
+    Tier,
+    /// The same for a replica, which does not get them: it has to begin after them.
+    MovedToTier,
 }
 
 /// The result of reading one partition.
@@ -114,6 +127,7 @@ impl Partition {
             diverging_epoch: None,
             nearest: request.nearest,
             is_awaited: false,
+            source: Source::Local,
         };
         if read.nearest.is_some() {
             read.aborted_transactions = None;
@@ -152,7 +166,13 @@ impl Partition {
             },
             whole_first_batch: request.first_batch_always,
         };
-        let slice = log.read_with(asked, patience)?;
+        let slice = match log.read_with(asked, patience) {
+            Err(ReadError::InTier) => {
+                read.source = if request.replica.is_some() { Source::MovedToTier } else { Source::Tier };
+                return Ok(read);
+            }
+            slice => slice?,
+        };
         // Part of a batch is of no use to a client of today; the oracle gives none either.
         read.records = slice.region.filter(|_| !slice.is_first_batch_incomplete);
         read.aborted_transactions = slice.aborted_transactions;

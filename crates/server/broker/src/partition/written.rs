@@ -12,8 +12,8 @@ impl Partition {
     pub fn written_ms(&self, offset: Offset) -> Option<i64> {
         let log = self.log();
         let request = ReadRequest {
-            // What was deleted cannot be read any more.
-            from: offset.max(log.log_start_offset()),
+            // What was deleted cannot be read any more, and what is in remote storage is older.
+            from: offset.max(log.offsets().local_start),
             bytes_max: HEADER_SIZE,
             up_to: ReadUpTo::HighWatermark,
             whole_first_batch: true,

@@ -6,12 +6,12 @@ use metadata::{ClusterImage, MetadataImage, PartitionImage};
 use tokio::time::Instant;
 use types::measures::ReplicaCounts;
 use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, TopicPartition};
-use waits::{OpenTransaction, PartitionWait, UnopenedLog, WaitingFetch};
+use waits::{OpenTransaction, PartitionWait, TierWait, UnopenedLog, WaitingFetch};
 
 use super::Partitions;
 use super::unopened_logs::Unopened;
 use crate::fetch::DelayedFetch;
-use crate::partition::{Isolation, Partition, ProducerEntry};
+use crate::partition::{Isolation, Partition, ProducerEntry, TierSummary};
 use crate::produce::DelayedProduce;
 
 /// Waiting requests of one kind that are listed; the others are counted.
@@ -33,6 +33,8 @@ pub struct PartitionWhy {
     pub isr: Vec<NodeId>,
     /// Its log, where this broker leads and has opened it.
     pub log: Option<LogWhy>,
+    /// What it has in remote storage, if it is tiered.
+    pub tier: Option<TierSummary>,
     /// What requests wait for, and what holds back the offsets. Empty if nothing is wrong and no request waits.
     pub waits: Vec<PartitionWait>,
 }
@@ -42,6 +44,8 @@ pub struct PartitionWhy {
 pub struct LogWhy {
     /// First offset that can be read.
     pub log_start: Offset,
+    /// First offset on the local disk, if the topic is tiered.
+    pub local_start: Option<Offset>,
     /// Up to where read_committed consumers see, exclusive.
     pub last_stable: Offset,
     /// Up to where consumers see, exclusive.
@@ -112,6 +116,7 @@ impl Partitions {
             replicas: state.replicas.clone(),
             isr: state.isr.clone(),
             log: None,
+            tier: None,
             waits: Vec::new(),
         };
         let id = TopicIdPartition { topic_id: topic.id, partition: index };
@@ -177,6 +182,7 @@ impl Partitions {
         let now_ms = self.clock.now_ms();
         let stands = LogWhy {
             log_start: offsets.log_start,
+            local_start: log.is_tiered().then_some(offsets.local_start),
             last_stable: offsets.last_stable,
             high_watermark: offsets.high_watermark,
             log_end: offsets.log_end,
@@ -194,6 +200,10 @@ impl Partitions {
         };
         let held = self.holds(partition, why, &stands);
         why.waits.extend(held);
+        why.waits.extend(
+            partition.tier_waits().into_iter().filter(|wait| !wait.is_defect()).map(PartitionWait::Tier),
+        );
+        why.tier = partition.tier_summary();
         why.waits.extend(transaction_wait(&open, partition, now_ms));
         why.waits.extend(produces.into_iter().take(REQUESTS_TOLD_MAX));
         why.waits.extend(fetches.into_iter().take(REQUESTS_TOLD_MAX));
@@ -260,6 +270,7 @@ impl Partitions {
             let first_dirty = log.first_dirty_offset().unwrap_or(log.log_start_offset());
             waits.push(PartitionWait::NotCleaned { first_dirty });
         }
+        waits.extend(partition.tier_waits().into_iter().filter(TierWait::is_defect).map(PartitionWait::Tier));
         waits
     }
 }
@@ -350,6 +361,7 @@ fn fetch_wait(partition: &Partition, note: &DelayedFetch) -> Option<PartitionWai
     let is_held =
         note.bounds.isolation == Isolation::ReadCommitted && visible_end < partition.log().high_watermark();
     Some(match fetch_offset < visible_end {
+        true if fetch_offset < partition.log().offsets().local_start => PartitionWait::FetchFromTier(fetch),
         true => PartitionWait::FetchBelowMinBytes(fetch),
         false if is_held => PartitionWait::FetchBehindTransaction(fetch),
         false => PartitionWait::FetchAtEnd(fetch),

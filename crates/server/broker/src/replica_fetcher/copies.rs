@@ -13,7 +13,7 @@ use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition, To
 
 use super::ReplicaFetcherManager;
 use super::leader::{Asked, Ranged};
-use super::replica_fetchers::{Following, News};
+use super::replica_fetchers::{Following, FoundStart, News};
 use super::requests::error_code;
 use crate::partition::{Fetched, FollowError, Partition};
 use crate::partitions::Partitions;
@@ -32,6 +32,8 @@ pub(super) struct Copies {
     troubles: BTreeMap<TopicIdPartition, String>,
     /// How long the partitions wait whose leader does not know yet that it leads.
     waits: BTreeMap<TopicIdPartition, Duration>,
+    /// Partitions for which the driver is to ask remote storage where they go on.
+    below_tier: Vec<Following>,
 }
 
 /// What is to be done to logs.
@@ -41,6 +43,8 @@ pub(super) enum Work {
     Truncate(Vec<(TopicIdPartition, Offset)>),
     /// Make them fit their leader's, which begin and end there.
     Fit(Vec<Ranged>),
+    /// Let them go on after remote storage.
+    StartAfterTier(Vec<FoundStart>),
     /// Append the records of a fetch.
     Take(FetchResponse),
 }
@@ -74,6 +78,7 @@ impl Copies {
             partitions: BTreeMap::new(),
             troubles: BTreeMap::new(),
             waits: BTreeMap::new(),
+            below_tier: Vec::new(),
         }
     }
 
@@ -176,9 +181,10 @@ impl Copies {
                 cuts.into_iter().for_each(|(id, offset)| self.repair(id, Some(Repair::TruncateTo(offset))));
             }
             Work::Fit(ranges) => ranges.into_iter().for_each(|(id, leader)| match leader {
-                Ok(leader) => self.repair(id, repair(leader, &self.partitions[&id].local_log())),
+                Ok(leader) => self.fit(id, repair(leader, &self.partitions[&id].local_log())),
                 Err(error) => self.refused(id, error),
             }),
+            Work::StartAfterTier(found) => found.into_iter().for_each(|found| self.start_after_tier(found)),
             Work::Take(response) => self.take(response),
         }
         self
@@ -190,6 +196,50 @@ impl Copies {
             None => Ok(()),
         };
         self.write(id, change, Followers::resume);
+    }
+
+    fn fit(&mut self, id: TopicIdPartition, repair: Option<Repair>) {
+        self.repair(id, repair);
+        let skips =
+            self.manager.tiered_storage.as_ref().is_some_and(|tier| tier.config().follows_from_tiers_end);
+        if skips && matches!(repair, Some(Repair::StartOverAt(_))) && self.followers.is_fetching(&id) {
+            self.ask_tier(id);
+        }
+    }
+
+    /// False if the partition is not tiered here.
+    fn ask_tier(&mut self, id: TopicIdPartition) -> bool {
+        let partition = self.partitions[&id].clone();
+        let Some(leader_epoch) = self.followers.leader_epoch(&id).filter(|_| partition.log().is_tiered())
+        else {
+            return false;
+        };
+        self.followers.below_tier(id);
+        self.below_tier.push(Following { partition, leader_epoch });
+        true
+    }
+
+    /// The partitions that have begun to wait for [`Work::StartAfterTier`] since the last call.
+    pub(super) fn take_below_tier(&mut self) -> Vec<Following> {
+        std::mem::take(&mut self.below_tier)
+    }
+
+    fn start_after_tier(&mut self, (id, leader_epoch, found): FoundStart) {
+        if !self.followers.is_below_tier(&id, leader_epoch) {
+            return;
+        }
+        // After an error, the leader is asked again.
+        self.followers.resume(id, synced_log(&self.partitions[&id]));
+        match found {
+            Ok(Some(start)) => {
+                let skip = |partition: &Partition, partitions: &Partitions, epoch| {
+                    partition.start_after_tier(epoch, &start, partitions.clock().now_ms())
+                };
+                self.write(id, skip, Followers::resume);
+            }
+            Ok(None) => self.followers.out_of_range(id),
+            Err(error) => self.delay(id, error.to_string()),
+        }
     }
 
     fn take(&mut self, response: FetchResponse) {
@@ -207,7 +257,8 @@ impl Copies {
                     let copy = self.partitions[&id].clone();
                     let start = copy.log().log_start_offset();
                     self.take_partition(id, partition);
-                    if copy.log().log_start_offset() > start.max(copy.log().first_segment_offset()) {
+                    let (log, now) = (copy.log(), copy.log().log_start_offset());
+                    if now > start && (log.is_tiered() || now > log.first_segment_offset()) {
                         deleted.push(copy.name().clone());
                     }
                 }
@@ -235,6 +286,7 @@ impl Copies {
             }
             ErrorCode::None => self.append(id, data),
             ErrorCode::OffsetOutOfRange => self.followers.out_of_range(id),
+            ErrorCode::OffsetMovedToTieredStorage if self.ask_tier(id) => {}
             error => self.refused(id, error),
         }
     }

@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use ::replication::follower::Next;
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::ReplicaFetcherManager;
 use super::copies::{Copies, Work};
 use super::leader::Leader;
-use super::replica_fetchers::{FetcherId, Inbox};
+use super::replica_fetchers::{FetcherId, Following, Inbox};
 
 /// Copies the partitions in `inbox` until `stop` is true. Running writes are completed.
 pub(super) async fn run(
@@ -25,9 +26,26 @@ pub(super) async fn run(
     let backoff = Duration::from_millis(config.replica_fetch_backoff_ms.unsigned_abs().into());
     let blocking = manager.partitions.blocking();
     let mut leader = Leader::new(manager.clone(), id.leader, config);
+    let (tiered_storage, mut searches) = (manager.tiered_storage.clone(), JoinSet::new());
     let mut copies = Copies::new(manager, backoff);
     loop {
-        copies.change(inbox.take());
+        let mut news = inbox.take();
+        let tier_starts = std::mem::take(&mut news.tier_starts);
+        copies.change(news);
+        if !tier_starts.is_empty() {
+            copies = blocking.run(move || copies.perform(Work::StartAfterTier(tier_starts))).await;
+        }
+        for Following { partition, leader_epoch } in copies.take_below_tier() {
+            let (tier, inbox) =
+                (tiered_storage.clone().expect("a tiered log has remote storage"), inbox.clone());
+            searches.spawn(async move {
+                let found = tier.find_start(&partition, id.leader, leader_epoch).await;
+                inbox.put_start((partition.id(), leader_epoch, found));
+            });
+        }
+        while let Some(ended) = searches.try_join_next() {
+            ended.expect("a search in remote storage does not panic");
+        }
         let work = match copies.next() {
             Next::Wait(until) => {
                 if copies.is_empty() {

@@ -20,6 +20,7 @@ use tokio::task::JoinSet;
 
 use crate::partitions::Partitions;
 use crate::replication_quotas::ReplicationQuotas;
+use crate::tiered_storage::TieredStorage;
 use crate::{AppliedMetadata, BrokerIdentity, DynamicConfig, Peers};
 
 use replica_fetchers::ReplicaFetchers;
@@ -35,6 +36,7 @@ pub struct ReplicaFetcherManager {
     partitions: Arc<Partitions>,
     peers: Arc<Peers>,
     quotas: Arc<ReplicationQuotas>,
+    tiered_storage: Option<Arc<TieredStorage>>,
     fetchers: ReplicaFetchers,
     lost_leaders: LostLeaders,
 }
@@ -46,10 +48,11 @@ impl ReplicaFetcherManager {
         partitions: Arc<Partitions>,
         peers: Arc<Peers>,
         quotas: Arc<ReplicationQuotas>,
+        tiered_storage: Option<Arc<TieredStorage>>,
     ) -> Self {
         let (metadata, fetchers) = (partitions.metadata().clone(), ReplicaFetchers::default());
         let lost_leaders = LostLeaders::default();
-        Self { identity, config, metadata, partitions, peers, quotas, fetchers, lost_leaders }
+        Self { identity, config, metadata, partitions, peers, quotas, tiered_storage, fetchers, lost_leaders }
     }
 
     /// The leaders that do not answer any more.

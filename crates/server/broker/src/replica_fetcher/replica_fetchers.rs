@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use storage::TierStart;
 use tokio::sync::Notify;
 use types::{LeaderEpoch, NodeId, TopicIdPartition, TopicPartition};
 
-use crate::partition::Partition;
+use crate::partition::{Partition, TierError};
 
 /// One of the fetchers of a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,7 +54,12 @@ pub(super) struct News {
     pub(super) changes: BTreeMap<TopicIdPartition, Option<Following>>,
     /// Partitions whose logs have been synced, or never will be ([`Partition::has_sync_failed`]).
     pub(super) synced: BTreeSet<TopicIdPartition>,
+    /// Partitions that were below the local start of their leader.
+    pub(super) tier_starts: Vec<FoundStart>,
 }
+
+/// Where a partition goes on in this epoch of its leader; `None` if that is not after a segment in remote storage.
+pub(super) type FoundStart = (TopicIdPartition, LeaderEpoch, Result<Option<TierStart>, TierError>);
 
 impl ReplicaFetchers {
     /// A partition follows this leader from now on. Nothing changes if it already does, in the same epoch.
@@ -142,6 +148,10 @@ impl State {
 impl Inbox {
     fn put(&self, id: TopicIdPartition, change: Option<Following>) {
         self.change(|news| news.changes.insert(id, change));
+    }
+
+    pub(super) fn put_start(&self, found: FoundStart) {
+        self.change(|news| news.tier_starts.push(found));
     }
 
     fn change<T>(&self, change: impl FnOnce(&mut News) -> T) {

@@ -46,7 +46,7 @@ impl AutomaticTopicSettings {
 }
 
 /// Creates topics on behalf of clients.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct TopicCreation {
     controller: ControllerChannel,
     metadata: Arc<AppliedMetadata>,

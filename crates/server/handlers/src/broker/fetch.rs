@@ -10,6 +10,9 @@
 //! FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, OFFSET_OUT_OF_RANGE, TOPIC_AUTHORIZATION_FAILED, KAFKA_STORAGE_ERROR. An
 //! error, or news of a diverging epoch, answers at once. The decisions are `broker::fetch`'s and `fetch_sessions`'.
 //!
+//! Below the local start of a tiered partition (KIP-405), a replica gets OFFSET_MOVED_TO_TIERED_STORAGE. A consumer waits for the download,
+//! and at the end of its wait gets REPLICA_NOT_AVAILABLE if the list of remote segments cannot be read, or UNKNOWN_SERVER_ERROR if the store fails.
+//!
 //! Since v11 a follower answers consumers, up to the high watermark that it knows. With `replica.selector.class`, the leader sends
 //! a consumer to the follower in its rack, at once and without records.
 //!

@@ -4,19 +4,24 @@
 //! v10 (KIP-1075) timeout; v11 (KIP-1023) −6. Broker listeners. Needs DESCRIBE on the topic.
 //!
 //! Timestamps: −1 the end (by isolation), −2 the start, −3 the record with the largest timestamp, −4 the start on local disk, −5
-//! and −6 offsets of tiered storage, which is off. Nothing at or beyond the high watermark (read_committed: the last stable
+//! and −6 the last offset in remote storage and the one after it. Nothing at or beyond the high watermark (read_committed: the last stable
 //! offset) is returned. A partition listed twice is INVALID_REQUEST; a named timestamp that the version does not know is
 //! UNSUPPORTED_VERSION. Only the leader answers, except to debugging tools (replica
 //! −2).
+//!
+//! A search by time also looks in remote storage, for as long as the request or `remote.list.offsets.request.timeout.ms` allows: then
+//! REQUEST_TIMED_OUT.
 //!
 //! Other brokers, which need CLUSTER_ACTION for it, may also ask when records were written ([`record_times`]).
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use broker::fetch_sessions::TopicKey;
-use broker::partition::{Isolation, OffsetQuery, OffsetsRequest, Partition, ReadFrom};
+use broker::partition::{FoundOffset, Isolation, OffsetQuery, OffsetsRequest, Partition, ReadFrom};
+use broker::tiered_storage::TieredStorage;
 use broker::{Partitions, record_times};
 use net::{Answer, Request};
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest};
@@ -31,7 +36,12 @@ use crate::broker::common::errors;
 use crate::exchange::{self, Handled};
 
 /// Answers at once, unless a log has to be searched: that may wait for a disk, which is not this thread's to do.
-pub(crate) fn handle(partitions: &Partitions, authorizer: &Authorizer, request: &Request) -> Handled {
+pub(crate) fn handle(
+    partitions: &Partitions,
+    tier: Option<&Arc<TieredStorage>>,
+    authorizer: &Authorizer,
+    request: &Request,
+) -> Handled {
     let body: ListOffsetsRequest = exchange::decode(request)?;
     let version = request.header.api_version;
     let from = match body.replica_id {
@@ -79,9 +89,14 @@ pub(crate) fn handle(partitions: &Partitions, authorizer: &Authorizer, request: 
         return exchange::answer(&request.header, &call.response);
     }
     let (blocking, header) = (partitions.blocking(), request.header.clone());
+    let timeout = u64::try_from(body.timeout_ms).ok().filter(|ms| *ms > 0).map(Duration::from_millis);
+    let tier = tier.cloned();
     Ok(Answer::Later(Box::pin(async move {
-        let response = blocking.run(move || call.searched()).await;
-        exchange::respond(&header, &response, Vec::new()).unwrap_or_else(|error| {
+        let mut call = blocking.run(move || call.searched()).await;
+        if let Some(tier) = tier {
+            call.search_tier(&tier, timeout).await;
+        }
+        exchange::respond(&header, &call.response, Vec::new()).unwrap_or_else(|error| {
             tracing::error!(code = "program-error", %error, "a ListOffsets response could not be encoded");
             net::Response::default()
         })
@@ -136,11 +151,7 @@ impl Call {
         let response = &mut self.response.topics[topic].partitions[partition];
         match search.partition.find_offset(&search.request) {
             Ok(Some(found)) => {
-                response.timestamp = found.timestamp_ms;
-                response.offset = found.offset.0;
-                if let Some(epoch) = found.leader_epoch.filter(|_| self.version >= 4) {
-                    response.leader_epoch = epoch.0;
-                }
+                set(response, Some(found), self.version);
                 let times_ms = search.times_of.iter().map(|offset| search.partition.written_ms(*offset));
                 response.unknown_tagged_fields = record_times::answer(times_ms);
             }
@@ -149,13 +160,47 @@ impl Call {
         }
     }
 
-    /// The whole answer. May wait for a disk.
-    fn searched(mut self) -> ListOffsetsResponse {
-        for (place, search) in std::mem::take(&mut self.searches) {
-            self.answer(place, &search);
-        }
-        self.response
+    /// With the answers of the local logs. May wait for a disk.
+    fn searched(mut self) -> Self {
+        let searches = std::mem::take(&mut self.searches);
+        searches.iter().for_each(|(place, search)| self.answer(*place, search));
+        Self { searches, ..self }
     }
+
+    /// What remote storage has comes before what a local log has.
+    async fn search_tier(&mut self, tier: &TieredStorage, timeout: Option<Duration>) {
+        let of_tier = |((topic, index), search): &((usize, usize), Search)| {
+            let OffsetQuery::AtOrAfter(timestamp_ms) = search.request.query else { return None };
+            let offsets = search.partition.log().offsets();
+            let is_searched = self.response.topics[*topic].partitions[*index].error_code == 0;
+            let visible_end = search.partition.visible_end(search.request.isolation);
+            (is_searched && offsets.log_start < offsets.local_start)
+                .then(|| ((*topic, *index, visible_end), (search.partition.clone(), timestamp_ms)))
+        };
+        let (places, searches): (Vec<_>, Vec<_>) = self.searches.iter().filter_map(of_tier).unzip();
+        for ((topic, index, visible_end), found) in
+            places.into_iter().zip(tier.find_by_time(searches, timeout).await)
+        {
+            let response = &mut self.response.topics[topic].partitions[index];
+            match found {
+                Ok(None) => {}
+                Ok(Some(found)) => {
+                    set(response, Some(found).filter(|found| found.offset < visible_end), self.version)
+                }
+                Err(error) => {
+                    set(response, None, self.version);
+                    response.error_code = errors::tier_error(&error).code();
+                }
+            }
+        }
+    }
+}
+
+fn set(response: &mut ListOffsetsPartitionResponse, found: Option<FoundOffset>, version: i16) {
+    (response.timestamp, response.offset) =
+        found.map_or((-1, -1), |found| (found.timestamp_ms, found.offset.0));
+    response.leader_epoch =
+        found.and_then(|found| found.leader_epoch).filter(|_| version >= 4).map_or(-1, |epoch| epoch.0);
 }
 
 /// The `replica_id` of tools that read a log without being a consumer.

@@ -101,7 +101,7 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
             Handling::Pending(handled) => handled.await,
         },
         api::FETCH => fetch::handle(partitions, broker.fetch(), broker.client_quotas(), authorizer, request),
-        api::LIST_OFFSETS => list_offsets::handle(partitions, authorizer, request),
+        api::LIST_OFFSETS => list_offsets::handle(partitions, broker.tiered_storage(), authorizer, request),
         api::METADATA => {
             let (creation, lost) = (broker.topic_creation(), broker.replica_fetchers().lost_leaders());
             Box::pin(metadata::handle(metadata, creation, lost, authorizer, request)).await

@@ -9,6 +9,7 @@
 
 use broker::coordinators::groups::{GroupCoordinator, GroupWhyError};
 use broker::coordinators::transactions::{TransactionCoordinator, TransactionWhyError};
+use broker::partition::TierSummary;
 use broker::{LogWhy, NodeWhy, PartitionWhy, PartitionWhyError, Partitions};
 use controller_channel::ControllerChannel;
 use group_coordinator::classic::GroupWhy;
@@ -184,6 +185,9 @@ fn partition_report(why: &PartitionWhy) -> Report {
     if let Some(log) = &why.log {
         log_facts(log, &mut report);
     }
+    if let Some(tier) = &why.tier {
+        tier_facts(tier, &mut report);
+    }
     report.waits = why.waits.iter().map(Explanation::from).collect();
     report
 }
@@ -212,6 +216,9 @@ fn node(
 fn log_facts(log: &LogWhy, report: &mut Report) {
     let bytes = |bytes| i64::try_from(bytes).unwrap_or(i64::MAX);
     report.number("log start offset", log.log_start.0);
+    if let Some(local_start) = log.local_start {
+        report.number("local log start offset", local_start.0);
+    }
     report.number("last stable offset", log.last_stable.0);
     report.number("high watermark", log.high_watermark.0);
     report.number("log end offset", log.log_end.0);
@@ -230,6 +237,23 @@ fn log_facts(log: &LogWhy, report: &mut Report) {
     report.number("open transactions", count(log.open_transactions));
     report.number("waiting produce requests", count(log.waiting_produces));
     report.number("waiting fetch requests", count(log.waiting_fetches));
+}
+
+fn tier_facts(tier: &TierSummary, report: &mut Report) {
+    for (name, number) in [
+        ("remote segments", tier.stored.segments),
+        ("remote bytes", tier.stored.bytes),
+        ("segments to copy", tier.to_copy.segments),
+        ("bytes to copy", tier.to_copy.bytes),
+        ("remote segments to delete", tier.to_delete.segments),
+        ("remote write requests", tier.requests.writes),
+        ("remote read requests", tier.requests.reads),
+        ("uploaded bytes", tier.requests.uploaded_bytes),
+        ("downloaded bytes", tier.requests.downloaded_bytes),
+        ("monthly cost, in millionths", tier.monthly_cost),
+    ] {
+        report.number(name, i64::try_from(number).unwrap_or(i64::MAX));
+    }
 }
 
 fn count(number: usize) -> i64 {

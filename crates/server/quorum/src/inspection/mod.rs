@@ -56,6 +56,8 @@ pub struct Inspected<'a> {
     pub metadata_directory: &'a Path,
     /// The data directories with partitions.
     pub log_directories: &'a [PathBuf],
+    /// Whether the node has tiered storage, so that it can serve partitions with records there.
+    pub has_remote_storage: bool,
 }
 
 /// Reads the whole metadata log without changing it. Returns the damaged files that must be moved aside before it is
@@ -133,7 +135,7 @@ pub fn inspect(at: Inspected<'_>) -> Result<Repairs, MetadataRefusal> {
     }
     // Last: only whole metadata tells the topics' settings.
     let mut topics = BTreeSet::new();
-    for data_directory in at.log_directories {
+    for data_directory in at.log_directories.iter().filter(|_| !at.has_remote_storage) {
         let found = remote.in_directory(at.disk, data_directory, &known);
         topics.extend(found.map_err(|source| io((data_directory.clone(), source)))?);
     }

@@ -57,8 +57,8 @@ pub enum MetadataRefusal {
         /// The end of the log.
         end: Offset,
     },
-    /// Partitions in the data directories have old records in remote storage, which this version does not read.
-    #[error("{} has records in remote storage (remote.storage.enable=true), which Milena does not read", named(.0))]
+    /// Partitions in the data directories have old records in remote storage, which this node does not have.
+    #[error("{} has records in remote storage (remote.storage.enable=true), and this node has none (remote.log.storage.system.enable)", named(.0))]
     RemoteRecords(BTreeSet<String>),
     /// The files of formatting are damaged, and no node has used the directory since.
     #[error("{0}; no node has used this directory since it was formatted")]

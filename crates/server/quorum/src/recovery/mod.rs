@@ -139,11 +139,11 @@ impl Recovery {
             node_id: node.id,
             metadata_directory: &node.metadata_directory,
             log_directories: &log_directories,
+            // Records in remote storage are not missing.
+            has_remote_storage: true,
         });
         let refusal = match inspected {
             Err(MetadataRefusal::Io { path, source }) => return Err(RecoveryError::Io { path, source }),
-            // Nothing is missing.
-            Err(MetadataRefusal::RemoteRecords(_)) => None,
             other => other.err(),
         };
         let mut kept = Kept::load(&node)?;

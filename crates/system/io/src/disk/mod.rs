@@ -106,6 +106,25 @@ impl Disk {
         dispatch!(self, real::open(path, mode, is_volatile).map(DiskFile::Real), disk => disk.open(path, mode).map(DiskFile::Simulated))
     }
 
+    /// Creates a file without a name in a directory. It ends with its last handle, or with the process. If the file system cannot do
+    /// that, the file has a name with `suffix` for a moment.
+    ///
+    /// # Errors
+    /// As the file system reports them.
+    pub fn unnamed_file(&self, directory: &Path, suffix: &str) -> io::Result<DiskFile> {
+        if let Some(file) = dispatch!(self, real::unnamed(directory), _disk => None) {
+            return Ok(DiskFile::Real(file));
+        }
+        let mut number = 0_u32;
+        loop {
+            let path = directory.join(format!("unnamed-{number}{suffix}"));
+            match self.open(&path, OpenMode::CreateNew) {
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => number += 1,
+                file => return file.and_then(|file| self.remove_file(&path).map(|()| file)),
+            }
+        }
+    }
+
     /// Reads a whole file. Meant for small ones: checkpoints, properties, snapshots.
     ///
     /// # Errors

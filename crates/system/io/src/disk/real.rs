@@ -3,7 +3,7 @@
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, IoSlice};
 use std::os::fd::BorrowedFd;
-use std::os::unix::fs::{FileExt, MetadataExt};
+use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -40,8 +40,20 @@ pub(super) fn open(path: &Path, mode: OpenMode, is_volatile: bool) -> io::Result
         OpenMode::ReadWriteOrCreate => options.write(true).create(true).truncate(false),
         OpenMode::CreateNew => options.write(true).create_new(true),
     };
-    let file = OpenFile { file: options.open(path)?, uses_page_cache: AtomicBool::new(true), is_volatile };
-    Ok(RealFile { file: Arc::new(file) })
+    Ok(opened(options.open(path)?, is_volatile))
+}
+
+/// `None` if the system or the file system cannot do it, for whatever reason.
+pub(super) fn unnamed(directory: &Path) -> Option<RealFile> {
+    let flag = system::UNNAMED_FILE_FLAG?;
+    Some(opened(
+        OpenOptions::new().read(true).write(true).mode(0o600).custom_flags(flag).open(directory).ok()?,
+        true,
+    ))
+}
+
+fn opened(file: File, is_volatile: bool) -> RealFile {
+    RealFile { file: Arc::new(OpenFile { file, uses_page_cache: AtomicBool::new(true), is_volatile }) }
 }
 
 pub(super) fn read_directory(path: &Path) -> io::Result<Vec<DirectoryEntry>> {

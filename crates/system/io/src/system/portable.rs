@@ -19,6 +19,9 @@ use crate::disk::VolumeSpace;
 /// Files are read and written instead: the systems' calls for this have little in common.
 pub(crate) const SENDS_FILES: bool = false;
 
+/// A file needs a name at first.
+pub(crate) const UNNAMED_FILE_FLAG: Option<i32> = None;
+
 /// The directory with one entry for each open descriptor of this process.
 const DESCRIPTORS: &str = "/dev/fd";
 

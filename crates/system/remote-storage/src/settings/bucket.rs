@@ -1,107 +1,98 @@
-//! The settings of Aiven's `S3Storage`.
+//! The settings that the three clouds have in common.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use net::tls::TlsSettings;
 use security::java_options::{self, system_property};
 use web::client::{HttpAddress, ProxySettings};
 
-use super::{Credentials, Environment, PlugIn, SettingError};
+use super::{
+    AzureSettings, Credentials, Environment, GcsCredentials, GcsSettings, PlugIn, S3Settings, SettingError,
+};
 
-const BUCKET: &str = "storage.s3.bucket.name";
-const REGION: &str = "storage.s3.region";
-const ENDPOINT: &str = "storage.s3.endpoint.url";
-const CERTIFICATE_CHECK: &str = "storage.aws.certificate.check.enabled";
-
+const SOCKS_PROXY: &str = "storage.proxy.host";
 /// A part of 25 MiB needs 210 kB a second.
 const TIMEOUT_MS: u64 = 120_000;
 
 #[derive(Clone, Debug)]
 pub(crate) struct BucketSettings {
-    pub(crate) name: String,
-    pub(crate) region: String,
-    /// Keys follow its path after a slash.
-    pub(crate) address: HttpAddress,
-    pub(crate) credentials: Credentials,
-    pub(crate) storage_class: Option<String>,
-    /// Whether the store verifies a checksum of each write.
-    pub(crate) has_checksums: bool,
-    /// Of one request.
-    pub(crate) timeout: Duration,
+    pub(crate) cloud: Cloud,
     pub(crate) tls: TlsSettings,
     pub(crate) proxy: ProxySettings,
 }
 
+#[derive(Clone, Debug)]
+pub(crate) enum Cloud {
+    S3(S3Settings),
+    Gcs(GcsSettings),
+    Azure(AzureSettings),
+}
+
+/// Who issues the credentials.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Issuer {
+    Nobody,
+    /// A service of the machine, without TLS.
+    Local,
+    /// One that may need TLS.
+    Remote,
+}
+
 impl BucketSettings {
-    pub(super) fn read(plug_in: &PlugIn<'_>, environment: Environment<'_>) -> Result<Self, SettingError> {
-        let name = plug_in.required(BUCKET)?.to_owned();
-        let region = plug_in.get(REGION).map(str::to_owned).or_else(|| environment("AWS_REGION"));
-        let region = region.ok_or_else(|| plug_in.wrong(REGION, "neither it nor AWS_REGION is set"))?;
-        let storage_class = plug_in.get("storage.s3.storage.class").filter(|it| *it != "STANDARD");
-        for (key, text) in [
-            (BUCKET, name.as_str()),
-            (REGION, &region),
-            ("storage.s3.storage.class", storage_class.unwrap_or_default()),
-        ] {
-            if !text.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it))
-                || text.starts_with('.')
-            {
-                return Err(
-                    plug_in.wrong(key, "it may only have letters, digits, dots, hyphens and underscores")
-                );
-            }
+    pub(super) fn read(
+        cloud: Cloud,
+        plug_in: &PlugIn<'_>,
+        environment: Environment<'_>,
+    ) -> Result<Self, SettingError> {
+        if plug_in.get(SOCKS_PROXY).is_some() {
+            return Err(
+                plug_in.wrong(SOCKS_PROXY, "SOCKS is not supported: name a proxy for HTTP in https_proxy")
+            );
         }
-        if plug_in.flag(CERTIFICATE_CHECK)? == Some(false) {
-            return Err(plug_in.wrong(
-                CERTIFICATE_CHECK,
-                "certificates are always checked: name the authority of the store in SSL_CERT_FILE",
-            ));
-        }
-        // The requests are those that old servers understand, too.
-        plug_in.flag("storage.s3.legacy.md5.plugin.enabled")?;
-        let milliseconds = |key| plug_in.number(key, 1..=i64::MAX.cast_unsigned());
-        let timeouts = [
-            milliseconds("storage.s3.api.call.attempt.timeout")?,
-            milliseconds("storage.s3.api.call.timeout")?,
-        ];
-        Ok(Self {
-            address: address(plug_in, &name, &region)?,
-            credentials: Credentials::find(plug_in, environment)?,
-            storage_class: storage_class.map(str::to_owned),
-            has_checksums: plug_in.flag("storage.aws.checksum.check.enabled")?.unwrap_or(false),
-            timeout: Duration::from_millis(timeouts.into_iter().flatten().min().unwrap_or(TIMEOUT_MS)),
-            tls: tls(&environment(java_options::VARIABLE).unwrap_or_default())?,
-            proxy: ProxySettings::read(environment),
-            name,
-            region,
-        })
+        let tls = tls(&environment(java_options::VARIABLE).unwrap_or_default())?;
+        Ok(Self { cloud, tls, proxy: ProxySettings::read(environment) })
     }
 }
 
-/// As with the SDK for Java, the bucket is in the name of the host unless that cannot work.
-fn address(plug_in: &PlugIn<'_>, bucket: &str, region: &str) -> Result<HttpAddress, SettingError> {
-    let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
-    let endpoint =
-        plug_in.get(ENDPOINT).map_or_else(|| format!("https://s3.{region}.{domain}"), str::to_owned);
-    let mut address = HttpAddress::parse(&endpoint).map_err(|error| plug_in.wrong(ENDPOINT, error))?;
-    if address.path.contains('?') {
-        return Err(plug_in.wrong(ENDPOINT, "it may not have a query"));
+impl Cloud {
+    /// That of the bucket: keys follow its path after a slash.
+    pub(crate) fn address(&self) -> HttpAddress {
+        let (service, name) = match self {
+            Self::S3(s3) => return s3.address.clone(),
+            Self::Gcs(gcs) => (&gcs.service, &gcs.name),
+            Self::Azure(azure) => (&azure.service, &azure.container),
+        };
+        HttpAddress { path: format!("{}/{name}", service.path), ..service.clone() }
     }
-    address.path.truncate(address.path.trim_end_matches('/').len());
-    // A certificate for *.s3.example.com is not valid for a bucket with dots.
-    let fits_host = |it: char| {
-        it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-' || it == '.' && !address.has_tls
-    };
-    let is_in_path = plug_in.flag("storage.s3.path.style.access.enabled")? == Some(true)
-        || address.host.parse::<IpAddr>().is_ok()
-        || !bucket.chars().all(fits_host);
-    if is_in_path {
-        address.path = format!("{}/{bucket}", address.path);
-    } else {
-        address.host = format!("{bucket}.{}", address.host);
+
+    /// Of one request.
+    pub(crate) fn timeout(&self) -> Duration {
+        let set = if let Self::S3(s3) = self { s3.timeout_ms } else { None };
+        Duration::from_millis(set.unwrap_or(TIMEOUT_MS))
     }
-    Ok(address)
+
+    pub(crate) fn issuer(&self) -> Issuer {
+        match self {
+            Self::S3(s3) => match &s3.credentials {
+                Credentials::Keys { .. } => Issuer::Nobody,
+                Credentials::WebIdentity { .. } => Issuer::Remote,
+                Credentials::Pod { url, .. } if url.starts_with("https:") => Issuer::Remote,
+                _ => Issuer::Local,
+            },
+            Self::Gcs(GcsSettings { credentials: GcsCredentials::None, .. }) => Issuer::Nobody,
+            Self::Azure(azure) if azure.has_key() => Issuer::Nobody,
+            Self::Gcs(_) | Self::Azure(_) => Issuer::Remote,
+        }
+    }
+
+    /// Where the credentials come from, in words.
+    pub(crate) fn origin_of_credentials(&self) -> String {
+        match self {
+            Self::S3(s3) => s3.credentials.to_string(),
+            Self::Gcs(gcs) => gcs.credentials.to_string(),
+            Self::Azure(azure) => azure.origin.to_owned(),
+        }
+    }
 }
 
 /// The authorities of the operating system, or the trust store in Java's options.

@@ -1,7 +1,11 @@
 //! Which store a node has, by the settings of the plug-in that it names. No class is loaded: its name selects a format.
 
+mod azure;
 mod bucket;
 mod credentials;
+mod format;
+mod gcs;
+mod s3;
 #[cfg(test)]
 mod settings_test;
 
@@ -11,22 +15,29 @@ use std::fmt;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
-use config::Properties;
+use config::{AIVEN_PLUG_IN as AIVEN, LOCAL_TIERED_STORAGE as LOCAL, Properties};
+use web::client::HttpAddress;
 
-pub(crate) use self::bucket::BucketSettings;
+pub(crate) use self::azure::AzureSettings;
+pub(crate) use self::bucket::{BucketSettings, Cloud, Issuer};
 pub(crate) use self::credentials::Credentials;
+pub(crate) use self::format::{AivenFormat, CustomField, Format, KeyFiles};
+pub(crate) use self::gcs::{GcsCredentials, GcsSettings};
+pub(crate) use self::s3::S3Settings;
 use crate::Key;
 
 const MANAGER: &str = "remote.log.storage.manager.class.name";
-const AIVEN: &str = "io.aiven.kafka.tieredstorage.RemoteStorageManager";
-const LOCAL: &str = "org.apache.kafka.server.log.remote.storage.LocalTieredStorage";
 
 const BACKEND: &str = "storage.backend.class";
 const S3: &str = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage";
+const GCS: &str = "io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage";
+const AZURE: &str = "io.aiven.kafka.tieredstorage.storage.azure.AzureBlobStorage";
 const FILE_SYSTEM: &str = "io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage";
 
 /// Aiven's default.
 const PART_BYTES: u64 = 25 << 20;
+/// S3 and GCS take no smaller ones.
+const PART_BYTES_MIN: u64 = 5 << 20;
 /// Leaves room for the longest name of a topic and for ids.
 const PREFIX_BYTES_MAX: usize = 512;
 
@@ -37,11 +48,14 @@ pub(crate) type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
 #[derive(Clone, Debug)]
 pub struct StoreSettings {
     pub(crate) place: Place,
+    pub(crate) format: Format,
     /// `key.prefix`: the beginning of every key. It may end within a part.
     pub prefix: String,
     /// The size of the parts of an upload.
     pub part_bytes: u64,
-    /// The keys for the store that were written, but are not among those of its kind.
+    /// `upload.rate.limit.bytes.per.second`.
+    pub upload_rate: Option<u64>,
+    /// The keys of the plug-in that were written, but have no effect.
     pub unknown: Vec<String>,
 }
 
@@ -73,32 +87,48 @@ impl StoreSettings {
     /// # Errors
     /// The first setting that is missing, wrong or not supported.
     pub fn read(properties: &Properties, environment: Environment<'_>) -> Result<Self, SettingError> {
-        let prefix =
-            properties.get("remote.log.storage.manager.impl.prefix").map_or("rsm.config.", str::trim);
-        let of_plug_in = PlugIn { properties, prefix, asked: RefCell::default() };
+        let of_plug_in = PlugIn { properties, prefix: properties.store_prefix(), asked: RefCell::default() };
         match properties.get(MANAGER).map(str::trim) {
             Some(AIVEN) => Self::of_aiven(&of_plug_in, environment),
             Some(LOCAL) => {
                 let place = Place::Directory(Path::new(of_plug_in.required("dir")?).to_owned());
                 let prefix = "kafka-tiered-storage/".to_owned();
-                Ok(Self { place, prefix, part_bytes: PART_BYTES, unknown: Vec::new() })
+                let (format, unknown) = (Format::Files, of_plug_in.never_asked());
+                Ok(Self { place, format, prefix, part_bytes: PART_BYTES, upload_rate: None, unknown })
             }
             _ => Err(SettingError::new(MANAGER, format!("it has to be {AIVEN} or {LOCAL}"))),
         }
     }
 
     fn of_aiven(plug_in: &PlugIn<'_>, environment: Environment<'_>) -> Result<Self, SettingError> {
+        let bucket = |cloud, part_key, part_bytes_min| {
+            let place = Place::Bucket(Box::new(BucketSettings::read(cloud, plug_in, environment)?));
+            Ok::<_, SettingError>((place, plug_in.number(part_key, part_bytes_min..=(2 << 30) - 1)?))
+        };
         let (place, part_bytes) = match plug_in.required(BACKEND)? {
-            S3 => (
-                Place::Bucket(Box::new(BucketSettings::read(plug_in, environment)?)),
-                plug_in.number("storage.s3.multipart.upload.part.size", 5 << 20..=(2 << 30) - 1)?,
-            ),
+            S3 => {
+                let cloud = Cloud::S3(S3Settings::read(plug_in, environment)?);
+                bucket(cloud, "storage.s3.multipart.upload.part.size", PART_BYTES_MIN)?
+            }
+            GCS => {
+                let cloud = Cloud::Gcs(GcsSettings::read(plug_in, environment)?);
+                let (place, bytes) = bucket(cloud, "storage.gcs.resumable.upload.chunk.size", 256 << 10)?;
+                (place, bytes.map(|bytes| bytes.max(PART_BYTES_MIN)))
+            }
+            AZURE => {
+                let cloud = Cloud::Azure(AzureSettings::read(plug_in, environment)?);
+                bucket(cloud, "storage.azure.upload.block.size", 100 << 10)?
+            }
             FILE_SYSTEM => {
                 // No key is written twice.
                 plug_in.flag("storage.overwrite.enabled")?;
                 (Place::Directory(plug_in.required("storage.root")?.into()), None)
             }
-            _ => return Err(plug_in.wrong(BACKEND, format!("only {S3} and {FILE_SYSTEM} are supported"))),
+            _ => {
+                return Err(
+                    plug_in.wrong(BACKEND, format!("it has to be {S3}, {GCS}, {AZURE} or {FILE_SYSTEM}"))
+                );
+            }
         };
         let prefix = plug_in.get("key.prefix").unwrap_or_default().to_owned();
         if prefix.len() > PREFIX_BYTES_MAX || Key::new(format!("{prefix}topic")).is_none() {
@@ -111,7 +141,9 @@ impl StoreSettings {
             place,
             prefix,
             part_bytes: part_bytes.unwrap_or(PART_BYTES),
-            unknown: plug_in.never_asked("storage."),
+            format: Format::Aiven(AivenFormat::read(plug_in)?),
+            upload_rate: plug_in.number("upload.rate.limit.bytes.per.second", 1..=u64::MAX)?,
+            unknown: plug_in.never_asked(),
         })
     }
 
@@ -119,15 +151,25 @@ impl StoreSettings {
     pub fn address(&self) -> String {
         match &self.place {
             Place::Directory(root) => root.display().to_string(),
-            Place::Bucket(bucket) => bucket.address.to_string(),
+            Place::Bucket(bucket) => bucket.cloud.address().to_string(),
         }
+    }
+
+    /// Whether it is reached over a network.
+    pub fn is_bucket(&self) -> bool {
+        !matches!(self.place, Place::Directory(_))
+    }
+
+    /// Whether it is a bucket of S3.
+    pub fn is_s3(&self) -> bool {
+        matches!(&self.place, Place::Bucket(bucket) if matches!(bucket.cloud, Cloud::S3(_)))
     }
 
     /// Where the credentials come from, in words; `None` for a directory.
     pub fn origin_of_credentials(&self) -> Option<String> {
         match &self.place {
             Place::Directory(_) => None,
-            Place::Bucket(bucket) => Some(bucket.credentials.to_string()),
+            Place::Bucket(bucket) => Some(bucket.cloud.origin_of_credentials()),
         }
     }
 }
@@ -167,13 +209,32 @@ impl<'a> PlugIn<'a> {
             .transpose()
     }
 
+    /// Checks a value that becomes a part of an address or of a header.
+    fn check_name(&self, key: &str, text: &str) -> Result<(), SettingError> {
+        let is_plain =
+            text.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it)) && !text.starts_with('.');
+        is_plain
+            .then_some(())
+            .ok_or_else(|| self.wrong(key, "it may only have letters, digits, dots, hyphens and underscores"))
+    }
+
+    /// The address of a service, without a slash at its end.
+    fn endpoint(&self, key: &str, text: &str) -> Result<HttpAddress, SettingError> {
+        if text.contains('?') {
+            return Err(self.wrong(key, "it may not have a query"));
+        }
+        let mut address = HttpAddress::parse(text).map_err(|error| self.wrong(key, error))?;
+        address.path.truncate(address.path.trim_end_matches('/').len());
+        Ok(address)
+    }
+
     fn wrong(&self, key: &str, reason: impl fmt::Display) -> SettingError {
         SettingError::new(format!("{}{key}", self.prefix), reason)
     }
 
-    fn never_asked(&self, beginning: &str) -> Vec<String> {
-        let (beginning, asked) = (format!("{}{beginning}", self.prefix), self.asked.borrow());
+    fn never_asked(&self) -> Vec<String> {
+        let asked = self.asked.borrow();
         let keys = self.properties.iter().map(|(key, _)| key);
-        keys.filter(|key| key.starts_with(&beginning) && !asked.contains(*key)).map(str::to_owned).collect()
+        keys.filter(|key| key.starts_with(self.prefix) && !asked.contains(*key)).map(str::to_owned).collect()
     }
 }

@@ -39,7 +39,7 @@ fn the_bucket_is_in_the_host_unless_that_cannot_work() {
 #[test]
 fn what_is_wrong_is_named_by_its_whole_key() {
     for line in [
-        "backend.class=io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage",
+        "backend.class=com.example.Storage",
         "s3.bucket.name=",
         "s3.bucket.name=logs/kafka",
         "s3.region=evil.example/",

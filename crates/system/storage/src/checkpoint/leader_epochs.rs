@@ -34,11 +34,17 @@ impl LeaderEpochCheckpoint {
     /// # Errors
     /// When the file cannot be read or is malformed.
     pub fn read(&self) -> Result<Vec<EpochEntry>, CheckpointError> {
-        text::read(&self.disk, &self.path, |line| {
-            let (epoch, start_offset) = line.split_once(' ')?;
-            let epoch = LeaderEpoch(epoch.parse().ok()?);
-            Some(EpochEntry { epoch, start_offset: Offset(start_offset.trim().parse().ok()?) })
-        })
+        text::read(&self.disk, &self.path, entry)
+    }
+
+    /// The content of a file with these entries.
+    pub(crate) fn encode(entries: &[EpochEntry]) -> String {
+        text::lines(lines(entries))
+    }
+
+    /// The entries in the content of a file; `None` if it is malformed.
+    pub(crate) fn decode(content: &[u8]) -> Option<Vec<EpochEntry>> {
+        text::entries_of(content, Path::new(""), entry).ok()
     }
 
     /// Replaces the file.
@@ -56,6 +62,12 @@ impl LeaderEpochCheckpoint {
     pub fn replace(&self, entries: &[EpochEntry]) -> Result<(), CheckpointError> {
         text::replace(&self.disk, &self.path, lines(entries))
     }
+}
+
+fn entry(line: &str) -> Option<EpochEntry> {
+    let (epoch, start_offset) = line.split_once(' ')?;
+    let epoch = LeaderEpoch(epoch.parse().ok()?);
+    Some(EpochEntry { epoch, start_offset: Offset(start_offset.trim().parse().ok()?) })
 }
 
 fn lines(entries: &[EpochEntry]) -> impl ExactSizeIterator<Item = String> {

@@ -62,7 +62,7 @@ pub(super) fn replace(
     disk.replace(path, lines(entries).as_bytes()).map_err(|error| CheckpointError::io(path, error))
 }
 
-fn lines(entries: impl ExactSizeIterator<Item = String>) -> String {
+pub(super) fn lines(entries: impl ExactSizeIterator<Item = String>) -> String {
     let mut text = format!("0\n{}\n", entries.len());
     for entry in entries {
         text.push_str(&entry);
@@ -82,11 +82,20 @@ pub(super) fn read<T>(
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         Err(error) => return Err(CheckpointError::io(path, error)),
     };
+    entries_of(&content, path, parse)
+}
+
+/// The entries in the content of the checkpoint at `path`.
+pub(super) fn entries_of<T>(
+    content: &[u8],
+    path: &Path,
+    parse: impl Fn(&str) -> Option<T>,
+) -> Result<Vec<T>, CheckpointError> {
     // Kafka creates an empty file before it writes the first checkpoint.
     if content.is_empty() {
         return Ok(Vec::new());
     }
-    let text = String::from_utf8_lossy(&content);
+    let text = String::from_utf8_lossy(content);
     let mut lines = text.lines();
     let version = lines.next().unwrap_or_default();
     if version.trim() != "0" {

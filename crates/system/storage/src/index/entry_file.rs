@@ -67,6 +67,12 @@ impl<const N: usize> EntryFile<N> {
         self.file.path()
     }
 
+    /// All entries, as they are in the file.
+    pub(super) fn content(&self) -> Result<Vec<u8>, LogError> {
+        self.write_out()?;
+        self.file.beginning(self.len()? * N)
+    }
+
     pub(super) fn len(&self) -> Result<usize, LogError> {
         Ok(self.read(Patience::Waits)?.len())
     }

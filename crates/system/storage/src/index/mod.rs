@@ -12,7 +12,8 @@ mod sorted_index;
 mod time_index;
 mod transaction_index;
 
-pub(crate) use offset_index::OffsetIndex;
+pub(crate) use offset_index::{OffsetIndex, OffsetPosition};
+pub(crate) use sorted_index::SortedEntry;
 pub(crate) use time_index::{TimeIndex, TimestampOffset};
 pub use transaction_index::AbortedTransaction;
 pub(crate) use transaction_index::TransactionIndex;

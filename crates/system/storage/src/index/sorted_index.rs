@@ -44,6 +44,11 @@ impl<E: SortedEntry<N>, const N: usize> SortedIndex<E, N> {
         Ok(self.entries.len()? * N)
     }
 
+    /// All entries, as they are in the file.
+    pub(crate) fn content(&self) -> Result<Vec<u8>, LogError> {
+        self.entries.content()
+    }
+
     /// The last entry; the initial value if there is none.
     pub(crate) fn last(&self) -> Result<E, LogError> {
         Ok(self.entries.last()?.map_or(E::before_all(self.base_offset), |bytes| self.decode(&bytes)))

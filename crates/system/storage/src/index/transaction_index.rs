@@ -115,6 +115,18 @@ impl TransactionIndex {
         Ok(AbortedTransactions { found, is_complete: false })
     }
 
+    /// All entries, as they are in the file; `None` if there are none.
+    pub(crate) fn content(&self) -> Result<Option<Vec<u8>>, LogError> {
+        let entries = self.known_entries(&mut self.lock())?;
+        (entries > 0).then(|| self.file.beginning(entries * ENTRY)).transpose()
+    }
+
+    /// The entries of a whole file; `None` if it has other bytes.
+    pub(crate) fn decode_all(content: &[u8]) -> Option<Vec<AbortedTransaction>> {
+        let (entries, []) = content.as_chunks::<ENTRY>() else { return None };
+        entries.iter().map(decode).collect()
+    }
+
     /// Fails if a transaction ends before the segment begins.
     pub(crate) fn check(&self) -> Result<(), LogError> {
         let entries = self.known_entries(&mut self.lock())?;

@@ -7,7 +7,6 @@ use ::io::disk::Replacement;
 use config::TopicConfig;
 use types::{TopicPartition, Uuid};
 
-use super::open::check_local;
 use super::{DirectoryName, FoundLog, LogDirs, OpenLogError};
 use crate::checkpoint::{CheckpointError, PartitionMetadataFile};
 use crate::{Log, OpenOptions};
@@ -88,7 +87,9 @@ impl LogDirs {
     }
 
     fn write_topic_id(&self, new: &NewLog) -> Result<HalfMade<Replacement>, OpenLogError> {
-        check_local(&new.config)?;
+        if self.lacks_remote_storage(&new.config) {
+            return Err(OpenLogError::RemoteRecords);
+        }
         let partition = &new.partition;
         self.mark_again(|unmarked| unmarked == partition)?;
         self.clear_checkpoints_of(partition)?;

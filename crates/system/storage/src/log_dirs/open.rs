@@ -36,10 +36,9 @@ pub enum OpenLogError {
     /// A file, or a symbolic link that leads nowhere, has the name of the partition's directory.
     #[error("{0} is not a directory; if it is a symbolic link, is its disk not mounted?")]
     NameTaken(PathBuf),
-    /// A topic from Kafka has its old records in remote storage, where this version cannot read them: who serves the log forgets where they
-    /// are.
+    /// A topic has its old records in remote storage, and this node has none: if it served the log, it would forget where they are.
     #[error(
-        "its topic has records in remote storage (remote.storage.enable=true), which Milena does not read: nothing in it is changed"
+        "its topic has records in remote storage (remote.storage.enable=true), and this node has none (remote.log.storage.system.enable): nothing in it is changed"
     )]
     RemoteRecords,
     /// The partition's directory cannot be created.
@@ -84,7 +83,7 @@ impl LogDirs {
         let checkpointed = |kind| self.lock().unopened[found.directory].of(kind).get(partition).copied();
         let log_start = checkpointed(OffsetCheckpointKind::LogStart);
         // A directory that cannot be read is reported below.
-        if config.remote_storage_enable
+        if self.lacks_remote_storage(&config)
             && has_remote_start(&self.disk, &found.path, log_start).unwrap_or(false)
         {
             return Err(OpenLogError::RemoteRecords);
@@ -92,7 +91,7 @@ impl LogDirs {
         let options = OpenOptions {
             settings: self.settings.clone(),
             recovery_point: checkpointed(OffsetCheckpointKind::RecoveryPoint).unwrap_or_default(),
-            log_start: log_start.unwrap_or_default(),
+            log_start,
             first_dirty: checkpointed(OffsetCheckpointKind::Cleaner),
             had_clean_shutdown: self.was_clean(found.directory),
             ..OpenOptions::new(config, self.entropy.clone(), now_ms)
@@ -105,6 +104,11 @@ impl LogDirs {
             log.update_high_watermark(high_watermark);
         }
         self.add(partition, found.directory, log)
+    }
+
+    /// Whether a topic with these settings needs remote storage that this node does not have.
+    pub(super) fn lacks_remote_storage(&self, config: &TopicConfig) -> bool {
+        config.remote_storage_enable && !self.settings.has_remote_storage
     }
 
     pub(super) fn add(
@@ -127,9 +131,4 @@ impl LogDirs {
         open.unopened[directory].remove(partition);
         Ok(log)
     }
-}
-
-/// Checks that all records of a topic with these settings are on local disks.
-pub(super) fn check_local(config: &TopicConfig) -> Result<(), OpenLogError> {
-    if config.remote_storage_enable { Err(OpenLogError::RemoteRecords) } else { Ok(()) }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use types::{Offset, TopicPartition};
 
 use super::{LogDirs, OpenLog};
-use crate::{Log, LogError};
+use crate::{Log, LogError, TierStart};
 
 impl LogDirs {
     /// Truncates a log like [`Log::truncate_to`], and updates the checkpoints. Otherwise, after a crash, records
@@ -35,6 +35,21 @@ impl LogDirs {
     ) -> Result<(), LogError> {
         self.change_end(partition, |log| log.truncate_fully_and_start_at(offset, now_ms).map(|()| true))?;
         Ok(())
+    }
+
+    /// Empties a log, lets it go on where remote storage ends, and updates the checkpoints. After a crash, it is empty at its log start,
+    /// or has all that `start` says.
+    ///
+    /// # Errors
+    /// As [`LogDirs::truncate_to`].
+    pub fn start_after_tier(
+        &self,
+        partition: &TopicPartition,
+        start: &TierStart,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
+        self.start_over_at(partition, start.log_start, now_ms)?;
+        self.change_end(partition, |log| log.skip_tier(start, now_ms).map(|()| true)).map(drop)
     }
 
     /// Writes what a truncation could not write because the disk was full. Removes nothing.

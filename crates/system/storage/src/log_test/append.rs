@@ -95,7 +95,7 @@ fn a_follower_keeps_offsets_and_epochs() {
     }
     let copied = read_from(&leader, 0).expect("in range").region.expect("bytes").read().expect("read");
     let mut other = simulated();
-    other.options.log_start = Offset(0);
+    other.options.log_start = Some(Offset(0));
     let follower = other.open();
     // The fetch truncated the last batch.
     let info = follower.append_as_follower(copied.slice(..copied.len() - 1), LeaderEpoch(0), NOW_MS);

@@ -222,20 +222,20 @@ fn live(disk: &SimulatedDisk, steps: &[Step]) {
             Step::Close if is_full => {}
             Step::Close => {
                 log.close().expect("closed");
-                place.options.log_start = Offset(model.start);
+                place.options.log_start = Some(Offset(model.start));
                 log = place.open();
                 model.recovery_point = model.end;
                 log.maybe_increment_high_watermark(Offset(model.end));
             }
             Step::KillProcess => {
-                place.options.log_start = Offset(model.start);
+                place.options.log_start = Some(Offset(model.start));
                 log = place.recover(Offset(model.recovery_point));
                 assert_eq!(sequences_of(&log), model.sequences, "producers survive the death of the process");
                 log.maybe_increment_high_watermark(Offset(model.end));
             }
             Step::CutPower { seed } => {
                 disk.crash(&Entropy::from_seed(*seed));
-                place.options.log_start = Offset(model.start);
+                place.options.log_start = Some(Offset(model.start));
                 log = place.recover(Offset(model.recovery_point));
                 let end = log.log_end_offset().0;
                 assert!(

@@ -14,6 +14,7 @@ mod patience;
 mod readers;
 mod recovery;
 mod retention;
+mod tier;
 mod timestamps;
 mod transactions;
 mod truncation;

@@ -141,7 +141,7 @@ fn a_log_that_ends_before_its_start_begins_anew() {
     let log = place.open();
     append(&log, 5);
     log.close().expect("closed");
-    place.options.log_start = Offset(70);
+    place.options.log_start = Some(Offset(70));
     for had_clean_shutdown in [true, false] {
         place.options.had_clean_shutdown = had_clean_shutdown;
         let log = place.open();

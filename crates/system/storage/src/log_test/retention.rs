@@ -139,7 +139,7 @@ fn a_retry_after_delete_records_is_still_recognised() {
         log.maybe_increment_log_start(Offset(3)).expect("in range");
         assert!(log.append_as_leader(batch.clone(), context).expect("known").is_duplicate);
         drop(log);
-        place.options.log_start = Offset(3);
+        place.options.log_start = Some(Offset(3));
         let log = place.recover(Offset(0));
         assert!(log.append_as_leader(batch, context).expect("known").is_duplicate, "after a crash too");
     });

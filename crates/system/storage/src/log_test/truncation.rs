@@ -36,7 +36,7 @@ fn truncation_cuts_whole_batches_and_forgets_what_began_after() {
 #[test]
 fn truncating_below_the_first_segment_starts_over() {
     let mut place = simulated();
-    place.options.log_start = Offset(50);
+    place.options.log_start = Some(Offset(50));
     let log = place.open();
     append(&log, 5);
     assert!(log.truncate_to(Offset(20), NOW_MS).expect("cut"));

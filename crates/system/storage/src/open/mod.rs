@@ -31,7 +31,7 @@ use crate::segment::Segment;
 use crate::view::{LogEnd, View};
 use crate::{Log, LogError};
 
-pub(crate) use producers::load_producers;
+pub(crate) use producers::{load_producers, replay_segment};
 use segments::Files;
 
 /// The options of opening a log.
@@ -43,8 +43,8 @@ pub struct OpenOptions {
     pub settings: LogSettings,
     /// From `recovery-point-offset-checkpoint`; everything below was durable. 0 if unknown.
     pub recovery_point: Offset,
-    /// From `log-start-offset-checkpoint`. 0 if unknown.
-    pub log_start: Offset,
+    /// From `log-start-offset-checkpoint`; `None` if it has no entry.
+    pub log_start: Option<Offset>,
     /// From `cleaner-offset-checkpoint`; `None` if no cleaning is known.
     pub first_dirty: Option<Offset>,
     /// Whether the data directory was closed cleanly.
@@ -62,7 +62,7 @@ impl OpenOptions {
             config,
             settings: LogSettings::default(),
             recovery_point: Offset(0),
-            log_start: Offset(0),
+            log_start: None,
             first_dirty: None,
             had_clean_shutdown: true,
             now_ms,
@@ -146,23 +146,24 @@ impl Log {
                 })?;
             unflushed_bytes = checked.bytes_checked;
         }
+        let checkpointed_start = options.log_start.unwrap_or_default();
         let mut end = match (is_recovered, segments.last()) {
             (Some(end), _) => end,
             (None, Some(last)) => last.read_next_offset()?,
-            (None, None) => options.log_start,
+            (None, None) => checkpointed_start,
         };
-        if end < options.log_start {
-            tracing::warn!(path = %directory.path().display(), log_end = %end, log_start = %options.log_start,
+        if end < checkpointed_start {
+            tracing::warn!(path = %directory.path().display(), log_end = %end, log_start = %checkpointed_start,
                 "the log ends before it starts; its segments are missing or were replaced");
             recovery::remove_all(&mut segments, &mut state, options.now_ms)?;
             epochs.clear();
-            end = options.log_start;
+            end = checkpointed_start;
         }
         if segments.is_empty() {
             let jitter_ms = roll_jitter_ms(&options.config, &options.entropy);
             segments.push(Arc::new(Segment::create(
                 &directory,
-                options.log_start,
+                checkpointed_start,
                 options.now_ms,
                 jitter_ms,
             )?));
@@ -172,7 +173,14 @@ impl Log {
         // An offset above the end refers to lost records: later records at these offsets were not cleaned.
         state.first_dirty = state.first_dirty.filter(|first_dirty| *first_dirty <= end);
         let recovery_point = if options.had_clean_shutdown { end } else { options.recovery_point.min(end) };
-        let log_start = options.log_start.max(segments[0].base_offset);
+        let local_start = checkpointed_start.max(segments[0].base_offset);
+        let log_start = match options.settings.is_tiered(&options.config) {
+            // A checkpoint from before the topic was tiered has no entry.
+            true => options.log_start.unwrap_or_else(|| {
+                written_epochs.first_entry().map_or(Offset(0), |(_, start)| start.min(local_start))
+            }),
+            false => local_start,
+        };
         epochs.truncate_from_end(end);
         epochs.truncate_from_start(log_start);
         if epochs.latest() < written_epochs.latest() {
@@ -217,7 +225,8 @@ impl Log {
             segments: segments.into(),
             log_start,
             end,
-            high_watermark: log_start,
+            tiered_end: None,
+            high_watermark: local_start,
             first_unstable,
             recovery_point,
         };

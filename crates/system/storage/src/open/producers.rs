@@ -130,7 +130,7 @@ pub(super) fn replay_segments(
     Ok(())
 }
 
-fn replay_segment(
+pub(crate) fn replay_segment(
     producers: &mut ProducerState,
     segment: &Segment,
     from: Offset,

@@ -128,6 +128,10 @@ impl BatchHeader {
         self.producer_id >= 0
     }
 
+    pub(crate) fn is_compressed(&self) -> bool {
+        self.attributes & 0x07 != 0
+    }
+
     pub(crate) fn is_transactional(&self) -> bool {
         self.magic >= 2 && self.attributes & 0x10 != 0
     }

@@ -1,6 +1,7 @@
 //! One file of batches with its indexes.
 
 mod append;
+mod checksum;
 pub(crate) mod header;
 mod read;
 mod recover;

@@ -1,7 +1,6 @@
 //! Checks a segment after an unclean stop: every batch's checksum, and new indexes.
 
 use bytes::Bytes;
-use record::checksum::Checksum;
 use replication::producer_state::EndTransactionMarker;
 use types::Offset;
 
@@ -96,7 +95,7 @@ impl Segment {
                 Err(error) => return Err(error),
             };
             let header = located.header;
-            if !self.follows(&header, last_offset) || !self.is_intact(&mut scan, &located)? {
+            if !self.follows(&header, last_offset) || !scan.is_intact(&located)? {
                 break;
             }
             self.index_recovered(&mut reached, &located, first_position, index_interval_bytes)?;
@@ -224,45 +223,6 @@ impl Segment {
         }
         self.set_size(size);
         Ok(surplus)
-    }
-}
-
-/// The start of the bytes that a checksum covers, and the position of the checksum.
-const V2_COVERED: usize = 21;
-const V2_CHECKSUM: usize = 17;
-const LEGACY_COVERED: usize = 16;
-const LEGACY_CHECKSUM: usize = 12;
-
-impl Segment {
-    /// Whether the checksum of a batch is correct. A batch that is larger than one read is processed in parts.
-    fn is_intact(&self, scan: &mut HeaderScan<'_>, located: &Located) -> Result<bool, LogError> {
-        let (checksum_at, covered_at) = match located.header.magic {
-            2.. => (V2_CHECKSUM, V2_COVERED),
-            _ => (LEGACY_CHECKSUM, LEGACY_COVERED),
-        };
-        let mut computed = Checksum::of_magic(located.header.magic);
-        if let Some(bytes) = scan.bytes(located)? {
-            computed.update(&bytes[covered_at..]);
-            return Ok(bytes[checksum_at..checksum_at + 4] == computed.get().to_be_bytes());
-        }
-        let file = self.file(Patience::Waits)?;
-        let read =
-            |buffer: &mut [u8], position| file.read_at(buffer, position).map_err(LogError::io(self.path()));
-        let mut checksum = [0; 4];
-        read(&mut checksum, located.position + checksum_at as u64)?;
-        let mut position = located.position + covered_at as u64;
-        let end = located.position + located.header.size;
-        let mut piece = vec![0; CHECK_BYTES];
-        while position < end {
-            let wanted = piece.len().min((end - position) as usize);
-            let length = read(&mut piece[..wanted], position)?;
-            if length == 0 {
-                return Ok(false);
-            }
-            computed.update(&piece[..length]);
-            position += length as u64;
-        }
-        Ok(checksum == computed.get().to_be_bytes())
     }
 }
 

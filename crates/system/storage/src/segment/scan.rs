@@ -31,14 +31,14 @@ pub(crate) enum ScannedFile<'a> {
 }
 
 impl ScannedFile<'_> {
-    fn path(self) -> PathBuf {
+    pub(crate) fn path(self) -> PathBuf {
         match self {
             Self::Segment(segment) => segment.path(),
             Self::Other(_, path) => path.to_owned(),
         }
     }
 
-    fn open(self, patience: Patience) -> Result<DiskFile, LogError> {
+    pub(crate) fn open(self, patience: Patience) -> Result<DiskFile, LogError> {
         match self {
             Self::Segment(segment) => segment.file(patience),
             Self::Other(file, _) => Ok(file.clone()),
@@ -69,6 +69,10 @@ impl<'a> HeaderScan<'a> {
     /// The same, with a choice of whether to wait for the disk.
     pub(crate) fn with(self, patience: Patience) -> Self {
         Self { patience, ..self }
+    }
+
+    pub(crate) fn scanned(&self) -> ScannedFile<'a> {
+        self.scanned
     }
 
     /// The next header; `None` at the end.

@@ -17,7 +17,7 @@ use super::client::Client;
 use super::machine::{End, fall_and_rise};
 use super::network::{CLIENTS, Place};
 use super::plan::{DIRECTORIES, Fault, PlannedFault};
-use super::{Cluster, voters, whole};
+use super::{Cluster, tier, voters, whole};
 
 /// Executes all planned faults; when this returns, all of them are over.
 pub(super) async fn happen(cluster: &Rc<Cluster>) {
@@ -55,6 +55,7 @@ pub(super) async fn befall(cluster: Rc<Cluster>, trouble: PlannedFault) {
             sleep(Duration::from_millis(cluster.entropy.below(150))).await;
             return fall_and_rise(&cluster, id, end, lasts).await;
         }
+        Fault::Store(operation, fault) => return tier::fail(&cluster, operation, fault, lasts).await,
         Fault::Voter(id) => return voters::leave_and_return(&cluster, id, lasts).await,
         Fault::Lossy(one, other) => {
             cluster.trace.line("network", &format!("{what:?} for {lasts:?}"));

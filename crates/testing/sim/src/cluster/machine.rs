@@ -227,6 +227,7 @@ async fn serve(
         blocking: Blocking::Inline,
         descriptors: Descriptors::UNLIMITED,
         connector: cluster.network.connector(id, is_over),
+        remote_store: Some(Arc::new(cluster.store().clone())),
     };
     let servers = [(); 2]
         .map(|()| Server::new(ServerSettings { blocking: Blocking::Inline, ..ServerSettings::default() }));

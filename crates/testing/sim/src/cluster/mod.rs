@@ -15,8 +15,9 @@
 //! | `faults` | executes the planned faults |
 //! | `scenarios` | known failures of other clusters, by name |
 //! | `growth` | brokers that join, get their share, and are drained |
+//! | `tier` | the object store, its faults, and what must hold for it |
 //! | `client` | the common part of all clients |
-//! | `producer`, `reader`, `committer`, `transactor`, `administrator` | the clients |
+//! | `producer`, `reader`, `committer`, `transactor`, `administrator`, `shedder` | the clients |
 //! | `voters` | the voters of several controllers, how they change, and what must hold for them |
 //! | `metadata` | what must hold for the metadata |
 //! | `ledger` | the promises that they received, and what they read |
@@ -31,7 +32,9 @@
 //!
 //! With several controllers also `an_epoch_has_one_leader`, `committed_metadata_stays`, `controllers_agree`,
 //! `voters_can_be_changed`, `acknowledged_topics_stay` and `deleted_topics_stay_away`. In a cluster that grows and
-//! shrinks also `new_brokers_get_their_share`, `drains_end` and `moves_keep_the_minimum_in_sync`.
+//! shrinks also `new_brokers_get_their_share`, `drains_end` and `moves_keep_the_minimum_in_sync`. With tiered storage also
+//! `local_starts_are_in_order`, `log_starts_never_fall`, `deleted_records_stay_away`, `closed_segments_are_copied` and
+//! `the_store_equals_its_ledger`.
 
 mod administrator;
 mod client;
@@ -46,8 +49,10 @@ mod plan;
 mod producer;
 mod reader;
 mod scenarios;
+mod shedder;
 mod story;
 mod stream;
+mod tier;
 mod transactor;
 mod voters;
 mod whole;
@@ -57,6 +62,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use io::{Clock, Entropy};
+use remote_storage::SimulatedStore;
 use tokio::runtime::Builder;
 use tokio::sync::Notify;
 use tokio::task::LocalSet;
@@ -78,6 +84,7 @@ struct Cluster {
     network: Network,
     machines: Vec<Machine>,
     clock: OnceCell<Clock>,
+    store: OnceCell<SimulatedStore>,
     began_at: OnceCell<Instant>,
     entropy: Entropy,
     trace: Trace,
@@ -101,6 +108,7 @@ impl Cluster {
                 .map(|id| Machine::new(id, plan.config(id), plan.is_founder(id)))
                 .collect(),
             clock: OnceCell::new(),
+            store: OnceCell::new(),
             began_at: OnceCell::new(),
             entropy: fork(),
             trace: Trace::new(),
@@ -120,6 +128,11 @@ impl Cluster {
     /// The wall clock of the clients.
     fn clock(&self) -> Clock {
         self.clock.get_or_init(|| Clock::following(BEGIN_MS)).clone()
+    }
+
+    /// The remote storage of all brokers.
+    fn store(&self) -> &SimulatedStore {
+        self.store.get_or_init(|| SimulatedStore::new(self.clock()))
     }
 
     /// Time since the run began.
@@ -167,6 +180,14 @@ pub fn run_quorum(seed: u64) -> Result<Report, Box<Failure>> {
 /// As [`run_cluster`].
 pub fn run_growth(seed: u64) -> Result<Report, Box<Failure>> {
     run(seed, Plan::of_growth, " --growth".to_owned(), async |cluster| growth::happen(cluster).await)
+}
+
+/// As [`run_quorum`], with topics of which little stays on the disks, and with faults of the store.
+///
+/// # Errors
+/// As [`run_cluster`].
+pub fn run_tiered(seed: u64) -> Result<Report, Box<Failure>> {
+    run(seed, Plan::of_tiers, " --tiered".to_owned(), async |cluster| faults::happen(cluster).await)
 }
 
 /// Runs a scenario of a known failure, with settings and times from the seed.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use config::NodeConfig;
 use io::Entropy;
+use remote_storage::{Cause, Operation};
 
 use super::machine::End;
 use super::network::{CLIENTS, Place};
@@ -38,6 +39,8 @@ pub(super) struct Plan {
     pub(super) transactors: usize,
     /// Clients that create and delete topics.
     pub(super) administrators: usize,
+    /// The brokers have tiered storage, and the topics of the clients use it.
+    pub(super) is_tiered: bool,
     /// Several controllers, not only the first node.
     pub(super) quorum: Option<Quorum>,
     /// Mean pause of a client between two calls.
@@ -90,6 +93,8 @@ pub(super) enum Fault {
     Voter(Place),
     /// Not a fault: a broker moves all its replicas to one of its directories. It may end in this way in the meantime.
     Directories(Place, Option<End>),
+    /// Remote storage fails for one kind of request, or for all.
+    Store(Option<Operation>, remote_storage::Fault),
 }
 
 impl Plan {
@@ -114,6 +119,7 @@ impl Plan {
             committers: entropy.below(2) as usize,
             transactors: [0, 0, 1, 2][entropy.below(4) as usize],
             administrators: 0,
+            is_tiered: false,
             quorum: None,
             pause: Duration::from_millis(20 + entropy.below(60)),
             delay: Duration::from_micros([200, 1_000, 5_000][entropy.below(3) as usize]),
@@ -150,6 +156,51 @@ impl Plan {
             ("milena.balance.enable", "true"),
             ("milena.balance.interval.ms", "1000"),
         ]);
+        plan
+    }
+
+    /// As [`Self::of_quorum`], with tiered storage in one of its formats. Followers that were away for a moment are below the local start
+    /// of their leaders.
+    pub(super) fn of_tiers(entropy: &Entropy) -> Self {
+        let mut plan = Self::of_quorum(entropy);
+        (plan.is_tiered, plan.administrators) = (true, 0);
+        plan.troubles =
+            (0..4 + entropy.below(12)).map(|_| PlannedFault::in_tiers(entropy, plan.machines())).collect();
+        let either = || ["false", "true"][entropy.below(2) as usize];
+        plan.settings.extend([
+            ("log.dirs", "/data,/more"),
+            ("log.initial.task.delay.ms", "0"),
+            ("log.retention.check.interval.ms", "100"),
+            ("remote.log.storage.system.enable", "true"),
+            ("remote.log.manager.task.interval.ms", "100"),
+            ("remote.log.manager.task.retry.backoff.ms", "20"),
+            ("remote.log.manager.task.retry.backoff.max.ms", "300"),
+            ("rlmm.config.remote.log.metadata.topic.num.partitions", "2"),
+            ("milena.tiering.sweep.interval.ms", "1000"),
+            ("follower.fetch.last.tiered.offset.enable", either()),
+        ]);
+        match entropy.below(4) {
+            0 => plan.settings.extend([
+                (
+                    "remote.log.storage.manager.class.name",
+                    "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
+                ),
+                ("rsm.config.dir", "/bucket"),
+            ]),
+            _ => plan.settings.extend([
+                (
+                    "remote.log.storage.manager.class.name",
+                    "io.aiven.kafka.tieredstorage.RemoteStorageManager",
+                ),
+                (
+                    "rsm.config.storage.backend.class",
+                    "io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage",
+                ),
+                ("rsm.config.storage.root", "/bucket"),
+                ("rsm.config.chunk.size", "300"),
+                ("rsm.config.compression.enabled", either()),
+            ]),
+        }
         plan
     }
 
@@ -311,6 +362,27 @@ impl PlannedFault {
             }
             _ => planned,
         }
+    }
+
+    /// Half of them are faults of the store.
+    fn in_tiers(entropy: &Entropy, machines: Place) -> Self {
+        use remote_storage::Fault::{FlippedBit, Refused, Slow, Stale, Unanswered};
+        let operation =
+            [Operation::Put, Operation::Part, Operation::Get, Operation::Delete][entropy.below(4) as usize];
+        let time = Duration::from_millis(entropy.below(1_500));
+        let what = match entropy.below(20) {
+            0 | 1 => Fault::Store(None, Refused(Cause::Away)),
+            2 => Fault::Store(Some(operation), Refused(Cause::Denied)),
+            3 | 4 => Fault::Store(Some(operation), Unanswered),
+            5 => Fault::Store(None, Slow(time)),
+            6 | 7 => Fault::Store(Some(operation), Slow(time)),
+            8 => Fault::Store(Some(Operation::Get), FlippedBit),
+            9 => Fault::Store(Some(Operation::List), Stale(time)),
+            10 | 11 => Fault::Leaderships,
+            12 => Fault::Directories(1 + entropy.below(NODES as u64) as Place, None),
+            _ => return Self::in_quorum(entropy, machines),
+        };
+        Self::at_any_time(entropy, what)
     }
 
     fn at_any_time(entropy: &Entropy, what: Fault) -> Self {

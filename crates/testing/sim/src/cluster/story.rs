@@ -15,8 +15,9 @@ use super::network::Place;
 use super::plan::NODES;
 use super::producer::{Kind, Producer};
 use super::reader::Reader;
+use super::shedder::Shedder;
 use super::transactor::{self, Transactor};
-use super::{Cluster, metadata, voters, whole};
+use super::{Cluster, metadata, tier, voters, whole};
 use crate::invariants::Violation;
 use crate::transactions::TOPICS;
 
@@ -33,6 +34,9 @@ pub(super) async fn tell(cluster: &Rc<Cluster>, trouble: impl AsyncFnOnce(&Rc<Cl
         spawn_local(voters::watch(cluster.clone()));
     }
     spawn_local(metadata::watch(cluster.clone()));
+    if cluster.plan.is_tiered {
+        spawn_local(tier::watch(cluster.clone()));
+    }
     cluster.machines.iter().for_each(|machine| machine.start(cluster));
     recover(cluster, "the start").await;
     make_topic(cluster, "t", 1 + cluster.entropy.below(NODES as u64) as Place).await;
@@ -56,6 +60,10 @@ pub(super) async fn tell(cluster: &Rc<Cluster>, trouble: impl AsyncFnOnce(&Rc<Cl
         waiting.map(|(who, _)| format!("{who} still waits"))
     })
     .await;
+    if cluster.plan.is_tiered {
+        until(cluster, "closed_segments_are_copied", || tier::not_copied(cluster)).await;
+        cluster.check(tier::store_equals_ledger(cluster, RECOVERY_MAX).await);
+    }
     let mut reader = Reader::new(Client::new(cluster, "audit".to_owned()));
     let partitions = cluster.ledger.borrow().partitions();
     for partition in partitions {
@@ -119,6 +127,7 @@ async fn create(cluster: &Rc<Cluster>, name: &str, partitions: i32, node: Place)
         name: name.to_owned(),
         num_partitions: partitions,
         replication_factor: -1,
+        configs: if cluster.plan.is_tiered { tier::topic_configs("-1") } else { Vec::new() },
         ..Default::default()
     };
     let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 10_000, ..Default::default() };
@@ -155,6 +164,9 @@ fn spawn_clients(cluster: &Rc<Cluster>) -> Vec<(String, JoinHandle<()>)> {
     }
     for index in 0..plan.administrators {
         tasks.push((format!("a{index}"), spawn_local(Administrator::new(client('a', index)).run())));
+    }
+    if plan.is_tiered {
+        tasks.push(("s0".to_owned(), spawn_local(Shedder::new(client('s', 0)).run())));
     }
     for index in 0..plan.committers {
         tasks.push((format!("g{index}"), spawn_local(Committer::new(client('g', index)).run())));

@@ -41,6 +41,18 @@ pub(super) fn active_controller(cluster: &Cluster) -> Option<ControllerHandlers>
     active.max_by_key(|it| it.controller.quorum().epoch)
 }
 
+/// The logs of all running brokers.
+pub(super) fn replicas(cluster: &Cluster) -> BTreeMap<TopicIdPartition, Vec<(Place, Arc<Log>)>> {
+    let mut replicas = BTreeMap::<_, Vec<_>>::new();
+    for machine in &cluster.machines {
+        let Some(handlers) = machine.served().and_then(|served| served.handlers) else { continue };
+        for partition in handlers.broker.partitions().all() {
+            replicas.entry(partition.id()).or_default().push((machine.id, partition.log().clone()));
+        }
+    }
+    replicas
+}
+
 /// The leader of a partition, according to the controller; `None` while there is none, or no controller.
 pub(super) fn leader(cluster: &Cluster, topic: &str, index: i32) -> Option<Place> {
     partition(cluster, topic, index)?.0
@@ -59,23 +71,17 @@ fn partition(cluster: &Cluster, topic: &str, index: i32) -> Option<(Option<Place
     Some((partition.leader.map(|leader| leader.0), in_sync))
 }
 
-/// All replicas have the same batches below the highest high watermark. A follower may have a lower one until the next
+/// All replicas have the same batches, as far as all have them on their disks, below the highest high watermark. A follower may have a lower one until the next
 /// append: the response that makes it truncate its log also contains the high watermark, and is not repeated, as in
 /// Kafka.
 pub(super) fn replicas_are_equal(cluster: &Cluster) -> Result<(), Violation> {
-    let mut replicas: BTreeMap<TopicIdPartition, Vec<(Place, Arc<Log>)>> = BTreeMap::new();
-    for machine in &cluster.machines {
-        let Some(handlers) = machine.served().and_then(|served| served.handlers) else { continue };
-        for partition in handlers.broker.partitions().all() {
-            replicas.entry(partition.id()).or_default().push((machine.id, partition.log().clone()));
-        }
-    }
-    for logs in replicas.values() {
+    for logs in replicas(cluster).values() {
         let end = logs.iter().map(|(_, log)| log.high_watermark()).max().unwrap_or_default();
+        let start = logs.iter().map(|(_, log)| log.offsets().local_start).max().unwrap_or_default();
         let mut first: Option<(Place, Vec<u8>)> = None;
         for (node, log) in logs {
             let place = || format!("{} of node {node}", log.path().display());
-            let content = content(log, end)
+            let content = content(log, if log.is_tiered() { start } else { log.log_start_offset() }, end)
                 .map_err(|error| Violation::new("replicas_can_be_read", format!("{}: {error}", place())))?;
             let (other, before) = first.get_or_insert_with(|| (*node, content.clone()));
             if *before != content {
@@ -89,9 +95,9 @@ pub(super) fn replicas_are_equal(cluster: &Cluster) -> Result<(), Violation> {
     Ok(())
 }
 
-/// The bytes of a log from its start to `end`.
-fn content(log: &Log, end: Offset) -> Result<Vec<u8>, String> {
-    let (mut content, mut from) = (Vec::new(), log.log_start_offset());
+/// The bytes of a log from one offset to another.
+pub(super) fn content(log: &Log, mut from: Offset, end: Offset) -> Result<Vec<u8>, String> {
+    let mut content = Vec::new();
     while from < end {
         let request = ReadRequest { from, bytes_max: 1, up_to: ReadUpTo::LogEnd, whole_first_batch: true };
         let Some(region) = log.read(request).map_err(|error| error.to_string())?.region else { break };

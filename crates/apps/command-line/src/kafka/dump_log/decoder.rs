@@ -16,6 +16,7 @@ pub(super) enum Decoder {
     Classes([Class; 2]),
     Coordinator(Coordinator),
     Metadata,
+    RemoteLog,
 }
 
 impl Decoder {
@@ -27,6 +28,8 @@ impl Decoder {
             Self::Coordinator(Coordinator::Transaction)
         } else if options.has("cluster-metadata-decoder") {
             Self::Metadata
+        } else if options.has("remote-log-metadata-decoder") {
+            Self::RemoteLog
         } else {
             let of = |flag: &str| options.one(flag)?.map_or(Ok(STRING), class);
             Self::Classes([of("key-decoder-class")?, of("value-decoder-class")?])
@@ -49,6 +52,15 @@ impl Decoder {
                 Ok([
                     None,
                     Some(json.unwrap_or_else(|reason| format!("Error at {offset}, skipping. {reason}"))),
+                ])
+            }
+            Self::RemoteLog => {
+                let text = super::remote_log::text(record.value.unwrap_or_default());
+                Ok([
+                    None,
+                    Some(
+                        text.unwrap_or_else(|reason| format!("Error at offset {offset}, skipping. {reason}")),
+                    ),
                 ])
             }
             Self::Coordinator(coordinator) => of_coordinator(coordinator, record),

@@ -8,6 +8,7 @@ mod log;
 pub(super) mod named_file;
 pub(super) mod output;
 mod producers;
+mod remote_log;
 
 use kafka_commands::exception::{Outcome, Stop, not_served};
 use kafka_commands::syntax::plain::Syntax;
@@ -52,16 +53,17 @@ const SYNTAX: Syntax = Syntax {
             "The largest batch that an index may point to; the default is 5 MiB.",
         ),
         switch("share-group-state-decoder", "Not supported: there are no share groups yet."),
-        switch("remote-log-metadata-decoder", "Not supported: there is no tiered storage."),
+        switch("remote-log-metadata-decoder", "Decode the records of __remote_log_metadata."),
     ],
 };
 
 /// The options that print keys and values.
-const CONTENTS: [&str; 6] = [
+const CONTENTS: [&str; 7] = [
     "print-data-log",
     "offsets-decoder",
     "transaction-log-decoder",
     "cluster-metadata-decoder",
+    "remote-log-metadata-decoder",
     "key-decoder-class",
     "value-decoder-class",
 ];
@@ -69,9 +71,8 @@ const CONTENTS: [&str; 6] = [
 pub(super) fn run(words: &[String]) -> Outcome {
     let options = SYNTAX.parse(words)?;
     options.require(&["files"])?;
-    let refused = ["share-group-state-decoder", "remote-log-metadata-decoder"];
-    if let Some(flag) = refused.iter().find(|flag| options.has(flag)) {
-        return Err(not_served(format!("--{flag}")));
+    if options.has("share-group-state-decoder") {
+        return Err(not_served("--share-group-state-decoder"));
     }
     let decoder = Decoder::of(&options)?;
     let (mut output, mut findings) = (Output::start()?, Findings::default());

@@ -60,12 +60,25 @@ pub(crate) fn read_error(error: &PartitionReadError) -> ErrorCode {
     match error {
         PartitionReadError::Leadership(error) => leadership_error(error),
         PartitionReadError::Read(error) => log_read_error(error),
+        PartitionReadError::Tier(error) => tier_error(error),
+    }
+}
+
+pub(crate) fn tier_error(error: &broker::partition::TierError) -> ErrorCode {
+    use broker::partition::TierError::{Disk, Leader, Ledger, NoSegment, Store, TimedOut};
+    match error {
+        NoSegment(_) => ErrorCode::OffsetOutOfRange,
+        Ledger(_) => ErrorCode::ReplicaNotAvailable,
+        Disk(_) => ErrorCode::KafkaStorageError,
+        TimedOut => ErrorCode::RequestTimedOut,
+        Store(_) | Leader(_) => ErrorCode::UnknownServerError,
     }
 }
 
 fn log_read_error(error: &broker::partition::ReadError) -> ErrorCode {
     match error {
         broker::partition::ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
+        broker::partition::ReadError::InTier => ErrorCode::OffsetMovedToTieredStorage,
         broker::partition::ReadError::Log(error) => {
             tracing::error!(code = "disk-error", %error, "a log could not be read");
             ErrorCode::KafkaStorageError

@@ -2,7 +2,7 @@
 
 use broker::fetch::FetchResult;
 use broker::fetch_sessions::ResultSummary;
-use broker::partition::{PartitionRead, PartitionReadError};
+use broker::partition::{PartitionRead, PartitionReadError, Source};
 use io::FileRegion;
 use protocol::Records;
 use protocol::messages::fetch_response::{
@@ -100,11 +100,15 @@ impl PartitionOutcome {
 impl From<FetchResult> for PartitionOutcome {
     fn from(result: FetchResult) -> Self {
         match result {
+            // With the offsets: some followers of Apache Kafka take their log start from this answer.
+            Ok(read) if read.source == Source::MovedToTier => {
+                Self { error: ErrorCode::OffsetMovedToTieredStorage, leader: None, read: Some(read) }
+            }
             Ok(read) => Self { error: ErrorCode::None, leader: None, read: Some(read) },
             Err(error) => {
                 let leader = match &error {
                     PartitionReadError::Leadership(error) => errors::known_leader(error),
-                    PartitionReadError::Read(_) => None,
+                    PartitionReadError::Read(_) | PartitionReadError::Tier(_) => None,
                 };
                 Self::error(errors::read_error(&error), leader)
             }

@@ -24,6 +24,9 @@ pub(crate) use page_cache::{holds, read_held, will_need};
 /// Whether [`send_file`] is supported.
 pub(crate) const SENDS_FILES: bool = true;
 
+/// The flag with which the opening of a directory creates a file without a name in it.
+pub(crate) const UNNAMED_FILE_FLAG: Option<i32> = Some(libc::O_TMPFILE);
+
 /// The directory with one entry for each open descriptor of this process.
 const DESCRIPTORS: &str = "/proc/self/fd";
 

@@ -117,3 +117,28 @@ async fn the_role_of_a_machine_is_asked_for_once() {
     }
     assert!(requests.lock().expect("no panic").iter().all(|it| it.1.contains("Credential=of-role/")));
 }
+
+#[tokio::test]
+async fn credentials_that_cannot_be_a_header_fail_their_request_only() {
+    let issued =
+        r#"{"AccessKeyId":"a\nb","SecretAccessKey":"s","Token":"t\n","Expiration":"2999-01-01T00:00:00Z"}"#;
+    let (issuer, _) = serve(vec![answer(200, "session"), answer(200, "role"), answer(200, issued)]).await;
+    let store = bucket(&serve(Vec::new()).await.0, &[("AWS_EC2_METADATA_SERVICE_ENDPOINT", &issuer)]);
+    assert_eq!(get(&*store).await.map_err(|it| it.cause), Err(Cause::Credentials));
+}
+
+#[tokio::test]
+async fn the_uploads_of_an_object_are_listed_and_aborted() {
+    let listing = "<R><UploadIdMarker/><Upload><UploadId>one</UploadId></Upload><Upload><UploadId>two</UploadId></Upload></R>";
+    let (url, requests) = serve(vec![answer(200, listing), answer(204, ""), answer(204, "")]).await;
+    bucket(&url, &KEYS).abort_uploads(&Key::new("t/a b").expect("a key")).await.expect("aborted");
+    let requests = requests.lock().expect("no panic");
+    assert_eq!(
+        requests.iter().filter_map(|(_, head)| head.split(" HTTP").next()).collect::<Vec<_>>(),
+        [
+            "GET /logs/?prefix=t%2Fa%20b&uploads=",
+            "DELETE /logs/t/a%20b?uploadId=one",
+            "DELETE /logs/t/a%20b?uploadId=two"
+        ]
+    );
+}

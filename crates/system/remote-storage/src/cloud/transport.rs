@@ -17,7 +17,7 @@ use object_store::client::{
 use web::client::{Client, HttpAddress, Pool, ProxySettings, Reach, RequestError};
 
 use super::refusal;
-use crate::settings::{BucketSettings, Credentials, SettingError};
+use crate::settings::{BucketSettings, Issuer, SettingError};
 use crate::store::READ_BYTES_MAX;
 use crate::{Cause, StoreError};
 
@@ -35,26 +35,23 @@ pub(super) struct Transport {
 
 impl Transport {
     pub(super) fn new(settings: &BucketSettings, clock: &Clock) -> Result<Self, SettingError> {
-        let BucketSettings { address, credentials, proxy, .. } = settings;
-        let needs_tls = match credentials {
-            Credentials::WebIdentity { .. } => true,
-            Credentials::Pod { url, .. } => address.has_tls || url.starts_with("https:"),
-            _ => address.has_tls,
-        };
+        let BucketSettings { cloud, proxy, .. } = settings;
+        let (address, issuer) = (&cloud.address(), cloud.issuer());
+        let needs_tls = address.has_tls || issuer == Issuer::Remote;
         let tls = needs_tls.then(|| ClientTls::new(settings.tls.clone(), clock.clone())).transpose();
         let tls = tls.map_err(|error| SettingError::new("the trusted certificates", error))?;
         let client = Client {
             tls: tls.clone().filter(|_| address.has_tls),
             proxy: proxy.on_the_way_to(address).map_err(|reason| SettingError::new("https_proxy", reason))?,
             reach: Reach::Services,
-            connect_timeout: CONNECT_TIMEOUT.min(settings.timeout),
-            answer_timeout: settings.timeout,
+            connect_timeout: CONNECT_TIMEOUT.min(cloud.timeout()),
+            answer_timeout: cloud.timeout(),
         };
-        let to_issuer = (!matches!(credentials, Credentials::Keys { .. })).then(|| (tls, proxy.clone()));
+        let to_issuer = (issuer != Issuer::Nobody).then(|| (tls, proxy.clone()));
         Ok(Self { bucket: Arc::new(Pool::new(client, address.clone(), READ_BYTES_MAX as usize)), to_issuer })
     }
 
-    async fn ask(&self, request: HttpRequest) -> Result<HttpResponse, StoreError> {
+    pub(super) async fn ask(&self, request: HttpRequest) -> Result<HttpResponse, StoreError> {
         let address =
             HttpAddress::parse(&request.uri().to_string()).map_err(|error| Cause::Other.because(error))?;
         if self.bucket.serves(&address) {

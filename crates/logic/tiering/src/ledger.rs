@@ -1,0 +1,141 @@
+//! The segments in remote storage, as they result from the events of one partition of `__remote_log_metadata`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use types::{Offset, TopicIdPartition, Uuid};
+
+use crate::records::{Change, Event};
+use crate::segment::{RemoteSegment, SegmentState};
+
+/// For so long after a copy was given up, its objects may still arrive.
+const LATE_MS_MAX: i64 = 7 * 24 * 3_600_000;
+
+/// The tiers of partitions.
+#[derive(Clone, Debug, Default)]
+pub struct Ledger {
+    tiers: BTreeMap<TopicIdPartition, Tier>,
+    /// Counts the finished copies.
+    finished: u64,
+}
+
+/// The segments of one partition. They may overlap, and belong to logs that have diverged.
+#[derive(Clone, Debug, Default)]
+pub struct Tier {
+    entries: BTreeMap<(Offset, Uuid), Entry>,
+    starts: BTreeMap<Uuid, Offset>,
+    /// No segment has had more offsets.
+    longest: i64,
+    /// Segments that were deleted before their copy had finished, and when.
+    abandoned: Vec<(Arc<RemoteSegment>, i64)>,
+}
+
+/// A segment that is not deleted yet.
+#[derive(Clone, Debug)]
+pub struct Entry {
+    /// The segment.
+    pub segment: Arc<RemoteSegment>,
+    /// Its state.
+    pub state: SegmentState,
+    /// Of the last change.
+    pub custom_metadata: Option<Bytes>,
+    /// Its place in the order in which copies have finished; `None` if it never has.
+    pub finished: Option<u64>,
+}
+
+static NO_TIER: Tier =
+    Tier { entries: BTreeMap::new(), starts: BTreeMap::new(), longest: 0, abandoned: Vec::new() };
+
+impl Ledger {
+    /// Applies the next event. One that repeats a state, or that the state does not allow, changes nothing.
+    pub fn apply(&mut self, event: Event) {
+        match event {
+            Event::Started(segment) => self.tiers.entry(segment.id.partition).or_default().add(segment),
+            Event::Changed(change) => {
+                if let Some(tier) = self.tiers.get_mut(&change.id.partition) {
+                    self.finished += u64::from(change.state == SegmentState::CopyFinished);
+                    tier.change(change, self.finished);
+                }
+            }
+        }
+    }
+
+    /// That of a partition; empty if it has no segments.
+    pub fn tier(&self, partition: &TopicIdPartition) -> &Tier {
+        self.tiers.get(partition).unwrap_or(&NO_TIER)
+    }
+
+    /// All that are known.
+    pub fn tiers(&self) -> impl Iterator<Item = (TopicIdPartition, &Tier)> {
+        self.tiers.iter().map(|(partition, tier)| (*partition, tier))
+    }
+
+    /// Forgets what has left nothing behind by now.
+    pub fn tidy(&mut self, now_ms: i64) {
+        self.tiers.retain(|_, tier| {
+            tier.abandoned.retain(|(_, at_ms)| now_ms.saturating_sub(*at_ms) < LATE_MS_MAX);
+            !tier.entries.is_empty() || !tier.abandoned.is_empty()
+        });
+    }
+}
+
+impl Tier {
+    /// By their first offsets.
+    pub fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.entries.values()
+    }
+
+    /// That of a segment; `None` if it is deleted, or has never begun.
+    pub fn entry(&self, id: Uuid) -> Option<&Entry> {
+        self.entries.get(&(*self.starts.get(&id)?, id))
+    }
+
+    /// Segments that were deleted before their copy had finished: their copier may have written objects afterwards.
+    pub fn abandoned(&self) -> impl Iterator<Item = &Arc<RemoteSegment>> {
+        self.abandoned.iter().map(|(segment, _)| segment)
+    }
+
+    /// The finished copies that end after `offset`, by their first offsets.
+    pub fn finished_after(&self, offset: Offset) -> impl Iterator<Item = &Entry> {
+        let entries = self.entries.range((Offset(offset.0.saturating_sub(self.longest)), Uuid::ZERO)..);
+        let is_wanted =
+            move |entry: &&Entry| entry.state == SegmentState::CopyFinished && entry.segment.end > offset;
+        entries.map(|(_, entry)| entry).filter(is_wanted)
+    }
+
+    fn add(&mut self, mut segment: RemoteSegment) {
+        if self.starts.contains_key(&segment.id.id) {
+            return;
+        }
+        // One name serves all.
+        if let Some(other) =
+            self.entries.values().next().filter(|other| other.segment.id.topic == segment.id.topic)
+        {
+            segment.id.topic = other.segment.id.topic.clone();
+        }
+        self.longest = self.longest.max(segment.end.0 - segment.start.0);
+        self.starts.insert(segment.id.id, segment.start);
+        let (key, state) = ((segment.start, segment.id.id), SegmentState::CopyStarted);
+        self.entries
+            .insert(key, Entry { segment: Arc::new(segment), state, custom_metadata: None, finished: None });
+    }
+
+    fn change(&mut self, change: Change, finished: u64) {
+        let Some(key) = self.starts.get(&change.id.id).map(|start| (*start, change.id.id)) else { return };
+        let Some(entry) = self.entries.get_mut(&key).filter(|entry| entry.state.may_become(change.state))
+        else {
+            return;
+        };
+        (entry.state, entry.custom_metadata) = (change.state, change.custom_metadata);
+        match change.state {
+            SegmentState::CopyFinished => entry.finished = Some(finished),
+            SegmentState::DeleteFinished => {
+                self.starts.remove(&change.id.id);
+                let unfinished = self.entries.remove(&key).filter(|entry| entry.finished.is_none());
+                self.abandoned.extend(unfinished.map(|entry| (entry.segment, change.at_ms)));
+            }
+            SegmentState::CopyStarted | SegmentState::DeleteStarted => {}
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! The records of `__remote_log_metadata`, and their partitions.
+
+use bytes::Bytes;
+use protocol::records::remote_log_segment_metadata_record as started;
+use protocol::records::remote_log_segment_metadata_update_record as changed;
+use protocol::{DecodeError, Reader, Writer};
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, murmur2};
+
+use crate::segment::{RemoteSegment, SegmentId, SegmentState};
+
+const FRAME_VERSION: u32 = 1;
+const STARTED: u32 = 0;
+const CHANGED: u32 = 1;
+
+/// The value of a record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Event {
+    /// The copy of a segment begins.
+    Started(RemoteSegment),
+    /// A segment gets another state.
+    Changed(Change),
+}
+
+/// A new state of a segment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// The segment.
+    pub id: SegmentId,
+    /// Its state from now on.
+    pub state: SegmentState,
+    /// What the plug-in that has copied it wants to remember; it replaces what earlier changes had.
+    pub custom_metadata: Option<Bytes>,
+    /// Who writes this.
+    pub broker: NodeId,
+    /// Milliseconds since 1970.
+    pub at_ms: i64,
+}
+
+/// A value that no broker of Apache Kafka 4.4 writes.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct UnknownRecord(String);
+
+impl From<DecodeError> for UnknownRecord {
+    fn from(error: DecodeError) -> Self {
+        Self(error.to_string())
+    }
+}
+
+/// The partition that has the events of a partition, in a topic with so many; these must not be 0.
+pub fn ledger_partition(of: TopicIdPartition, partitions: usize) -> PartitionIndex {
+    // Java's hash of two longs and an int.
+    let (id, fold) = (u128::from_be_bytes(*of.topic_id.as_bytes()), |half: u64| (half ^ half >> 32) as i32);
+    let fields = [fold(id as u64), fold((id >> 64) as u64), of.partition.0];
+    let hash = fields.into_iter().fold(1_i32, |hash, field| hash.wrapping_mul(31).wrapping_add(field));
+    PartitionIndex(((murmur2(&hash.to_be_bytes()) & 0x7fff_ffff) as usize % partitions) as i32)
+}
+
+/// Both records have types of their own for the same fields.
+macro_rules! ids_of {
+    ($record:ident) => {
+        impl From<&SegmentId> for $record::RemoteLogSegmentIdEntry {
+            fn from(id: &SegmentId) -> Self {
+                let topic_id_partition = $record::TopicIdPartitionEntry {
+                    name: id.topic.to_string(),
+                    id: id.partition.topic_id,
+                    partition: id.partition.partition.0,
+                    ..Default::default()
+                };
+                Self { topic_id_partition, id: id.id, ..Default::default() }
+            }
+        }
+
+        impl From<$record::RemoteLogSegmentIdEntry> for SegmentId {
+            fn from(entry: $record::RemoteLogSegmentIdEntry) -> Self {
+                let of = entry.topic_id_partition;
+                let partition = TopicIdPartition { topic_id: of.id, partition: PartitionIndex(of.partition) };
+                Self { topic: of.name.into(), partition, id: entry.id }
+            }
+        }
+    };
+}
+ids_of!(started);
+ids_of!(changed);
+
+impl Event {
+    /// The segment that it is about.
+    pub fn id(&self) -> &SegmentId {
+        match self {
+            Self::Started(RemoteSegment { id, .. }) | Self::Changed(Change { id, .. }) => id,
+        }
+    }
+
+    /// Its value.
+    pub fn encode(&self) -> Bytes {
+        let mut writer = Writer::new();
+        let record_type = if matches!(self, Self::Started(_)) { STARTED } else { CHANGED };
+        [FRAME_VERSION, record_type, 0].into_iter().for_each(|number| writer.unsigned_varint(number));
+        let encoded = match self {
+            Self::Started(segment) => record_of_start(segment).encode(&mut writer, 0),
+            Self::Changed(change) => changed::RemoteLogSegmentMetadataUpdateRecord {
+                remote_log_segment_id: (&change.id).into(),
+                broker_id: change.broker.0,
+                event_timestamp_ms: change.at_ms,
+                custom_metadata: change.custom_metadata.clone(),
+                remote_log_segment_state: change.state as i8,
+                ..Default::default()
+            }
+            .encode(&mut writer, 0),
+        };
+        encoded.expect("version 0 has every field, and names are short");
+        writer.into_bytes()
+    }
+
+    /// The event in a value.
+    ///
+    /// # Errors
+    /// For other types and versions, and for fields that describe no segment.
+    pub fn decode(value: Bytes) -> Result<Self, UnknownRecord> {
+        let mut reader = Reader::new(value);
+        let event = match [reader.unsigned_varint()?, reader.unsigned_varint()?, reader.unsigned_varint()?] {
+            [FRAME_VERSION, STARTED, 0] => {
+                start_of(started::RemoteLogSegmentMetadataRecord::decode(&mut reader, 0)?)
+            }
+            [FRAME_VERSION, CHANGED, 0] => {
+                change_of(changed::RemoteLogSegmentMetadataUpdateRecord::decode(&mut reader, 0)?)
+            }
+            [frame, record_type, version] => {
+                return Err(UnknownRecord(format!(
+                    "type {record_type} in version {version} and frame {frame}"
+                )));
+            }
+        };
+        event.ok_or_else(|| UnknownRecord("a state, a size or offsets that no segment has".to_owned()))
+    }
+}
+
+fn record_of_start(segment: &RemoteSegment) -> started::RemoteLogSegmentMetadataRecord {
+    let entry = |(epoch, offset): &(LeaderEpoch, Offset)| started::SegmentLeaderEpochEntry {
+        leader_epoch: epoch.0,
+        offset: offset.0,
+        ..Default::default()
+    };
+    started::RemoteLogSegmentMetadataRecord {
+        remote_log_segment_id: (&segment.id).into(),
+        start_offset: segment.start.0,
+        end_offset: segment.end.0 - 1,
+        broker_id: segment.broker.0,
+        max_timestamp_ms: segment.max_timestamp_ms,
+        event_timestamp_ms: segment.started_ms,
+        segment_leader_epochs: segment.epochs.iter().map(entry).collect(),
+        segment_size_in_bytes: i32::try_from(segment.bytes).unwrap_or(i32::MAX),
+        remote_log_segment_state: SegmentState::CopyStarted as i8,
+        txn_index_empty: segment.has_no_aborts,
+        ..Default::default()
+    }
+}
+
+fn start_of(record: started::RemoteLogSegmentMetadataRecord) -> Option<Event> {
+    let epochs =
+        record.segment_leader_epochs.iter().map(|it| (LeaderEpoch(it.leader_epoch), Offset(it.offset)));
+    let mut epochs: Vec<_> = epochs.collect();
+    epochs.sort_unstable();
+    let is_valid = record.remote_log_segment_state == SegmentState::CopyStarted as i8
+        && (0..=record.end_offset).contains(&record.start_offset)
+        && record.start_offset < i64::MAX - i64::from(i32::MAX)
+        && !epochs.is_empty();
+    let segment = RemoteSegment {
+        id: record.remote_log_segment_id.into(),
+        start: Offset(record.start_offset),
+        end: Offset(record.end_offset.checked_add(1)?),
+        bytes: u64::try_from(record.segment_size_in_bytes).ok()?,
+        max_timestamp_ms: record.max_timestamp_ms,
+        epochs,
+        has_no_aborts: record.txn_index_empty,
+        broker: NodeId(record.broker_id),
+        started_ms: record.event_timestamp_ms,
+    };
+    is_valid.then_some(Event::Started(segment))
+}
+
+fn change_of(record: changed::RemoteLogSegmentMetadataUpdateRecord) -> Option<Event> {
+    Some(Event::Changed(Change {
+        id: record.remote_log_segment_id.into(),
+        state: SegmentState::of(record.remote_log_segment_state)?,
+        // Or it would keep all of the response that it came in.
+        custom_metadata: record.custom_metadata.as_deref().map(Bytes::copy_from_slice),
+        broker: NodeId(record.broker_id),
+        at_ms: record.event_timestamp_ms,
+    }))
+}

@@ -1,0 +1,234 @@
+use std::time::Duration;
+
+use config::{Extent, Prices};
+use replication::LeaderEpochs;
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, Uuid};
+
+use crate::SegmentState::{CopyFinished, CopyStarted, DeleteFinished, DeleteStarted};
+use crate::*;
+
+const FOREVER: Extent = Extent { bytes: -1, ms: -1 };
+
+fn partition() -> TopicIdPartition {
+    TopicIdPartition {
+        topic_id: "lZ6vvmajTWKDBUTV6SQAtQ".parse().expect("an id"),
+        partition: PartitionIndex(42),
+    }
+}
+
+fn epochs_of(epochs: &[(i32, i64)]) -> impl Iterator<Item = (LeaderEpoch, Offset)> {
+    epochs.iter().map(|(epoch, start)| (LeaderEpoch(*epoch), Offset(*start)))
+}
+
+/// A segment of 100 bytes whose timestamp is its end.
+fn segment(number: u8, end: i64, epochs: &[(i32, i64)]) -> RemoteSegment {
+    RemoteSegment {
+        id: SegmentId { topic: "t".into(), partition: partition(), id: Uuid::from_bytes([number; 16]) },
+        start: Offset(epochs[0].1),
+        end: Offset(end),
+        bytes: 100,
+        max_timestamp_ms: end,
+        epochs: epochs_of(epochs).collect(),
+        has_no_aborts: true,
+        broker: NodeId(1),
+        started_ms: 5,
+    }
+}
+
+fn change(number: u8, state: SegmentState) -> Event {
+    let id = segment(number, 1, &[(0, 0)]).id;
+    Event::Changed(Change { id, state, custom_metadata: None, broker: NodeId(1), at_ms: 6 })
+}
+
+/// A ledger, and a log that ends at 1,000.
+struct World(Ledger, LeaderEpochs);
+
+impl World {
+    /// The segments are numbered from 1 on, and their copies have finished.
+    fn of(epochs: &[(i32, i64)], segments: &[(i64, &[(i32, i64)])]) -> Self {
+        let mut ledger = Ledger::default();
+        for (number, (end, epochs)) in (1..).zip(segments) {
+            ledger.apply(Event::Started(segment(number, *end, epochs)));
+            ledger.apply(change(number, CopyFinished));
+        }
+        Self(ledger, LeaderEpochs::from_entries(epochs_of(epochs)))
+    }
+
+    fn three() -> Self {
+        Self::of(&[(0, 0)], &[(10, &[(0, 0)]), (20, &[(0, 10)]), (30, &[(0, 20)])])
+    }
+
+    fn lineage(&self) -> Lineage<'_> {
+        Lineage { tier: self.0.tier(&partition()), epochs: &self.1, log_end: Offset(1000) }
+    }
+
+    fn found(&self, offset: i64) -> Option<(u8, i64)> {
+        self.lineage().find(Offset(offset)).map(|span| (span.segment.id.id.as_bytes()[0], span.end.0))
+    }
+
+    /// At the time 100, with 50 bytes that are only local.
+    fn expiry(&self, [log_start, local_start]: [i64; 2], retention: Extent) -> (i64, Vec<u8>) {
+        let log = LeaderLog {
+            leader_epoch: LeaderEpoch(5),
+            log_start: Offset(log_start),
+            local_start: Offset(local_start),
+            high_watermark: Offset(1000),
+            only_local_bytes: 50,
+            retention,
+        };
+        let expiry = self.lineage().expiry(&log, true, 100);
+        (expiry.log_start.0, expiry.segments.iter().map(|segment| segment.id.id.as_bytes()[0]).collect())
+    }
+}
+
+#[test]
+fn events_are_in_the_partition_that_kafka_chooses() {
+    assert_eq!(ledger_partition(partition(), 50), PartitionIndex(33));
+}
+
+#[test]
+fn events_survive_their_encoding_and_other_values_are_refused() {
+    for event in [Event::Started(segment(1, 30, &[(0, 0), (2, 20)])), change(1, DeleteStarted)] {
+        let value = event.encode();
+        assert_eq!(Event::decode(value.clone()), Ok(event));
+        assert!((0..value.len()).all(|length| Event::decode(value.slice(..length)).is_err()));
+    }
+    assert!(Event::decode(vec![1, 2, 0, 0].into()).is_err());
+    assert!(
+        Event::decode(Event::Started(segment(1, 5, &[(0, 9)])).encode()).is_err(),
+        "it ends before it begins"
+    );
+}
+
+#[test]
+fn only_the_changes_that_a_state_allows_count() {
+    for (changes, expected, abandoned) in [
+        (&[CopyFinished, CopyFinished][..], Some(CopyFinished), 0),
+        (&[CopyFinished, CopyStarted, DeleteFinished], Some(CopyFinished), 0),
+        (&[DeleteStarted, CopyFinished], Some(DeleteStarted), 0),
+        (&[CopyFinished, DeleteStarted, DeleteFinished, CopyFinished], None, 0),
+        (&[DeleteStarted, DeleteFinished], None, 1),
+    ] {
+        let mut ledger = Ledger::default();
+        ledger.apply(Event::Started(segment(1, 10, &[(0, 0)])));
+        changes.iter().for_each(|state| ledger.apply(change(1, *state)));
+        let tier = ledger.tier(&partition());
+        let state = tier.entry(Uuid::from_bytes([1; 16])).map(|entry| entry.state);
+        assert_eq!((state, tier.abandoned().count()), (expected, abandoned), "{changes:?}");
+        ledger.tidy(i64::MAX);
+        assert_eq!(ledger.tiers().count(), usize::from(expected.is_some()));
+    }
+}
+
+#[test]
+fn of_overlapping_segments_the_one_that_reaches_furthest_is_read() {
+    let world = World::of(
+        &[(5, 10), (7, 15), (9, 100)],
+        &[(51, &[(5, 10), (7, 15)]), (151, &[(5, 14), (7, 15), (9, 100)])],
+    );
+    assert_eq!(
+        [9, 13, 14, 150, 151].map(|at| world.found(at)),
+        [None, Some((1, 51)), Some((2, 151)), Some((2, 151)), None]
+    );
+}
+
+#[test]
+fn a_segment_is_read_only_until_the_log_has_diverged_from_it() {
+    let log = [(0, 0), (2, 50)];
+    for (epochs, common_end) in [
+        (&[(0, 0)][..], 50),
+        (&[(0, 0), (1, 30)], 30),
+        (&[(0, 0), (1, 50)], 50),
+        (&[(0, 0), (2, 40)], 40),
+        (&[(0, 0), (1, 50), (2, 50)], 100),
+        (&[(0, 0), (2, 50), (3, 70)], 70),
+    ] {
+        let world = World::of(&log, &[(100, epochs)]);
+        assert_eq!((world.found(0), world.found(common_end)), (Some((1, common_end)), None), "{epochs:?}");
+    }
+}
+
+#[test]
+fn a_log_that_has_lost_its_first_epochs_keeps_its_segments() {
+    let world = World::of(&[(3, 20)], &[(10, &[(0, 0)]), (20, &[(1, 10)])]);
+    assert_eq!((world.found(5), world.expiry([0, 20], FOREVER)), (Some((1, 10)), (0, vec![])));
+}
+
+#[test]
+fn the_tier_ends_at_the_first_gap_in_the_local_log() {
+    let world = World::of(&[(0, 0)], &[(10, &[(0, 0)]), (30, &[(0, 20)])]);
+    let end = |log_start, local_start| world.lineage().tiered_end(Offset(log_start), Offset(local_start));
+    assert_eq!(
+        [end(0, 0), end(0, 10), end(10, 10), end(0, 25)],
+        [Some(10), Some(10), None, Some(30)].map(|it| it.map(Offset))
+    );
+    assert_eq!(
+        world.expiry([0, 5], Extent { ms: 0, bytes: 0 }),
+        (10, vec![1]),
+        "what is not copied outlives retention"
+    );
+}
+
+#[test]
+fn retention_counts_remote_bytes_and_those_that_are_only_local() {
+    let (world, kept) = (World::three(), |bytes, ms| Extent { bytes, ms });
+    for (retention, expected) in [
+        (FOREVER, (0, vec![])),
+        (kept(251, -1), (0, vec![])),
+        (kept(250, -1), (10, vec![1])),
+        (kept(0, -1), (30, vec![1, 2, 3])),
+        (kept(-1, 81), (10, vec![1])),
+        (kept(-1, 80), (20, vec![1, 2])),
+        (kept(150, 90), (20, vec![1, 2])),
+    ] {
+        assert_eq!(world.expiry([0, 20], retention), expected, "{retention:?}");
+    }
+}
+
+#[test]
+fn the_log_start_deletes_what_is_wholly_below_it_and_follows_what_was_deleted() {
+    let mut world = World::three();
+    assert_eq!(world.expiry([19, 30], FOREVER), (19, vec![1]));
+    world.0.apply(change(1, DeleteStarted));
+    assert_eq!(world.expiry([0, 30], FOREVER), (10, vec![1]));
+    assert_eq!(world.expiry([0, 4], FOREVER), (4, vec![1]), "local records stay");
+}
+
+#[test]
+fn an_unfinished_copy_goes_when_another_has_its_records_and_of_two_finished_ones_the_first() {
+    let mut world = World::of(&[(0, 0)], &[(10, &[(0, 0)])]);
+    world.0.apply(Event::Started(segment(7, 20, &[(0, 10)])));
+    world.0.apply(Event::Started(segment(8, 25, &[(0, 10)])));
+    assert_eq!(world.expiry([0, 0], FOREVER), (0, vec![]));
+    world.0.apply(change(8, CopyFinished));
+    assert_eq!(world.expiry([0, 0], FOREVER), (0, vec![7]));
+    world.0.apply(Event::Started(segment(2, 25, &[(0, 10)])));
+    world.0.apply(change(2, CopyFinished));
+    assert_eq!((world.expiry([0, 0], FOREVER), world.found(10)), ((0, vec![7, 8]), Some((2, 25))));
+}
+
+#[test]
+fn a_leader_deletes_nothing_of_later_leaders_and_all_of_epochs_before_its_log() {
+    let world = World::of(&[(2, 50)], &[(90, &[(1, 40)]), (20, &[(6, 10)])]);
+    assert_eq!(world.expiry([50, 50], FOREVER), (50, vec![1]));
+}
+
+#[test]
+fn either_lag_makes_a_copy_due() {
+    let due = |(bytes, ms), age_ms, newer_bytes| is_copy_due(Extent { bytes, ms }, age_ms, newer_bytes);
+    assert!(
+        due((-1, 0), 0, 0)
+            && due((0, 500), 1, 0)
+            && due((9, 500), 500, 0)
+            && due((9, 500), 0, 9)
+            && due((9, 500), -1, 0)
+    );
+    assert!(!due((9, 500), 499, 8) && !due((-1, -1), i64::MAX, u64::MAX));
+}
+
+#[test]
+fn a_month_costs_what_is_stored_and_the_requests_of_thirty_days() {
+    let requests = Requests { writes: 2000, reads: 1000, uploaded_bytes: 9, downloaded_bytes: 1 << 30 };
+    let prices = Prices { storage: 2.0, writes: 0.5, reads: 0.25, download: 4.0 };
+    assert_eq!(requests.monthly_cost(Duration::from_secs(24 * 3600), 3 << 30, prices), 6.0 + 30.0 * 5.25);
+}

@@ -1,0 +1,95 @@
+//! Finds the first record with a timestamp in remote storage (KIP-1075).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::{StreamExt, stream};
+use remote_storage::Index;
+use storage::{FoundOffset, copied};
+use tiering::{Lineage, Span};
+use tokio::time::{Instant, timeout_at};
+use types::Offset;
+
+use crate::partition::{Partition, TierError};
+use crate::tiered_storage::TieredStorage;
+
+impl TieredStorage {
+    /// For each partition the first record below its local start that is not older than the timestamp. To be called after its local log
+    /// was searched, which may get shorter at any time. Without a `timeout`, that of the settings counts.
+    pub async fn find_by_time(
+        &self,
+        searches: Vec<(Arc<Partition>, i64)>,
+        timeout: Option<Duration>,
+    ) -> Vec<Result<Option<FoundOffset>, TierError>> {
+        let config = self.config();
+        // A longer one cannot be added to the time.
+        let timeout =
+            timeout.unwrap_or(config.list_offsets_timeout).min(Duration::from_secs(u32::MAX.into()));
+        let deadline = Instant::now() + timeout;
+        let search = |(partition, timestamp_ms): (Arc<Partition>, i64)| async move {
+            timeout_at(deadline, self.search(&partition, timestamp_ms))
+                .await
+                .unwrap_or(Err(TierError::TimedOut))
+        };
+        stream::iter(searches).map(search).buffered(config.reads_max as usize).collect().await
+    }
+
+    async fn search(
+        &self,
+        partition: &Arc<Partition>,
+        timestamp_ms: i64,
+    ) -> Result<Option<FoundOffset>, TierError> {
+        let (log, local_start) = (partition.log(), partition.log().offsets().local_start);
+        let (shard, mut offset) = (self.ledger.current(partition.id()).await?, Offset(0));
+        loop {
+            let (offsets, epochs) = (log.offsets(), log.leader_epochs());
+            let next = {
+                let state = shard.state();
+                let lineage = Lineage {
+                    tier: state.ledger.tier(&partition.id()),
+                    epochs: &epochs,
+                    log_end: offsets.log_end,
+                };
+                let mut spans = lineage
+                    .spans_from(offset.max(offsets.log_start))
+                    .take_while(|(from, _)| *from < local_start);
+                spans.find(|(_, span)| span.segment.max_timestamp_ms >= timestamp_ms)
+            };
+            let Some((from, span)) = next else { return Ok(None) };
+            if let Some(found) = self.reading(self.search_in(partition, &span, from, timestamp_ms)).await? {
+                return Ok(Some(found));
+            }
+            offset = span.end;
+        }
+    }
+
+    async fn search_in(
+        &self,
+        partition: &Arc<Partition>,
+        Span { segment, end }: &Span,
+        from: Offset,
+        timestamp_ms: i64,
+    ) -> Result<Option<FoundOffset>, TierError> {
+        let decode = |content: &[u8]| copied::offset_before(content, segment.start, timestamp_ms);
+        let room = self.reads.enter(self.config().reads_max, 0).await;
+        let (mut offset, mut after) =
+            (from.max(self.index(partition, segment, Index::Times, decode).await?), None);
+        drop(room);
+        while offset < *end {
+            // The consumer that asks is about to read there.
+            let held = self.cold.cache().window(segment, offset);
+            let loaded = match held {
+                Some(loaded) => loaded,
+                None => self.download(partition, segment, offset, after.take()).await?,
+            };
+            let searched = loaded.clone();
+            if let Some(found) =
+                self.ports.blocking.run(move || searched.window.find_timestamp(offset, timestamp_ms)).await?
+            {
+                return Ok(Some(found).filter(|found| found.offset < *end));
+            }
+            (offset, after) = (loaded.offsets.end, Some(loaded));
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,167 @@
+//! The bytes of windows and indexes. What has no checksum, or a wrong one, is downloaded again.
+
+use std::sync::Arc;
+
+use remote_storage::{Cause, Index, OpenSegment};
+use storage::{LogError, SparseIndex};
+use tiering::RemoteSegment;
+use types::Offset;
+
+use super::cache::{Known, Loaded};
+use crate::partition::{Partition, TierError};
+use crate::tiered_storage::TieredStorage;
+
+/// Each window of a reader is twice as large as the one before, between these sizes.
+const STEP_MIN: u64 = 1 << 20;
+const STEP_MAX: u64 = 32 << 20;
+/// Two downloads that agree may follow one that is damaged, and one that continues it.
+const ATTEMPTS: usize = 4;
+
+fn damaged(segment: &RemoteSegment, reason: impl std::fmt::Display) -> TierError {
+    Cause::Damaged
+        .because(format!("the segment {} from offset {}: {reason}", segment.id.id, segment.start))
+        .into()
+}
+
+fn is_damage(error: &TierError) -> bool {
+    matches!(error, TierError::Store(error) if error.cause == Cause::Damaged)
+}
+
+impl TieredStorage {
+    /// Puts a window with `offset` into the cache. If it follows the window `after`, it is larger, and begins with the bytes that were left of that.
+    pub(super) async fn download(
+        &self,
+        partition: &Arc<Partition>,
+        segment: &Arc<RemoteSegment>,
+        offset: Offset,
+        after: Option<Arc<Loaded>>,
+    ) -> Result<Arc<Loaded>, TierError> {
+        let (config, is_sequential) = (self.config(), after.is_some());
+        let step_max = self.cold.cache().fair_step(config.cache_bytes).min(config.fetch_rate);
+        let step = after.as_ref().map_or(0, |after| 2 * after.step).min(step_max).clamp(STEP_MIN, STEP_MAX);
+        let _room = self.reads.enter(config.reads_max, step.min(segment.bytes)).await;
+        let mut after = after.filter(|after| after.segment == segment.id.id && after.offsets.end == offset);
+        let (mut surprises, mut failure) =
+            (None, damaged(segment, "each download has other offsets or epochs"));
+        for _ in 0..ATTEMPTS {
+            match self.download_once(partition, segment, offset, after.take(), step).await {
+                Ok(loaded) if [None, surprises].contains(&loaded.window.surprises()) => {
+                    let loaded = Arc::new(Loaded { is_sequential, ..loaded });
+                    let evicted = self.cold.cache().insert(loaded.clone(), config.cache_bytes);
+                    self.close(evicted);
+                    return Ok(loaded);
+                }
+                Ok(loaded) => surprises = loaded.window.surprises(),
+                Err(error) if is_damage(&error) => failure = error,
+                Err(error) => return Err(self.doubt(segment, error)),
+            }
+            *self.cold.cache().known(segment) = Known::default();
+        }
+        Err(failure)
+    }
+
+    async fn download_once(
+        &self,
+        partition: &Arc<Partition>,
+        segment: &Arc<RemoteSegment>,
+        offset: Offset,
+        after: Option<Arc<Loaded>>,
+        mut step: u64,
+    ) -> Result<Loaded, TierError> {
+        let (open, meter) = (self.open(partition, segment).await?, &partition.tier().meter);
+        let (mut position, anchor) = match &after {
+            Some(after) => (after.next_position, offset),
+            // The index would cost more than it saves.
+            None if offset == segment.start || segment.bytes <= STEP_MIN => (0, segment.start),
+            None => self.sparse_index(partition, segment).await?.before(offset),
+        };
+        let log = partition.log().clone();
+        let begin = move || {
+            let (mut file, rest) = (log.window_file()?, after.map(|after| after.window.rest()).transpose()?);
+            file.append(&rest.unwrap_or_default()).map(|()| file)
+        };
+        let mut file = self.ports.blocking.run(begin).await?;
+        loop {
+            self.reads.pace(step.min(segment.bytes - position), || self.config().fetch_rate).await;
+            let (bytes, expected) =
+                (self.segments.read(&open, position..position + step, meter).await?, segment.clone());
+            position += bytes.len() as u64;
+            let verify = move || {
+                file.append(&bytes).and_then(|()| file.verify(anchor, |offset| expected.epoch_at(offset)))
+            };
+            let window = self.ports.blocking.run(verify).await.map_err(|error| match error {
+                LogError::Corrupt { reason, .. } => damaged(segment, reason),
+                error => error.into(),
+            })?;
+            let (is_last, found) = (position >= segment.bytes, window.offsets());
+            if is_last && window.whole_bytes() < window.bytes() {
+                return Err(damaged(segment, "it ends within a batch"));
+            }
+            if is_last || found.end > offset {
+                let offsets = found.start.min(offset)..if is_last { segment.end } else { found.end };
+                let segment = segment.id.id;
+                return Ok(Loaded {
+                    window,
+                    segment,
+                    offsets,
+                    next_position: position,
+                    step,
+                    is_sequential: false,
+                });
+            }
+            (file, step) = (window.into_file(), (2 * step).min(STEP_MAX));
+        }
+    }
+
+    /// An index of a segment, as `decode` makes sense of it.
+    pub(in crate::tiered_storage) async fn index<T>(
+        &self,
+        partition: &Partition,
+        segment: &Arc<RemoteSegment>,
+        index: Index,
+        decode: impl Fn(&[u8]) -> Option<T>,
+    ) -> Result<T, TierError> {
+        let read = async {
+            let (open, meter) = (self.open(partition, segment).await?, &partition.tier().meter);
+            let content = self.segments.index(&open, index, meter).await?;
+            // A snapshot has a checksum, and a wrong position leads to a batch that is not expected there.
+            let is_verified_later = matches!(index, Index::Producers | Index::Offsets);
+            let is_sound = is_verified_later || content == self.segments.index(&open, index, meter).await?;
+            decode(&content)
+                .filter(|_| is_sound)
+                .ok_or_else(|| damaged(segment, format!("its index of {index:?}")))
+        };
+        read.await.map_err(|error| self.doubt(segment, error))
+    }
+
+    /// After an error, the manifest is read again, too.
+    fn doubt(&self, segment: &RemoteSegment, error: TierError) -> TierError {
+        *self.cold.cache().known(segment) = Known::default();
+        error
+    }
+
+    async fn open(
+        &self,
+        partition: &Partition,
+        segment: &Arc<RemoteSegment>,
+    ) -> Result<OpenSegment, TierError> {
+        if let Some(open) = self.cold.cache().known(segment).open.clone() {
+            return Ok(open);
+        }
+        let open = self.segments.open(segment, &partition.tier().meter).await?;
+        Ok(self.cold.cache().known(segment).open.insert(open).clone())
+    }
+
+    async fn sparse_index(
+        &self,
+        partition: &Partition,
+        segment: &Arc<RemoteSegment>,
+    ) -> Result<Arc<SparseIndex>, TierError> {
+        if let Some(index) = self.cold.cache().known(segment).index.clone() {
+            return Ok(index);
+        }
+        let decode = |content: &[u8]| SparseIndex::new(content, segment.start, segment.bytes);
+        let index = Arc::new(self.index(partition, segment, Index::Offsets, decode).await?);
+        Ok(self.cold.cache().known(segment).index.insert(index).clone())
+    }
+}

@@ -1,0 +1,91 @@
+//! Answers a Fetch from the cache, and says what is to be downloaded.
+
+use std::sync::Arc;
+
+use storage::{Patience, ReadError};
+use types::Offset;
+
+use super::cache::Wanted;
+use super::span_of;
+use crate::partition::{
+    FetchResult, Isolation, Partition, PartitionRead, PartitionReadError, ReadRequest, Source,
+};
+use crate::tiered_storage::{Counted, TieredStorage};
+
+impl TieredStorage {
+    /// As [`Partition::read`], with the records from remote storage that are downloaded already. If there are none, the partition is
+    /// touched when that has changed.
+    pub(crate) fn read(
+        &self,
+        partition: &Arc<Partition>,
+        mut request: ReadRequest,
+        patience: Patience,
+    ) -> FetchResult {
+        loop {
+            let mut read = partition.read(&request, patience)?;
+            if read.source != Source::Tier || request.max_bytes == 0 && !request.first_batch_always {
+                return Ok(read);
+            }
+            match self.read_window(partition, &request, &mut read, patience)? {
+                Some(later) => request.partition.fetch_offset = later,
+                None => return Ok(read),
+            }
+        }
+    }
+
+    /// Counts the bytes that a consumer gets.
+    pub(crate) fn note_sent(&self, partition: &Partition, bytes: usize) {
+        self.counts.add(&partition.name().topic, Counted::SentBytes, bytes as u64);
+    }
+
+    /// Returns the offset at which to read on, if compaction has left no record in the rest of the window.
+    fn read_window(
+        &self,
+        partition: &Arc<Partition>,
+        request: &ReadRequest,
+        read: &mut PartitionRead,
+        patience: Patience,
+    ) -> Result<Option<Offset>, PartitionReadError> {
+        let (offset, needs_aborted) =
+            (request.partition.fetch_offset, request.isolation == Isolation::ReadCommitted);
+        let span = span_of(partition, &*self.ledger.shard(partition.id())?, offset);
+        let visible_end = if needs_aborted { read.last_stable_offset } else { read.high_watermark };
+        // A replica that has just begun after a segment may not have the ends of its transactions yet.
+        if needs_aborted && span.as_ref().is_some_and(|span| span.end > visible_end) {
+            return Ok(None);
+        }
+        let wanted = |offset, after| Wanted { partition: partition.clone(), offset, needs_aborted, after };
+        let found = span.and_then(|span| {
+            let mut cache = self.cold.cache();
+            let aborted = if needs_aborted { Some(cache.aborted(&span)?) } else { None };
+            Some((cache.window(&span.segment, offset)?, aborted, span.end))
+        });
+        let Some((loaded, aborted, span_end)) = found else {
+            self.want(wanted(offset, None));
+            return self.cold.cache().failure(partition, offset).map_or(Ok(None), |error| Err(error.into()));
+        };
+        let end = loaded.offsets.end.min(span_end);
+        let sizes = (request.max_bytes, request.first_batch_always);
+        let Some(region) =
+            loaded.window.read(offset..end.min(visible_end), sizes, patience).map_err(ReadError::Log)?
+        else {
+            return Ok(Some(end).filter(|end| *end <= visible_end));
+        };
+        let is_next_due = self.cold.cache().note_read(&loaded, region.position + region.length as u64);
+        if is_next_due && end < partition.log().offsets().local_start {
+            self.want(wanted(end, Some(loaded)));
+        }
+        read.records = Some(region).filter(|region| region.length > 0);
+        read.aborted_transactions = aborted.map(|all| {
+            all.iter().filter(|it| it.last_offset >= offset && it.first_offset < end).copied().collect()
+        });
+        Ok(None)
+    }
+
+    fn want(&self, wanted: Wanted) {
+        let config = self.config();
+        if self.cold.cache().want(wanted, config.waiting_reads_max + config.reads_max as usize) {
+            self.cold.is_wanted.notify_one();
+        }
+    }
+}

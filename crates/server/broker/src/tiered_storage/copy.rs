@@ -1,0 +1,149 @@
+//! Copies the closed segments of a partition to remote storage, one after the other.
+
+use std::collections::BTreeMap;
+use std::io::Read;
+use std::sync::Arc;
+
+use io::FileRegion;
+use remote_storage::{Cause, Index, NewSegment};
+use storage::{ClosedSegment, SegmentCopy, SegmentIndexes};
+use tiering::{Change, Event, RemoteSegment, SegmentId, SegmentState};
+use types::LeaderEpoch;
+
+use super::ledger_topic::Shard;
+use super::look::{is_due, update_tiered_end};
+use super::{Counted, TieredStorage};
+use crate::partition::{Partition, TierError};
+
+/// The bytes of a segment that are still to be read.
+struct Batches(FileRegion);
+
+impl Read for Batches {
+    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
+        let wanted = buffer.len().min(self.0.length);
+        let read = self.0.file.read_at(&mut buffer[..wanted], self.0.position)?;
+        (self.0.position, self.0.length) = (self.0.position + read as u64, self.0.length - read);
+        Ok(read)
+    }
+}
+
+fn may_copy(partition: &Partition, epoch: LeaderEpoch) -> bool {
+    let log = partition.log();
+    partition.led_epoch() == Some(epoch) && log.is_tiered() && !log.config().remote_log_copy_disable
+}
+
+impl TieredStorage {
+    /// Ends with the first failure, or when this broker no longer leads in `epoch`.
+    pub(super) async fn copy_due(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+    ) -> Result<(), TierError> {
+        let mut last: Option<ClosedSegment> = None;
+        loop {
+            let shard = self.ledger.current(partition.id()).await?;
+            let (looked_at, read, now_ms) = (partition.clone(), shard.clone(), self.ports.clock.now_ms());
+            let next = self.ports.blocking.run(move || {
+                update_tiered_end(&looked_at, &read);
+                looked_at.log().segments_to_copy()
+            });
+            let next = next.await?.first().copied().filter(|first| is_due(partition.log(), first, now_ms));
+            let Some(closed) = next.filter(|_| may_copy(partition, epoch)) else { return Ok(()) };
+            if last.replace(closed).is_some_and(|last| last.start == closed.start) {
+                return Err(TierError::Ledger(format!(
+                    "it has not kept the copy from offset {}",
+                    closed.start
+                )));
+            }
+            let config = self.config();
+            self.copies.attempt(config.backoff_max).await;
+            let _room = self
+                .copies
+                .enter(config.copies_max, closed.bytes.min(self.segments.settings().part_bytes))
+                .await;
+            let outcome = self.copy(partition, epoch, &shard, closed).await;
+            if !may_copy(partition, epoch) {
+                return Ok(());
+            }
+            self.copies.note(&outcome, config.backoff);
+            self.counts.add(&partition.name().topic, Counted::FailedCopies, outcome.is_err().into());
+            outcome?;
+        }
+    }
+
+    async fn copy(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+        shard: &Arc<Shard>,
+        closed: ClosedSegment,
+    ) -> Result<(), TierError> {
+        let (log, topic) = (partition.log().clone(), &partition.name().topic);
+        let copy = self.ports.blocking.run(move || log.segment_copy(closed)).await?;
+        let Some(SegmentCopy { batches, is_compressed, epochs, indexes }) =
+            copy.filter(|_| may_copy(partition, epoch))
+        else {
+            return Ok(());
+        };
+        let segment = Arc::new(RemoteSegment {
+            id: SegmentId { topic: topic.clone(), partition: partition.id(), id: self.ports.new_id() },
+            start: closed.start,
+            end: closed.end,
+            bytes: batches.length as u64,
+            max_timestamp_ms: closed.max_timestamp_ms,
+            epochs,
+            has_no_aborts: indexes.transactions.is_none(),
+            broker: self.partitions.metadata().node_id(),
+            started_ms: self.ports.clock.now_ms(),
+        });
+        self.counts.add(topic, Counted::Copies, 1);
+        self.ledger.write(shard, vec![Event::Started(RemoteSegment::clone(&segment))]).await?;
+        let still_wanted = || {
+            may_copy(partition, epoch).then_some(()).ok_or_else(|| Cause::Other.because("it was given up"))
+        };
+        let rate = || self.config().copy_rate.min(self.segments.settings().upload_rate.unwrap_or(u64::MAX));
+        let admit = |bytes: usize| async move {
+            self.copies.pace(bytes as u64, rate).await;
+            still_wanted()
+        };
+        let new =
+            NewSegment { batches: Box::new(Batches(batches)), is_compressed, indexes: by_kind(indexes) };
+        let copied = self.segments.copy(&segment, new, &partition.tier().meter, admit).await;
+        // The next leader may have copied other bounds by now, and brokers of Kafka read only the copy that has finished last.
+        let (state, custom_metadata) = match copied.clone().and_then(|custom| still_wanted().map(|()| custom))
+        {
+            Ok(custom) => (
+                SegmentState::CopyFinished,
+                custom.filter(|it| it.len() <= self.config().custom_metadata_bytes_max),
+            ),
+            Err(_) => (SegmentState::DeleteStarted, None),
+        };
+        let change = Change { custom_metadata, ..self.change(&segment, state) };
+        let written = self.ledger.write(shard, vec![Event::Changed(change)]).await;
+        let is_known = shard.state().ledger.tier(&partition.id()).entry(segment.id.id).is_some();
+        if !is_known {
+            // It was deleted while its objects were written.
+            self.segments.delete(std::slice::from_ref(&segment)).await?;
+        }
+        copied?;
+        written?;
+        self.counts.add(
+            topic,
+            Counted::CopiedBytes,
+            if state == SegmentState::CopyFinished { segment.bytes } else { 0 },
+        );
+        Ok(())
+    }
+}
+
+fn by_kind(
+    SegmentIndexes { offsets, times, producers, epochs, transactions }: SegmentIndexes,
+) -> BTreeMap<Index, Vec<u8>> {
+    let always = [
+        (Index::Offsets, offsets),
+        (Index::Times, times),
+        (Index::Producers, producers),
+        (Index::Epochs, epochs),
+    ];
+    always.into_iter().chain(transactions.map(|content| (Index::Transactions, content))).collect()
+}

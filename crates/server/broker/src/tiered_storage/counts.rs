@@ -1,0 +1,53 @@
+//! What has been done in remote storage, by topic.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use types::TopicName;
+
+/// What is counted.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Counted {
+    Copies,
+    FailedCopies,
+    CopiedBytes,
+    Reads,
+    FailedReads,
+    SentBytes,
+    Deletions,
+    FailedDeletions,
+    Rebuilds,
+    FailedRebuilds,
+}
+
+/// A number for each [`Counted`], by topic. The empty name has the sums, in which deleted topics stay.
+type ByTopic = BTreeMap<TopicName, [u64; Counted::FailedRebuilds as usize + 1]>;
+
+#[derive(Debug)]
+pub(crate) struct Counts(Mutex<ByTopic>);
+
+impl Default for Counts {
+    fn default() -> Self {
+        Self(Mutex::new([("".into(), Default::default())].into()))
+    }
+}
+
+impl Counts {
+    pub(super) fn add(&self, topic: &TopicName, counted: Counted, number: u64) {
+        let mut counts = self.lock();
+        counts.entry(topic.clone()).or_default()[counted as usize] += number;
+        counts.get_mut("").into_iter().for_each(|all| all[counted as usize] += number);
+    }
+
+    pub(super) fn keep(&self, exists: impl Fn(&str) -> bool) {
+        self.lock().retain(|topic, _| topic.is_empty() || exists(topic));
+    }
+
+    pub(crate) fn by_topic(&self) -> ByTopic {
+        self.lock().clone()
+    }
+
+    fn lock(&self) -> MutexGuard<'_, ByTopic> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,113 @@
+//! Where a follower goes on whose next records are only in remote storage (KIP-405, KIP-1023).
+
+use std::sync::Arc;
+
+use protocol::messages::offset_for_leader_epoch_request::{
+    OffsetForLeaderEpochRequest, OffsetForLeaderPartition, OffsetForLeaderTopic,
+};
+use remote_storage::Index;
+use storage::{TierStart, copied, decode_producer_snapshot};
+use tiering::RemoteSegment;
+use types::{LeaderEpoch, NodeId, Offset};
+
+use super::ledger_leader::{checked, only};
+use super::{Counted, TieredStorage};
+use crate::partition::{Partition, TierError};
+
+/// Timestamps of ListOffsets, each with the first version that has it.
+const EARLIEST: (i64, i16) = (-2, 4);
+const EARLIEST_LOCAL: (i64, i16) = (-4, 8);
+const EARLIEST_PENDING_UPLOAD: (i64, i16) = (-6, 11);
+
+impl TieredStorage {
+    /// The end of a segment from which the leader has all records on its disk, and the state of the log there. `None` if the log can go on
+    /// at its own end, or at the log start of the leader.
+    pub(crate) async fn find_start(
+        &self,
+        partition: &Arc<Partition>,
+        leader: NodeId,
+        epoch: LeaderEpoch,
+    ) -> Result<Option<TierStart>, TierError> {
+        let found = self.search_start(partition, leader, epoch).await;
+        self.counts.add(&partition.name().topic, Counted::Rebuilds, 1);
+        self.counts.add(&partition.name().topic, Counted::FailedRebuilds, found.is_err().into());
+        found
+    }
+
+    async fn search_start(
+        &self,
+        partition: &Arc<Partition>,
+        leader: NodeId,
+        epoch: LeaderEpoch,
+    ) -> Result<Option<TierStart>, TierError> {
+        let follower = Some((self.partitions.metadata().node_id(), epoch));
+        let ask = |query| self.ledger.leaders.list_offset(leader, partition.name(), query, follower);
+        let mut wanted = ask(EARLIEST_LOCAL).await.map_err(TierError::Leader)?;
+        if self.config().follows_from_tiers_end && partition.log().is_empty() {
+            // A leader that is older, or has not read the ledger yet, only costs time.
+            wanted = wanted.max(ask(EARLIEST_PENDING_UPLOAD).await.unwrap_or_default());
+        }
+        let log_start = ask(EARLIEST).await.map_err(TierError::Leader)?;
+        if wanted <= log_start.max(partition.log().log_end_offset()) {
+            return Ok(None);
+        }
+        let (shard, last) = (self.ledger.current(partition.id()).await?, wanted.plus(-1));
+        let holding: Vec<Arc<RemoteSegment>> = {
+            let state = shard.state();
+            let segments =
+                state.ledger.tier(&partition.id()).finished_after(last).map(|entry| entry.segment.clone());
+            segments.take_while(|segment| segment.start <= last).collect()
+        };
+        for segment in holding.iter().rev() {
+            if self.has_all(partition, (leader, epoch), segment).await.map_err(TierError::Leader)? {
+                return self.reading(self.start_after(partition, segment, log_start)).await.map(Some);
+            }
+        }
+        Err(TierError::NoSegment(last))
+    }
+
+    /// Whether the log of the leader has the last record of a segment, and so all before it.
+    async fn has_all(
+        &self,
+        partition: &Partition,
+        (leader, epoch): (NodeId, LeaderEpoch),
+        segment: &RemoteSegment,
+    ) -> Result<bool, String> {
+        let (name, last_epoch) =
+            (partition.name(), segment.epoch_at(segment.end.plus(-1)).unwrap_or(LeaderEpoch::NONE));
+        let asked = OffsetForLeaderPartition {
+            partition: name.partition.0,
+            current_leader_epoch: epoch.0,
+            leader_epoch: last_epoch.0,
+            ..Default::default()
+        };
+        let topics = vec![OffsetForLeaderTopic {
+            topic: name.topic.to_string(),
+            partitions: vec![asked],
+            ..Default::default()
+        }];
+        let request = OffsetForLeaderEpochRequest {
+            replica_id: self.partitions.metadata().node_id().0,
+            topics,
+            ..Default::default()
+        };
+        let topics = self.ledger.leaders.call(leader, 3, &request).await?.topics;
+        let end = only(topics.into_iter().flat_map(|topic| topic.partitions))?;
+        checked(end.error_code).map(|()| end.leader_epoch == last_epoch.0 && end.end_offset >= segment.end.0)
+    }
+
+    async fn start_after(
+        &self,
+        partition: &Partition,
+        segment: &Arc<RemoteSegment>,
+        log_start: Offset,
+    ) -> Result<TierStart, TierError> {
+        let _room = self.reads.enter(self.config().reads_max, 0).await;
+        Ok(TierStart {
+            log_start,
+            local_start: segment.end,
+            epochs: self.index(partition, segment, Index::Epochs, copied::leader_epochs).await?,
+            producers: self.index(partition, segment, Index::Producers, decode_producer_snapshot).await?,
+        })
+    }
+}

@@ -1,0 +1,180 @@
+//! The leader of a partition of `__remote_log_metadata`, on this broker or on another: where its log ends, its batches, and new ones.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
+use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
+use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use protocol::{Records, Request};
+use storage::{OffsetQuery, ReadRequest, ReadUpTo};
+use types::{
+    ErrorCode, LeaderEpoch, NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, TopicPartition,
+};
+use waits::WaitingClient;
+
+use crate::Peers;
+use crate::partition::{Isolation, OffsetsRequest, Partition, ReadFrom};
+use crate::partitions::Partitions;
+use crate::produce::{ProduceEntry, ProduceOutcome, ProduceService};
+
+const READ_BYTES: i32 = 1 << 20;
+const WRITE_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The ways to leaders. Errors are texts: whatever has failed is tried again later.
+#[derive(Debug)]
+pub(super) struct Leaders {
+    pub(super) partitions: Arc<Partitions>,
+    pub(super) produce: Arc<ProduceService>,
+    /// A write waits for replicas, and must not delay the calls of transactions.
+    pub(super) peers: Peers,
+}
+
+enum Leader {
+    Here(Arc<Partition>),
+    Other(NodeId),
+}
+
+/// `Ok` for the code of no error.
+pub(super) fn checked(code: i16) -> Result<(), String> {
+    match ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError) {
+        ErrorCode::None => Ok(()),
+        error => Err(error.to_string()),
+    }
+}
+
+/// The only partition of a response.
+pub(super) fn only<T>(partitions: impl IntoIterator<Item = T>) -> Result<T, String> {
+    partitions.into_iter().next().ok_or_else(|| "an answer without the partition".to_owned())
+}
+
+impl Leaders {
+    /// Who leads a partition; `None` if nobody does.
+    pub(super) fn node_of(&self, id: TopicIdPartition) -> Option<NodeId> {
+        self.partitions.metadata().image().topics.by_id(id.topic_id)?.partition(id.partition)?.leader
+    }
+
+    fn of(&self, id: TopicIdPartition) -> Result<Leader, String> {
+        match self.node_of(id).ok_or("it has no leader")? {
+            node if node != self.partitions.metadata().node_id() => Ok(Leader::Other(node)),
+            _ => Ok(Leader::Here(self.partitions.get(&id).ok_or("its log is not open")?)),
+        }
+    }
+
+    /// Asks another broker, with at least the version `oldest`.
+    pub(super) async fn call<R: Request>(
+        &self,
+        node: NodeId,
+        oldest: i16,
+        request: &R,
+    ) -> Result<R::Response, String> {
+        let image = self.partitions.metadata().image();
+        self.peers.call_since(oldest, &image, node, request).await.map_err(|error| error.to_string())
+    }
+
+    /// The offset that another broker names for a partition and a timestamp; `follower` is this broker and the epoch that it follows in.
+    pub(super) async fn list_offset(
+        &self,
+        node: NodeId,
+        name: &TopicPartition,
+        (timestamp, oldest): (i64, i16),
+        follower: Option<(NodeId, LeaderEpoch)>,
+    ) -> Result<Offset, String> {
+        let (replica, epoch) = follower.unwrap_or((NodeId::NONE, LeaderEpoch::NONE));
+        let (partition_index, current_leader_epoch) = (name.partition.0, epoch.0);
+        let partitions = vec![ListOffsetsPartition {
+            partition_index,
+            current_leader_epoch,
+            timestamp,
+            ..Default::default()
+        }];
+        let topics =
+            vec![ListOffsetsTopic { name: name.topic.to_string(), partitions, ..Default::default() }];
+        let request = ListOffsetsRequest { replica_id: replica.0, topics, ..Default::default() };
+        let listed =
+            only(self.call(node, oldest, &request).await?.topics.into_iter().flat_map(|it| it.partitions))?;
+        checked(listed.error_code).map(|()| Offset(listed.offset))
+    }
+
+    /// The high watermark, which is never below an earlier one (KIP-207), or the log start.
+    pub(super) async fn offset(&self, id: TopicIdPartition, query: OffsetQuery) -> Result<Offset, String> {
+        match self.of(id)? {
+            Leader::Here(partition) => {
+                let (isolation, from) = (Isolation::ReadUncommitted, ReadFrom::Leader);
+                let found =
+                    partition.find_offset(&OffsetsRequest { query, isolation, from, known_epoch: None });
+                Ok(only(found.map_err(|error| error.to_string())?)?.offset)
+            }
+            Leader::Other(node) => {
+                let name = TopicPartition::new(REMOTE_LOG_METADATA_TOPIC, id.partition);
+                self.list_offset(node, &name, (if query == OffsetQuery::Latest { -1 } else { -2 }, 5), None)
+                    .await
+            }
+        }
+    }
+
+    /// Committed batches from an offset on; the last one may be incomplete.
+    pub(super) async fn read(&self, id: TopicIdPartition, from: Offset) -> Result<Bytes, String> {
+        let node = match self.of(id)? {
+            Leader::Other(node) => node,
+            Leader::Here(partition) => {
+                let (bytes_max, up_to) = (READ_BYTES as usize, ReadUpTo::HighWatermark);
+                let read = move || {
+                    let slice =
+                        partition.log().read(ReadRequest { from, bytes_max, up_to, whole_first_batch: true });
+                    let region = slice.map_err(|error| error.to_string())?.region;
+                    region.map_or(Ok(Bytes::new()), |region| region.read().map_err(|error| error.to_string()))
+                };
+                return self.partitions.blocking().run(read).await;
+            }
+        };
+        let (partition, fetch_offset) = (id.partition.0, from.0);
+        let partitions = vec![FetchPartition {
+            partition,
+            fetch_offset,
+            partition_max_bytes: READ_BYTES,
+            ..Default::default()
+        }];
+        let topics = vec![FetchTopic { topic_id: id.topic_id, partitions, ..Default::default() }];
+        let response = self.call(node, 13, &FetchRequest { topics, ..Default::default() }).await?;
+        checked(response.error_code)?;
+        let data = only(response.responses.into_iter().flat_map(|topic| topic.partitions))?;
+        checked(data.error_code)?;
+        Ok(if let Some(Records::Bytes(batches)) = data.records { batches } else { Bytes::new() })
+    }
+
+    /// Appends a batch, and waits until it is committed. After an error, it may be so anyway.
+    pub(super) async fn append(&self, id: TopicIdPartition, records: Bytes) -> Result<(), String> {
+        let partition = match self.of(id)? {
+            Leader::Here(partition) => partition,
+            Leader::Other(node) => {
+                let (index, records) = (id.partition.0, Some(records));
+                let topic = TopicProduceData {
+                    name: REMOTE_LOG_METADATA_TOPIC.to_owned(),
+                    topic_id: id.topic_id,
+                    partition_data: vec![PartitionProduceData { index, records, ..Default::default() }],
+                    ..Default::default()
+                };
+                let timeout_ms = WRITE_TIMEOUT.as_millis() as i32;
+                let request =
+                    ProduceRequest { acks: -1, timeout_ms, topic_data: vec![topic], ..Default::default() };
+                let responses = self.call(node, 3, &request).await?.responses;
+                return checked(
+                    only(responses.into_iter().flat_map(|topic| topic.partition_responses))?.error_code,
+                );
+            }
+        };
+        let appends =
+            self.produce.append(vec![ProduceEntry { partition, records, guard: None }], -1).finished().await;
+        if let ProduceOutcome::Refused { error, .. } = only(appends.outcomes)? {
+            return Err(error.to_string());
+        }
+        let client =
+            WaitingClient { client_id: Some("tiered-storage".to_owned()), client_host: "/".to_owned() };
+        let outcomes = self.produce.acknowledge(appends.unacknowledged, WRITE_TIMEOUT, client).await;
+        outcomes
+            .into_iter()
+            .try_for_each(|(_, outcome)| outcome.map_err(|error| format!("not acknowledged: {error:?}")))
+    }
+}

@@ -1,0 +1,240 @@
+//! The ledger of this broker: all of `__remote_log_metadata` in memory. Nothing follows the topic all the time: who needs a current view
+//! of a partition has it read to its end.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+
+use bytes::Bytes;
+use config::LedgerTopicConfig;
+use futures_util::future::join_all;
+use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
+use record::{AnyBatch, BatchBuilder, BatchOptions, Batches, Limits};
+use storage::OffsetQuery;
+use tiering::{Event, Ledger, ledger_partition};
+use types::{ErrorCode, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
+
+use super::ledger_leader::Leaders;
+use crate::partition::TierError;
+use crate::partitions::Partitions;
+use crate::produce::ProduceService;
+use crate::{Peers, TopicCreation};
+
+/// See the module's text.
+#[derive(Debug)]
+pub(crate) struct LedgerTopic {
+    pub(super) leaders: Leaders,
+    config: LedgerTopicConfig,
+    shards: Mutex<Arc<[Arc<Shard>]>>,
+}
+
+/// One partition of the topic.
+#[derive(Debug)]
+pub(super) struct Shard {
+    pub(super) id: TopicIdPartition,
+    /// Held by the one who reads on.
+    reading: tokio::sync::Mutex<()>,
+    state: RwLock<ShardState>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct ShardState {
+    pub(super) ledger: Ledger,
+    /// It has been read to its end, at some time.
+    pub(super) is_loaded: bool,
+    /// A record was skipped, so that segments may be unknown.
+    pub(super) has_unknown: bool,
+    next: Offset,
+}
+
+impl Shard {
+    pub(super) fn state(&self) -> RwLockReadGuard<'_, ShardState> {
+        self.state.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn state_mut(&self) -> RwLockWriteGuard<'_, ShardState> {
+        self.state.write().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn failed(&self, reason: String) -> TierError {
+        TierError::Ledger(format!("partition {}: {reason}", self.id.partition))
+    }
+
+    /// Applies the whole batches.
+    fn apply(&self, batches: Bytes) -> Result<(), String> {
+        for batch in Batches::new(batches).map_while(Result::ok) {
+            batch.verify_crc().map_err(|error| error.to_string())?;
+            let is_control = matches!(&batch, AnyBatch::Batch(it) if it.header().attributes.is_control());
+            let (mut records, mut state) =
+                (batch.records(Limits::default()).map_err(|it| it.to_string())?, self.state_mut());
+            while let Some(record) = records.next().map_err(|error| error.to_string())? {
+                if is_control || record.offset < state.next {
+                    continue;
+                }
+                match Event::decode(Bytes::copy_from_slice(record.value.unwrap_or_default())) {
+                    Ok(event) => state.ledger.apply(event),
+                    Err(_) if state.has_unknown => {}
+                    Err(error) => {
+                        state.has_unknown = true;
+                        let (partition, offset) = (self.id.partition, record.offset);
+                        tracing::warn!(code = "remote-storage", %partition, %offset, %error, "unknown records of __remote_log_metadata are skipped");
+                    }
+                }
+            }
+            state.next = state.next.max(batch.last_offset().plus(1));
+        }
+        Ok(())
+    }
+}
+
+impl LedgerTopic {
+    pub(crate) fn new(
+        partitions: Arc<Partitions>,
+        produce: Arc<ProduceService>,
+        peers: Peers,
+        config: LedgerTopicConfig,
+    ) -> Self {
+        Self { leaders: Leaders { partitions, produce, peers }, config, shards: Mutex::default() }
+    }
+
+    pub(super) fn partitions(&self) -> &Arc<Partitions> {
+        &self.leaders.partitions
+    }
+
+    pub(super) fn exists(&self) -> bool {
+        self.partitions().metadata().image().topics.id_of(REMOTE_LOG_METADATA_TOPIC).is_some()
+    }
+
+    /// Creates the topic, unless another broker has.
+    pub(super) async fn create(&self, creation: &TopicCreation) -> Result<(), TierError> {
+        let LedgerTopicConfig { num_partitions, replication_factor, min_isr, retention_ms } = self.config;
+        let configs = [
+            ("cleanup.policy", "delete".to_owned()),
+            ("min.insync.replicas", min_isr.to_string()),
+            ("remote.storage.enable", "false".to_owned()),
+            ("retention.ms", retention_ms.to_string()),
+            // Kafka leaves these to the defaults of the brokers, with which the topic may lose records.
+            ("retention.bytes", "-1".to_owned()),
+            ("unclean.leader.election.enable", "false".to_owned()),
+        ];
+        let config = |(name, value): (&str, _)| CreatableTopicConfig {
+            name: name.to_owned(),
+            value: Some(value),
+            ..Default::default()
+        };
+        let (name, configs) = (REMOTE_LOG_METADATA_TOPIC.to_owned(), configs.map(config).into());
+        let topic =
+            CreatableTopic { name, num_partitions, replication_factor, configs, ..Default::default() };
+        let outcomes =
+            creation.create(vec![topic], None).await.map_err(|error| TierError::Ledger(error.to_string()))?;
+        match outcomes.into_iter().find_map(|(_, refused)| refused) {
+            None | Some((ErrorCode::TopicAlreadyExists, _)) => Ok(()),
+            Some((error, message)) => Err(TierError::Ledger(format!(
+                "it cannot be created (rlmm.config.remote.log.metadata.topic.replication.factor): {}",
+                message.unwrap_or_else(|| error.to_string())
+            ))),
+        }
+    }
+
+    /// All partitions of the topic; new ones if it was made anew.
+    pub(super) fn shards(&self) -> Result<Arc<[Arc<Shard>]>, TierError> {
+        let mut shards = self.shards.lock().unwrap_or_else(PoisonError::into_inner);
+        let image = self.partitions().metadata().image();
+        let topic = image.topics.by_name(REMOTE_LOG_METADATA_TOPIC);
+        let topic = topic.ok_or_else(|| TierError::Ledger("it does not exist".to_owned()))?;
+        let (found, expected) = (topic.partitions.len(), self.config.num_partitions);
+        if usize::try_from(expected) != Ok(found) {
+            // Events would be looked for in other partitions than they are in.
+            let reason = format!(
+                "it has {found} partitions, and rlmm.config.remote.log.metadata.topic.num.partitions is {expected}"
+            );
+            return Err(TierError::Ledger(reason));
+        }
+        if shards.first().is_none_or(|first| first.id.topic_id != topic.id) {
+            let id = |index| TopicIdPartition { topic_id: topic.id, partition: PartitionIndex(index) };
+            let new = |index| {
+                Arc::new(Shard { id: id(index), reading: Default::default(), state: RwLock::default() })
+            };
+            *shards = (0..expected).map(new).collect();
+        }
+        Ok(shards.clone())
+    }
+
+    /// The one with the events of a partition.
+    pub(super) fn shard(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
+        let shards = self.shards()?;
+        Ok(shards[ledger_partition(of, shards.len()).0 as usize].clone())
+    }
+
+    /// As [`Self::shard`], with all that was committed to it before this call.
+    pub(super) async fn current(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
+        let shard = self.shard(of)?;
+        self.read_on(&shard).await.map(|()| shard)
+    }
+
+    /// Reads all of them to their ends, by their numbers. Each leader is asked for one at a time.
+    pub(super) async fn all_current(&self) -> Result<Vec<Result<Arc<Shard>, TierError>>, TierError> {
+        let mut by_leader = BTreeMap::<_, Vec<_>>::new();
+        for shard in self.shards()?.iter() {
+            by_leader.entry(self.leaders.node_of(shard.id)).or_default().push(shard.clone());
+        }
+        let of_leader = |shards: Vec<Arc<Shard>>| async move {
+            let (mut outcomes, mut lost) = (Vec::new(), None);
+            for shard in shards {
+                let began = tokio::time::Instant::now();
+                let outcome = match lost.clone() {
+                    Some(error) => Err(error),
+                    None => self.read_on(&shard).await,
+                };
+                // One that takes long to fail has not answered, and would not for the next.
+                lost = lost.or(outcome.clone().err().filter(|_| began.elapsed().as_millis() > 400));
+                outcomes.push((shard.id.partition, outcome.map(|()| shard)));
+            }
+            outcomes
+        };
+        let all: BTreeMap<_, _> =
+            join_all(by_leader.into_values().map(of_leader)).await.into_iter().flatten().collect();
+        Ok(all.into_values().collect())
+    }
+
+    async fn read_on(&self, shard: &Arc<Shard>) -> Result<(), TierError> {
+        let _reading = shard.reading.lock().await;
+        let (failed, next) = (|reason| shard.failed(reason), || shard.state().next);
+        let end = self.leaders.offset(shard.id, OffsetQuery::Latest).await.map_err(failed)?;
+        while next() < end {
+            let batches = match self.leaders.read(shard.id, next()).await {
+                Ok(batches) => batches,
+                Err(reason) => {
+                    // Its retention may have deleted records.
+                    let start = self.leaders.offset(shard.id, OffsetQuery::Earliest).await.ok();
+                    let start = start.filter(|start| *start > next()).ok_or_else(|| failed(reason))?;
+                    shard.state_mut().next = start;
+                    continue;
+                }
+            };
+            let (before, applying) = (next(), shard.clone());
+            self.partitions().blocking().run(move || applying.apply(batches)).await.map_err(failed)?;
+            if next() == before {
+                return Err(failed(format!("its leader has no batch at offset {before}")));
+            }
+        }
+        shard.state_mut().is_loaded = true;
+        Ok(())
+    }
+
+    /// Appends events, and reads them back. After an error, they may be there anyway.
+    pub(super) async fn write(&self, shard: &Arc<Shard>, events: Vec<Event>) -> Result<(), TierError> {
+        let now_ms = self.partitions().clock().now_ms();
+        let batch = || {
+            let mut batch = BatchBuilder::new(BatchOptions::default())?;
+            events
+                .iter()
+                .try_for_each(|event| batch.append(now_ms, None, Some(&event.encode()), &[]).map(drop))?;
+            batch.build()
+        };
+        if let Some(batch) = batch().map_err(|error| shard.failed(error.to_string()))? {
+            self.leaders.append(shard.id, batch).await.map_err(|reason| shard.failed(reason))?;
+            self.read_on(shard).await?;
+        }
+        Ok(())
+    }
+}

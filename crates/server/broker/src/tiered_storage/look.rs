@@ -1,0 +1,122 @@
+//! One look at a partition, with a current ledger: where its tier ends, what retention removes, and which work is due.
+
+use std::sync::Arc;
+
+use storage::{ClosedSegment, Log};
+use tiering::{Expiry, LeaderLog, Lineage, RemoteSegment, is_copy_due};
+use types::LeaderEpoch;
+use waits::TierWait;
+
+use super::TieredStorage;
+use super::ledger_topic::Shard;
+use crate::partition::{Amount, Partition, TierError, TierSummary};
+
+/// A disk with a smaller share of free space is nearly full.
+const FREE_PERCENT_MIN: u64 = 15;
+
+/// The work that a leader has to do.
+#[derive(Debug, Default)]
+pub(super) struct Due {
+    pub(super) copies: bool,
+    /// The segments to delete.
+    pub(super) removals: Vec<Arc<RemoteSegment>>,
+    /// These are all, because the topic is not tiered any more.
+    pub(super) is_switched_off: bool,
+    /// The log start has moved, which is to be durable before anything is deleted.
+    pub(super) has_new_start: bool,
+}
+
+/// Tells a log what remote storage has of it. May wait for the disk.
+pub(super) fn update_tiered_end(partition: &Partition, shard: &Shard) {
+    partition.log().update_tiered_end(|epochs, offsets| {
+        let state = shard.state();
+        let lineage = Lineage { tier: state.ledger.tier(&partition.id()), epochs, log_end: offsets.log_end };
+        lineage.tiered_end(offsets.log_start, offsets.local_start)
+    });
+}
+
+/// Whether the first segment that remote storage lacks is to be copied now.
+pub(super) fn is_due(log: &Log, segment: &ClosedSegment, now_ms: i64) -> bool {
+    let (config, age_ms) = (log.config(), now_ms.saturating_sub(segment.max_timestamp_ms));
+    log.is_tiered()
+        && !config.remote_log_copy_disable
+        && is_copy_due(config.remote_copy_lag(), age_ms, segment.newer_bytes)
+}
+
+impl TieredStorage {
+    /// For a partition that this broker has led in `epoch` since before the shard was read. May wait for the disk.
+    pub(super) fn look(
+        &self,
+        partition: &Partition,
+        epoch: LeaderEpoch,
+        shard: &Shard,
+    ) -> Result<Due, TierError> {
+        let (log, now_ms) = (partition.log(), self.ports.clock.now_ms());
+        let (config, offsets, epochs) = (log.config(), log.offsets(), log.leader_epochs());
+        let leader = LeaderLog {
+            leader_epoch: epoch,
+            log_start: offsets.log_start,
+            local_start: offsets.local_start,
+            high_watermark: offsets.high_watermark,
+            only_local_bytes: log.only_local_bytes(),
+            retention: config.retention(),
+        };
+        let state = shard.state();
+        let tier = state.ledger.tier(&partition.id());
+        let Expiry { log_start, segments } = Lineage { tier, epochs: &epochs, log_end: offsets.log_end }
+            .expiry(&leader, !state.has_unknown, now_ms);
+        let stored: Amount =
+            tier.entries().filter(|it| it.finished.is_some()).map(|it| it.segment.bytes).sum();
+        drop(state);
+        let has_new_start = log_start > offsets.log_start;
+        if has_new_start {
+            if !partition
+                .expire_below(epoch, log_start)
+                .map_err(|error| TierError::Disk(error.to_string()))?
+            {
+                return Ok(Due::default());
+            }
+            self.partitions.listeners().delayed_fetches().touch(&partition.id());
+        }
+        let closed = if config.remote_log_copy_disable { Vec::new() } else { log.segments_to_copy()? };
+        let copies = closed.first().is_some_and(|first| is_due(log, first, now_ms));
+        let (status, to_copy) = (partition.tier(), closed.iter().map(|segment| segment.bytes).sum());
+        let requests = status.meter.requests();
+        let monthly_cost = requests.monthly_cost(status.since.elapsed(), stored.bytes, self.config().prices);
+        status.set_summary(TierSummary {
+            stored,
+            to_copy,
+            to_delete: segments.iter().map(|segment| segment.bytes).sum(),
+            requests,
+            monthly_cost: (monthly_cost * 1e6).round() as u64,
+            waits: closed
+                .first()
+                .map_or_else(Vec::new, |first| self.waits(partition, first, to_copy, copies)),
+        });
+        Ok(Due { copies, removals: segments, is_switched_off: false, has_new_start })
+    }
+
+    /// Only a segment that has been due since the look before is a reason to warn: each is closed at some time between two.
+    fn waits(
+        &self,
+        partition: &Partition,
+        first: &ClosedSegment,
+        to_copy: Amount,
+        is_due: bool,
+    ) -> Vec<TierWait> {
+        let Amount { segments, bytes } = to_copy;
+        let mut waits = vec![TierWait::NotCopied { segments, bytes, is_held_back: !is_due }];
+        if partition.tier().note_due(is_due.then_some(first.start)) {
+            let (log, retention) = (partition.log(), partition.log().config().retention());
+            let is_old = retention.ms >= 0
+                && self.ports.clock.now_ms().saturating_sub(first.max_timestamp_ms) > retention.ms;
+            if is_old || u64::try_from(retention.bytes).is_ok_and(|bytes_max| first.newer_bytes >= bytes_max)
+            {
+                waits.push(TierWait::OutlivesRetention { bytes });
+            }
+            let space = log.space().filter(|space| space.usable < space.total / 100 * FREE_PERCENT_MIN);
+            waits.extend(space.map(|space| TierWait::DiskFills { usable_bytes: space.usable }));
+        }
+        waits
+    }
+}

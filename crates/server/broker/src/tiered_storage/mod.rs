@@ -1,0 +1,111 @@
+//! Old segments in an object store (KIP-405): Kafka's RemoteLogManager. The rules are in the crate `tiering`.
+//!
+//! | file | what |
+//! |---|---|
+//! | `ledger_topic`, `ledger_leader` | reads and writes the list of remote segments, `__remote_log_metadata` |
+//! | `rounds_driver`, `look` | looks at every tiered partition from time to time, and starts the work that is due |
+//! | `copy`, `removal`, `sweep` | that work |
+//! | `cold` | Fetch and ListOffsets below the local start |
+//! | `follower` | where a follower goes on that is below the local start of its leader |
+//! | `limits` | how much is done at once, how fast, and how soon after a failure |
+//! | `counts` | for the metrics |
+//!
+//! *Invariant:* the ledger has a segment before the store has any of its objects, and until it has none.
+//! *Invariant:* a decision to delete is taken on a ledger that was read to its end after this broker became the leader.
+
+mod cold;
+mod copy;
+mod counts;
+mod follower;
+mod ledger_leader;
+mod ledger_topic;
+mod limits;
+mod look;
+mod removal;
+mod rounds_driver;
+mod sweep;
+
+use std::sync::Arc;
+
+use config::{NodeConfig, TieringConfig};
+use controller_channel::ControllerChannel;
+use remote_storage::RemoteSegments;
+use tokio::sync::watch;
+use waits::TierWork;
+
+use crate::DynamicConfig;
+use crate::partition::{Partition, TierError};
+use crate::partitions::Partitions;
+use crate::ports::Ports;
+use cold::ColdReads;
+pub use cold::run as run_reads;
+pub(crate) use counts::Counted;
+use counts::Counts;
+pub(crate) use ledger_topic::LedgerTopic;
+use limits::Limits;
+pub use rounds_driver::run;
+
+/// The tiered storage of a broker.
+#[derive(Debug)]
+pub struct TieredStorage {
+    segments: RemoteSegments,
+    ledger: LedgerTopic,
+    partitions: Arc<Partitions>,
+    controller: ControllerChannel,
+    /// The settings of the file, and the effective ones as soon as they are known.
+    config: (TieringConfig, watch::Receiver<Option<Arc<NodeConfig>>>),
+    copies: Limits,
+    removals: Limits,
+    reads: Limits,
+    cold: ColdReads,
+    counts: Counts,
+    ports: Ports,
+}
+
+impl TieredStorage {
+    pub(crate) fn new(
+        (segments, of_file): (RemoteSegments, TieringConfig),
+        ledger: LedgerTopic,
+        config: &DynamicConfig,
+        controller: ControllerChannel,
+        ports: Ports,
+    ) -> Self {
+        let (copies, removals, reads, cold, counts) = Default::default();
+        let (partitions, config) = (ledger.partitions().clone(), (of_file, config.node()));
+        Self {
+            segments,
+            ledger,
+            partitions,
+            controller,
+            config,
+            copies,
+            removals,
+            reads,
+            cold,
+            counts,
+            ports,
+        }
+    }
+
+    /// The current settings.
+    pub fn config(&self) -> TieringConfig {
+        self.config.1.borrow().as_ref().and_then(|node| node.tiering).unwrap_or(self.config.0)
+    }
+
+    pub(crate) fn counts(&self) -> &Counts {
+        &self.counts
+    }
+
+    /// Notes how some work for a partition has ended, and logs the first failure and the first success after it.
+    fn report<T>(partition: &Partition, work: TierWork, outcome: &Result<T, TierError>) {
+        if partition.tier().note(work, outcome.as_ref().err()) {
+            let partition = partition.name();
+            match outcome {
+                Err(error) => {
+                    tracing::warn!(code = "remote-storage", %partition, ?work, %error, "remote storage fails")
+                }
+                Ok(_) => tracing::info!(%partition, ?work, "remote storage works again"),
+            }
+        }
+    }
+}

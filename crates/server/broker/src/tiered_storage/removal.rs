@@ -1,0 +1,135 @@
+//! Deletes segments from remote storage. The ledger says so first: then no reader uses them, and any broker can go on after a failure.
+
+use std::sync::Arc;
+
+use remote_storage::Meter;
+use tiering::{Change, Event, RemoteSegment, SegmentState};
+use types::{LeaderEpoch, TopicIdPartition};
+
+use super::ledger_topic::Shard;
+use super::{Counted, TieredStorage};
+use crate::partition::{Partition, TierError};
+
+/// Their objects fit into one request to S3.
+const SEGMENTS_AT_ONCE: usize = 200;
+
+impl TieredStorage {
+    /// Deletes segments of one partition.
+    pub(super) async fn remove(
+        &self,
+        shard: &Arc<Shard>,
+        segments: &[Arc<RemoteSegment>],
+        meter: &Meter,
+    ) -> Result<(), TierError> {
+        // Before any wait for the store: the decision is current now.
+        for some in segments.chunks(SEGMENTS_AT_ONCE) {
+            self.mark(shard, some, SegmentState::DeleteStarted).await?;
+        }
+        for some in segments.chunks(SEGMENTS_AT_ONCE) {
+            let is_unfinished = |segment: &Arc<RemoteSegment>| {
+                shard
+                    .state()
+                    .ledger
+                    .tier(&segment.id.partition)
+                    .entry(segment.id.id)
+                    .is_some_and(|it| it.finished.is_none())
+            };
+            let unfinished: Vec<_> = some.iter().filter(|segment| is_unfinished(segment)).cloned().collect();
+            self.delete_objects(some, &unfinished, meter).await?;
+            self.mark(shard, some, SegmentState::DeleteFinished).await?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the segments of a topic whose remote storage was switched off (KIP-950).
+    pub(super) async fn remove_switched_off(
+        &self,
+        partition: &Partition,
+        epoch: LeaderEpoch,
+        shard: &Arc<Shard>,
+        segments: &[Arc<RemoteSegment>],
+    ) -> Result<(), TierError> {
+        // A broker that is cut off from the controller may not know yet that it was switched on.
+        let is_current = self.partitions.metadata().catch_up(&self.controller).await;
+        if is_current && !partition.log().is_tiered() && partition.led_epoch() == Some(epoch) {
+            self.remove(shard, segments, &partition.tier().meter).await?;
+        }
+        Ok(())
+    }
+
+    /// Deletes what a partition has left whose topic is not in the metadata.
+    pub(super) async fn remove_orphan(&self, id: TopicIdPartition, shard: &Arc<Shard>) {
+        let (segments, abandoned): (Vec<_>, Vec<_>) = {
+            let state = shard.state();
+            let tier = state.ledger.tier(&id);
+            (tier.entries().map(|entry| entry.segment.clone()).collect(), tier.abandoned().cloned().collect())
+        };
+        // The topic may be so new that only other brokers know it.
+        let metadata = self.partitions.metadata();
+        if !metadata.catch_up(&self.controller).await || metadata.image().topics.by_id(id.topic_id).is_some()
+        {
+            return;
+        }
+        let meter = Meter::default();
+        let removed = match segments.is_empty() {
+            true => self.delete_objects(&abandoned, &abandoned, &meter).await,
+            false => self.remove(shard, &segments, &meter).await,
+        };
+        if let (Err(error), Some(segment)) = (removed, segments.iter().chain(&abandoned).next()) {
+            let (topic, partition) = (&*segment.id.topic, id.partition);
+            tracing::warn!(code = "remote-storage", topic, %partition, %error, "the segments of a deleted topic are not deleted yet");
+        }
+    }
+
+    /// Deletes the objects of segments, and the uploads that the copiers of the `unfinished` ones may have left.
+    pub(super) async fn delete_objects(
+        &self,
+        segments: &[Arc<RemoteSegment>],
+        unfinished: &[Arc<RemoteSegment>],
+        meter: &Meter,
+    ) -> Result<(), TierError> {
+        let Some(first) = segments.first() else { return Ok(()) };
+        let config = self.config();
+        self.removals.attempt(config.backoff_max).await;
+        let _room = self.removals.enter(config.removals_max, 0).await;
+        let deleted = async {
+            for segment in unfinished {
+                self.segments.abort_uploads(segment, meter).await?;
+            }
+            Ok(self.segments.delete(segments).await?)
+        };
+        let (outcome, count) = (deleted.await, segments.len() as u64);
+        self.removals.note(&outcome, config.backoff);
+        self.counts.add(&first.id.topic, Counted::Deletions, count);
+        self.counts.add(&first.id.topic, Counted::FailedDeletions, if outcome.is_err() { count } else { 0 });
+        outcome
+    }
+
+    /// Gives a state to those that do not have it, and are not forgotten.
+    async fn mark(
+        &self,
+        shard: &Arc<Shard>,
+        segments: &[Arc<RemoteSegment>],
+        state: SegmentState,
+    ) -> Result<(), TierError> {
+        let event = |segment: &Arc<RemoteSegment>| {
+            let known = shard.state();
+            let entry = known
+                .ledger
+                .tier(&segment.id.partition)
+                .entry(segment.id.id)
+                .filter(|it| it.state != state)?;
+            Some(Event::Changed(Change {
+                custom_metadata: entry.custom_metadata.clone(),
+                ..self.change(segment, state)
+            }))
+        };
+        self.ledger.write(shard, segments.iter().filter_map(event).collect()).await
+    }
+
+    /// A change by this broker, now.
+    pub(super) fn change(&self, segment: &RemoteSegment, state: SegmentState) -> Change {
+        let (broker, at_ms) = (self.partitions.metadata().node_id(), self.ports.clock.now_ms());
+        Change { id: segment.id.clone(), state, custom_metadata: None, broker, at_ms }
+    }
+}

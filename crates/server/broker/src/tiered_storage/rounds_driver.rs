@@ -1,0 +1,240 @@
+//! The task of tiered storage. In each round it reads the ledger, looks at every partition, and starts the work that is due: each kind
+//! for each partition in a task of its own, of which there is one at a time.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use metadata::MetadataImage;
+use tiering::ledger_partition;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep};
+use types::{LeaderEpoch, TopicIdPartition};
+use waits::TierWork;
+
+use super::TieredStorage;
+use super::ledger_topic::Shard;
+use super::look::{Due, update_tiered_end};
+use crate::TopicCreation;
+use crate::partition::{Partition, TierError};
+
+/// The least time between two rounds, unless the interval is shorter; and that after one in which the ledger was not read.
+const PAUSE: Duration = Duration::from_secs(1);
+
+type Shards = Result<Vec<Result<Arc<Shard>, TierError>>, TierError>;
+/// A partition, and the epoch in which this broker has led it when the round began.
+type Hosted = (Arc<Partition>, Option<LeaderEpoch>);
+
+struct Rounds {
+    tier: Arc<TieredStorage>,
+    tasks: JoinSet<(TopicIdPartition, TierWork)>,
+    under_way: BTreeSet<(TopicIdPartition, TierWork)>,
+    /// The partitions of deleted topics, and when this broker deletes what they still have.
+    orphans: BTreeMap<TopicIdPartition, Instant>,
+    /// Those that this broker has led in the round before.
+    led: BTreeSet<TopicIdPartition>,
+    next_sweep: Instant,
+}
+
+/// Runs until it is dropped. What it has begun then is completed or removed by a later leader.
+///
+/// # Panics
+/// Where one of its tasks does.
+pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
+    let (config, metadata) = (tier.config(), tier.partitions.metadata().clone());
+    let (tasks, under_way, orphans, led) = Default::default();
+    let mut rounds = Rounds {
+        tier,
+        tasks,
+        under_way,
+        orphans,
+        led,
+        next_sweep: Instant::now() + config.sweep_interval / 10,
+    };
+    loop {
+        let image = metadata.image();
+        let is_complete = rounds.round(&creation).await;
+        sleep(PAUSE.min(config.interval)).await;
+        if is_complete {
+            let changed = metadata.until(|| has_changed(&image, &metadata.image()));
+            _ = tokio::time::timeout(config.interval.saturating_sub(PAUSE), changed).await;
+        }
+    }
+}
+
+fn has_changed(before: &MetadataImage, image: &MetadataImage) -> bool {
+    !image.topics.changes_since(&before.topics).is_empty()
+        || image.configs.changed_since(&before.configs).next().is_some()
+}
+
+fn shard_in(shards: &Shards, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
+    let shards = shards.as_ref().map_err(Clone::clone)?;
+    shards[ledger_partition(of, shards.len()).0 as usize].clone()
+}
+
+impl Rounds {
+    /// Returns whether all of the ledger was read.
+    async fn round(&mut self, creation: &TopicCreation) -> bool {
+        let tier = self.tier.clone();
+        let hosted: Vec<Hosted> =
+            tier.partitions.all().into_iter().map(|it| (it.clone(), it.led_epoch())).collect();
+        let created = match tier.ledger.exists() {
+            true => Ok(()),
+            false if hosted.iter().any(|(partition, _)| partition.log().is_tiered()) => {
+                tier.ledger.create(creation).await
+            }
+            false => return true,
+        };
+        let shards = Arc::new(match created {
+            Ok(()) => tier.ledger.all_current().await,
+            Err(error) => Err(error),
+        });
+        while let Some(ended) = self.tasks.try_join_next() {
+            self.under_way.remove(&ended.expect("the work of tiered storage does not panic"));
+        }
+        let is_sweep_due = Instant::now() >= self.next_sweep;
+        if is_sweep_due {
+            self.next_sweep = Instant::now() + tier.config().sweep_interval;
+        }
+        let current: Vec<Arc<Shard>> = shards.iter().flatten().flatten().cloned().collect();
+        self.look_after_orphans(&current, is_sweep_due);
+        self.led =
+            hosted.iter().filter(|(_, epoch)| epoch.is_some()).map(|(partition, _)| partition.id()).collect();
+        let (looking, read) = (tier.clone(), shards.clone());
+        for (partition, epoch, shard, due) in
+            tier.ports.blocking.run(move || looking.look_at_all(hosted, &read)).await
+        {
+            self.begin_work(partition, epoch, shard, due, is_sweep_due);
+        }
+        let image = tier.partitions.metadata().image();
+        tier.counts.keep(|topic| image.topics.id_of(topic).is_some());
+        shards.as_ref().as_ref().is_ok_and(|shards| shards.len() == current.len())
+    }
+
+    fn begin_work(
+        &mut self,
+        partition: Arc<Partition>,
+        epoch: LeaderEpoch,
+        shard: Arc<Shard>,
+        due: Due,
+        sweeps: bool,
+    ) {
+        let (id, is_switched_off) = (partition.id(), due.is_switched_off);
+        for (work, is_due) in [
+            (TierWork::Copy, due.copies),
+            (TierWork::Removal, !due.removals.is_empty()),
+            (TierWork::Sweep, sweeps),
+        ] {
+            if !is_due {
+                // What has failed may have been done by now, or need not be done any more.
+                if work != TierWork::Sweep {
+                    partition.tier().note(work, None);
+                }
+                continue;
+            }
+            let (tier, partition, shard) = (self.tier.clone(), partition.clone(), shard.clone());
+            let removals = if work == TierWork::Removal { due.removals.clone() } else { Vec::new() };
+            self.begin(id, work, async move {
+                let meter = &partition.tier().meter;
+                let outcome = match work {
+                    TierWork::Copy => tier.copy_due(&partition, epoch).await,
+                    TierWork::Removal if is_switched_off => {
+                        tier.remove_switched_off(&partition, epoch, &shard, &removals).await
+                    }
+                    TierWork::Removal => tier.remove(&shard, &removals, meter).await,
+                    _ => tier.sweep(&partition).await,
+                };
+                TieredStorage::report(&partition, work, &outcome);
+            });
+        }
+    }
+
+    /// The last leader deletes the segments of a deleted topic at once. In case it cannot, the other brokers follow, one after the other.
+    fn look_after_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
+        let (metadata, now) = (self.tier.partitions.metadata().clone(), Instant::now());
+        let image = metadata.image();
+        let before = image.cluster.unfenced_brokers().filter(|broker| broker.id < metadata.node_id()).count();
+        let patience = self.tier.config().interval.max(PAUSE).saturating_mul(1 + before as u32);
+        let known = std::mem::take(&mut self.orphans);
+        for shard in shards {
+            shard.state_mut().ledger.tidy(self.tier.ports.clock.now_ms());
+            let state = shard.state();
+            let orphans = state.ledger.tiers().filter(|(id, _)| image.topics.by_id(id.topic_id).is_none());
+            let orphans: Vec<_> = orphans.map(|(id, tier)| (id, tier.entries().next().is_some())).collect();
+            drop(state);
+            for (id, has_segments) in orphans {
+                let first =
+                    if self.led.contains(&id) { now } else { now.checked_add(patience).unwrap_or(now) };
+                let at = *self.orphans.entry(id).or_insert(known.get(&id).copied().unwrap_or(first));
+                if has_segments && at <= now || sweeps && !has_segments {
+                    let (tier, shard) = (self.tier.clone(), shard.clone());
+                    self.begin(id, TierWork::Removal, async move { tier.remove_orphan(id, &shard).await });
+                }
+            }
+        }
+    }
+
+    fn begin(
+        &mut self,
+        id: TopicIdPartition,
+        work: TierWork,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        if self.under_way.insert((id, work)) {
+            self.tasks.spawn(async move {
+                task.await;
+                (id, work)
+            });
+        }
+    }
+}
+
+impl TieredStorage {
+    /// What is due for the partitions that this broker leads. May wait for the disk.
+    fn look_at_all(
+        &self,
+        hosted: Vec<Hosted>,
+        shards: &Shards,
+    ) -> Vec<(Arc<Partition>, LeaderEpoch, Arc<Shard>, Due)> {
+        let mut all = Vec::new();
+        for (partition, epoch) in hosted {
+            let (shard, is_tiered) = (shard_in(shards, partition.id()), partition.log().is_tiered());
+            if let Ok(shard) = &shard {
+                update_tiered_end(&partition, shard);
+            }
+            let due = match (epoch, &shard) {
+                (Some(epoch), Ok(shard)) if !is_tiered => {
+                    Ok(Self::look_at_switched_off(&partition, epoch, shard))
+                }
+                (Some(epoch), Ok(shard)) => self.look(&partition, epoch, shard).map(Some),
+                (Some(_), Err(_)) if is_tiered => {
+                    Self::report(&partition, TierWork::Ledger, &shard);
+                    continue;
+                }
+                _ => Ok(None),
+            };
+            match (due, epoch.zip(shard.ok())) {
+                (Ok(Some(due)), Some((epoch, shard))) => {
+                    Self::report(&partition, TierWork::Ledger, &Ok(()));
+                    all.push((partition, epoch, shard, due));
+                }
+                (failed @ Err(_), _) => Self::report(&partition, TierWork::Copy, &failed),
+                _ => partition.known_tier().into_iter().for_each(|status| status.clear()),
+            }
+        }
+        let moved =
+            all.iter().filter(|(.., due)| due.has_new_start).map(|(partition, ..)| partition.name().clone());
+        if let Err(error) = self.partitions.log_dirs().checkpoint_deletions(&moved.collect::<Vec<_>>()) {
+            tracing::warn!(%error, "after a crash, logs may start too early until the ledger is read");
+        }
+        all
+    }
+
+    /// A partition that is not tiered has nothing in remote storage.
+    fn look_at_switched_off(partition: &Partition, epoch: LeaderEpoch, shard: &Shard) -> Option<Due> {
+        let state = shard.state();
+        let removals: Vec<_> =
+            state.ledger.tier(&partition.id()).up_to_epoch(epoch).map(|it| it.segment.clone()).collect();
+        (!removals.is_empty()).then(|| Due { removals, is_switched_off: true, ..Due::default() })
+    }
+}

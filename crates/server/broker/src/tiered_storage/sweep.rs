@@ -1,0 +1,59 @@
+//! Compares the objects of a partition with the ledger.
+//!
+//! *Invariant:* only objects of segments that the ledger knows as deleted are removed. Others are reported: they may be all that is left
+//! of records that a damaged ledger has forgotten.
+
+use std::collections::BTreeSet;
+
+use tiering::{SegmentId, SegmentState};
+use types::Uuid;
+
+use super::TieredStorage;
+use crate::partition::{Findings, Partition, TierError};
+
+/// Segments that a line of the log names.
+const NAMED_MAX: usize = 10;
+
+impl TieredStorage {
+    pub(super) async fn sweep(&self, partition: &Partition) -> Result<(), TierError> {
+        let (id, status, config) = (partition.id(), partition.tier(), self.config());
+        let finished = {
+            let shard = self.ledger.shard(id)?;
+            let state = shard.state();
+            let entries =
+                state.ledger.tier(&id).entries().filter(|entry| entry.state == SegmentState::CopyFinished);
+            entries.map(|entry| entry.segment.id.id).collect::<BTreeSet<Uuid>>()
+        };
+        let any = SegmentId { topic: partition.name().topic.clone(), partition: id, id: Uuid::ZERO };
+        self.removals.attempt(config.backoff_max).await;
+        let room = self.removals.enter(config.removals_max, 0).await;
+        let mut listed = self.segments.list(&any, &status.meter).await?;
+        drop(room);
+        // Each listed object was preceded by its record.
+        let shard = self.ledger.current(id).await?;
+        let (abandoned, found) = {
+            let state = shard.state();
+            let tier = state.ledger.tier(&id);
+            let is_missing = |id: &Uuid| {
+                tier.entry(*id).is_some_and(|entry| entry.state == SegmentState::CopyFinished)
+                    && !listed.get(id).is_some_and(|listed| listed.is_complete)
+            };
+            let missing = finished.into_iter().filter(is_missing).collect();
+            let abandoned: Vec<_> = tier.abandoned().cloned().collect();
+            abandoned.iter().for_each(|segment| drop(listed.remove(&segment.id.id)));
+            let strays = listed.into_iter().filter(|(id, _)| tier.entry(*id).is_none());
+            (abandoned, Findings { strays: strays.map(|(id, listed)| (id, listed.bytes)).collect(), missing })
+        };
+        let Findings { strays, missing } = status.note_sweep(found);
+        if !strays.is_empty() || !missing.is_empty() {
+            let (unknown, incomplete) = (named(strays.keys()), named(missing.iter()));
+            tracing::warn!(code = "remote-storage", partition = %partition.name(), unknown, incomplete, "the segments in remote storage are not those of __remote_log_metadata");
+        }
+        // Listings do not show unfinished uploads.
+        self.delete_objects(&abandoned, &abandoned, &status.meter).await
+    }
+}
+
+fn named<'a>(ids: impl Iterator<Item = &'a Uuid>) -> String {
+    ids.take(NAMED_MAX).map(Uuid::to_string).collect::<Vec<_>>().join(" ")
+}

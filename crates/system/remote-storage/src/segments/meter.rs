@@ -1,0 +1,28 @@
+//! Counts the requests that are made for a partition.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use tiering::Requests;
+
+/// Failed requests count, too.
+#[derive(Debug, Default)]
+pub struct Meter(Mutex<Requests>);
+
+impl Meter {
+    /// All so far.
+    pub fn requests(&self) -> Requests {
+        *self.lock()
+    }
+
+    pub(super) fn note_write(&self, bytes: usize) {
+        *self.lock() += Requests { writes: 1, uploaded_bytes: bytes as u64, ..Requests::default() };
+    }
+
+    pub(super) fn note_read(&self, bytes: usize) {
+        *self.lock() += Requests { reads: 1, downloaded_bytes: bytes as u64, ..Requests::default() };
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Requests> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

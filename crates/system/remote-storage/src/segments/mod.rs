@@ -1,0 +1,159 @@
+//! The objects of a segment, as the plug-ins of Apache Kafka write them: Kafka's RemoteStorageManager.
+//!
+//! | file | content |
+//! |---|---|
+//! | `names` | the keys of the objects |
+//! | `copy`, `read` | from a segment to its objects, and back |
+//! | `manifest`, `chunks` | what Aiven's plug-in writes down about them |
+//! | `transform`, `keyring` | its compression and encryption |
+//! | `meter` | counts the requests |
+//!
+//! *Invariant:* the object that is written last, and deleted first, tells that the others are complete.
+
+mod chunks;
+mod copy;
+mod keyring;
+mod manifest;
+mod meter;
+mod names;
+mod read;
+#[cfg(test)]
+mod segments_test;
+mod transform;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use io::{Blocking, Disk};
+use tiering::{RemoteSegment, SegmentId};
+use types::Uuid;
+
+use self::keyring::Keyring;
+use crate::settings::Format;
+use crate::{Cause, Key, ObjectStore, SettingError, StoreError, StoreSettings};
+pub use copy::NewSegment;
+pub use meter::Meter;
+pub use read::OpenSegment;
+
+/// The segments in a store. Each method makes one attempt, and fails with a [`StoreError`].
+#[derive(Debug)]
+pub struct RemoteSegments {
+    store: Arc<dyn ObjectStore>,
+    settings: StoreSettings,
+    keyring: Arc<Keyring>,
+    blocking: Blocking,
+}
+
+/// The files that belong to a segment, in their order in Aiven's object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Index {
+    /// `.index`.
+    Offsets,
+    /// `.timeindex`.
+    Times,
+    /// `.snapshot`.
+    Producers,
+    /// `leader-epoch-checkpoint`.
+    Epochs,
+    /// `.txnindex`, the only one that may be missing.
+    Transactions,
+}
+
+/// What a listing shows of one segment.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Listed {
+    /// Bytes of its objects.
+    pub bytes: u64,
+    /// Whether all that a reader needs are among them.
+    pub is_complete: bool,
+}
+
+impl RemoteSegments {
+    /// The segments in `store`, which is the one of these settings, or stands for it.
+    ///
+    /// # Errors
+    /// If a file with a key for encryption cannot be used.
+    pub fn new(
+        settings: &StoreSettings,
+        store: Arc<dyn ObjectStore>,
+        disk: &Disk,
+        blocking: Blocking,
+    ) -> Result<Self, SettingError> {
+        let keyring = match &settings.format {
+            Format::Files => Keyring::default(),
+            Format::Aiven(format) => Keyring::read(&format.key_pairs, disk)?,
+        };
+        Ok(Self { store, settings: settings.clone(), keyring: Arc::new(keyring), blocking })
+    }
+
+    /// The settings of the store.
+    pub fn settings(&self) -> &StoreSettings {
+        &self.settings
+    }
+
+    /// Deletes the objects of segments; those that do not exist are no error.
+    ///
+    /// # Errors
+    /// After one, any of them may be left.
+    pub async fn delete(&self, segments: &[Arc<RemoteSegment>]) -> Result<(), StoreError> {
+        let (mut last, mut others) = (Vec::new(), Vec::new());
+        for segment in segments {
+            others.extend(
+                self.suffixes()
+                    .iter()
+                    .map(|suffix| self.key(segment, suffix))
+                    .collect::<Result<Vec<_>, _>>()?,
+            );
+            last.extend(others.pop());
+        }
+        self.store.delete(&last).await?;
+        self.store.delete(&others).await
+    }
+
+    /// Removes the parts that a copier has left when it ended in the middle of a segment.
+    ///
+    /// # Errors
+    /// If the store fails. That it does not allow or know such requests is no error: then its own rules have to do it.
+    pub async fn abort_uploads(&self, segment: &RemoteSegment, meter: &Meter) -> Result<(), StoreError> {
+        // In a bucket, the others are written with one request.
+        let suffixes = if self.settings.is_bucket() { &self.suffixes()[..1] } else { self.suffixes() };
+        for suffix in suffixes {
+            meter.note_write(0);
+            match self.store.abort_uploads(&self.key(segment, suffix)?).await {
+                Err(error) if matches!(error.cause, Cause::Denied | Cause::Other) => {}
+                aborted => aborted?,
+            }
+        }
+        Ok(())
+    }
+
+    /// The segments that have objects in the directory of a partition, by their ids; `of` is any segment of the partition. The latest
+    /// changes may be missing.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn list(&self, of: &SegmentId, meter: &Meter) -> Result<BTreeMap<Uuid, Listed>, StoreError> {
+        let (directory, mut after) = (self.directory(of), None);
+        let mut found: BTreeMap<Uuid, (u64, usize)> = BTreeMap::new();
+        let needed = || self.suffixes().iter().filter(|suffix| **suffix != names::TRANSACTIONS);
+        loop {
+            meter.note_write(0);
+            let page = self.store.list(&directory, after).await?;
+            for object in page.objects {
+                let Some((id, suffix)) = names::parse(&object.key) else { continue };
+                let (bytes, objects) = found.entry(id).or_default();
+                *bytes += object.bytes;
+                *objects += usize::from(needed().any(|needed| *needed == suffix));
+            }
+            after = page.next;
+            if after.is_none() {
+                let listed = |(bytes, objects)| Listed { bytes, is_complete: objects == needed().count() };
+                return Ok(found.into_iter().map(|(id, seen)| (id, listed(seen))).collect());
+            }
+        }
+    }
+}
+
+fn damaged(key: &Key, reason: impl std::fmt::Display) -> StoreError {
+    Cause::Damaged.because(format!("{key}: {reason}"))
+}

@@ -1,0 +1,217 @@
+//! Segments in a simulated store. The suite `cluster-tiered` shares real ones with the plug-ins themselves.
+
+use std::ops::Range;
+use std::path::Path;
+
+use base64::Engine;
+use config::Properties;
+use io::Clock;
+use io::disk::SimulatedDisk;
+use rsa::PrivateKey;
+use rsa::pkcs8::{EncodePrivateKey, EncodePublicKey};
+use serde_json::{Value, json};
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
+
+use super::chunks::{decode_sizes, encode_sizes};
+use super::*;
+use crate::{Fault, Operation, SimulatedStore};
+
+const AIVEN: &str = "remote.log.storage.manager.class.name=io.aiven.kafka.tieredstorage.RemoteStorageManager
+    rsm.config.storage.backend.class=io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage
+    rsm.config.storage.root=/tier
+    rsm.config.key.prefix=p/
+    rsm.config.chunk.size=300\n";
+const FILES: &str =
+    "remote.log.storage.manager.class.name=org.apache.kafka.server.log.remote.storage.LocalTieredStorage
+    rsm.config.dir=/tier\n";
+const COMPRESSED: &str = "rsm.config.compression.enabled=true\n";
+const ENCRYPTED: &str = "rsm.config.encryption.enabled=true
+    rsm.config.encryption.key.pair.id=a
+    rsm.config.encryption.key.pairs=a
+    rsm.config.encryption.key.pairs.a.public.key.file=/keys/public
+    rsm.config.encryption.key.pairs.a.private.key.file=/keys/private\n";
+const STEM: &str = "p/topic1-lZ6vvmajTWKDBUTV6SQAtQ/42/00000000000000000007-adh9f8BMS4anaUnD8KWfWg";
+
+fn segment() -> Arc<RemoteSegment> {
+    let topic_id = "lZ6vvmajTWKDBUTV6SQAtQ".parse().expect("an id");
+    let partition = TopicIdPartition { topic_id, partition: PartitionIndex(42) };
+    Arc::new(RemoteSegment {
+        id: SegmentId {
+            topic: "topic1".into(),
+            partition,
+            id: "adh9f8BMS4anaUnD8KWfWg".parse().expect("an id"),
+        },
+        start: Offset(7),
+        end: Offset(20),
+        bytes: batches().len() as u64,
+        max_timestamp_ms: 1000,
+        epochs: vec![(LeaderEpoch(0), Offset(7)), (LeaderEpoch(2), Offset(9))],
+        has_no_aborts: true,
+        broker: NodeId(2),
+        started_ms: 2000,
+    })
+}
+
+fn batches() -> Vec<u8> {
+    (0..1000_u32).map(|number| (number * number / 7) as u8).collect()
+}
+
+fn indexes() -> BTreeMap<Index, Vec<u8>> {
+    [(Index::Offsets, &b""[..]), (Index::Times, b"ti"), (Index::Producers, b"pro"), (Index::Epochs, b"epoc")]
+        .map(|(index, content)| (index, content.to_vec()))
+        .into()
+}
+
+/// A disk with a new pair of keys, as short as they can be, in files as an editor on Windows saves them.
+fn with_keys() -> Disk {
+    let disk = Disk::Simulated(SimulatedDisk::default());
+    disk.create_directory(Path::new("/keys")).expect("made");
+    let key = PrivateKey::new(&mut rsa::rand_core::UnwrapErr(getrandom::SysRng), 1344).expect("a key");
+    let (public, private) =
+        (key.to_public_key().to_public_key_der().expect("DER"), key.to_pkcs8_der().expect("DER"));
+    for (name, der) in [("PUBLIC", public.as_bytes()), ("PRIVATE", private.as_bytes())] {
+        let text = base64::engine::general_purpose::STANDARD.encode(der);
+        let pem = format!("\u{feff}-----BEGIN {name} KEY-----\r\n{text}\r\n-----END {name} KEY-----\r\n");
+        disk.write_atomically(&Path::new("/keys").join(name.to_lowercase()), pem.as_bytes())
+            .expect("written");
+    }
+    disk
+}
+
+/// Objects are written in parts of 256 bytes.
+fn segments(settings: &str, store: &SimulatedStore, disk: &Disk) -> Result<RemoteSegments, SettingError> {
+    let settings = StoreSettings::read(&Properties::parse(settings.as_bytes()).expect("lines"), &|_| None)?;
+    RemoteSegments::new(
+        &StoreSettings { part_bytes: 256, ..settings },
+        Arc::new(store.clone()),
+        disk,
+        Blocking::Inline,
+    )
+}
+
+async fn copy(segments: &RemoteSegments) -> Result<Option<bytes::Bytes>, StoreError> {
+    let new = NewSegment {
+        batches: Box::new(std::io::Cursor::new(batches())),
+        is_compressed: false,
+        indexes: indexes(),
+    };
+    segments.copy(&segment(), new, &Meter::default(), |_| async { Ok(()) }).await
+}
+
+async fn keys(store: &SimulatedStore) -> Vec<String> {
+    store.list("", None).await.expect("listed").objects.iter().map(|object| object.key.to_string()).collect()
+}
+
+fn plain() -> (SimulatedStore, Disk) {
+    (SimulatedStore::new(Clock::simulated(0)), Disk::Simulated(SimulatedDisk::default()))
+}
+
+#[tokio::test]
+async fn every_format_gives_back_every_range_and_index_and_leaves_nothing() {
+    let (disk, meter) = (with_keys(), Meter::default());
+    for settings in
+        [&[FILES][..], &[AIVEN], &[AIVEN, COMPRESSED], &[AIVEN, ENCRYPTED], &[AIVEN, COMPRESSED, ENCRYPTED]]
+    {
+        let (store, _) = plain();
+        let segments = segments(&settings.concat(), &store, &disk).expect("valid");
+        copy(&segments).await.expect("copied");
+        let open = segments.open(&segment(), &meter).await.expect("opened");
+        for Range { start, end } in [0..1, 0..300, 299..301, 600..900, 950..5000, 1000..1001] {
+            let read = segments.read(&open, start..end, &meter).await.expect("read");
+            assert!(
+                read.len() as u64 >= end.min(1000) - start && batches()[start as usize..].starts_with(&read),
+                "{settings:?}"
+            );
+        }
+        for (index, content) in indexes().into_iter().chain([(Index::Transactions, Vec::new())]) {
+            assert_eq!(segments.index(&open, index, &meter).await.expect("read"), content, "{settings:?}");
+        }
+        let listed = segments.list(&segment().id, &meter).await.expect("listed");
+        assert!(listed.len() == 1 && listed[&segment().id.id].is_complete, "{listed:?}");
+        segments.delete(&[segment()]).await.expect("deleted");
+        assert_eq!(keys(&store).await, [""; 0]);
+    }
+    let (store, _) = plain();
+    copy(&segments(&[AIVEN, ENCRYPTED].concat(), &store, &disk).expect("valid")).await.expect("copied");
+    let refused =
+        segments(AIVEN, &store, &disk).expect("valid").open(&segment(), &meter).await.expect_err("no key");
+    assert!(refused.detail.contains("encryption.key.pairs"), "{refused}");
+    disk.write_atomically(Path::new("/keys/public"), b"no key").expect("written");
+    assert_eq!(
+        segments(&[AIVEN, ENCRYPTED].concat(), &store, &disk).expect_err("no pair").key,
+        "/keys/public"
+    );
+}
+
+#[tokio::test]
+async fn keys_manifest_and_custom_metadata_are_those_of_aivens_plug_in() {
+    let (store, disk) = plain();
+    let settings = [AIVEN, "rsm.config.custom.metadata.fields.include=OBJECT_PREFIX"].concat();
+    let custom = copy(&segments(&settings, &store, &disk).expect("valid")).await.expect("copied");
+    assert_eq!(custom.as_deref(), Some(&b"\x01\x01\x03\x03p/"[..]));
+    assert_eq!(
+        keys(&store).await,
+        ["indexes", "log", "rsm-manifest"].map(|suffix| format!("{STEM}.{suffix}"))
+    );
+    let manifest =
+        store.get(&Key::new(format!("{STEM}.rsm-manifest")).expect("a key"), None).await.expect("there");
+    let place = |position, size| json!({"position": position, "size": size});
+    let partition =
+        json!({"topicId": "lZ6vvmajTWKDBUTV6SQAtQ", "topicPartition": {"topic": "topic1", "partition": 42}});
+    let expected = json!({
+        "version": "1",
+        "chunkIndex": {"type": "fixed", "originalChunkSize": 300, "originalFileSize": 1000,
+            "transformedChunkSize": 300, "finalTransformedChunkSize": 100},
+        "segmentIndexes": {"offset": place(0, 0), "timestamp": place(0, 2), "producerSnapshot": place(2, 3),
+            "leaderEpoch": place(5, 4), "transaction": null},
+        "compression": false,
+        "remoteLogSegmentMetadata": {
+            "remoteLogSegmentId": {"topicIdPartition": partition, "id": "adh9f8BMS4anaUnD8KWfWg"},
+            "startOffset": 7, "endOffset": 19, "maxTimestampMs": 1000, "brokerId": 2, "eventTimestampMs": 2000,
+            "segmentLeaderEpochs": {"0": 7, "2": 9}},
+    });
+    assert_eq!(serde_json::from_slice::<Value>(&manifest).expect("JSON"), expected);
+}
+
+#[test]
+fn sizes_of_chunks_take_as_few_bytes_as_their_differences_need() {
+    assert_eq!(encode_sizes(&[1000, 1256, 7]), [0, 0, 0, 3, 0, 0, 3, 232, 2, 0, 0, 1, 0, 0, 0, 0, 7]);
+    for sizes in
+        [&[][..], &[5], &[5, 6], &[9, 9, 9], &[0, 255, 1], &[0, 1 << 16, 1], &[i32::MAX as u32, 0, 1]]
+    {
+        let (encoded, expected) = (encode_sizes(sizes), sizes.iter().map(|size| u64::from(*size)).collect());
+        assert_eq!(decode_sizes(&encoded), Some(expected));
+    }
+    assert_eq!(decode_sizes(&[255; 40]), None);
+}
+
+#[tokio::test]
+async fn a_failed_copy_has_no_manifest_and_wrong_bits_never_panic() {
+    let (store, disk) = plain();
+    let (segments, meter) =
+        (segments(&[AIVEN, COMPRESSED].concat(), &store, &disk).expect("valid"), Meter::default());
+    store.set_fault(Operation::Part, Some(Fault::Unanswered));
+    assert_eq!(
+        (copy(&segments).await.expect_err("lost").cause, keys(&store).await),
+        (Cause::Away, Vec::new())
+    );
+    store.set_fault(Operation::Part, None);
+    copy(&segments).await.expect("copied");
+    store.set_fault(Operation::Get, Some(Fault::FlippedBit));
+    let mut refused = 0;
+    for _ in 0..500 {
+        match segments.open(&segment(), &meter).await {
+            Ok(open) => drop(segments.read(&open, 0..1000, &meter).await),
+            Err(error) => refused += usize::from(error.cause == Cause::Damaged),
+        }
+    }
+    assert!(refused > 200, "{refused}");
+}
+
+#[tokio::test]
+async fn a_name_in_the_ledger_cannot_lead_to_other_objects() {
+    let (store, disk) = plain();
+    let mut other = RemoteSegment::clone(&segment());
+    other.id.topic = "elsewhere/topic1".into();
+    assert!(segments(AIVEN, &store, &disk).expect("valid").delete(&[Arc::new(other)]).await.is_err());
+}

@@ -1,0 +1,90 @@
+//! The settings of Aiven's `AzureBlobStorage`.
+
+use security::Secret;
+use web::client::HttpAddress;
+
+use super::{Environment, PlugIn, SettingError};
+
+const CONTAINER: &str = "storage.azure.container.name";
+const CONNECTION: &str = "storage.azure.connection.string";
+const ACCOUNT: &str = "storage.azure.account.name";
+const ENDPOINT: &str = "storage.azure.endpoint.url";
+/// The keys, and the names of the same values in a connection string.
+const FIELDS: [(&str, &str); 4] = [
+    (ACCOUNT, "AccountName"),
+    ("storage.azure.account.key", "AccountKey"),
+    ("storage.azure.sas.token", "SharedAccessSignature"),
+    (ENDPOINT, "BlobEndpoint"),
+];
+/// The variables of a service principal, a workload identity or a managed identity.
+const IDENTITY: [&str; 5] = [
+    "AZURE_CLIENT_ID",
+    "AZURE_TENANT_ID",
+    "AZURE_CLIENT_SECRET",
+    "AZURE_FEDERATED_TOKEN_FILE",
+    "AZURE_AUTHORITY_HOST",
+];
+const KEY: &str = "AZURE_STORAGE_ACCOUNT_KEY";
+const TOKEN: &str = "AZURE_STORAGE_SAS_TOKEN";
+
+#[derive(Clone, Debug)]
+pub(crate) struct AzureSettings {
+    pub(crate) account: String,
+    pub(crate) container: String,
+    pub(crate) service: HttpAddress,
+    /// By the names that Azure's libraries have for them in the environment.
+    pub(crate) credentials: Vec<(&'static str, Secret)>,
+    /// Where these come from, in words.
+    pub(crate) origin: &'static str,
+}
+
+impl AzureSettings {
+    pub(super) fn read(plug_in: &PlugIn<'_>, environment: Environment<'_>) -> Result<Self, SettingError> {
+        let container = plug_in.required(CONTAINER)?;
+        plug_in.check_name(CONTAINER, container)?;
+        let connection = plug_in.get(CONNECTION);
+        if let Some((key, _)) =
+            FIELDS.iter().find(|(key, _)| plug_in.get(key).is_some() && connection.is_some())
+        {
+            return Err(plug_in.wrong(key, format!("it cannot be set together with {CONNECTION}")));
+        }
+        let in_connection = |name: &str| {
+            let mut fields = connection?.split(';').filter_map(|field| field.trim().split_once('='));
+            fields.find(|(field, _)| field.eq_ignore_ascii_case(name)).map(|(_, value)| value)
+        };
+        let [account, key, token, endpoint] =
+            FIELDS.map(|(key, name)| plug_in.get(key).or_else(|| in_connection(name)));
+        if account.is_none() && (key.is_some() || endpoint.is_none()) {
+            return Err(plug_in.wrong(ACCOUNT, "it is not set"));
+        }
+        let account = account.unwrap_or_default();
+        plug_in.check_name(ACCOUNT, account)?;
+        let usual = format!(
+            "{}://{account}.blob.{}",
+            in_connection("DefaultEndpointsProtocol").unwrap_or("https"),
+            in_connection("EndpointSuffix").unwrap_or("core.windows.net")
+        );
+        let (credentials, origin) = match (key, token) {
+            (Some(key), _) => (vec![(KEY, key.into())], "a key in the settings"),
+            (None, Some(token)) => (vec![(TOKEN, token.into())], "a token in the settings"),
+            (None, None) => {
+                let set =
+                    IDENTITY.into_iter().filter_map(|name| Some((name, environment(name)?.trim().into())));
+                (set.collect(), "the identity in AZURE_CLIENT_ID, or that of this machine")
+            }
+        };
+        let service = plug_in.endpoint(ENDPOINT, endpoint.unwrap_or(&usual))?;
+        Ok(Self {
+            account: account.to_owned(),
+            container: container.to_owned(),
+            service,
+            credentials,
+            origin,
+        })
+    }
+
+    /// Whether the credentials are in the settings.
+    pub(super) fn has_key(&self) -> bool {
+        self.credentials.iter().any(|(name, _)| [KEY, TOKEN].contains(name))
+    }
+}

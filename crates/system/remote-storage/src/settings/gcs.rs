@@ -1,0 +1,65 @@
+//! The settings of Aiven's `GcsStorage`.
+
+use std::fmt;
+
+use security::Secret;
+use web::client::HttpAddress;
+
+use super::{Environment, PlugIn, SettingError};
+
+const BUCKET: &str = "storage.gcs.bucket.name";
+const ENDPOINT: &str = "storage.gcs.endpoint.url";
+const JSON: &str = "storage.gcs.credentials.json";
+const PATH: &str = "storage.gcs.credentials.path";
+const DEFAULT: &str = "storage.gcs.credentials.default";
+
+#[derive(Clone, Debug)]
+pub(crate) struct GcsSettings {
+    pub(crate) name: String,
+    pub(crate) service: HttpAddress,
+    pub(crate) credentials: GcsCredentials,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum GcsCredentials {
+    None,
+    /// The key of a service account.
+    Json(Secret),
+    /// A file with that, or with the login of a user.
+    File(String),
+    /// The login of `gcloud`, or else the service account of the machine.
+    Default,
+}
+
+impl GcsSettings {
+    pub(super) fn read(plug_in: &PlugIn<'_>, environment: Environment<'_>) -> Result<Self, SettingError> {
+        let name = plug_in.required(BUCKET)?;
+        plug_in.check_name(BUCKET, name)?;
+        let credentials = match (plug_in.get(JSON), plug_in.get(PATH), plug_in.flag(DEFAULT)?) {
+            (Some(json), None, None) => GcsCredentials::Json(json.into()),
+            (None, Some(path), None) => GcsCredentials::File(path.to_owned()),
+            (None, None, Some(true)) => environment("GOOGLE_APPLICATION_CREDENTIALS")
+                .map_or(GcsCredentials::Default, GcsCredentials::File),
+            (None, None, Some(false)) => GcsCredentials::None,
+            _ => {
+                return Err(
+                    plug_in.wrong(DEFAULT, format!("exactly one of it, {JSON} and {PATH} has to be set"))
+                );
+            }
+        };
+        let service =
+            plug_in.endpoint(ENDPOINT, plug_in.get(ENDPOINT).unwrap_or("https://storage.googleapis.com"))?;
+        Ok(Self { name: name.to_owned(), service, credentials })
+    }
+}
+
+impl fmt::Display for GcsCredentials {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::None => f.write_str("none"),
+            Self::Json(_) => f.write_str("a key in the settings"),
+            Self::File(path) => write!(f, "the file {path}"),
+            Self::Default => f.write_str("the login of gcloud, or the service account of this machine"),
+        }
+    }
+}

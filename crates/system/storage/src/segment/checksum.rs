@@ -1,0 +1,46 @@
+//! Verifies the checksums of batches in a file.
+
+use record::checksum::Checksum;
+
+use super::scan::{CHECK_BYTES, HeaderScan, Located};
+use crate::{LogError, Patience};
+
+/// The start of the bytes that a checksum covers, and the position of the checksum.
+const V2_COVERED: usize = 21;
+const V2_CHECKSUM: usize = 17;
+const LEGACY_COVERED: usize = 16;
+const LEGACY_CHECKSUM: usize = 12;
+
+impl HeaderScan<'_> {
+    /// Whether the checksum of a batch is correct. A batch that is larger than one read is processed in parts.
+    pub(crate) fn is_intact(&mut self, located: &Located) -> Result<bool, LogError> {
+        let (checksum_at, covered_at) = match located.header.magic {
+            2.. => (V2_CHECKSUM, V2_COVERED),
+            _ => (LEGACY_CHECKSUM, LEGACY_COVERED),
+        };
+        let mut computed = Checksum::of_magic(located.header.magic);
+        if let Some(bytes) = self.bytes(located)? {
+            computed.update(&bytes[covered_at..]);
+            return Ok(bytes[checksum_at..checksum_at + 4] == computed.get().to_be_bytes());
+        }
+        let file = self.scanned().open(Patience::Waits)?;
+        let read = |buffer: &mut [u8], position| {
+            file.read_at(buffer, position).map_err(LogError::io(self.scanned().path()))
+        };
+        let mut checksum = [0; 4];
+        read(&mut checksum, located.position + checksum_at as u64)?;
+        let mut position = located.position + covered_at as u64;
+        let end = located.position + located.header.size;
+        let mut piece = vec![0; CHECK_BYTES];
+        while position < end {
+            let wanted = piece.len().min((end - position) as usize);
+            let length = read(&mut piece[..wanted], position)?;
+            if length == 0 {
+                return Ok(false);
+            }
+            computed.update(&piece[..length]);
+            position += length as u64;
+        }
+        Ok(checksum == computed.get().to_be_bytes())
+    }
+}

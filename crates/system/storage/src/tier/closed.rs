@@ -1,0 +1,159 @@
+//! The segments that can be copied to remote storage, and what a copy consists of.
+
+use ::io::FileRegion;
+use replication::ProducerState;
+use types::{LeaderEpoch, Offset};
+
+use crate::checkpoint::LeaderEpochCheckpoint;
+use crate::epochs::entries;
+use crate::open::replay_segment;
+use crate::producer_snapshot::{decode, encode};
+use crate::segment::Segment;
+use crate::segment::scan::CHECK_BYTES;
+use crate::view::View;
+use crate::{Log, LogError, Patience};
+
+/// A segment that gets no more records, and has only records of decided transactions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ClosedSegment {
+    /// Its base offset.
+    pub start: Offset,
+    /// The base offset of the next one.
+    pub end: Offset,
+    /// Bytes of its batches.
+    pub bytes: u64,
+    /// Bytes of the segments after it.
+    pub newer_bytes: u64,
+    /// The largest timestamp; without any, when it was last written.
+    pub max_timestamp_ms: i64,
+}
+
+/// All that remote storage gets of a segment.
+#[derive(Debug)]
+pub struct SegmentCopy {
+    /// Its batches, whose checksums are right.
+    pub batches: FileRegion,
+    /// Whether the first batch is compressed.
+    pub is_compressed: bool,
+    /// The epochs of its records, each with its first offset in the segment.
+    pub epochs: Vec<(LeaderEpoch, Offset)>,
+    /// Its other files.
+    pub indexes: SegmentIndexes,
+}
+
+/// The contents of the files that belong to a segment.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SegmentIndexes {
+    /// `.index`.
+    pub offsets: Vec<u8>,
+    /// `.timeindex`.
+    pub times: Vec<u8>,
+    /// `.snapshot`, at its end.
+    pub producers: Vec<u8>,
+    /// `leader-epoch-checkpoint`, from the log start up to its end.
+    pub epochs: Vec<u8>,
+    /// `.txnindex`; `None` if no transaction is aborted in it.
+    pub transactions: Option<Vec<u8>>,
+}
+
+impl Log {
+    /// The closed segments with records that remote storage lacks, oldest first. May wait for the disk.
+    ///
+    /// # Errors
+    /// If an index cannot be read.
+    pub fn segments_to_copy(&self) -> Result<Vec<ClosedSegment>, LogError> {
+        let view = self.view();
+        let (from, mut newer_bytes, mut closed) = (view.copied_end(), view.size(), Vec::new());
+        for pair in view.segments.windows(2).take_while(|pair| pair[1].base_offset <= view.last_stable()) {
+            let (start, end, bytes) = (pair[0].base_offset, pair[1].base_offset, pair[0].size());
+            newer_bytes = newer_bytes.saturating_sub(bytes);
+            if end > from {
+                let max_timestamp_ms = pair[0].largest_timestamp_ms()?;
+                closed.push(ClosedSegment { start, end, bytes, newer_bytes, max_timestamp_ms });
+            }
+        }
+        Ok(closed)
+    }
+
+    /// Bytes of the segments of which remote storage has nothing.
+    pub fn only_local_bytes(&self) -> u64 {
+        let view = self.view();
+        let only_local =
+            view.segments.iter().filter(|it| view.tiered_end.is_none_or(|end| it.base_offset >= end));
+        only_local.map(|segment| segment.size()).sum()
+    }
+
+    /// Reads and verifies a segment for its copy; `None` if the log no longer has it. Waits for the disk.
+    ///
+    /// # Errors
+    /// If the disk fails; [`LogError::Corrupt`] for a damaged batch, and for records without leader epochs, which remote storage cannot
+    /// take.
+    pub fn segment_copy(&self, closed: ClosedSegment) -> Result<Option<SegmentCopy>, LogError> {
+        let view = self.view();
+        let is_it = |number: &usize| {
+            (view.segments[*number].base_offset, view.end_of_segment(*number)) == (closed.start, closed.end)
+        };
+        let Some(number) = view.floor(closed.start).filter(is_it).filter(|_| view.log_start < closed.end)
+        else {
+            return Ok(None);
+        };
+        let segment = &view.segments[number];
+        let mut lineage = self.leader_epochs();
+        lineage.truncate_from_end(closed.end);
+        let all_epochs = LeaderEpochCheckpoint::encode(&entries(&lineage)).into_bytes();
+        lineage.truncate_from_start(closed.start);
+        if lineage.latest().is_none() {
+            return Err(LogError::corrupt(segment.path(), 0, "records without leader epochs"));
+        }
+        verify(segment)?;
+        let indexes = SegmentIndexes {
+            offsets: segment.offset_index.content()?,
+            times: segment.time_index.content()?,
+            producers: self.producers_at(&view, closed.end)?,
+            epochs: all_epochs,
+            transactions: segment.transaction_index.content()?,
+        };
+        let batches =
+            FileRegion { file: segment.file(Patience::Waits)?, position: 0, length: segment.size() as usize };
+        let is_compressed = segment.first_batch()?.is_some_and(|first| first.header.is_compressed());
+        segment.close_files();
+        Ok(Some(SegmentCopy { batches, is_compressed, epochs: lineage.entries().collect(), indexes }))
+    }
+
+    /// The snapshot at the start of a segment. If it is missing or damaged, it is made from an older one and the batches since.
+    fn producers_at(&self, view: &View, end: Offset) -> Result<Vec<u8>, LogError> {
+        let (first, snapshots) = (view.segments[0].base_offset, self.lock().snapshots.up_to(end));
+        let mut producers = ProducerState::starting_at(first);
+        for (offset, path) in snapshots.into_iter().filter(|(offset, _)| *offset >= first) {
+            let content = self.directory.disk.read(&path).map_err(LogError::io(&path))?;
+            match decode(&content) {
+                Some(_) if offset == end => return Ok(content),
+                Some(entries) => {
+                    producers = ProducerState::from_snapshot(offset, entries, 0, i64::MAX);
+                    break;
+                }
+                None => {}
+            }
+        }
+        let from = producers.end_offset();
+        view.range(from, end)
+            .iter()
+            .try_for_each(|segment| replay_segment(&mut producers, segment, from, end))?;
+        Ok(encode(producers.producers()))
+    }
+}
+
+/// The copy takes the place of all replicas, of which the others may be intact.
+fn verify(segment: &Segment) -> Result<(), LogError> {
+    let (mut scan, mut end) = (segment.scan(0, CHECK_BYTES), 0);
+    while let Some(located) = scan.next()?
+        && scan.is_intact(&located)?
+    {
+        end = located.position + located.header.size;
+    }
+    if end == segment.size() {
+        Ok(())
+    } else {
+        Err(LogError::corrupt(segment.path(), end, "a damaged batch"))
+    }
+}

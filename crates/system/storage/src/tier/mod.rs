@@ -1,0 +1,80 @@
+//! A log whose old records are in remote storage (KIP-405). Nothing here reaches that storage: bytes go out and come in.
+//!
+//! | file | content |
+//! |---|---|
+//! | `closed` | the segments that can be copied, and what a copy consists of |
+//! | `start` | a replica that begins where remote storage ends |
+//! | `copied` | the indexes of a copy |
+//! | `window` | a downloaded part of a copy |
+//!
+//! *Invariant:* a segment above the log start is removed only if remote storage has its records, and all before them on this disk.
+
+mod closed;
+pub mod copied;
+mod start;
+mod window;
+
+use ::io::disk::VolumeSpace;
+use replication::LeaderEpochs;
+use types::Offset;
+
+use crate::index::AbortedTransaction;
+use crate::transactions::collect_aborted;
+use crate::{Log, LogOffsets, Patience, ReadError};
+pub use closed::{ClosedSegment, SegmentCopy, SegmentIndexes};
+pub use copied::SparseIndex;
+pub use start::TierStart;
+pub use window::{Window, WindowFile};
+
+impl Log {
+    /// Whether its old records may be in remote storage.
+    pub fn is_tiered(&self) -> bool {
+        self.settings.is_tiered(&self.config.load())
+    }
+
+    /// The offset up to which remote storage has the records from the local start on, as far as it is known.
+    pub fn tiered_end(&self) -> Option<Offset> {
+        self.view().tiered_end
+    }
+
+    /// Sets [`Log::tiered_end`] to what `find` returns for the epochs and offsets of the log, which no truncation changes meanwhile. May
+    /// wait for the disk.
+    pub fn update_tiered_end(&self, find: impl Fn(&LeaderEpochs, LogOffsets) -> Option<Offset>) {
+        let found = || self.is_tiered().then(|| find(&self.epochs(), self.offsets())).flatten();
+        if found() != self.tiered_end() {
+            let state = self.lock();
+            let tiered_end = found();
+            self.publish(&state, |view| view.tiered_end = tiered_end);
+        }
+    }
+
+    /// The transactions that began below `upper_bound`, and whose abort is at or after `from` on the local disk. Waits for the disk.
+    ///
+    /// # Errors
+    /// [`ReadError::InTier`] if `from` is no longer on the local disk; or an index cannot be read.
+    pub fn aborted_since(
+        &self,
+        from: Offset,
+        upper_bound: Offset,
+    ) -> Result<Vec<AbortedTransaction>, ReadError> {
+        self.answer(|view| {
+            let first = view.floor(from).ok_or(ReadError::InTier)?;
+            Ok(collect_aborted(view, first, from, upper_bound, Patience::Waits)?)
+        })
+    }
+
+    /// The space on its disk; `None` if that does not tell.
+    pub fn space(&self) -> Option<VolumeSpace> {
+        self.directory.disk.space(&self.path()).ok()
+    }
+
+    /// Remote storage was switched off.
+    pub(crate) fn forget_tier(&self) {
+        let mut state = self.lock();
+        self.publish(&state, |view| view.tiered_end = None);
+        let local_start = self.view().local_start();
+        if local_start > self.log_start_offset() {
+            self.raise_log_start(&mut state, local_start);
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! A downloaded part of a segment, in a file without a name: it is sent like any segment, and ends with the process.
+
+use std::io::IoSlice;
+use std::ops::Range;
+use std::path::PathBuf;
+
+use ::io::{DiskFile, FileRegion};
+use record::checksum::Checksum;
+use types::{LeaderEpoch, Offset};
+
+use crate::files::DELETED;
+use crate::segment::scan::{CHECK_BYTES, HeaderScan, LOOKUP_BYTES, Located, ScannedFile};
+use crate::timestamps::find_from;
+use crate::{FoundOffset, Log, LogError, Patience};
+
+/// The distance between the batches whose positions are kept.
+const MARK_BYTES: u64 = 4 << 10;
+
+/// The file of a window while it is downloaded.
+#[derive(Debug)]
+pub struct WindowFile {
+    file: DiskFile,
+    /// The directory of the log, for errors.
+    path: PathBuf,
+    length: u64,
+}
+
+/// Whole batches with right checksums, and the beginning of the next one.
+#[derive(Debug)]
+pub struct Window {
+    file: WindowFile,
+    /// The last offsets of some batches, and their positions.
+    marks: Vec<(Offset, u64)>,
+    whole_bytes: u64,
+    offsets: Range<Offset>,
+    surprises: Option<u32>,
+}
+
+impl Log {
+    /// An empty file on the disk of this log.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn window_file(&self) -> Result<WindowFile, LogError> {
+        let path = self.path();
+        let file = self.directory.disk.unnamed_file(&path, DELETED).map_err(LogError::io(&path))?;
+        Ok(WindowFile { file, path, length: 0 })
+    }
+}
+
+impl WindowFile {
+    /// Adds the next bytes of the segment.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn append(&mut self, bytes: &[u8]) -> Result<(), LogError> {
+        self.file.append(&mut [IoSlice::new(bytes)], self.length).map_err(LogError::io(&self.path))?;
+        self.length += bytes.len() as u64;
+        Ok(())
+    }
+
+    /// Verifies the batches. `anchor` is expected to be the first or the last offset of the first one, and `epoch_at` tells the expected
+    /// epochs.
+    ///
+    /// # Errors
+    /// [`LogError::Corrupt`] for a damaged batch; or the disk fails.
+    pub fn verify(
+        self,
+        anchor: Offset,
+        epoch_at: impl Fn(Offset) -> Option<LeaderEpoch>,
+    ) -> Result<Window, LogError> {
+        let (mut marks, mut whole_bytes, mut offsets) = (Vec::<(Offset, u64)>::new(), 0, anchor..anchor);
+        let mut surprises: Option<Checksum> = None;
+        let mut scan = self.scan(0..self.length, CHECK_BYTES);
+        while let Some(located @ Located { header, position }) = scan.next()? {
+            if !scan.is_intact(&located)? || position > 0 && header.base_offset < offsets.end {
+                return Err(LogError::corrupt(&self.path, position, "a damaged batch"));
+            }
+            let is_next = header.base_offset == offsets.end || position == 0 && header.last_offset == anchor;
+            if !is_next || epoch_at(header.base_offset).is_some_and(|epoch| epoch.0 != header.leader_epoch) {
+                let digest = surprises.get_or_insert_with(|| Checksum::of_magic(2));
+                digest.update(&header.base_offset.0.to_be_bytes());
+                digest.update(&header.leader_epoch.to_be_bytes());
+            }
+            if marks.last().is_none_or(|(_, marked)| position >= marked + MARK_BYTES) {
+                marks.push((header.last_offset, position));
+            }
+            offsets = offsets.start.min(header.base_offset)..header.next_offset();
+            whole_bytes = position + header.size;
+        }
+        let surprises = surprises.map(|digest| digest.get());
+        Ok(Window { file: self, marks, whole_bytes, offsets, surprises })
+    }
+
+    fn scan(&self, range: Range<u64>, read_bytes: usize) -> HeaderScan<'_> {
+        HeaderScan::new(ScannedFile::Other(&self.file, &self.path), range.start, range.end, read_bytes)
+    }
+}
+
+impl Window {
+    /// The offsets for which it has all records; empty without a whole batch.
+    pub fn offsets(&self) -> Range<Offset> {
+        self.offsets.clone()
+    }
+
+    /// Bytes in its file.
+    pub fn bytes(&self) -> u64 {
+        self.file.length
+    }
+
+    /// Those of its whole batches.
+    pub fn whole_bytes(&self) -> u64 {
+        self.whole_bytes
+    }
+
+    /// A digest of the offsets and epochs that were not expected; `None` if all were. No checksum covers them, and compaction leaves gaps:
+    /// only a second download tells whether they are right.
+    pub fn surprises(&self) -> Option<u32> {
+        self.surprises
+    }
+
+    /// The beginning of the batch after the last whole one. Waits for the disk.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn rest(&self) -> Result<Vec<u8>, LogError> {
+        let mut rest = vec![0; (self.file.length - self.whole_bytes) as usize];
+        self.file.file.read_exact_at(&mut rest, self.whole_bytes).map_err(LogError::io(&self.file.path))?;
+        Ok(rest)
+    }
+
+    /// Its file, to which more is to be added.
+    pub fn into_file(self) -> WindowFile {
+        self.file
+    }
+
+    /// At most `bytes_max` bytes of the batches with these offsets, or the whole first one if `whole_first_batch` is set; `None` if there
+    /// is no such batch. The region is empty if the first batch does not fit.
+    ///
+    /// # Errors
+    /// If the disk fails; [`LogError::NotInMemory`] if it would have to wait and must not.
+    pub fn read(
+        &self,
+        offsets: Range<Offset>,
+        (bytes_max, whole_first_batch): (usize, bool),
+        patience: Patience,
+    ) -> Result<Option<FileRegion>, LogError> {
+        let end = self.find(offsets.end, patience)?.map_or(self.whole_bytes, |after| after.position);
+        let Some(first) = self.find(offsets.start, patience)?.filter(|first| first.position < end) else {
+            return Ok(None);
+        };
+        let length = match first.header.size as usize {
+            size if size <= bytes_max => bytes_max.min((end - first.position) as usize),
+            size if whole_first_batch => size,
+            _ => 0,
+        };
+        Ok(Some(FileRegion { file: self.file.file.clone(), position: first.position, length }))
+    }
+
+    /// The first record that is neither below `from` nor older than `timestamp_ms`. Waits for the disk.
+    ///
+    /// # Errors
+    /// If the disk fails, or the records of a batch are broken.
+    pub fn find_timestamp(&self, from: Offset, timestamp_ms: i64) -> Result<Option<FoundOffset>, LogError> {
+        find_from(&mut self.scan_from(from), from, timestamp_ms)
+    }
+
+    /// The first batch that ends at or after `offset`.
+    fn find(&self, offset: Offset, patience: Patience) -> Result<Option<Located>, LogError> {
+        if offset >= self.offsets.end {
+            return Ok(None);
+        }
+        let mut scan = self.scan_from(offset).with(patience);
+        while let Some(located) = scan.next()? {
+            if located.header.last_offset >= offset {
+                return Ok(Some(located));
+            }
+        }
+        Ok(None)
+    }
+
+    fn scan_from(&self, offset: Offset) -> HeaderScan<'_> {
+        let before = &self.marks[..self.marks.partition_point(|(marked, _)| *marked <= offset)];
+        self.file.scan(before.last().map_or(0, |(_, position)| *position)..self.whole_bytes, LOOKUP_BYTES)
+    }
+}

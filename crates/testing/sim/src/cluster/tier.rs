@@ -1,0 +1,152 @@
+//! The object store of a cluster with tiered storage: its faults, and what must hold for it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use protocol::messages::create_topics_request::CreatableTopicConfig;
+use record::{Batches, Limits};
+use remote_storage::{Fault, ObjectStore, Operation};
+use tiering::{Event, Ledger, SegmentState};
+use tokio::time::{Instant, sleep};
+use types::{Offset, REMOTE_LOG_METADATA_TOPIC};
+
+use super::{Cluster, whole};
+use crate::invariants::Violation;
+
+/// The interval of the checks.
+const LOOK: Duration = Duration::from_millis(50);
+
+/// The settings of a topic with small segments, of which only the active one stays on the disks.
+pub(super) fn topic_configs(retention_bytes: &str) -> Vec<CreatableTopicConfig> {
+    let configs = [
+        ("remote.storage.enable", "true"),
+        ("internal.segment.bytes", "700"),
+        ("index.interval.bytes", "200"),
+        ("local.retention.bytes", "1"),
+        ("retention.bytes", retention_bytes),
+        ("retention.ms", "-1"),
+    ];
+    let config = |(name, value): (&str, &str)| CreatableTopicConfig {
+        name: name.to_owned(),
+        value: Some(value.to_owned()),
+        ..Default::default()
+    };
+    configs.map(config).into()
+}
+
+/// Lets one kind of request, or all, fail for a while.
+pub(super) async fn fail(cluster: &Cluster, operation: Option<Operation>, fault: Fault, lasts: Duration) {
+    use Operation::{Abort, Delete, Get, List, Part, Put};
+    cluster.trace.line("store", &format!("{operation:?}: {fault:?} for {lasts:?}"));
+    cluster.counts.borrow_mut().store_faults += 1;
+    let operations = operation.map_or_else(|| vec![Put, Part, Abort, Get, Delete, List], |one| vec![one]);
+    operations.iter().for_each(|operation| cluster.store().set_fault(*operation, Some(fault)));
+    sleep(lasts).await;
+    operations.iter().for_each(|operation| cluster.store().set_fault(*operation, None));
+}
+
+/// Checks all the time that log start ≤ local start ≤ high watermark in every replica.
+pub(super) async fn watch(cluster: Rc<Cluster>) {
+    loop {
+        for (node, log) in whole::replicas(&cluster).into_values().flatten() {
+            let at = log.offsets();
+            if log.is_tiered() && !(at.log_start <= at.local_start && at.local_start <= at.high_watermark) {
+                let detail = format!("{} of node {node}: {at:?}", log.path().display());
+                cluster.fail(Violation::new("local_starts_are_in_order", detail));
+            }
+        }
+        sleep(LOOK).await;
+    }
+}
+
+/// A replica with a closed segment that it does not know to be in the store.
+pub(super) fn not_copied(cluster: &Cluster) -> Option<String> {
+    whole::replicas(cluster).into_values().flatten().filter(|(_, log)| log.is_tiered()).find_map(
+        |(node, log)| {
+            let closed = log.segments_to_copy().map_err(|error| error.to_string());
+            (closed != Ok(Vec::new())).then(|| format!("{} of node {node}: {closed:?}", log.path().display()))
+        },
+    )
+}
+
+/// Waits until the store has the objects of the ledger's segments and no others, and these are what the logs need.
+pub(super) async fn store_equals_ledger(cluster: &Cluster, patience: Duration) -> Result<(), Violation> {
+    let began = Instant::now();
+    loop {
+        match compare(cluster).await {
+            Ok(()) => return Ok(()),
+            Err(detail) if began.elapsed() > patience => {
+                return Err(Violation::new("the_store_equals_its_ledger", detail));
+            }
+            Err(_) => sleep(4 * LOOK).await,
+        }
+    }
+}
+
+async fn compare(cluster: &Cluster) -> Result<(), String> {
+    let (mut ledger, mut states) = (Ledger::default(), BTreeMap::<_, u64>::new());
+    for event in events(cluster)? {
+        if let Event::Changed(change) = &event {
+            *states.entry(change.state as u8).or_default() += 1;
+        }
+        ledger.apply(event);
+    }
+    let (replicas, mut ids) = (whole::replicas(cluster), BTreeSet::new());
+    for (partition, tier) in ledger.tiers() {
+        let log_start = replicas
+            .get(&partition)
+            .and_then(|logs| logs.iter().map(|(_, log)| log.log_start_offset()).min());
+        let mut covered = log_start.unwrap_or(Offset(i64::MAX));
+        for entry in tier.entries() {
+            let (segment, state) = (&entry.segment, entry.state);
+            // Replicas roll their segments at different offsets, so that a copy may begin in the one before, and end in it.
+            let is_needed = log_start.is_some_and(|start| segment.end > start) && segment.start <= covered;
+            if state != SegmentState::CopyFinished || !is_needed {
+                return Err(format!(
+                    "{segment:?} is {state:?}; the log starts at {log_start:?}, and is covered to {covered}"
+                ));
+            }
+            covered = covered.max(segment.end);
+            ids.insert(segment.id.id.to_string());
+        }
+    }
+    let (mut without_objects, mut after) = (ids.clone(), None);
+    loop {
+        let page = cluster.store().list("", after).await.map_err(|error| error.to_string())?;
+        for object in page.objects {
+            let key = object.key.to_string();
+            let id = ids.iter().find(|id| key.contains(*id)).ok_or(format!("{key} is not in the ledger"))?;
+            without_objects.remove(id);
+        }
+        after = page.next;
+        if after.is_none() {
+            break;
+        }
+    }
+    let mut counts = cluster.counts.borrow_mut();
+    let count = |state: SegmentState| states.get(&(state as u8)).copied().unwrap_or_default();
+    (counts.segments_copied, counts.remote_segments_deleted) =
+        (count(SegmentState::CopyFinished), count(SegmentState::DeleteFinished));
+    without_objects.first().map_or(Ok(()), |id| Err(format!("segment {id} has no objects")))
+}
+
+/// All that is committed to `__remote_log_metadata`.
+fn events(cluster: &Cluster) -> Result<Vec<Event>, String> {
+    let image = whole::active_controller(cluster).ok_or("no controller leads")?.controller.image();
+    let topic = image.topics.id_of(REMOTE_LOG_METADATA_TOPIC).ok_or("there is no ledger")?;
+    let mut events = Vec::new();
+    for (_, logs) in whole::replicas(cluster).into_iter().filter(|(id, _)| id.topic_id == topic) {
+        let Some((_, log)) = logs.into_iter().max_by_key(|(_, log)| log.high_watermark()) else { continue };
+        for batch in Batches::new(whole::content(&log, Offset(0), log.high_watermark())?.into()) {
+            let batch = batch.map_err(|error| error.to_string())?;
+            let mut records = batch.records(Limits::default()).map_err(|error| error.to_string())?;
+            while let Some(record) = records.next().map_err(|error| error.to_string())? {
+                let value = Bytes::copy_from_slice(record.value.unwrap_or_default());
+                events.push(Event::decode(value).map_err(|error| error.to_string())?);
+            }
+        }
+    }
+    Ok(events)
+}
