@@ -19,6 +19,7 @@ PAGES = [
     ("/topics/orders/partitions/0", r"What orders-0 waits for", "errors"),
     ("/topics/orders/settings", r"retention\.ms\n[^\n]*\s+86400000 \(1d\)", "settings"),
     ("/topics/orders/producers", r"orders-0\s+\d+", "producers"),
+    ("/topics/orders/tier", r"Tiered\s+no", "tier"),
     ("/topics/orders/access", r"User:ann", "acls"),
     ("/topics/orders/analysis", rf"The whole topic is read.*Records\s+{ORDERS}\s", "totals"),
     ("/groups", rf"billing\s+Empty\s[^\n]*\s{ORDERS - 15}\s", "groups"),

@@ -8,7 +8,14 @@ use waits::{Explanation, Report};
 use super::finding::{Finding, State};
 
 /// In these cases the partition is served, or will be soon.
-const WARNINGS: &[&str] = &["partition.log-opening", "partition.open-transaction", "partition.records-lost"];
+const WARNINGS: &[&str] = &[
+    "partition.log-opening",
+    "partition.open-transaction",
+    "partition.records-lost",
+    "partition.tier-outlives-retention",
+    "partition.tier-stray-objects",
+    "partition.tier-sweep-fails",
+];
 
 /// Asks a broker for the partitions that it leads and cannot serve.
 pub(super) async fn check(admin: &Admin, node: &NodeDescription) -> Vec<Finding> {

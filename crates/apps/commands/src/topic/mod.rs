@@ -8,6 +8,7 @@ mod empty;
 mod extent;
 mod list;
 mod replication_factor;
+mod tier;
 
 use clap::Subcommand;
 use terminal::failure::Failure;
@@ -32,6 +33,8 @@ pub enum TopicVerb {
     Empty(empty::EmptyArguments),
     /// Change the partitions, replicas or settings of topics
     Alter(alter::AlterArguments),
+    /// Show what topics have in remote storage, what that costs, and which copies wait or fail
+    Tier(tier::TierArguments),
 }
 
 /// Runs the command.
@@ -43,5 +46,6 @@ pub fn perform(verb: &TopicVerb, caller: &Caller<'_>) -> Result<(), Failure> {
         TopicVerb::Delete(arguments) => delete::delete(arguments, caller),
         TopicVerb::Empty(arguments) => empty::empty(arguments, caller),
         TopicVerb::Alter(arguments) => alter::alter(arguments, caller),
+        TopicVerb::Tier(arguments) => tier::tier(arguments, caller),
     }
 }

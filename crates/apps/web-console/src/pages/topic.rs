@@ -1,4 +1,4 @@
-//! A topic: its partitions, settings and producers, and the frame of all its pages.
+//! A topic: its partitions, settings, producers and remote storage, and the frame of all its pages.
 
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
@@ -43,6 +43,7 @@ pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
         ("Records", "/records"),
         ("Settings", "/settings"),
         ("Producers", "/producers"),
+        ("Tier", "/tier"),
         ("Access", "/access"),
         ("Analysis", "/analysis"),
     ];
@@ -143,6 +144,13 @@ pub(crate) fn why(visit: &Visit) -> Result<Page, Failure> {
 pub(crate) fn settings(visit: &Visit) -> Result<Page, Failure> {
     let mut page = page(visit)?;
     settings::add(&mut page, visit, "topic", visit.topic()?)?;
+    Ok(page)
+}
+
+pub(crate) fn tier(visit: &Visit) -> Result<Page, Failure> {
+    let mut page = page(visit)?.live();
+    let ran = visit.run(&Command::new("topic tier").argument(visit.topic()?)).found()?;
+    page.ran(visit, &ran, Table::new("tier", Named::Nothing, ""));
     Ok(page)
 }
 

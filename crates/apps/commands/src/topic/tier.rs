@@ -1,0 +1,170 @@
+//! `milena topic tier`.
+
+use std::collections::BTreeMap;
+
+use clap::Args;
+use client::ClientError;
+use client::admin::{Admin, ConfigResource, OffsetSpec, ResourceType, TopicDescription};
+use client::consumer::IsolationLevel;
+use terminal::failure::Failure;
+use terminal::output::{Column, Report, Value, View, column, wide};
+use types::TopicPartition;
+use waits::FactValue;
+
+use crate::arguments::AskArguments;
+use crate::caller::Caller;
+use crate::connect::impatient;
+use crate::{completion, missing, patterns};
+
+const FACTS: &[Column] = &[
+    column("topic", "name"),
+    column("tiered", "tiered"),
+    column("in remote storage", "remote_bytes"),
+    column("still to copy", "bytes_to_copy"),
+    column("cost of a month", "monthly_cost"),
+];
+const PARTITIONS: &[Column] = &[
+    column("PARTITION", "partition"),
+    column("START", "earliest"),
+    column("LOCAL-START", "earliest_local"),
+    column("LAST-TIERED", "latest_tiered"),
+    column("END", "end"),
+    column("REMOTE", "remote_bytes"),
+    column("TO-COPY", "bytes_to_copy"),
+    wide("COST", "monthly_cost"),
+];
+const WAITS: &[Column] = &[
+    column("PARTITION", "partition"),
+    column("WAITS", "cause"),
+    column("SEEN", "evidence"),
+    wide("CODE", "code"),
+];
+const OFFSETS: [OffsetSpec; 4] =
+    [OffsetSpec::Earliest, OffsetSpec::EarliestLocal, OffsetSpec::LatestTiered, OffsetSpec::Latest];
+
+#[derive(Args, Clone, Debug)]
+pub struct TierArguments {
+    /// The topics; * stands for any characters of a name, and ? for one. Without any, all topics that are tiered.
+    #[arg(value_name = "TOPIC", add = completion::topics())]
+    pub topics: Vec<String>,
+
+    #[command(flatten)]
+    pub ask: AskArguments,
+}
+
+/// What a leader has told of a partition.
+struct Told {
+    index: i32,
+    /// In the order of [`OFFSETS`].
+    offsets: Vec<Option<i64>>,
+    /// Empty if the leader is not one of Milena's.
+    why: waits::Report,
+}
+
+pub(crate) fn tier(arguments: &TierArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (items, failures) = caller.ask(&arguments.ask, async |admin| {
+        let all = ["*".to_owned()];
+        let names =
+            patterns::resolve(admin, if arguments.topics.is_empty() { &all[..] } else { &arguments.topics })
+                .await?;
+        let (found, mut failures) = missing::settle(admin, admin.describe_topics(&names).await?).await;
+        let resource = |name: &str| ConfigResource::new(ResourceType::Topic, name);
+        let resources: Vec<_> = found.iter().map(|(name, _)| resource(name)).collect();
+        let (mut settings, mut items) = (admin.describe_configs(&resources).await?, Vec::new());
+        for (name, topic) in found {
+            let keys = match settings.remove(&resource(&name)).transpose() {
+                Ok(keys) => keys.unwrap_or_default(),
+                Err(error) => {
+                    failures.push(error.into());
+                    continue;
+                }
+            };
+            if keys.iter().any(|key| {
+                key.name == "remote.storage.enable"
+                    && key.value.as_deref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
+            }) {
+                items.push(item(name, true, &ask(&impatient(admin), &topic).await?));
+            } else if !arguments.topics.is_empty() {
+                items.push(item(name, false, &[]));
+            }
+        }
+        Ok((items, failures))
+    })?;
+    let view = View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS), ("waits", WAITS)] };
+    caller.show(&arguments.ask, Report::many(items, view))?;
+    Failure::of_all(failures)
+}
+
+async fn ask(admin: &Admin, topic: &TopicDescription) -> Result<Vec<Told>, ClientError> {
+    let partitions = || topic.partitions.iter().map(|it| TopicPartition::new(topic.name.as_str(), it.index));
+    let mut listed = Vec::new();
+    for spec in OFFSETS {
+        let queries: BTreeMap<_, _> = partitions().map(|partition| (partition, spec)).collect();
+        listed.push(admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?);
+    }
+    let mut all = Vec::new();
+    for partition in partitions() {
+        let why = match admin.why_partition(&partition).await {
+            Err(ClientError::NotMilena { .. }) => waits::Report::default(),
+            answer => answer?,
+        };
+        let offsets =
+            listed.iter().map(|listed| Some(listed.get(&partition)?.as_ref().ok()?.offset?.0)).collect();
+        all.push(Told { index: partition.partition.0, offsets, why });
+    }
+    Ok(all)
+}
+
+/// The sums of some partitions; they have no value if one of them has none.
+fn figures(partitions: &[Told]) -> [(&'static str, Value); 3] {
+    let sum = |name: &str| {
+        let number = |told: &Told| match told.why.facts.iter().find(|fact| fact.name == name)?.value {
+            FactValue::Number(number) => Some(number),
+            _ => None,
+        };
+        partitions.iter().map(number).try_fold(0_i64, |sum, number| Some(sum.saturating_add(number?)))
+    };
+    let cost = sum("monthly cost, in millionths").map(|millionths| millionths as f64 / 1e6);
+    [
+        ("remote_bytes", sum("remote bytes").map(Value::bytes).into()),
+        ("bytes_to_copy", sum("bytes to copy").map(Value::bytes).into()),
+        ("monthly_cost", cost.map(|cost| Value::Float(cost).in_words(format!("{cost:.2}"))).into()),
+    ]
+}
+
+fn item(name: String, is_tiered: bool, partitions: &[Told]) -> Value {
+    let row = |told: &Told| {
+        let [remote, to_copy, cost] = figures(std::slice::from_ref(told));
+        let offset = |name, at: usize| (name, told.offsets[at].into());
+        let offsets = [
+            offset("earliest", 0),
+            offset("earliest_local", 1),
+            offset("latest_tiered", 2),
+            offset("end", 3),
+        ];
+        let [earliest, local, tiered, end] = offsets;
+        Value::object([("partition", told.index.into()), earliest, local, tiered, end, remote, to_copy, cost])
+    };
+    let waits = partitions.iter().flat_map(|told| {
+        told.why.waits.iter().filter(|wait| wait.code.starts_with("partition.tier-")).map(|wait| {
+            Value::object([
+                ("partition", told.index.into()),
+                ("code", wait.code.as_ref().into()),
+                ("cause", wait.cause.as_str().into()),
+                ("evidence", Value::list(wait.evidence.iter().map(String::as_str))),
+            ])
+        })
+    });
+    let [remote, to_copy, cost] = figures(partitions);
+    let (partitions, waits) =
+        (("partitions", Value::list(partitions.iter().map(row))), ("waits", Value::list(waits)));
+    Value::object([
+        ("name", name.into()),
+        ("tiered", is_tiered.into()),
+        remote,
+        to_copy,
+        cost,
+        partitions,
+        waits,
+    ])
+}
