@@ -38,6 +38,8 @@ synced      three nodes as in `cluster`, with records in the page cache as in Ka
             for a sync (fdatasync) of another file on the same disk meanwhile
 moves       three nodes as in `cluster`: CPU-seconds of all for a gigabyte that moves to another broker, and to another directory,
             in rounds of N megabytes; the 99th percentile of the latency of 1,000 records a second before and during a move
+tiers       one node with a server of S3 (needs `weed`): CPU-seconds, requests and bytes for a gigabyte that is copied there, and
+            that is read from there, in rounds of N megabytes; the time of a deletion; the latency of a producer meanwhile
 failover    three brokers and three controllers of each, with Kafka's timeouts, and a producer of Java with acks=all: its longest
             pause for each of 20 kills (kill -9) of the leader that it writes to, and for as many clean restarts; and the time
             from the kill of the active controller until a topic can be created (--kills N: so many)
@@ -82,12 +84,13 @@ from harness import (
     rounds,
     security_costs,
     throughput,
+    tier_costs,
     wire,
 )
 
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
-    *("cluster", "many", "moves"),
+    *("cluster", "many", "moves", "tiers"),
     *("failover", "synced", "acls", "silent", "quota", "metrics", "console", "clients"),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
@@ -168,6 +171,11 @@ def moves(kind, megabytes):
     """What moves cost."""
     records = megabytes * 1_000_000 // throughput.RECORD_BYTES
     yield from move_costs.measured(kind_name(kind), records, records * throughput.RECORD_BYTES / 1e9, produce)
+
+
+def tiers(kind: type[brokers.Node], megabytes: int) -> Iterator[cluster_costs.Figure]:
+    """What tiered storage costs."""
+    yield from tier_costs.measured(kind_name(kind), megabytes * 1_000_000 // throughput.RECORD_BYTES)
 
 
 def failover(kind, _):

@@ -1,10 +1,12 @@
 """SeaweedFS as a server of S3 on loopback, with and without TLS. conda-forge's package seaweedfs has its program, `weed`."""
 
+import collections
 import json
 import pathlib
 import re
 import secrets
 import tempfile
+import urllib.request
 from collections.abc import Mapping, Sequence
 
 from harness import brokers, processes
@@ -20,7 +22,7 @@ class Seaweed:
     def __init__(self, users: Mapping[str, Sequence[str]]):
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="milena-conformance-"))
         self.authority, self.secret = Authority(self.scratch / "certificates"), secrets.token_hex(20)
-        names = [*(f"{name}.port{kind}" for name in SERVICES for kind in ("", ".grpc")), "s3.port.https"]
+        names = [*(f"{name}.port{kind}" for name in SERVICES for kind in ("", ".grpc")), "s3.port.https", "metricsPort"]
         self.ports = {name: processes.free_port() for name in names}
         self.url, self.tls_url = f"http://127.0.0.1:{self.ports['s3.port']}", f"https://127.0.0.1:{self.ports['s3.port.https']}"
         identities = [
@@ -34,7 +36,7 @@ class Seaweed:
         options = {
             **self.ports,
             **{"dir": self.scratch, "ip": "127.0.0.1", "ip.bind": "127.0.0.1", "master.telemetry": "false"},
-            **{"master.volumeSizeLimitMB": 200, "volume.max": 20, "s3": "true", "s3.port.iceberg": 0},
+            **{"master.volumeSizeLimitMB": 200, "volume.max": 40, "s3": "true", "s3.port.iceberg": 0},
             **{"s3.config": self.scratch / "users.json", "s3.cert.file": identity, "s3.key.file": identity},
         }
         with open(self.scratch / "weed.log", "wb") as log:
@@ -57,6 +59,17 @@ class Seaweed:
         """Runs a command of its own shell."""
         address = lambda name: f"-{name}=127.0.0.1:{self.ports[f'{name}.port']}.{self.ports[f'{name}.port.grpc']}"
         return processes.run(["weed", "shell", address("master"), address("filer")], stdin=f"{command}\n".encode()).decode()
+
+    def served(self) -> collections.Counter[str]:
+        """The requests to S3 so far by their methods, and the bytes that it has "sent"."""
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['metricsPort']}/metrics", timeout=60) as answer:
+            page, counts = answer.read().decode(), collections.Counter()
+        for method, count in re.findall(r'(?m)^SeaweedFS_s3_request_total{.*type="(\w+)"} (\S+)', page):
+            counts[method] += int(float(count))
+        counts["sent"] = sum(
+            int(float(it)) for it in re.findall(r"(?m)^SeaweedFS_s3_bucket_traffic_sent_bytes_total\S* (\S+)", page)
+        )
+        return counts
 
     def bytes_in_bucket(self) -> int:
         """Those of unfinished uploads count, too."""

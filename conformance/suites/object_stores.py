@@ -1,14 +1,20 @@
-"""`milena storage check` with the settings of docs/tiered-storage.md, at a real server of S3."""
+"""The steps of docs/tiered-storage.md, and `milena storage check`, at real servers. It needs `weed`, and `npx` for Azurite."""
 
+import base64
+import contextlib
+import email.utils
+import hmac
 import json
 import os
 import re
-from collections.abc import Mapping
+import subprocess
+import urllib.request
+from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
-from harness import brokers, processes
+from harness import brokers, kcat, moves, processes, tiers
 from harness.checks import case, equal, true
-from harness.seaweed import Seaweed
+from harness.seaweed import BUCKET, Seaweed
 
 USERS = {"kafka": ["Read", "Write", "List"], "reader": ["Read", "List"], "blind": ["Write"]}
 STEPS = ["write", "read", "write in parts", "read a range", "abort an upload", "list", "delete"]
@@ -55,6 +61,8 @@ def run(world: Any) -> None:
     with Seaweed(USERS) as server:
         works(server)
         fails(server)
+        follows_the_page(server)
+    other_clouds()
 
 
 def works(server: Seaweed) -> None:
@@ -93,3 +101,76 @@ def fails(server: Seaweed) -> None:
             checked = check(server, settings)
             equal((checked.code, checked.failed), (code, failed), f"exit code and failed steps, after {checked.errors}")
             true(words in checked.errors, checked.errors)
+
+
+def follows_the_page(server: Seaweed) -> None:
+    settings, steps = re.findall(r"```text\n(.*?)```", (brokers.ROOT / "docs/tiered-storage.md").read_text(), re.DOTALL)[:2]
+    node = brokers.Node()
+    own = {**tiers.QUICKLY, "listeners": f"PLAINTEXT://{node.bootstrap}", "log.dirs": node.data}
+    text = settings.replace("https://s3.example.com", server.url) + "".join(f"{key}={value}\n" for key, value in own.items())
+    (node.scratch / "server.properties").write_text(text)
+    keys = ("AWS_ACCESS_KEY_ID=kafka", f"AWS_SECRET_ACCESS_KEY={server.secret}", "AWS_EC2_METADATA_DISABLED=true")
+    milena = ["env", "-C", str(node.scratch), *keys, brokers.Milena.binary()]
+    with case("ten lines of the page lead from nothing to a topic in a bucket"), contextlib.closing(node):
+        true(len((settings + steps).splitlines()) <= 10, "there are ten")
+        for _, *words in map(str.split, steps.splitlines()):
+            if words[-1] == "&":
+                node.spawn([*milena, *words[:-1]])
+            else:
+                processes.run([*milena, *words, *(["-b", node.bootstrap] if words[0] == "topic" else [])])
+        kcat.produce(node, "orders", values := tiers.records(0, 100))
+        # An hour passes.
+        processes.run([*milena, "config", "set", "topic", "orders", "local.retention.ms=1", "-b", node.bootstrap])
+        tiers.await_value(lambda: (node.data / "orders-0" / f"{0:020}.log").exists(), False, "whether the segment is on the disk")
+        true(server.bytes_in_bucket() > 100_000, "it is in the bucket")
+        equal(kcat.consume(node, "orders"), values, "the records")
+
+
+def other_clouds() -> None:
+    with case("GCS: a topic is tiered, read and deleted at a server with a part of its XML API"), Seaweed({}) as server:
+        own = {"bucket.name": BUCKET, "endpoint.url": server.url, "credentials.default": "false"}
+        is_tiered("gcs.GcsStorage", {f"gcs.{key}": value for key, value in own.items()})
+    with case("Azure: the same at Azurite"), azurite() as connection:
+        is_tiered("azure.AzureBlobStorage", {"azure.container.name": BUCKET, "azure.connection.string": connection})
+
+
+@contextlib.contextmanager
+def azurite() -> Iterator[str]:
+    """The connection string of a server with one container."""
+    port, key = processes.free_port(), base64.b64encode(os.urandom(32)).decode()
+    options = [
+        "--blobHost",
+        "127.0.0.1",
+        "--blobPort",
+        str(port),
+        "--inMemoryPersistence",
+        "--disableTelemetry",
+        "--skipApiVersionCheck",
+    ]
+    command = ["npx", "--yes", "--package", "azurite@3.37.0", "azurite-blob", *options]
+    process = processes.start(command, env={**os.environ, "AZURITE_ACCOUNTS": f"milena:{key}"}, stdout=subprocess.DEVNULL)
+    try:
+        processes.wait_until(lambda: processes.answers(port), 600, "Azurite listens", process, 0.2)
+        headers = {"x-ms-date": email.utils.formatdate(usegmt=True), "x-ms-version": "2021-08-06"}
+        signed = "PUT" + "\n" * 12 + "".join(f"{name}:{value}\n" for name, value in headers.items())
+        signature = hmac.digest(base64.b64decode(key), f"{signed}/milena/milena/{BUCKET}\nrestype:container".encode(), "sha256")
+        headers["Authorization"] = f"SharedKey milena:{base64.b64encode(signature).decode()}"
+        url = f"http://127.0.0.1:{port}/milena"
+        urllib.request.urlopen(urllib.request.Request(f"{url}/{BUCKET}?restype=container", headers=headers, method="PUT")).close()
+        yield f"AccountName=milena;AccountKey={key};BlobEndpoint={url}"
+    finally:
+        processes.kill(process)
+
+
+def is_tiered(backend: str, settings: Mapping[str, object]) -> None:
+    own = {f"rsm.config.storage.{key}": value for key, value in settings.items()}
+    own |= {"rsm.config.storage.backend.class": f"{tiers.AIVEN}.storage.{backend}", "rsm.config.chunk.size": 4 << 20}
+    with tiers.TieredCluster(["milena"], overrides=own) as cluster:
+        processes.run([brokers.Milena.binary(), "storage", "check", "-c", str(cluster.broker(1).properties_file)], seconds=180)
+        # More than one part.
+        cluster.tiered_topic("t", [[1]], internal_segment_bytes=28 << 20)
+        kcat.produce(cluster, "t", values := tiers.records(0, 30_000))
+        tiers.await_value(lambda: cluster.offset("t", -4) > 0, True, "whether a segment has left the disk")
+        true(kcat.consume(cluster, "t") == values, "the records are the same")
+        cluster.delete_records("t", 30_000)
+        tiers.await_value(lambda: moves.milena(cluster, "topic", "tier")[0]["remote_bytes"], 0, "the bytes in the store")

@@ -1,0 +1,111 @@
+"""A proxy on loopback before a server of S3, which counts requests, and fails as stores do."""
+
+import collections
+import contextlib
+import http.client
+import http.server
+import random
+import threading
+import time
+from collections.abc import Iterator
+
+# The status and the code of S3's error.
+REFUSALS = {
+    "slow down": (503, "SlowDown"),
+    "denied": (403, "AccessDenied"),
+    "expired": (400, "ExpiredToken"),
+    "skewed": (403, "RequestTimeTooSkewed"),
+    "full": (403, "QuotaExceeded"),
+}
+# "unanswered" requests take effect; "cut" and "flipped" are about what is read.
+FAULTS = (*REFUSALS, "away", "slow", "unanswered", "cut", "flipped")
+SLOW_SECONDS = 2
+
+
+class StoreProxy(http.server.ThreadingHTTPServer):
+    """`counts` has the requests by their methods, and the bytes "downloaded"."""
+
+    def __init__(self, port: int):
+        super().__init__(("127.0.0.1", 0), Forwarder)
+        self.behind, self.url = port, f"http://127.0.0.1:{self.server_port}"
+        self.fault: str | None = None
+        self.counts: collections.Counter[str] = collections.Counter()
+        # Second parts of uploads wait while `free` is not set, and set `holds`.
+        self.free, self.holds = threading.Event(), threading.Event()
+        self.free.set()
+
+    def __enter__(self) -> "StoreProxy":
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.free.set()
+        self.shutdown()
+        self.server_close()
+
+    def handle_error(self, *_: object) -> None:
+        """Brokers are killed in the middle of their requests."""
+
+    @contextlib.contextmanager
+    def failing(self, fault: str) -> Iterator[None]:
+        self.fault = fault
+        try:
+            yield
+        finally:
+            self.fault = None
+
+    @contextlib.contextmanager
+    def holding(self) -> Iterator[None]:
+        """Uploads stop after their first part."""
+        self.holds.clear()
+        self.free.clear()
+        try:
+            yield
+        finally:
+            self.free.set()
+
+
+class Forwarder(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+    server: StoreProxy
+
+    def forward(self) -> None:
+        proxy, body = self.server, self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        proxy.counts[self.command] += 1
+        if "partNumber=2" in self.path and not proxy.free.is_set():
+            proxy.holds.set()
+            proxy.free.wait()
+        fault = proxy.fault
+        self.close_connection |= fault in ("away", "unanswered", "cut")
+        if fault == "away":
+            return
+        if fault in REFUSALS:
+            status, code = REFUSALS[fault]
+            text = f"<Error><Code>{code}</Code><Message>a fault of the test</Message></Error>".encode()
+            return self.answer(status, [("Content-Length", str(len(text)))], text)
+        if fault == "slow":
+            time.sleep(SLOW_SECONDS)
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", proxy.behind, timeout=120)) as server:
+            server.request(self.command, self.path, body, dict(self.headers))
+            response = server.getresponse()
+            content = bytearray(response.read())
+        headers = [each for each in response.getheaders() if each[0] not in ("Transfer-Encoding", "Content-Length")]
+        headers.append(("Content-Length", response.getheader("Content-Length") or str(len(content))))
+        if self.command == "GET" and "?" not in self.path and response.status < 300 and content:
+            proxy.counts["downloaded"] += len(content)
+            if fault == "cut":
+                del content[len(content) // 2 :]
+            elif fault == "flipped":
+                content[random.randrange(len(content))] ^= 1 << random.randrange(8)
+        if fault != "unanswered":
+            self.answer(response.status, headers, content)
+
+    def answer(self, status: int, headers: list[tuple[str, str]], content: bytes | bytearray) -> None:
+        self.send_response_only(status)
+        for name, value in headers:
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(content)
+
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = forward
