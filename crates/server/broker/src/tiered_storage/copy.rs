@@ -63,6 +63,7 @@ impl TieredStorage {
                 .await;
             let outcome = self.copy(partition, epoch, &shard, closed).await;
             if !may_copy(partition, epoch) {
+                self.copies.pass();
                 return Ok(());
             }
             self.copies.note(&outcome, config.backoff);

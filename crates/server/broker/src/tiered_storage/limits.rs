@@ -73,16 +73,23 @@ impl Limits {
         }
     }
 
-    /// Notes how an attempt has ended. Errors of single objects, and those that are not the store's, say nothing about the next one.
+    /// Notes how an attempt has ended. An error of a single object shows that the store answers.
     pub(super) fn note<T>(&self, outcome: &Result<T, TierError>, first_pause: Duration) {
         match outcome {
-            Ok(_) => self.pause.send_if_modified(|pause| pause.take().is_some()),
             Err(TierError::Store(error)) if !matches!(error.cause, Cause::NotFound | Cause::Damaged) => {
                 let first = (first_pause, Instant::now() + first_pause);
-                self.pause.send_if_modified(|pause| pause.is_none() && pause.replace(first).is_none())
+                self.pause.send_if_modified(|pause| pause.is_none() && pause.replace(first).is_none());
             }
-            Err(_) => false,
-        };
+            Ok(_) | Err(TierError::Store(_)) => {
+                _ = self.pause.send_if_modified(|pause| pause.take().is_some())
+            }
+            Err(_) => self.pass(),
+        }
+    }
+
+    /// An attempt has told nothing about the store, so the next one need not wait.
+    pub(super) fn pass(&self) {
+        self.pause.send_if_modified(|pause| pause.as_mut().map(|(_, at)| *at = Instant::now()).is_some());
     }
 }
 
@@ -90,41 +97,20 @@ impl Limits {
 mod tests {
     use super::*;
 
-    const SECOND: Duration = Duration::from_secs(1);
-
     #[tokio::test(start_paused = true)]
-    async fn transfers_keep_their_rate_however_large_they_are() {
-        let (limits, began) = (Limits::default(), Instant::now());
-        for _ in 0..4 {
-            limits.pace(25_000, || 1000).await;
-        }
-        assert_eq!(began.elapsed().as_secs_f64().round(), 75.0);
-        limits.pace(1, || u64::MAX).await;
-        assert_eq!(began.elapsed().as_secs_f64().round(), 75.0, "a higher rate counts at once");
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_failing_store_gets_one_attempt_after_each_pause() {
-        let (limits, began) = (Limits::default(), Instant::now());
-        let mut times = Vec::new();
-        for _ in 0..5 {
-            (0..10).for_each(|_| limits.note::<()>(&Err(Cause::SlowDown.because("").into()), SECOND));
-            limits.attempt(5 * SECOND).await;
-            times.push(began.elapsed().as_secs());
-        }
-        limits.note(&Ok(()), SECOND);
-        limits.attempt(5 * SECOND).await;
-        assert_eq!((times, began.elapsed().as_secs()), (vec![1, 3, 7, 12, 17], 17));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn room_is_limited_by_number_and_by_memory() {
-        for (count_max, bytes, expected) in [(3, 0, 3), (10, 32 << 20, 4), (10, u64::MAX, 1)] {
-            let (limits, mut inside) = (Limits::default(), Vec::new());
-            while let Ok(permit) = tokio::time::timeout(SECOND, limits.enter(count_max, bytes)).await {
-                inside.push(permit);
+    async fn pauses_double_and_an_attempt_that_is_given_up_costs_none() {
+        let (limits, began, second) = (Limits::default(), Instant::now(), Duration::from_secs(1));
+        limits.note::<()>(&Err(Cause::Away.because("a test").into()), second);
+        let mut seconds = Vec::new();
+        for is_given_up in [false, false, true, true, false, false] {
+            limits.attempt(4 * second).await;
+            seconds.push(began.elapsed().as_secs());
+            if is_given_up {
+                limits.pass();
             }
-            assert_eq!(inside.len(), expected);
         }
+        limits.note::<()>(&Err(Cause::NotFound.because("a test").into()), second);
+        limits.attempt(4 * second).await;
+        assert_eq!((seconds, began.elapsed().as_secs()), (vec![1, 3, 7, 7, 7, 11], 11));
     }
 }

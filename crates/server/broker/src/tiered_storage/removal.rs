@@ -75,7 +75,7 @@ impl TieredStorage {
             true => self.delete_objects(&abandoned, &abandoned, &meter).await,
             false => self.remove(shard, &segments, &meter).await,
         };
-        if let (Err(error), Some(segment)) = (removed, segments.iter().chain(&abandoned).next()) {
+        if let (Err(error), Some(segment)) = (removed, segments.first()) {
             let (topic, partition) = (&*segment.id.topic, id.partition);
             tracing::warn!(code = "remote-storage", topic, %partition, %error, "the segments of a deleted topic are not deleted yet");
         }

@@ -27,8 +27,10 @@ impl TieredStorage {
         let any = SegmentId { topic: partition.name().topic.clone(), partition: id, id: Uuid::ZERO };
         self.removals.attempt(config.backoff_max).await;
         let room = self.removals.enter(config.removals_max, 0).await;
-        let mut listed = self.segments.list(&any, &status.meter).await?;
+        let listed = self.segments.list(&any, &status.meter).await.map_err(TierError::from);
+        self.removals.note(&listed, config.backoff);
         drop(room);
+        let mut listed = listed?;
         // Each listed object was preceded by its record.
         let shard = self.ledger.current(id).await?;
         let (abandoned, found) = {
