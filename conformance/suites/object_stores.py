@@ -7,6 +7,7 @@ import hmac
 import json
 import os
 import re
+import signal
 import subprocess
 import urllib.request
 from collections.abc import Iterator, Mapping
@@ -89,7 +90,13 @@ def fails(server: Seaweed) -> None:
     user = lambda name: {"storage.aws.access.key.id": name}
     for title, settings, code, failed, words in (
         ("a user who may not write", user("reader"), 5, ["write", "write in parts", "delete"], "allow s3:PutObject"),
-        ("a user who may only write", user("blind"), 5, ["read", "read a range", "list"], "allow s3:ListBucket"),
+        (
+            "a user who may only write",
+            user("blind"),
+            5,
+            ["read", "read a range", "abort an upload", "list"],
+            "allow s3:ListBucket",
+        ),
         ("an unknown user", user("nobody"), 5, ["list"], "the credentials are not valid"),
         ("a wrong secret", {"storage.aws.secret.access.key": "wrong"}, 5, ["list"], "SignatureDoesNotMatch"),
         ("no credentials", NO_KEYS, 2, [], "there are no credentials"),
@@ -127,7 +134,10 @@ def follows_the_page(server: Seaweed) -> None:
 
 
 def other_clouds() -> None:
-    with case("GCS: a topic is tiered, read and deleted at a server with a part of its XML API"), Seaweed({}) as server:
+    with (
+        case("GCS: a topic is tiered, read and deleted at a server with a part of its XML API"),
+        Seaweed({"anonymous": USERS["kafka"]}) as server,
+    ):
         own = {"bucket.name": BUCKET, "endpoint.url": server.url, "credentials.default": "false"}
         is_tiered("gcs.GcsStorage", {f"gcs.{key}": value for key, value in own.items()})
     with case("Azure: the same at Azurite"), azurite() as connection:
@@ -147,7 +157,7 @@ def azurite() -> Iterator[str]:
         "--disableTelemetry",
         "--skipApiVersionCheck",
     ]
-    command = ["npx", "--yes", "--package", "azurite@3.37.0", "azurite-blob", *options]
+    command = ["npx", "--yes", "--loglevel", "error", "--package", "azurite@3.37.0", "azurite-blob", *options]
     process = processes.start(command, env={**os.environ, "AZURITE_ACCOUNTS": f"milena:{key}"}, stdout=subprocess.DEVNULL)
     try:
         processes.wait_until(lambda: processes.answers(port), 600, "Azurite listens", process, 0.2)
@@ -159,6 +169,8 @@ def azurite() -> Iterator[str]:
         urllib.request.urlopen(urllib.request.Request(f"{url}/{BUCKET}?restype=container", headers=headers, method="PUT")).close()
         yield f"AccountName=milena;AccountKey={key};BlobEndpoint={url}"
     finally:
+        # The server is a child of npx.
+        os.killpg(process.pid, signal.SIGKILL)
         processes.kill(process)
 
 

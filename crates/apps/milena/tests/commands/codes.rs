@@ -41,7 +41,7 @@ fn without_a_node(provoked: &mut BTreeSet<String>) {
     let (missing, damaged) = (path("missing"), path("damaged.log"));
     std::fs::write(&damaged, "no batch").expect("written");
     let format = ["storage", "format", "--data-dir", &missing];
-    let cases: [(&str, &[&str]); 24] = [
+    let cases: [(&str, &[&str]); 25] = [
         ("usage", &["topic", "lsit"]),
         ("unreachable", &["topic", "list", "-b", "127.0.0.1:1", "--timeout", "300ms"]),
         ("bootstrap-server", &["topic", "list", "-b", "localhost:"]),
@@ -56,6 +56,7 @@ fn without_a_node(provoked: &mut BTreeSet<String>) {
         ("log-file", &["log", "dump", &missing]),
         ("log-damaged", &["log", "dump", &damaged]),
         ("storage", &["storage", "info", "--data-dir", &missing]),
+        ("remote-storage", &["storage", "check", "--data-dir", &missing]),
         ("data-directory", &["storage", "format", "--data-dir", &damaged]),
         ("feature", &[&format[..], &["--release-version", "9.9"]].concat()),
         ("quorum", &[&format[..], &["--initial-controllers", "1@localhost:9093"]].concat()),
