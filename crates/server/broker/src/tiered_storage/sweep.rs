@@ -42,7 +42,7 @@ impl TieredStorage {
             };
             let missing = finished.into_iter().filter(is_missing).collect();
             let abandoned: Vec<_> = tier.abandoned().cloned().collect();
-            abandoned.iter().for_each(|segment| drop(listed.remove(&segment.id.id)));
+            abandoned.iter().for_each(|segment| _ = listed.remove(&segment.id.id));
             let strays = listed.into_iter().filter(|(id, _)| tier.entry(*id).is_none());
             (abandoned, Findings { strays: strays.map(|(id, listed)| (id, listed.bytes)).collect(), missing })
         };

@@ -51,7 +51,11 @@ impl Transport {
         Ok(Self { bucket: Arc::new(Pool::new(client, address.clone(), READ_BYTES_MAX as usize)), to_issuer })
     }
 
-    pub(super) async fn ask(&self, request: HttpRequest) -> Result<HttpResponse, StoreError> {
+    pub(super) async fn ask(&self, mut request: HttpRequest) -> Result<HttpResponse, StoreError> {
+        // Without credentials, the library still sends the header with writes to GCS.
+        if request.headers().get("authorization").is_some_and(|value| value == "Bearer ") {
+            request.headers_mut().remove("authorization");
+        }
         let address =
             HttpAddress::parse(&request.uri().to_string()).map_err(|error| Cause::Other.because(error))?;
         if self.bucket.serves(&address) {
