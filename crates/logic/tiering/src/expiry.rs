@@ -76,15 +76,8 @@ impl Lineage<'_> {
             SegmentState::DeleteStarted | SegmentState::DeleteFinished => true,
             // Its copier may still finish it, and then rely on it: so its records have to be there in any case.
             SegmentState::CopyStarted => self.covers(segment.start.max(log_start)..segment.end),
-            // Brokers of Kafka read the one that has finished last.
-            SegmentState::CopyFinished => {
-                let others = self.tier.finished_after(segment.start);
-                others.take_while(|other| other.segment.start <= segment.start).any(|other| {
-                    other.finished > entry.finished
-                        && other.segment.start == segment.start
-                        && self.common_end(&other.segment) >= segment.end
-                })
-            }
+            // Also if another has the same records: an earlier leader may be deleting that, which was unfinished when it looked.
+            SegmentState::CopyFinished => false,
         }
     }
 }

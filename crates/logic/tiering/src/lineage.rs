@@ -36,7 +36,7 @@ impl Lineage<'_> {
     pub fn find(&self, offset: Offset) -> Option<Span> {
         let holding = self.tier.finished_after(offset).take_while(|entry| entry.segment.start <= offset);
         let ranked = holding.map(|entry| (self.common_end(&entry.segment), entry));
-        // Of equal ones, the older is about to be deleted.
+        // Of equal ones the later, as in Kafka.
         let (end, entry) = ranked.max_by_key(|(end, entry)| (*end, entry.finished))?;
         (end > offset).then(|| Span { segment: entry.segment.clone(), end })
     }

@@ -195,7 +195,7 @@ fn the_log_start_deletes_what_is_wholly_below_it_and_follows_what_was_deleted() 
 }
 
 #[test]
-fn an_unfinished_copy_goes_when_another_has_its_records_and_of_two_finished_ones_the_first() {
+fn an_unfinished_copy_goes_when_another_has_its_records_and_a_finished_one_stays() {
     let mut world = World::of(&[(0, 0)], &[(10, &[(0, 0)])]);
     world.0.apply(Event::Started(segment(7, 20, &[(0, 10)])));
     world.0.apply(Event::Started(segment(8, 25, &[(0, 10)])));
@@ -204,7 +204,7 @@ fn an_unfinished_copy_goes_when_another_has_its_records_and_of_two_finished_ones
     assert_eq!(world.expiry([0, 0], FOREVER), (0, vec![7]));
     world.0.apply(Event::Started(segment(2, 25, &[(0, 10)])));
     world.0.apply(change(2, CopyFinished));
-    assert_eq!((world.expiry([0, 0], FOREVER), world.found(10)), ((0, vec![7, 8]), Some((2, 25))));
+    assert_eq!((world.expiry([0, 0], FOREVER), world.found(10)), ((0, vec![7]), Some((2, 25))));
 }
 
 #[test]
