@@ -111,7 +111,9 @@ def fails(server: Seaweed) -> None:
 
 
 def follows_the_page(server: Seaweed) -> None:
-    settings, steps = re.findall(r"```text\n(.*?)```", (brokers.ROOT / "docs/tiered-storage.md").read_text(), re.DOTALL)[:2]
+    settings, steps = re.findall(
+        r"```(?:text|sh not-run)\n(.*?)```", (brokers.ROOT / "docs/tiered-storage.md").read_text(), re.DOTALL
+    )[:2]
     node = brokers.Node()
     own = {**tiers.QUICKLY, "listeners": f"PLAINTEXT://{node.bootstrap}", "log.dirs": node.data}
     text = settings.replace("https://s3.example.com", server.url) + "".join(f"{key}={value}\n" for key, value in own.items())

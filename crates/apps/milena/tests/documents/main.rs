@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `console` | a transcript: `$ ` begins a command, what follows is what it prints ([`transcript`]) |
 //! | `sh` | a script that ends well |
-//! | `sh not-run` | calls nothing but [`NOT_RUN`], programs that change the machine or need more than Rust; and `milena`, if it is to join a cluster, or asks a secured one |
+//! | `sh not-run` | calls nothing but [`NOT_RUN`], programs that change the machine or need more than Rust; and `milena`, if it is to join a cluster, asks a secured one, or needs a bucket (the suite `object-stores` runs that) |
 //! | `properties` | a server.properties that a node starts with, without a key that is unknown |
 //! | `rust` | a doctest or an example of the crate that [`RUST_PAGES`] names |
 //! | `python`, `java`, `go`, `js` | a test of docs/testing.md, which the conformance suite `languages` runs |
@@ -69,7 +69,7 @@ fn every_block_says_what_it_is() {
                 // On several machines, or in several terminals; or at a listener that the page has made before.
                 let of_cluster = [" --join ", "CLUSTER_ID=", " --initial-controllers "];
                 let is_cluster = of_cluster.iter().any(|word| fence.text.contains(word))
-                    || fence.page == "docs/security.md";
+                    || ["docs/security.md", "docs/tiered-storage.md"].contains(&fence.page.as_str());
                 let is_not_run = |name: &str| NOT_RUN.contains(&name) || is_cluster && name == "milena";
                 let foreign: Vec<String> = called.filter(|name| !is_not_run(name)).collect();
                 foreign.is_empty()

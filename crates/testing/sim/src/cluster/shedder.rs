@@ -19,6 +19,8 @@ use crate::actors::reading::{fetch_request, records_from};
 use crate::invariants::{Violation, never_falls};
 
 const TOPIC: &str = "shed";
+/// Retention keeps at least so many.
+const KEPT_RECORDS: i64 = 17;
 const TIMEOUT_MS: i32 = 1_000;
 
 /// A client, and what it knows of the present topic of that name.
@@ -34,6 +36,8 @@ struct Topic {
     acknowledged: BTreeMap<i64, String>,
     /// The highest offset of an acknowledged DeleteRecords.
     deleted_below: i64,
+    /// The same of any.
+    asked_below: i64,
     /// The last log start that a leader has told, and its epoch. One that retention has moved is known to that leader alone at first.
     start: (i32, i64),
 }
@@ -124,6 +128,7 @@ impl Shedder {
 
     async fn delete_records(&mut self, leader: Place) -> Result<(), Lost> {
         let offset = self.draw_offset()?;
+        self.topic.asked_below = self.topic.asked_below.max(offset);
         let partitions = vec![DeleteRecordsPartition { offset, ..Default::default() }];
         let topics = vec![DeleteRecordsTopic { name: TOPIC.to_owned(), partitions, ..Default::default() }];
         let request = DeleteRecordsRequest { topics, timeout_ms: TIMEOUT_MS, ..Default::default() };
@@ -159,7 +164,10 @@ impl Shedder {
                 let kept = logs
                     .flat_map(|(_, logs)| logs)
                     .find(|(node, log)| *node == leader && log.log_start_offset().0 <= from);
-                if kept.is_some() {
+                // A new leader may not know yet what the one before has deleted.
+                if from >= self.topic.asked_below
+                    && kept.is_some_and(|(_, log)| log.log_end_offset().0 - from < KEPT_RECORDS)
+                {
                     cluster.fail(Violation::new(
                         "positions_stay",
                         format!("{TOPIC} has no {from}, and starts before it"),

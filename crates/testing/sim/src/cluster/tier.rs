@@ -61,14 +61,24 @@ pub(super) async fn watch(cluster: Rc<Cluster>) {
     }
 }
 
-/// A replica with a closed segment that it does not know to be in the store.
+/// A leader with a closed segment that is not in the store, or a follower that does not know of one that is. Those of a follower may
+/// reach into the active segment of its leader.
 pub(super) fn not_copied(cluster: &Cluster) -> Option<String> {
-    whole::replicas(cluster).into_values().flatten().filter(|(_, log)| log.is_tiered()).find_map(
-        |(node, log)| {
-            let closed = log.segments_to_copy().map_err(|error| error.to_string());
-            (closed != Ok(Vec::new())).then(|| format!("{} of node {node}: {closed:?}", log.path().display()))
-        },
-    )
+    let Some(active) = whole::active_controller(cluster) else {
+        return Some("no controller leads".to_owned());
+    };
+    let image = active.controller.image();
+    for (id, logs) in whole::replicas(cluster) {
+        let leader = image.topics.by_id(id.topic_id).and_then(|topic| topic.partition(id.partition)?.leader);
+        let copied = logs.iter().filter_map(|(_, log)| log.tiered_end()).max();
+        for (node, log) in logs.iter().filter(|(_, log)| log.is_tiered()) {
+            let (closed, leads) = (log.segments_to_copy(), leader.is_none_or(|leader| leader.0 == *node));
+            if !closed.as_ref().is_ok_and(|all| all.iter().all(|it| !leads && Some(it.end) > copied)) {
+                return Some(format!("{} of node {node}: {closed:?}", log.path().display()));
+            }
+        }
+    }
+    None
 }
 
 /// Waits until the store has the objects of the ledger's segments and no others, and these are what the logs need.
