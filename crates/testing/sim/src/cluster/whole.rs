@@ -85,9 +85,20 @@ pub(super) fn replicas_are_equal(cluster: &Cluster) -> Result<(), Violation> {
                 .map_err(|error| Violation::new("replicas_can_be_read", format!("{}: {error}", place())))?;
             let (other, before) = first.get_or_insert_with(|| (*node, content.clone()));
             if *before != content {
+                let batches = |bytes: &[u8]| Batches::new(bytes.to_vec().into()).filter_map(Result::ok);
+                let told = |batch: AnyBatch| {
+                    (batch.last_offset(), batch.verify_crc().map_err(|error| error.to_string()))
+                };
+                let at = before.iter().zip(&content).position(|(one, other)| one != other);
+                let damaged = batches(before)
+                    .map(told)
+                    .zip(batches(&content).map(told))
+                    .find(|(one, other)| one != other);
+                let first = format!("the first at {at:?}, batches {damaged:?}");
                 let (lengths, place) = ((before.len(), content.len()), place());
-                let detail =
-                    format!("{place} differs from that of node {other} below {end}: {lengths:?} bytes");
+                let detail = format!(
+                    "{place} differs from that of node {other} below {end}: {lengths:?} bytes, {first}"
+                );
                 return Err(Violation::new("replicas_are_equal", detail));
             }
         }
