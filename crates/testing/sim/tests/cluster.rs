@@ -55,7 +55,9 @@ fn a_cluster_that_grows_and_shrinks_keeps_every_promise() {
 #[test]
 fn a_cluster_with_tiered_storage_keeps_every_promise() {
     let mut counts = Counts::default();
-    (0..6)
+    // 700 has two leaders with equal copies, 942 an entry of an index that was written in part.
+    [0, 1, 2, 3, 700, 942]
+        .into_iter()
         .for_each(|seed| counts.add(&run_tiered(seed).unwrap_or_else(|failure| panic!("{failure}")).counts));
     assert!(
         counts.store_faults > 10 && counts.segments_copied > 100 && counts.remote_segments_deleted > 30,

@@ -51,11 +51,16 @@ impl Segment {
         if !is_sound || self.transaction_index.check().is_err() {
             return Ok(None);
         }
-        let batch = match self.scan(entry.position, LENGTH).next() {
+        let mut scan = self.scan(entry.position, LENGTH);
+        let batch = match scan.next() {
             Ok(Some(batch)) if batch.header.base_offset <= entry.offset => batch,
             Err(error @ LogError::Io { .. }) => return Err(error),
             _ => return Ok(None),
         };
+        // An entry that was written in part points into a record, whose bytes may look like a header.
+        if !scan.is_intact(&batch)? {
+            return Ok(None);
+        }
         // With each entry of the offset index, the largest timestamp up to there was added to the time index.
         let max_timestamp = self.time_index.last_up_to(entry.offset)?;
         if batch.header.max_timestamp_ms > max_timestamp.timestamp_ms {
