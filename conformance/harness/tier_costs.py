@@ -63,7 +63,6 @@ def one_round(cluster: TieredCluster, topic: str, records: int) -> dict[str, flo
     cluster.delete_topic(topic)
     cluster.await_empty(topic)
     found["deletion"] = time.monotonic() - began
-    server.shell("lock; volume.vacuum -garbageThreshold 0.01; unlock")
     writes = sum(between[method] - before[method] for method in ("PUT", "POST"))
     return found | {"PUT": writes, "GET": after["GET"] - between["GET"], "downloaded": (after["sent"] - between["sent"]) / size}
 
