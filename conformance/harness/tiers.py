@@ -148,6 +148,11 @@ class TieredCluster(Cluster):
             self, topic, records(first, end), "-p", partition, "-X", "batch.num.messages=1", "-X", "enable.idempotence=true"
         )
 
+    def transact(self, topic: str, transactions: int) -> None:
+        """Writes transactions of three records; the second, and every third after it, is aborted."""
+        load = (self.bootstrap, topic, 1, transactions, 3)
+        processes.run(kafka.java("TransactionWriter", *load, classes=kafka.compiled("TransactionWriter")), seconds=SECONDS)
+
     def is_read(self, topic: str, first: int, end: int, *options: object, partition: int = 0) -> None:
         """Fails unless the partition has these records at these offsets, and no others."""
         read = kcat.consume(self, topic, "-p", partition, "-X", "fetch.wait.max.ms=50", *options, format="%o %s\\n")

@@ -81,8 +81,7 @@ def lists(cluster: TieredCluster) -> None:
 def transactions(cluster: TieredCluster) -> None:
     with case("aborted transactions stay hidden when they, or their ends, are in the store"):
         cluster.tiered_topic("transacted", [[1, 2]], internal_segment_bytes=400)
-        load = (cluster.bootstrap, "transacted", 1, 30, 3)
-        processes.run(kafka.java("TransactionWriter", *load, classes=kafka.compiled("TransactionWriter")), seconds=SECONDS)
+        cluster.transact("transacted", 30)
         processes.wait_until(lambda: cluster.offset("transacted", -4) > 105, SECONDS, "most of it leaves the disk", pause=0.1)
         word = lambda number: "aborted" if number % 3 == 1 else "committed"
         written = [f"{word(number)} {number} {record}".encode() for number in range(30) for record in range(3)]
@@ -93,7 +92,7 @@ def transactions(cluster: TieredCluster) -> None:
         equal(read("read_committed", "-o", 5), committed[3:], "those from the middle of an aborted transaction on")
     with case("so they do for a new replica, which goes on with the same transactional id"):
         move(cluster, "transacted", [3])
-        processes.run(kafka.java("TransactionWriter", *load, classes=kafka.compiled("TransactionWriter")), seconds=SECONDS)
+        cluster.transact("transacted", 30)
         equal(read("read_committed"), committed * 2, "the committed records")
 
 

@@ -81,8 +81,7 @@ def exchanges(cluster: TieredCluster, writer: int, other: int) -> None:
         cluster.is_read(topic, 7, 9)
     with case("the other hides aborted transactions"):
         cluster.tiered_topic(transacted, [[writer]], internal_segment_bytes=400)
-        load = (cluster.bootstrap, transacted, 1, 12, 3)
-        processes.run(kafka.java("TransactionWriter", *load, classes=kafka.compiled("TransactionWriter")), seconds=SECONDS)
+        cluster.transact(transacted, 12)
         processes.wait_until(lambda: cluster.offset(transacted, -4) > 35, SECONDS, "most of it leaves the disk", pause=0.1)
         move(cluster, transacted, [other])
         committed = [b"committed %d %d" % (number, at) for number in range(12) if number % 3 != 1 for at in range(3)]

@@ -28,7 +28,7 @@ pub trait ObjectStore: Send + Sync {
     /// Removes objects. Those that do not exist are no error; after an error, any may be left.
     async fn delete(&self, keys: &[Key]) -> Result<(), StoreError>;
 
-    /// Removes the parts of unfinished uploads of an object, whoever has begun them.
+    /// Removes the parts of unfinished uploads of an object, also those of other brokers.
     async fn abort_uploads(&self, key: &Key) -> Result<(), StoreError>;
 
     /// Up to 1,000 of the objects whose keys begin with `prefix`, by key. `after` is [`Page::next`] of the page before. The latest
