@@ -1,9 +1,11 @@
 //! The state after a stop, and the result of opening it.
 
+use std::io::IoSlice;
 use std::path::Path;
 
-use ::io::disk::SimulatedDisk;
+use ::io::disk::{OpenMode, SimulatedDisk};
 use ::io::{Disk, Entropy};
+use record::{BatchBuilder, BatchOptions};
 use types::{LeaderEpoch, Offset};
 
 use super::cleaning::plain;
@@ -65,8 +67,8 @@ fn a_torn_end_is_cut_and_later_segments_go() {
         let mut content = place.disk.read(&path).expect("read");
         let at = content.len() - 10;
         content[at] ^= 1;
-        let file = place.disk.open(&path, ::io::disk::OpenMode::ReadWrite).expect("opens");
-        file.append(&mut [std::io::IoSlice::new(&content)], 0).expect("written");
+        let file = place.disk.open(&path, OpenMode::ReadWrite).expect("opens");
+        file.append(&mut [IoSlice::new(&content)], 0).expect("written");
         let log = place.recover(Offset(0));
         assert_eq!((log.log_end_offset(), log.segment_count()), (Offset(6), 2));
         assert_eq!(offsets_from(&log, 0), (0..6).collect::<Vec<_>>());
@@ -105,6 +107,28 @@ fn what_lies_below_the_recovery_point_is_not_read() {
 }
 
 #[test]
+fn an_index_entry_that_points_into_a_record_is_not_trusted() {
+    let place = simulated();
+    let log = place.open();
+    // The value of the first record looks like a batch, but for its checksum.
+    let mut value = records(BatchOptions::default(), -1, 1, 300).to_vec();
+    *value.last_mut().expect("not empty") ^= 1;
+    let mut batch = BatchBuilder::new(BatchOptions::default()).expect("the codec exists");
+    batch.append(NOW_MS, None, Some(&value), &[]).expect("appended");
+    let batch = batch.build().expect("built").expect("not empty");
+    let position = batch.windows(value.len()).position(|bytes| bytes == value).expect("uncompressed") as u32;
+    log.append_as_leader(batch, AppendContext::client(LeaderEpoch(0), NOW_MS)).expect("appended");
+    (0..3).for_each(|_| _ = append(&log, 2));
+    log.flush().expect("flushed");
+    drop(log);
+    let index =
+        place.disk.open(&place.file("00000000000000000000.index"), OpenMode::ReadWrite).expect("opens");
+    index.set_len(0).expect("emptied");
+    index.append(&mut [IoSlice::new(&[2_u32, position].map(u32::to_be_bytes).concat())], 0).expect("written");
+    assert_eq!(offsets_from(&place.recover(Offset(7)), 0), (0..7).collect::<Vec<_>>());
+}
+
+#[test]
 fn opening_never_moves_the_recovery_point_of_an_unclean_log() {
     let place = simulated();
     let log = place.open();
@@ -122,7 +146,7 @@ fn epochs_past_the_end_are_forgotten() {
     place.configure(|config| config.segment_bytes = 400);
     let log = place.open();
     for epoch in 0..6 {
-        produce(&log, epoch, record::BatchOptions::default(), 2);
+        produce(&log, epoch, BatchOptions::default(), 2);
     }
     log.flush().expect("flushed");
     drop(log);
