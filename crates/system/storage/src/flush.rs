@@ -39,7 +39,8 @@ impl Log {
         if offset.min(self.log_end_offset()) <= self.recovery_point() { Ok(()) } else { self.make_durable() }
     }
 
-    fn make_durable(&self) -> Result<(), LogError> {
+    /// The caller holds `flush_turn`.
+    pub(crate) fn make_durable(&self) -> Result<(), LogError> {
         let (view, covered_bytes, unsynced, completed, unflushed_since_ms) = {
             let mut state = self.lock();
             self.check_not_failed(&state)?;

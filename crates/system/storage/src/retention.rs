@@ -12,6 +12,7 @@ use crate::log::{DeletedFile, State};
 use crate::read::ReadError;
 use crate::removal::RemovalSettings;
 use crate::segment::Segment;
+use crate::tier::may_leave_disk;
 use crate::{Log, LogError};
 
 impl Log {
@@ -55,17 +56,20 @@ impl Log {
     /// removed, a new one is created first; the last one stays while there is no space for this. Returns the number of
     /// removed segments.
     ///
-    /// A log that is copied to remote storage goes by `local.retention.*` instead, keeps its start, and loses only what is there. If its
-    /// active segment is due, a new one begins, so that it can be copied.
+    /// A log that is copied to remote storage goes by `local.retention.*` instead, keeps its start, and loses only what is there, after a
+    /// flush. If its active segment is due, a new one begins, so that it can be copied.
     ///
     /// # Errors
     /// If the disk fails.
     pub fn delete_old_segments(&self, now_ms: i64) -> Result<usize, LogError> {
         // A cleaning that is about to replace segments relies on them.
         let _turn = self.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let settings = self.removal_settings();
+        if self.local_retention(settings).is_some() {
+            self.flush_copied()?;
+        }
         let mut state = self.lock();
         self.check_not_failed(&state)?;
-        let settings = self.removal_settings();
         let log_start = self.log_start_offset();
         let mut deleted = self.delete_while(&mut state, settings, now_ms, |_, next| {
             Ok(next.is_some_and(|next| next.base_offset <= log_start))
@@ -111,7 +115,7 @@ impl Log {
             {
                 break;
             }
-            if keeps_start && view.end_of_segment(index) > view.copied_end() {
+            if keeps_start && !may_leave_disk(state, &view, view.end_of_segment(index)) {
                 if next.is_none()
                     && let Err(error) = self.begin_segment(state, &self.config.load(), Offset(0), now_ms)
                 {

@@ -9,7 +9,7 @@ use metadata::MetadataImage;
 use tiering::ledger_partition;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
-use types::{LeaderEpoch, TopicIdPartition};
+use types::{LeaderEpoch, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
 use waits::TierWork;
 
 use super::TieredStorage;
@@ -20,6 +20,8 @@ use crate::partition::{Partition, TierError};
 
 /// The least time between two rounds, unless the interval is shorter; and that after one in which the ledger was not read.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The room that each replica of the ledger keeps: a full disk is freed by copies, which write there first. It lasts for a day of failures.
+const LEDGER_RESERVE_BYTES: u64 = 1 << 20;
 
 type Shards = Result<Vec<Result<Arc<Shard>, TierError>>, TierError>;
 /// A partition, and the epoch in which this broker has led it when the round began.
@@ -198,6 +200,10 @@ impl TieredStorage {
     ) -> Vec<(Arc<Partition>, LeaderEpoch, Arc<Shard>, Due)> {
         let mut all = Vec::new();
         for (partition, epoch) in hosted {
+            if &*partition.name().topic == REMOTE_LOG_METADATA_TOPIC && partition.log().size() > 0 {
+                // Without it, a full disk has to get some room from its operator.
+                _ = partition.log().reserve(LEDGER_RESERVE_BYTES);
+            }
             let (shard, is_tiered) = (shard_in(shards, partition.id()), partition.log().is_tiered());
             if let Ok(shard) = &shard {
                 update_tiered_end(&partition, shard);

@@ -11,6 +11,7 @@ mod replacement;
 mod simulated;
 
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::os::fd::BorrowedFd;
 use std::path::{Path, PathBuf};
 
@@ -384,6 +385,17 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.set_len(length),
             Self::Simulated(file) => file.set_len(length),
+        }
+    }
+
+    /// Takes blocks for these positions without changing the length, so that appends up to there find room on a full disk. Only Linux does.
+    ///
+    /// # Errors
+    /// As the file system reports them; not all can do it.
+    pub fn reserve(&self, positions: Range<u64>) -> io::Result<()> {
+        match self {
+            Self::Real(file) => file.reserve(positions),
+            Self::Simulated(_) => Ok(()),
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::os::fd::BorrowedFd;
 use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::Path;
@@ -192,6 +193,10 @@ impl RealFile {
 
     pub(super) fn set_len(&self, length: u64) -> io::Result<()> {
         self.file().set_len(length)
+    }
+
+    pub(super) fn reserve(&self, positions: Range<u64>) -> io::Result<()> {
+        system::reserve(self.file(), positions)
     }
 
     pub(super) fn sync(&self) -> io::Result<()> {

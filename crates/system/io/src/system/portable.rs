@@ -47,6 +47,11 @@ pub(crate) fn machine_memory() -> Option<u64> {
 /// Other systems give large pages only to those who ask for them.
 pub(crate) fn use_small_pages() {}
 
+/// Not every system can do that without changing the length.
+pub(crate) fn reserve(_: &File, _: std::ops::Range<u64>) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
 /// As [`sync_all`]: not every system has a call for less.
 pub(crate) fn sync_data(file: &File) -> io::Result<()> {
     sync_all(file)

@@ -57,6 +57,29 @@ fn only_what_is_copied_leaves_the_disk_and_the_log_starts_where_it_did() {
 }
 
 #[test]
+fn epochs_and_producers_outlive_their_segments_and_a_crash() {
+    for power_cut in [None].into_iter().chain((0..20).map(Some)) {
+        let disk = SimulatedDisk::default();
+        let mut place = Place::on(Disk::Simulated(disk.clone()));
+        let log = filled(&mut place);
+        for directory in ["/", "/data"] {
+            place.disk.sync_directory(std::path::Path::new(directory)).expect("synced");
+        }
+        let epochs = log.epoch_entries();
+        log.roll(NOW_MS).expect("rolled");
+        produce(&log, 1, record::BatchOptions::default(), 1);
+        log.update_tiered_end(|_, _| Some(Offset(20)));
+        assert_eq!(log.delete_old_segments(NOW_MS).expect("deleted"), 5);
+        place.disk.sync_directory(&place.path).expect("synced");
+        drop(log);
+        power_cut.into_iter().for_each(|seed| _ = disk.crash(&Entropy::from_seed(seed)));
+        let log = place.recover(Offset(0));
+        assert_eq!((starts(&log), log.epoch_entries()), ((0, 20), epochs), "{power_cut:?}");
+        assert!(produce(&log, 1, producer(7, 18), 2).is_duplicate, "{power_cut:?}");
+    }
+}
+
+#[test]
 fn a_replica_that_skips_the_tier_does_so_wholly_or_not_at_all() {
     let epochs = LeaderEpochs::from_entries([
         (LeaderEpoch(0), Offset(0)),

@@ -8,6 +8,7 @@
 //! | `window` | a downloaded part of a copy |
 //!
 //! *Invariant:* a segment above the log start is removed only if remote storage has its records, and all before them on this disk.
+//! *Invariant:* by then, the epochs and producers at its end are durable: no recovery could find them in its batches any more.
 
 mod closed;
 pub mod copied;
@@ -19,12 +20,24 @@ use replication::LeaderEpochs;
 use types::Offset;
 
 use crate::index::AbortedTransaction;
+use crate::log::State;
 use crate::transactions::collect_aborted;
-use crate::{Log, LogOffsets, Patience, ReadError};
+use crate::view::View;
+use crate::{Log, LogError, LogOffsets, Patience, ReadError};
 pub use closed::{ClosedSegment, SegmentCopy, SegmentIndexes};
 pub use copied::SparseIndex;
 pub use start::TierStart;
 pub use window::{Window, WindowFile};
+
+/// Whether the invariants allow the removal of the segments up to `end`.
+pub(crate) fn may_leave_disk(state: &State, view: &View, end: Offset) -> bool {
+    let is_durable = || {
+        end <= view.recovery_point
+            && state.unwritten_epochs_from.is_none_or(|from| end <= from)
+            && state.snapshots.unsynced().iter().all(|(offset, _)| *offset != end)
+    };
+    end <= view.log_start || end <= view.copied_end() && is_durable()
+}
 
 impl Log {
     /// Whether its old records may be in remote storage.
@@ -63,9 +76,29 @@ impl Log {
         })
     }
 
+    /// Keeps room on the disk for the next `bytes` of the active segment. Waits for the disk.
+    ///
+    /// # Errors
+    /// If there is none, or the file system cannot do that.
+    pub fn reserve(&self, bytes: u64) -> Result<(), LogError> {
+        let view = self.view();
+        let (active, size) = (view.active(), view.active().size());
+        active.file(Patience::Waits)?.reserve(size..size + bytes).map_err(LogError::io(active.path()))
+    }
+
     /// The space on its disk; `None` if that does not tell.
     pub fn space(&self) -> Option<VolumeSpace> {
         self.directory.disk.space(&self.path()).ok()
+    }
+
+    /// Flushes if segments that are copied need that to leave the disk. The caller holds `flush_turn`.
+    pub(crate) fn flush_copied(&self) -> Result<(), LogError> {
+        let is_due = {
+            let (state, view) = (self.lock(), self.view());
+            let ends = view.segments[1..].iter().map(|next| next.base_offset);
+            ends.take_while(|end| *end <= view.copied_end()).any(|end| !may_leave_disk(&state, &view, end))
+        };
+        if is_due { self.make_durable() } else { Ok(()) }
     }
 
     /// Remote storage was switched off.

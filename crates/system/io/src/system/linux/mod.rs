@@ -54,6 +54,12 @@ pub(crate) fn use_small_pages() {
     unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, SET, UNUSED, UNUSED, UNUSED) };
 }
 
+/// Takes the blocks for some positions of a file, and leaves its length.
+pub(crate) fn reserve(file: &File, positions: std::ops::Range<u64>) -> io::Result<()> {
+    let (flags, length) = (rustix::fs::FallocateFlags::KEEP_SIZE, positions.end - positions.start);
+    Ok(rustix::fs::fallocate(file, flags, positions.start, length)?)
+}
+
 /// Makes the content of a file durable.
 pub(crate) fn sync_data(file: &File) -> io::Result<()> {
     file.sync_data()
