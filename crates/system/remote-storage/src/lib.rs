@@ -31,4 +31,4 @@ pub use key::Key;
 pub use segments::{Index, Listed, Meter, NewSegment, OpenSegment, RemoteSegments};
 pub use settings::{SettingError, StoreSettings};
 pub use simulated::{Fault, Operation, SimulatedStore};
-pub use store::{Object, ObjectStore, Page, Upload};
+pub use store::{Object, ObjectStore, Page, Pieces, Upload};

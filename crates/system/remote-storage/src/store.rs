@@ -6,12 +6,16 @@ use std::pin::pin;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use futures_util::{Stream, StreamExt};
+use futures_util::stream::BoxStream;
+use futures_util::{Stream, StreamExt, stream};
 
 use crate::{Key, StoreError};
 
 /// The most that one read returns.
 pub(crate) const READ_BYTES_MAX: u64 = 64 << 20;
+
+/// Bytes as they arrive. It ends with its first error.
+pub type Pieces<'a> = BoxStream<'a, Result<Bytes, StoreError>>;
 
 /// A bucket, or what stands for one. Each method makes one attempt, and fails with a [`StoreError`].
 #[async_trait]
@@ -24,6 +28,11 @@ pub trait ObjectStore: Send + Sync {
 
     /// Exactly these bytes of an object, or all of it; at most 64 MiB.
     async fn get(&self, key: &Key, range: Option<Range<u64>>) -> Result<Bytes, StoreError>;
+
+    /// As [`Self::get`] with a range, which need not be in memory all at once.
+    fn get_pieces(&self, key: Key, range: Range<u64>) -> Pieces<'_> {
+        stream::once(async move { self.get(&key, Some(range)).await }).boxed()
+    }
 
     /// Removes objects. Those that do not exist are no error; after an error, any may be left.
     async fn delete(&self, keys: &[Key]) -> Result<(), StoreError>;

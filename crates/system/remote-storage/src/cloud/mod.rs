@@ -20,18 +20,23 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use futures_util::{StreamExt, stream};
+use futures_util::stream::BoxStream;
+use futures_util::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use io::{Blocking, Clock};
 use object_store::list::PaginatedListOptions;
 use object_store::path::Path;
-use object_store::{GetOptions, MultipartUpload};
+use object_store::{GetOptions, GetResult, MultipartUpload};
 use tokio::sync::Mutex;
 
 use self::apart::Apart;
 use self::refusal::failed;
 use self::services::Service;
 use crate::settings::{BucketSettings, SettingError};
-use crate::{Cause, Key, Object, ObjectStore, Page, StoreError, Upload};
+use crate::store::READ_BYTES_MAX;
+use crate::{Cause, Key, Object, ObjectStore, Page, Pieces, StoreError, Upload};
+
+/// What is gathered of a download before another thread gets it.
+const PIECE_BYTES: usize = 1 << 20;
 
 pub(crate) struct Bucket {
     service: Service,
@@ -56,6 +61,20 @@ impl Bucket {
     }
 }
 
+type Body = BoxStream<'static, object_store::Result<Bytes>>;
+
+/// The next piece of a download; empty at its end.
+async fn gather(body: &mut Body) -> object_store::Result<Bytes> {
+    let (mut frames, mut bytes) = (Vec::new(), 0);
+    while bytes < PIECE_BYTES
+        && let Some(frame) = body.try_next().await?
+    {
+        bytes += frame.len();
+        frames.push(frame);
+    }
+    Ok(frames.concat().into())
+}
+
 fn path(key: &Key) -> Path {
     Path::parse(key.as_str()).expect("the rules for keys include those for paths")
 }
@@ -76,16 +95,34 @@ impl ObjectStore for Bucket {
     }
 
     async fn get(&self, key: &Key, range: Option<Range<u64>>) -> Result<Bytes, StoreError> {
-        let (objects, path) = (self.service.objects.clone(), path(key));
-        let options = GetOptions { range: range.clone().map(Into::into), ..GetOptions::default() };
-        let content =
-            self.apart.run(async move { objects.get_opts(&path, options).await?.bytes().await }).await?;
-        match range.map(|it| it.end - it.start).filter(|wanted| *wanted != content.len() as u64) {
-            Some(wanted) => {
-                Err(Cause::Other.because(format!("{key}: {} of {wanted} bytes were read", content.len())))
+        let Some(range) = range else {
+            let (objects, path) = (self.service.objects.clone(), path(key));
+            let whole = async move { objects.get_opts(&path, GetOptions::default()).await?.bytes().await };
+            return self.apart.run(whole).await;
+        };
+        let content = Vec::with_capacity((range.end - range.start).min(READ_BYTES_MAX) as usize);
+        let add = async |mut content: Vec<u8>, piece: Bytes| {
+            content.extend_from_slice(&piece);
+            Ok(content)
+        };
+        self.get_pieces(key.clone(), range).try_fold(content, add).await.map(Bytes::from)
+    }
+
+    fn get_pieces(&self, key: Key, range: Range<u64>) -> Pieces<'_> {
+        let (objects, path, wanted) = (self.service.objects.clone(), path(&key), range.end - range.start);
+        let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
+        let body = async move { objects.get_opts(&path, options).await.map(GetResult::into_stream) };
+        let next = move |(mut body, key, read): (Body, Key, u64)| async move {
+            let gather = async move { gather(&mut body).await.map(|piece| (body, piece)) };
+            let (body, piece) = self.apart.run(gather).await?;
+            match read + piece.len() as u64 {
+                read if read > wanted || read < wanted && piece.is_empty() => {
+                    Err(Cause::Other.because(format!("{key}: {read} of {wanted} bytes were read")))
+                }
+                read => Ok((!piece.is_empty()).then_some((piece, (body, key, read)))),
             }
-            None => Ok(content),
-        }
+        };
+        stream::try_unfold((body.try_flatten_stream().fuse().boxed(), key, 0), next).boxed()
     }
 
     async fn delete(&self, keys: &[Key]) -> Result<(), StoreError> {

@@ -7,12 +7,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use http_body_util::BodyExt;
 use io::Clock;
 use net::tls::ClientTls;
 use object_store::ClientOptions;
 use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody, HttpResponse,
-    HttpService,
+    HttpResponseBody, HttpService,
 };
 use web::client::{Client, HttpAddress, Pool, ProxySettings, Reach, RequestError};
 
@@ -86,15 +87,25 @@ impl Transport {
 
 /// A refusal becomes an error here, where its status and its body are known. The library passes it on, and follows no redirect.
 async fn answer(pool: &Pool<HttpRequestBody>, request: HttpRequest) -> Result<HttpResponse, StoreError> {
-    let answer = pool.send(request).await.map_err(|error| match error {
+    let (head, content) = pool.send(request).await.map_err(unanswered)?.into_parts();
+    // Only ranges are large.
+    if head.status == 206 {
+        let content = content.map_err(|error| HttpError::new(HttpErrorKind::Unknown, unanswered(error)));
+        return Ok(HttpResponse::from_parts(head, HttpResponseBody::new(content)));
+    }
+    let content = content.whole().await.map_err(unanswered)?;
+    if head.status.is_success() {
+        return Ok(HttpResponse::from_parts(head, content.into()));
+    }
+    let region = head.headers.get("x-amz-bucket-region").and_then(|it| it.to_str().ok());
+    Err(refusal::of_answer(head.status.as_u16(), &content, region))
+}
+
+fn unanswered(error: RequestError) -> StoreError {
+    match error {
         RequestError::Forbidden(_) | RequestError::TooLong(_) => Cause::Other.because(error),
         _ => Cause::Away.because(error),
-    })?;
-    if answer.status().is_success() {
-        return Ok(answer.map(Into::into));
     }
-    let region = answer.headers().get("x-amz-bucket-region").and_then(|it| it.to_str().ok());
-    Err(refusal::of_answer(answer.status().as_u16(), answer.body(), region))
 }
 
 #[async_trait]

@@ -39,6 +39,8 @@ struct Parts {
     transform: Arc<Transform>,
     /// What the last chunk had beyond the last part.
     surplus: Vec<u8>,
+    /// The last bytes that were read: new memory costs more than a copy into it.
+    spare: Bytes,
     /// The stored size of each chunk that was transformed.
     sizes: Vec<u32>,
 }
@@ -50,7 +52,7 @@ impl Parts {
 
     fn next(&mut self) -> Result<Bytes, String> {
         if self.transform.is_none() {
-            return self.read(self.part_bytes as u64).map(Bytes::from);
+            return self.read(self.part_bytes as u64);
         }
         let mut part = std::mem::take(&mut self.surplus);
         while part.len() < self.part_bytes && self.unread > 0 {
@@ -62,11 +64,13 @@ impl Parts {
         Ok(part.into())
     }
 
-    fn read(&mut self, bytes_max: u64) -> Result<Vec<u8>, String> {
-        let mut bytes = vec![0; bytes_max.min(self.unread) as usize];
+    fn read(&mut self, bytes_max: u64) -> Result<Bytes, String> {
+        let mut bytes = std::mem::take(&mut self.spare).try_into_mut().unwrap_or_default();
+        bytes.resize(bytes_max.min(self.unread) as usize, 0);
         self.batches.read_exact(&mut bytes).map_err(|error| format!("the local segment: {error}"))?;
         self.unread -= bytes.len() as u64;
-        Ok(bytes)
+        self.spare = bytes.freeze();
+        Ok(self.spare.clone())
     }
 }
 
@@ -141,8 +145,17 @@ impl RemoteSegments {
         transform: Arc<Transform>,
     ) -> Arc<Mutex<Parts>> {
         let (unread, part_bytes) = (segment.bytes, self.settings.part_bytes as usize);
-        let (surplus, sizes) = Default::default();
-        Arc::new(Mutex::new(Parts { batches, unread, part_bytes, chunk_bytes, transform, surplus, sizes }))
+        let (surplus, spare, sizes) = Default::default();
+        Arc::new(Mutex::new(Parts {
+            batches,
+            unread,
+            part_bytes,
+            chunk_bytes,
+            transform,
+            surplus,
+            spare,
+            sizes,
+        }))
     }
 
     async fn write_log<F: Future<Output = Result<(), StoreError>>>(

@@ -18,8 +18,12 @@ impl Meter {
         *self.lock() += Requests { writes: 1, uploaded_bytes: bytes as u64, ..Requests::default() };
     }
 
-    pub(super) fn note_read(&self, bytes: usize) {
-        *self.lock() += Requests { reads: 1, downloaded_bytes: bytes as u64, ..Requests::default() };
+    pub(super) fn note_read(&self) {
+        self.lock().reads += 1;
+    }
+
+    pub(super) fn note_download(&self, bytes: &[u8]) {
+        self.lock().downloaded_bytes += bytes.len() as u64;
     }
 
     fn lock(&self) -> MutexGuard<'_, Requests> {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use futures_util::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use tiering::RemoteSegment;
 
 use super::chunks::Chunks;
@@ -16,7 +17,7 @@ use super::transform::{DataKey, Transform};
 use super::{Index, Meter, RemoteSegments, damaged};
 use crate::settings::Format;
 use crate::store::READ_BYTES_MAX;
-use crate::{Cause, Key, StoreError};
+use crate::{Cause, Key, Pieces, StoreError};
 
 /// A segment that can be read. Clones share its manifest.
 #[derive(Clone, Debug)]
@@ -51,23 +52,37 @@ impl RemoteSegments {
         Ok(OpenSegment { segment: segment.clone(), layout })
     }
 
-    /// The batches at these positions, and up to the end of the last chunk, which is downloaded anyway. Checksums are not verified.
-    ///
-    /// # Errors
-    /// If the store fails, or a chunk is damaged.
-    pub async fn read(
+    /// The batches at these positions, which are at most 64 MiB, and up to the end of the last chunk, which is downloaded anyway. Checksums
+    /// are not verified. It ends with an error if the store fails, or a chunk is damaged.
+    pub fn read<'a>(&'a self, open: &'a OpenSegment, range: Range<u64>, meter: &'a Meter) -> Pieces<'a> {
+        let range = range.start.min(open.segment.bytes)..range.end.min(open.segment.bytes);
+        let pieces = async move {
+            let key = self.key(&open.segment, LOG)?;
+            Ok(match open.layout.clone().filter(|layout| !layout.transform.is_none()) {
+                _ if range.is_empty() => stream::empty().boxed(),
+                Some(layout) => stream::once(self.restore(key, layout, open, range, meter)).boxed(),
+                None => {
+                    meter.note_read();
+                    let pieces = self.store.get_pieces(key.clone(), range);
+                    pieces
+                        .inspect_ok(|piece| meter.note_download(piece))
+                        .map_err(move |error| named(error, &key))
+                        .boxed()
+                }
+            })
+        };
+        pieces.try_flatten_stream().boxed()
+    }
+
+    async fn restore(
         &self,
+        key: Key,
+        layout: Arc<Layout>,
         open: &OpenSegment,
         range: Range<u64>,
         meter: &Meter,
     ) -> Result<Bytes, StoreError> {
-        let (key, segment_bytes) = (self.key(&open.segment, LOG)?, open.segment.bytes);
-        let range = range.start.min(segment_bytes)..range.end.min(segment_bytes);
-        let Some(layout) =
-            open.layout.clone().filter(|layout| !layout.transform.is_none() && !range.is_empty())
-        else {
-            return self.get_range(&key, range, meter).await;
-        };
+        let segment_bytes = open.segment.bytes;
         let chunk_bytes = layout.chunks.original_bytes;
         let numbers = range.start / chunk_bytes..range.end.div_ceil(chunk_bytes);
         let stored = layout.chunks.position(numbers.start)..layout.chunks.position(numbers.end);
@@ -109,10 +124,15 @@ impl RemoteSegments {
     }
 
     async fn get(&self, key: &Key, range: Option<Range<u64>>, meter: &Meter) -> Result<Bytes, StoreError> {
+        meter.note_read();
         let content = self.store.get(key, range).await;
-        meter.note_read(content.as_ref().map_or(0, Bytes::len));
-        content.map_err(|error| if error.cause == Cause::NotFound { error.cause.because(key) } else { error })
+        content.inspect(|content| meter.note_download(content)).map_err(|error| named(error, key))
     }
+}
+
+/// Stores do not say which object they miss.
+fn named(error: StoreError, key: &Key) -> StoreError {
+    if error.cause == Cause::NotFound { error.cause.because(key) } else { error }
 }
 
 fn layout(key: &Key, content: &[u8], segment_bytes: u64, keyring: &Keyring) -> Result<Layout, StoreError> {

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use base64::Engine;
 use config::Properties;
+use futures_util::{StreamExt, TryStreamExt};
 use io::Clock;
 use io::disk::SimulatedDisk;
 use rsa::PrivateKey;
@@ -117,7 +118,8 @@ async fn every_format_gives_back_every_range_and_index_and_leaves_nothing() {
         copy(&segments).await.expect("copied");
         let open = segments.open(&segment(), &meter).await.expect("opened");
         for Range { start, end } in [0..1, 0..300, 299..301, 600..900, 950..5000, 1000..1001] {
-            let read = segments.read(&open, start..end, &meter).await.expect("read");
+            let pieces = segments.read(&open, start..end, &meter).try_collect::<Vec<_>>().await;
+            let read = pieces.expect("read").concat();
             assert!(
                 read.len() as u64 >= end.min(1000) - start && batches()[start as usize..].starts_with(&read),
                 "{settings:?}"
@@ -201,7 +203,7 @@ async fn a_failed_copy_has_no_manifest_and_wrong_bits_never_panic() {
     let mut refused = 0;
     for _ in 0..500 {
         match segments.open(&segment(), &meter).await {
-            Ok(open) => drop(segments.read(&open, 0..1000, &meter).await),
+            Ok(open) => _ = segments.read(&open, 0..1000, &meter).count().await,
             Err(error) => refused += usize::from(error.cause == Cause::Damaged),
         }
     }

@@ -5,6 +5,7 @@
 //! *Invariant:* an answer has at most 1 MiB unless its pool allows more, and has to be complete before its timeout.
 
 mod address;
+mod content;
 mod pool;
 mod proxy;
 
@@ -14,17 +15,18 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
-use hyper::body::{Body, Incoming};
+use http_body_util::Full;
+use hyper::body::Body;
 use hyper::client::conn::http1;
 use hyper::{Response, header};
 use hyper_util::rt::TokioIo;
 use net::client::Stream;
 use net::tls::ClientTls;
 use tokio::net::{TcpStream, lookup_host};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 pub use address::{AddressError, HttpAddress};
+pub use content::Content;
 pub use hyper::Request;
 pub use pool::Pool;
 pub use proxy::{Proxy, ProxySettings};
@@ -165,8 +167,13 @@ async fn exchange(
     request: Request<Full<Bytes>>,
 ) -> Result<Response<Bytes>, RequestError> {
     let (mut sender, connection) = handshake(stream).await?;
-    let answer =
-        async { whole(sender.send_request(request).await.map_err(malformed)?, BODY_BYTES_MAX).await };
+    let answer = async {
+        let (head, body) = sender.send_request(request).await.map_err(malformed)?.into_parts();
+        // The caller has a timeout for all of this, and needs no body to refuse a redirect.
+        let content = Content::new(body, BODY_BYTES_MAX, Instant::now(), Duration::MAX);
+        let body = if head.status.is_redirection() { Bytes::new() } else { content.whole().await? };
+        Ok(Response::from_parts(head, body))
+    };
     // It moves the bytes. If it fails, the answer does, too, and names the error.
     let connection = async {
         let _ = connection.await;
@@ -190,21 +197,6 @@ where
         .handshake(TokioIo::new(stream))
         .await
         .map_err(malformed)
-}
-
-/// Reads the body of an answer.
-async fn whole(answer: Response<Incoming>, bytes_max: usize) -> Result<Response<Bytes>, RequestError> {
-    let (head, body) = answer.into_parts();
-    if head.status.is_redirection() {
-        // Its caller needs no more to refuse it.
-        return Ok(Response::from_parts(head, Bytes::new()));
-    }
-    let body = Limited::new(body, bytes_max).collect().await;
-    let body = body.map_err(|error| match error.is::<LengthLimitError>() {
-        true => RequestError::TooLong(bytes_max),
-        false => RequestError::Malformed(error.to_string()),
-    })?;
-    Ok(Response::from_parts(head, body.to_bytes()))
 }
 
 fn malformed(error: hyper::Error) -> RequestError {

@@ -10,7 +10,7 @@ use hyper::client::conn::http1::SendRequest;
 use hyper::{Request, Response, Uri, header};
 use tokio::time::{Instant, timeout};
 
-use super::{Client, HttpAddress, RequestError, handshake, malformed, whole};
+use super::{Client, Content, HttpAddress, RequestError, handshake, malformed};
 
 const IDLE_CONNECTIONS_MAX: usize = 16;
 /// Gateways forget silent connections without telling anybody.
@@ -22,7 +22,7 @@ pub struct Pool<B> {
     client: Client,
     address: HttpAddress,
     body_bytes_max: usize,
-    /// With the time of their last answer; the latest one is last.
+    /// With the time at which their last answer began, which may still be arriving; the latest one is last.
     idle: Mutex<Vec<(Instant, SendRequest<B>)>>,
 }
 
@@ -42,22 +42,24 @@ where
             && address.host.eq_ignore_ascii_case(&own.host)
     }
 
-    /// Sends a request for the path of its URI, and returns the answer, whatever its status. If an earlier connection ends instead of an
+    /// Sends a request for the path of its URI, and returns the head of the answer, whatever its status. If an earlier connection ends instead of an
     /// answer, it is sent again on a new one, so it must be harmless to repeat.
     ///
     /// # Errors
-    /// If there is no complete answer in time, or none that can be read.
-    pub async fn send(&self, mut request: Request<B>) -> Result<Response<Bytes>, RequestError> {
+    /// If there is no answer in time, or none that can be read.
+    pub async fn send(&self, mut request: Request<B>) -> Result<Response<Content>, RequestError> {
         *request.uri_mut() = request.uri().path_and_query().cloned().map_or_else(Uri::default, Uri::from);
         // One that is there may be signed.
         let host = request.headers().get(header::HOST).cloned();
         Client::add_headers(&self.address, &mut request)?;
         request.headers_mut().extend(host.map(|host| (header::HOST, host)));
-        let time = self.client.answer_timeout;
-        timeout(time, self.exchange(request)).await.map_err(|_| RequestError::TimedOut(time))?
+        let (began, time) = (Instant::now(), self.client.answer_timeout);
+        let head =
+            timeout(time, self.exchange(request)).await.map_err(|_| RequestError::TimedOut(time))??;
+        Ok(head.map(|body| Content::new(body, self.body_bytes_max, began, time)))
     }
 
-    async fn exchange(&self, request: Request<B>) -> Result<Response<Bytes>, RequestError> {
+    async fn exchange(&self, request: Request<B>) -> Result<Response<Incoming>, RequestError> {
         let (head, sender) = match self.on_idle_connection(request.clone()).await {
             Some(answered) => answered,
             None => {
@@ -68,17 +70,19 @@ where
                 (sender.send_request(request).await.map_err(malformed)?, sender)
             }
         };
-        let answer = whole(head, self.body_bytes_max).await?;
         let mut idle = self.idle();
         if idle.len() < IDLE_CONNECTIONS_MAX {
             idle.push((Instant::now(), sender));
         }
-        Ok(answer)
+        Ok(head)
     }
 
     async fn on_idle_connection(&self, request: Request<B>) -> Option<(Response<Incoming>, SendRequest<B>)> {
-        let (_, mut sender) = self.idle().pop()?;
-        sender.ready().await.ok()?;
+        let (_, mut sender) = {
+            let mut idle = self.idle();
+            let latest = idle.iter().rposition(|(_, sender)| sender.is_ready())?;
+            idle.remove(latest)
+        };
         Some((sender.send_request(request).await.ok()?, sender))
     }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures_util::TryStreamExt;
 use remote_storage::{Cause, Index, OpenSegment};
 use storage::{LogError, SparseIndex};
 use tiering::RemoteSegment;
@@ -83,12 +84,13 @@ impl TieredStorage {
         let mut file = self.ports.blocking.run(begin).await?;
         loop {
             self.reads.pace(step.min(segment.bytes - position), || self.config().fetch_rate).await;
-            let (bytes, expected) =
-                (self.segments.read(&open, position..position + step, meter).await?, segment.clone());
-            position += bytes.len() as u64;
-            let verify = move || {
-                file.append(&bytes).and_then(|()| file.verify(anchor, |offset| expected.epoch_at(offset)))
-            };
+            let mut pieces = self.segments.read(&open, position..position + step, meter);
+            while let Some(piece) = pieces.try_next().await? {
+                position += piece.len() as u64;
+                file = self.ports.blocking.run(move || file.append(&piece).map(|()| file)).await?;
+            }
+            let expected = segment.clone();
+            let verify = move || file.verify(anchor, |offset| expected.epoch_at(offset));
             let window = self.ports.blocking.run(verify).await.map_err(|error| match error {
                 LogError::Corrupt { reason, .. } => damaged(segment, reason),
                 error => error.into(),
