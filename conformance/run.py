@@ -86,6 +86,7 @@ SUITES = [
     "cluster_move_corners",
     "cluster_tiered",
     "cluster_tiered_mixed",
+    "cluster_tiered_corners",
     "cluster_tiered_faults",
     "cluster_secured",
     "cluster_switched",

@@ -1,5 +1,6 @@
 """Tiered storage (KIP-405): the scenarios of Kafka's integration tests; Kafka's brokers have Aiven's plug-in."""
 
+import re
 import shutil
 import time
 from typing import Any
@@ -195,6 +196,9 @@ def follows(cluster: TieredCluster) -> None:
         filled(cluster, "near", [1, 2])
         await_value(lambda: local_segments(cluster.broker(2), "near"), [5], "the segments of the follower")
         cluster.is_read("near", 0, 6, "-X", "client.rack=rack-2")
+        # The leader sends it there before any record, and it comes back only after an error.
+        told = processes.finish(kcat.command(cluster, ("-C", "-e", "-t", "near", "-X", "client.rack=rack-2", "-d", "topic")))
+        equal(re.findall(rb"migrating from broker (\d) to (\d)", told.stderr), [(b"1", b"2")], "its moves between brokers")
     with case("a new replica may begin where the store ends (KIP-1023)"):
         change = ("--bootstrap-server", cluster.bootstrap, "--alter", "--entity-type", "brokers", "--entity-default")
         kafka.tool("kafka-configs", *change, "--add-config", "follower.fetch.last.tiered.offset.enable=true")
