@@ -39,7 +39,8 @@ synced      three nodes as in `cluster`, with records in the page cache as in Ka
 moves       three nodes as in `cluster`: CPU-seconds of all for a gigabyte that moves to another broker, and to another directory,
             in rounds of N megabytes; the 99th percentile of the latency of 1,000 records a second before and during a move
 tiers       one node with a server of S3 (needs `weed`): CPU-seconds, requests and bytes for a gigabyte that is copied there, and
-            that is read from there, in rounds of N megabytes; the time of a deletion; the latency of a producer meanwhile
+            that is read from there, in rounds of N megabytes, with and without TLS; the time of a deletion; the latency of
+            a producer meanwhile; the threads while consumers wait for S3; a start with 100,000 segments in the ledger
 failover    three brokers and three controllers of each, with Kafka's timeouts, and a producer of Java with acks=all: its longest
             pause for each of 20 kills (kill -9) of the leader that it writes to, and for as many clean restarts; and the time
             from the kill of the active controller until a topic can be created (--kills N: so many)

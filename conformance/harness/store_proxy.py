@@ -30,8 +30,8 @@ class StoreProxy(http.server.ThreadingHTTPServer):
         self.behind, self.url = port, f"http://127.0.0.1:{self.server_port}"
         self.fault: str | None = None
         self.counts: collections.Counter[str] = collections.Counter()
-        # Second parts of uploads wait while `free` is not set, and set `holds`.
-        self.free, self.holds = threading.Event(), threading.Event()
+        # Requests with `held` in their paths wait while `free` is not set, and set `holds`.
+        self.held, self.free, self.holds = "", threading.Event(), threading.Event()
         self.free.set()
 
     def __enter__(self) -> "StoreProxy":
@@ -55,8 +55,9 @@ class StoreProxy(http.server.ThreadingHTTPServer):
             self.fault = None
 
     @contextlib.contextmanager
-    def holding(self) -> Iterator[None]:
-        """Uploads stop after their first part."""
+    def holding(self, held: str = "partNumber=2") -> Iterator[None]:
+        """By default, uploads stop after their first part."""
+        self.held = held
         self.holds.clear()
         self.free.clear()
         try:
@@ -73,7 +74,7 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
     def forward(self) -> None:
         proxy, body = self.server, self.rfile.read(int(self.headers.get("Content-Length", 0)))
         proxy.counts[self.command] += 1
-        if "partNumber=2" in self.path and not proxy.free.is_set():
+        if proxy.held in self.path and not proxy.free.is_set():
             proxy.holds.set()
             proxy.free.wait()
         fault = proxy.fault
