@@ -104,6 +104,28 @@ async fn a_connection_is_used_again_and_replaced_if_the_server_has_closed_it() {
 }
 
 #[tokio::test]
+async fn a_range_arrives_in_pieces_and_is_complete_or_fails() {
+    let bytes = 3 * PIECE_BYTES;
+    let range = |announced: usize, sent: usize| {
+        let head = format!("206 X\r\nContent-Range: bytes 1-{bytes}/9999999\r\nContent-Length: {announced}");
+        OBJECT.replace("200 OK\r\nContent-Length: 2", &head).replace("ok", &"x".repeat(sent))
+    };
+    let answers = [range(bytes, bytes), range(5, 5), range(bytes + 1, bytes + 1), range(bytes, 5) + "…"];
+    let (url, requests) = serve(answers.into()).await;
+    let store = bucket(&url, &KEYS);
+    let lengths = async || {
+        let pieces = store.get_pieces(Key::new("t").expect("a key"), 1..1 + bytes as u64);
+        pieces.map_ok(|piece| piece.len()).map_err(|error| error.cause).try_collect::<Vec<_>>().await
+    };
+    let whole = lengths().await.expect("read");
+    assert!(whole.len() > 1 && whole.iter().sum::<usize>() == bytes, "{whole:?}");
+    for cause in [Cause::Other, Cause::Other, Cause::Away] {
+        assert_eq!(lengths().await, Err(cause));
+    }
+    assert_eq!(requests.lock().expect("no panic")[1].0, 0, "the connection is used again");
+}
+
+#[tokio::test]
 async fn the_role_of_a_machine_is_asked_for_once() {
     let issued =
         r#"{"AccessKeyId":"of-role","SecretAccessKey":"s","Token":"t","Expiration":"2999-01-01T00:00:00Z"}"#;
