@@ -123,6 +123,8 @@ def waits(cluster: TieredCluster, records: int) -> Iterator[Figure]:
     written(cluster, "cold", records)
     moved(cluster, "cold", records)
     written(cluster, "copied", records)
+    # Or the first producer would share the disk with these gigabytes.
+    os.sync()
     slowest = lambda: statistics.median(latency.slowest(cluster.bootstrap, "paced", seconds) for _ in range(3))
     yield "latency of a producer, 99th percentile", slowest(), "ms"
     rates = ",".join(f"remote.log.manager.{work}.max.bytes.per.second={rate}" for work in ("copy", "fetch"))
