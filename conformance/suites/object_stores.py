@@ -125,6 +125,7 @@ def follows_the_page(server: Seaweed) -> None:
         for _, *words in map(str.split, steps.splitlines()):
             if words[-1] == "&":
                 node.spawn([*milena, *words[:-1]])
+                processes.wait_until(node.is_ready, 60, "the node is ready", node.process)
             else:
                 processes.run([*milena, *words, *(["-b", node.bootstrap] if words[0] == "topic" else [])])
         kcat.produce(node, "orders", values := tiers.records(0, 100))
