@@ -72,7 +72,7 @@ fn epochs_and_producers_outlive_their_segments_and_a_crash() {
         assert_eq!(log.delete_old_segments(NOW_MS).expect("deleted"), 5);
         place.disk.sync_directory(&place.path).expect("synced");
         drop(log);
-        power_cut.into_iter().for_each(|seed| _ = disk.crash(&Entropy::from_seed(seed)));
+        power_cut.into_iter().for_each(|seed| disk.crash(&Entropy::from_seed(seed)));
         let log = place.recover(Offset(0));
         assert_eq!((starts(&log), log.epoch_entries()), ((0, 20), epochs), "{power_cut:?}");
         assert!(produce(&log, 1, producer(7, 18), 2).is_duplicate, "{power_cut:?}");
