@@ -55,8 +55,7 @@ def kcat_producer(node, topic):
 def java_producer(node, topic):
     properties = ("parse.key=true", "key.separator=\t", "ignore.error=true")
     reader = [word for setting in properties for word in ("--reader-property", setting)]
-    # By default the command drops a record after three retries, and still ends with 0.
-    settings = ("enable.idempotence=true", "retries=2147483647", "request.timeout.ms=10000", "linger.ms=5")
+    settings = ("enable.idempotence=true", "request.timeout.ms=10000", "linger.ms=5")
     producer = [word for setting in settings for word in ("--command-property", setting)]
     server = ("--bootstrap-server", node.bootstrap)
     return kafka.java(kafka.TOOLS["kafka-console-producer"], *server, "--topic", topic, *reader, *producer)
