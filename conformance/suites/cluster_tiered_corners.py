@@ -122,13 +122,13 @@ def diverges(cluster: TieredCluster) -> None:
         cluster.is_read("t", 0, 12)
         move(cluster, "t", [1, 2])
         cluster.is_read("t", 0, 12)
-    with case("retention removes the segments of both logs"):
+    with case("DeleteRecords removes the segments of both logs"):
         cluster.delete_records("t", 11)
         cluster.await_empty("t")
 
 
 def shrinks(cluster: TieredCluster) -> None:
-    with case("the first tiered topic is made while a broker is stopped"):
+    with case("the first tiered topic is made while a broker is dead"):
         with cluster.down(cluster.broker(3)):
             filled(cluster, "t", [2, 4])
         cluster.await_replicas(SECONDS)
