@@ -65,9 +65,8 @@ impl Log {
         // A cleaning that is about to replace segments relies on them.
         let _turn = self.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
         let settings = self.removal_settings();
-        if self.local_retention(settings).is_some() {
-            self.flush_copied()?;
-        }
+        // What does not depend on the flush is removed also if it fails, as on a full disk.
+        let flushed = self.local_retention(settings).map_or(Ok(()), |_| self.flush_copied());
         let mut state = self.lock();
         self.check_not_failed(&state)?;
         let log_start = self.log_start_offset();
@@ -91,7 +90,7 @@ impl Log {
                 Ok(age_ms > kept.ms)
             })?;
         }
-        Ok(deleted)
+        flushed.map(|()| deleted)
     }
 
     /// Removes leading segments while `is_old` holds and they end at or below the high watermark. None if the settings are no longer
