@@ -8,10 +8,10 @@ console consumer and `milena consume` each read every flight once, those of a ke
 import subprocess
 import threading
 
-from harness import brokers, cluster_faults, flights, processes, replicas
+from harness import brokers, cluster_faults, flights, kafka, processes, replicas
 from harness.checks import case, equal, true
 from harness.cluster_load import spread
-from harness.clusters import in_each
+from harness.clusters import Cluster, in_each
 from suites.flights import (
     PARTITIONS,
     SEPARATOR,
@@ -43,11 +43,31 @@ def play(cluster, sent, producers, readers):
         for name, read in readers.items():
             with case(f"{topic}: {name} reads every flight once, each airplane's in order"):
                 complete(read(cluster, topic), sent)
+    with case("an idempotent producer continues in a topic that is deleted and created again"):
+        created_again(cluster, "flights-again", sent)
     judge = replicas.Judge(cluster)
     cluster.stop_brokers()
     with case("all replicas are the same"):
         for topic in judge.topics():
             print(f"       {topic}: {judge.equal(topic)} are the same", flush=True)
+
+
+def created_again(cluster: Cluster, topic: str, sent: list[tuple[bytes | None, bytes]]) -> None:
+    """librdkafka keeps its sequences, so that it begins the new logs above 0."""
+    lines = [key + SEPARATOR + value + b"\n" for key, value in sent if key is not None][:2000]
+    written = lambda: sum(cluster.end_offsets(topic, PARTITIONS))
+    cluster.create_topic(topic, spread(PARTITIONS, 3))
+    command = [*kcat_producer(cluster, topic), "-X", "allow.auto.create.topics=false"]
+    process = processes.start(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+    process.stdin.write(b"".join(lines[:1000]))
+    process.stdin.flush()
+    # kcat holds back the end of its input.
+    processes.wait_until(lambda: written() > 900, 60, "the first flights are written", process, pause=0.1)
+    kafka.tool("kafka-topics", "--bootstrap-server", cluster.bootstrap, "--delete", "--topic", topic)
+    cluster.create_topic(topic, spread(PARTITIONS, 3))
+    _, errors = process.communicate(b"".join(lines[1000:]), timeout=150)
+    equal(process.returncode, 0, f"exit code of the producer ({errors[-600:].decode(errors='replace')})")
+    true(1000 <= written() < 1100, f"the new topic has the later flights: {written()} records")
 
 
 def milena_producer(cluster, topic):

@@ -102,3 +102,33 @@ async fn a_topic_that_was_made_anew_knows_nothing_of_the_producers_of_the_one_be
         assert_eq!(produce(&node, 2).await.expect("next"), (Offset(2), Offset(4)), "restart: {restart:?}");
     }
 }
+
+/// The offset of each batch; `None` if the producer has to repeat it.
+async fn offsets_in_an_empty_log(sequences: &[i32]) -> Vec<Option<i64>> {
+    let node = node(&SimulatedDisk::default()).await;
+    create_with(&node, "t", 1, &[]).await;
+    let mut offsets = Vec::new();
+    for sequence in sequences {
+        offsets.push(match produce(&node, *sequence).await {
+            Ok((offset, _)) => Some(offset.0),
+            Err(PartitionAppendError::Append(AppendError::Producer(
+                ProducerStateError::EarlierBatchExpected { .. },
+            ))) => None,
+            Err(error) => panic!("sequence {sequence}: {error}"),
+        });
+    }
+    offsets
+}
+
+#[tokio::test]
+async fn batches_do_not_overtake_the_first_one_of_their_producer() {
+    assert_eq!(offsets_in_an_empty_log(&[2, 4, 0, 2, 4]).await, [None, None, Some(0), Some(2), Some(4)]);
+}
+
+#[tokio::test]
+async fn a_producer_continues_its_sequences_in_a_topic_that_was_created_again() {
+    assert_eq!(
+        offsets_in_an_empty_log(&[12, 14, 10, 12, 10, 12]).await,
+        [None, None, None, None, Some(0), Some(2)]
+    );
+}

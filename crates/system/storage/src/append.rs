@@ -272,6 +272,9 @@ impl Log {
         if let Some(duplicate) = prepared.duplicate {
             return Ok(self.repeated(&duplicate));
         }
+        if context.origin == AppendOrigin::Client {
+            ready.producers.iter().try_for_each(|batch| state.producers.check_first_batch(batch))?;
+        }
         let size: u64 = ready.headers.iter().map(|header| header.size).sum();
         let limit = u64::from(config.segment_bytes.unsigned_abs());
         // Followers accept every batch that the leader has appended: `segment.bytes` may have been lowered since.

@@ -5,6 +5,7 @@
 //! log holds them, [`ProducerState::apply`] takes the change over.
 
 mod entry;
+mod first_batch;
 mod prepare;
 #[cfg(test)]
 mod producer_state_test;
@@ -81,6 +82,8 @@ pub struct ProducerState {
     producers: BTreeMap<ProducerId, ProducerEntry>,
     verifications: BTreeMap<ProducerId, Verification>,
     next_guard: u64,
+    /// While the log is empty: the lowest sequence that was refused for each producer.
+    asked_to_repeat: BTreeMap<(ProducerId, ProducerEpoch), i32>,
     /// Open transactions by their first offset.
     ongoing: BTreeMap<Offset, Transaction>,
     /// Ended transactions whose marker is not below the high watermark yet, by their first offset.

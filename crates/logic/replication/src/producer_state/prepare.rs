@@ -20,6 +20,12 @@ pub enum ProducerStateError {
     #[error("producer {producer_id} sent sequence {sequence} after {last_sequence}")]
     #[allow(missing_docs)]
     OutOfOrderSequence { producer_id: ProducerId, sequence: i32, last_sequence: i32 },
+    /// The first batch of a log may have overtaken an earlier one. Retriable.
+    #[error(
+        "producer {producer_id} began an empty log with sequence {sequence}: its oldest batch has to come first"
+    )]
+    #[allow(missing_docs)]
+    EarlierBatchExpected { producer_id: ProducerId, sequence: i32 },
     /// A transactional batch outside a transaction that the coordinator knows, or a plain one inside.
     #[error("producer {producer_id} is not in the transaction that its batch claims")]
     #[allow(missing_docs)]
@@ -123,6 +129,7 @@ impl ProducerState {
     /// Takes over what an append has changed. Call it once the log holds the batches; transactions that it ended are
     /// then completed one by one with [`ProducerState::complete_transaction`].
     pub fn apply(&mut self, prepared: &PreparedAppend) {
+        self.asked_to_repeat.clear();
         for (producer_id, update) in &prepared.updates {
             match self.producers.get_mut(producer_id) {
                 Some(entry) => entry.merge(update.entry.clone()),

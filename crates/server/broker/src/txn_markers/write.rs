@@ -159,6 +159,7 @@ fn refused(error: &ProducerStateError) -> MarkerError {
         ProducerStateError::TransactionCoordinatorFenced { .. } => MarkerError::CoordinatorFenced,
         ProducerStateError::InvalidProducerEpoch { .. }
         | ProducerStateError::OutOfOrderSequence { .. }
+        | ProducerStateError::EarlierBatchExpected { .. }
         | ProducerStateError::InvalidTransactionState { .. } => MarkerError::InvalidProducerEpoch,
     }
 }

@@ -188,6 +188,8 @@ pub(crate) fn producer_state_error(error: &ProducerStateError) -> ErrorCode {
     match error {
         ProducerStateError::InvalidProducerEpoch { .. } => ErrorCode::InvalidProducerEpoch,
         ProducerStateError::OutOfOrderSequence { .. } => ErrorCode::OutOfOrderSequenceNumber,
+        // Every client repeats a batch after this error. librdkafka ends at OUT_OF_ORDER_SEQUENCE_NUMBER.
+        ProducerStateError::EarlierBatchExpected { .. } => ErrorCode::NotEnoughReplicas,
         ProducerStateError::InvalidTransactionState { .. } => ErrorCode::InvalidTxnState,
         ProducerStateError::TransactionCoordinatorFenced { .. } => ErrorCode::TransactionCoordinatorFenced,
     }
