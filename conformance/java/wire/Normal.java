@@ -30,6 +30,7 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.ElectLeadersResponseData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -42,6 +43,9 @@ import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -85,6 +89,9 @@ final class Normal {
             JsonNode json = (JsonNode) converter.getMethod("write", response.getClass(), short.class, boolean.class)
                 .invoke(null, response, (short) version, true);
             if (response instanceof FetchResponseData fetch) {
+                addRecords(json, fetch);
+            }
+            if (response instanceof ShareFetchResponseData fetch) {
                 addRecords(json, fetch);
             }
             sort(json, response);
@@ -155,6 +162,14 @@ final class Normal {
             JsonNode topics = json.path("assignment").path("topicPartitions");
             topics.forEach(topic -> sortByText(topic.path("partitions")));
             sortBy(topics, topic -> name("topic", topic.path("topicId")) + topic.path("partitions"));
+        } else if (response instanceof ShareGroupHeartbeatResponseData) {
+            json.findValues("partitions").forEach(Normal::sortByText);
+        } else if (response instanceof ShareGroupDescribeResponseData) {
+            json.get("groups").forEach(group -> sort(group, "members", "memberId"));
+            json.findValues("partitions").forEach(Normal::sortByText);
+            json.findValues("subscribedTopicNames").forEach(Normal::sortByText);
+        } else if (response instanceof DescribeShareGroupOffsetsResponseData) {
+            json.findParents("partitions").forEach(topic -> sort(topic, "partitions", "partitionIndex"));
         } else if (response instanceof AddPartitionsToTxnResponseData) {
             sort(json, "resultsByTransaction", "transactionalId");
             for (String topics : List.of("resultsByTopicV3AndBelow", "topicResults")) {
@@ -283,6 +298,12 @@ final class Normal {
         }
     }
 
+    private void addRecords(JsonNode json, ShareFetchResponseData fetch) {
+        var nodes = json.findParents("acquiredRecords").iterator();
+        fetch.responses().forEach(topic -> topic.partitions().forEach(partition ->
+            ((ObjectNode) nodes.next()).put("records", hex((MemoryRecords) partition.records()))));
+    }
+
     /** The bytes; the time of appending and the checksum over it are masked. A last batch that was cut is left so. */
     private static String hex(MemoryRecords records) {
         ByteBuffer bytes = ByteBuffer.allocate(records.sizeInBytes());
@@ -330,7 +351,7 @@ final class Normal {
             case "lastFetchTimestamp", "lastCaughtUpTimestamp" -> value.asLong() < 0 ? value : text("now");
             case "transactionStartTimeMs" -> value.asLong() < 0 ? value : text("now");
             case "logAppendTimeMs" -> value.asLong() < 0 ? value : text("now");
-            case "errorMessage", "batchIndexErrorMessage", "documentation" -> text("text");
+            case "errorMessage", "acknowledgeErrorMessage", "batchIndexErrorMessage", "documentation" -> text("text");
             default -> value;
         };
     }

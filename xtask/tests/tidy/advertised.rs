@@ -60,6 +60,8 @@ fn every_handler_but_those_before_authentication_asks_the_authorizer() {
         ("cluster_view::operations(", "common/cluster_view"),
         ("elections::serve::<", "controller/common/elections"),
         ("admit(partitions, authorizer,", "broker/fetch/admission"),
+        ("call.member(", "broker/common/share_members"),
+        ("share_state::answer(", "broker/common/share_state"),
     ];
     let before = ["sasl_handshake", "api_versions", "sasl_authenticate"];
     let telemetry = ["get_telemetry_subscriptions", "push_telemetry"];

@@ -161,6 +161,8 @@ impl ClusterBuilder {
             ("default.replication.factor", replicas.to_string()),
             ("min.insync.replicas", in_sync.to_string()),
             ("offsets.topic.replication.factor", replicas.to_string()),
+            ("share.coordinator.state.topic.replication.factor", replicas.to_string()),
+            ("share.coordinator.state.topic.min.isr", in_sync.to_string()),
             ("transaction.state.log.replication.factor", replicas.to_string()),
             ("transaction.state.log.min.isr", in_sync.to_string()),
         ] {

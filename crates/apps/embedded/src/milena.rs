@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use client::{ClientConfig, NetworkClient};
-use group_coordinator::{GroupReply, GroupRequest};
+use group_coordinator::RebalanceGroup;
 use handlers::Handlers;
 use io::Clock;
 use node::NodeError;
@@ -145,15 +145,11 @@ impl Milena {
     pub async fn rebalance(&self, group_id: &str) -> Result<(), RebalanceError> {
         let (broker, group_id) = (self.running.handlers.broker.clone(), group_id.to_owned());
         let replied = run_on(&self.running.runtime, async move {
-            broker
-                .groups()
-                .call(&group_id, GroupRequest::Rebalance { group_id: group_id.clone() })
-                .reply()
-                .await
+            broker.groups().ask(&group_id, RebalanceGroup(group_id.clone())).answer().await
         });
         match replied.await {
-            Ok(GroupReply::Rebalance(Ok(()))) => Ok(()),
-            Ok(GroupReply::Rebalance(Err(_))) => Err(RebalanceError::NoMembers),
+            Ok(Ok(())) => Ok(()),
+            Ok(Err(_)) => Err(RebalanceError::NoMembers),
             _ => Err(RebalanceError::NoCoordinator),
         }
     }

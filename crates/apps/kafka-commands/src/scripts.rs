@@ -40,7 +40,9 @@ const OF_JAVA: Served = Served::No(
 const OF_JMX: Served = Served::No(
     "a node has no JMX. Its metrics are at /metrics; for Java programs, take the command from https://kafka.apache.org/downloads",
 );
-const SHARE_GROUPS: Served = Served::No("there are no share groups yet");
+const SHARE_GROUPS: Served = Served::No(
+    "the commands for share groups are not here yet. Those of Apache Kafka (https://kafka.apache.org/downloads) work with Milena's clusters",
+);
 
 const fn script(name: &'static str, class: &'static str, served: Served) -> Script {
     Script { name, class, served }

@@ -16,6 +16,7 @@
 //!
 //! Read-only requests are answered from the committed state, without waiting.
 
+mod ask;
 mod batch_size;
 pub mod pattern;
 mod record;
@@ -23,6 +24,7 @@ pub mod runtime;
 mod shard;
 mod uncommitted;
 
+pub use ask::Ask;
 pub use batch_size::fit_into_batch;
 pub use record::{CoordinatorRecord, MalformedRecord, Written};
 pub use runtime::Unavailable;

@@ -13,6 +13,8 @@ pub enum GroupEvent {
     ClassicRebalance,
     /// A consumer group has begun a new epoch, because of a heartbeat. Members that only leave are not counted.
     ConsumerRebalance,
+    /// The same for a share group.
+    ShareRebalance,
     /// An offset was committed, also in a transaction.
     OffsetCommit,
     /// An offset was deleted because it was not used for long.
@@ -23,9 +25,10 @@ pub enum GroupEvent {
 
 impl GroupEvent {
     /// Every kind of event.
-    pub const ALL: [Self; 5] = [
+    pub const ALL: [Self; 6] = [
         Self::ClassicRebalance,
         Self::ConsumerRebalance,
+        Self::ShareRebalance,
         Self::OffsetCommit,
         Self::OffsetExpiration,
         Self::OffsetDeletion,

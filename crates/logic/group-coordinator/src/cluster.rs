@@ -9,6 +9,7 @@ use std::sync::Arc;
 use types::{PartitionIndex, TopicName, Uuid};
 
 use crate::consumer::ConsumerGroupSettings;
+use crate::share::ShareGroupSettings;
 
 /// The cluster after a certain record of the metadata log.
 pub trait Cluster: fmt::Debug + Send + Sync {
@@ -30,6 +31,11 @@ pub trait Cluster: fmt::Debug + Send + Sync {
 
     /// The settings of a group of the consumer protocol: the group's own override the broker's.
     fn consumer_group_settings(&self, group_id: &str) -> ConsumerGroupSettings;
+
+    /// The settings of a share group: the group's own override the broker's.
+    fn share_group_settings(&self, _group_id: &str) -> ShareGroupSettings {
+        ShareGroupSettings::DEFAULT
+    }
 
     /// Whether every broker reads committed offsets with tagged fields (KIP-915). Kafka 3.3 loses all groups of a log with one.
     fn has_flexible_offset_records(&self) -> bool {

@@ -73,6 +73,9 @@ pub enum GroupError {
     /// The member's protocol does not support this version of the request.
     #[error("members of this group need a later version of the request")]
     UnsupportedVersion,
+    /// The share coordinator has state of the group, which has to be deleted before the group (KIP-932).
+    #[error("the share group has offsets")]
+    HasShareState,
     /// The assignor found no assignment.
     #[error("no assignment was found")]
     NotAssigned,

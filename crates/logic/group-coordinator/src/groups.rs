@@ -12,30 +12,46 @@ use crate::classic::{
 };
 use crate::cluster::ClusterView;
 use crate::consumer::{Applied, ConsumerGroup, KnownTopics};
-use crate::modern::{ModernGroup, ModernKind};
+use crate::group::Group;
 use crate::offsets::{CommitOffsets, CommitOffsetsInTransaction};
-use crate::records::{ConsumerRecord, GroupMetadata, ModernPart, RecordType, check_modern, group_of};
+use crate::records::{
+    ConsumerRecord, GroupMetadata, RecordType, ShareRecord, StreamsPart, check_streams, group_of,
+};
+use crate::share::ShareGroup;
+use crate::streams::StreamsGroup;
 use crate::timers::{GroupId, Slot, TimerKey, Timers};
 use crate::uncommitted::Previous;
 use crate::{GroupActivity, GroupError, GroupReply, GroupSettings};
 
 /// A group of any protocol.
 #[derive(Clone, Debug)]
-pub enum Group {
+pub enum AnyGroup {
     /// Of the classic protocol, or a group without members that only keeps offsets.
     Classic(Box<ClassicGroup>),
     /// Of the consumer protocol.
     Consumer(Box<ConsumerGroup>),
-    /// Of a protocol that is not served yet.
-    Modern(ModernGroup),
+    /// Of consumers that share partitions.
+    Share(Box<ShareGroup>),
+    /// Of Kafka Streams, which is not served yet.
+    Streams(StreamsGroup),
 }
 
-impl Group {
-    /// Whether the group is deleted with its last offset if it has no members.
-    pub(crate) fn expires(&self) -> bool {
+impl AnyGroup {
+    pub(crate) fn as_group(&self) -> &dyn Group {
         match self {
-            Self::Classic(_) | Self::Consumer(_) => true,
-            Self::Modern(group) => group.expires(),
+            Self::Classic(group) => &**group,
+            Self::Consumer(group) => &**group,
+            Self::Share(group) => &**group,
+            Self::Streams(group) => group,
+        }
+    }
+
+    pub(crate) fn as_group_mut(&mut self) -> &mut dyn Group {
+        match self {
+            Self::Classic(group) => &mut **group,
+            Self::Consumer(group) => &mut **group,
+            Self::Share(group) => &mut **group,
+            Self::Streams(group) => group,
         }
     }
 }
@@ -49,7 +65,7 @@ pub struct Groups {
     pub(crate) batch_bytes_max: usize,
     /// What is known about the cluster.
     pub(crate) topics: KnownTopics,
-    pub(crate) by_id: HashMap<GroupId, Group, FixedState>,
+    pub(crate) by_id: HashMap<GroupId, AnyGroup, FixedState>,
     pub(crate) previous: Uncommitted<Previous>,
     /// Counts events.
     pub(crate) activity: Arc<GroupActivity>,
@@ -72,7 +88,7 @@ impl Groups {
     }
 
     /// The group, of any protocol.
-    pub fn get(&self, group_id: &str) -> Option<&Group> {
+    pub fn get(&self, group_id: &str) -> Option<&AnyGroup> {
         self.by_id.get(group_id)
     }
 
@@ -83,7 +99,7 @@ impl Groups {
         ids
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &Group)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &AnyGroup)> {
         self.by_id.iter().map(|(id, group)| (&**id, group))
     }
 
@@ -92,7 +108,7 @@ impl Groups {
         &'a mut self,
         now: Now,
         step: &'a mut GroupStep,
-    ) -> (&'a mut HashMap<GroupId, Group, FixedState>, EventContext<'a>) {
+    ) -> (&'a mut HashMap<GroupId, AnyGroup, FixedState>, EventContext<'a>) {
         let context = EventContext {
             settings: &self.settings,
             timers: &mut self.timers,
@@ -106,19 +122,21 @@ impl Groups {
         (&mut self.by_id, context)
     }
 
-    /// Calls `verb` with the classic group of this id, if there is one.
-    fn with_classic<T>(
+    /// The group, whatever its protocol is.
+    pub(crate) fn group(&self, group_id: &str) -> Option<&dyn Group> {
+        self.get(group_id).map(AnyGroup::as_group)
+    }
+
+    /// Calls `verb` with the group of this id, if there is one.
+    pub(crate) fn with_group<T>(
         &mut self,
         group_id: &str,
         now: Now,
         step: &mut GroupStep,
-        verb: impl FnOnce(&mut ClassicGroup, &mut EventContext<'_>) -> T,
+        verb: impl FnOnce(&mut dyn Group, &mut EventContext<'_>) -> T,
     ) -> Option<T> {
         let (groups, mut context) = self.split(now, step);
-        match groups.get_mut(group_id) {
-            Some(Group::Classic(group)) => Some(verb(group, &mut context)),
-            Some(Group::Consumer(_) | Group::Modern(_)) | None => None,
-        }
+        groups.get_mut(group_id).map(|group| verb(group.as_group_mut(), &mut context))
     }
 
     pub(crate) fn join(&mut self, token: Token, request: &JoinGroup, now: Now, step: &mut GroupStep) {
@@ -129,7 +147,7 @@ impl Groups {
             step.replies.push((token, reply));
             return;
         }
-        let refusal = refusal.or_else(|| self.replace_with_classic(request, step));
+        let refusal = refusal.or_else(|| self.replace_with_classic(request, now, step));
         if let Some(error) = refusal {
             let member_id = match error {
                 GroupError::InconsistentGroupProtocol => "",
@@ -143,14 +161,15 @@ impl Groups {
             self.create(&request.group_id, now);
         }
         let before = step.records.len();
-        self.with_classic(&request.group_id, now, step, |group, context| {
-            group.join(token, request, context);
+        let (groups, mut context) = self.split(now, step);
+        if let Some(AnyGroup::Classic(group)) = groups.get_mut(&*request.group_id) {
+            group.join(token, request, &mut context);
             // So that the log contains the group before its first generation.
             if is_new && context.step.records.len() == before {
                 let record = group.never_had_members();
                 context.step.records.push(record);
             }
-        });
+        }
     }
 
     fn validate_join(&self, request: &JoinGroup) -> Option<GroupError> {
@@ -165,43 +184,35 @@ impl Groups {
     }
 
     /// Replaces an empty group of another protocol. A member of a group that does not exist gets an error.
-    fn replace_with_classic(&mut self, request: &JoinGroup, step: &mut GroupStep) -> Option<GroupError> {
-        let has_id = !request.member_id.is_empty();
-        match self.by_id.get(&*request.group_id) {
-            Some(Group::Classic(_)) => None,
-            Some(Group::Modern(group)) if !group.may_be_replaced_by_classic() => {
+    fn replace_with_classic(
+        &mut self,
+        request: &JoinGroup,
+        now: Now,
+        step: &mut GroupStep,
+    ) -> Option<GroupError> {
+        match self.get(&request.group_id) {
+            Some(AnyGroup::Classic(_)) => None,
+            Some(other) if !other.as_group().is_empty() || !other.as_group().has_offsets() => {
                 Some(GroupError::InconsistentGroupProtocol)
             }
-            Some(Group::Consumer(_) | Group::Modern(_)) | None if has_id => Some(GroupError::UnknownMemberId),
-            Some(Group::Consumer(group)) => {
-                let tombstones = group.tombstones();
-                step.records.extend(tombstones.iter().map(|record| record.encode(&request.group_id)));
-                self.set(GroupId::from(&*request.group_id), None);
+            _ if !request.member_id.is_empty() => Some(GroupError::UnknownMemberId),
+            _ => {
+                self.end_if_empty(&request.group_id, now, step);
                 None
             }
-            Some(Group::Modern(group)) => {
-                step.records.extend(group.tombstones());
-                self.set(GroupId::from(&*request.group_id), None);
-                None
-            }
-            None => None,
         }
     }
 
     pub(crate) fn sync(&mut self, token: Token, request: &SyncGroup, now: Now, step: &mut GroupStep) {
-        if request.group_id.is_empty() {
-            step.replies.push((token, GroupReply::Sync(Err(GroupError::InvalidGroupId))));
-            return;
-        }
-        let (groups, mut context) = self.split(now, step);
-        match groups.get_mut(&*request.group_id) {
-            Some(Group::Classic(group)) => group.sync(token, request, &mut context),
-            Some(Group::Consumer(group)) => {
-                let synced = group.sync_classic(request, &mut context);
-                context.synced(token, synced);
-            }
-            Some(Group::Modern(_)) | None => context.synced(token, Err(GroupError::UnknownMemberId)),
-        }
+        let refusal = if request.group_id.is_empty() {
+            Some(GroupError::InvalidGroupId)
+        } else {
+            let synced = self.with_group(&request.group_id, now, step, |group, context| {
+                group.sync(token, request, context)
+            });
+            synced.is_none().then_some(GroupError::UnknownMemberId)
+        };
+        step.replies.extend(refusal.map(|error| (token, GroupReply::Sync(Err(error)))));
     }
 
     pub(crate) fn heartbeat(
@@ -213,12 +224,8 @@ impl Groups {
         if request.group_id.is_empty() {
             return Err(GroupError::InvalidGroupId);
         }
-        let (groups, mut context) = self.split(now, step);
-        match groups.get_mut(&*request.group_id) {
-            Some(Group::Classic(group)) => group.heartbeat(request, &mut context),
-            Some(Group::Consumer(group)) => group.heartbeat_classic(request, &mut context),
-            Some(Group::Modern(_)) | None => Err(GroupError::UnknownMemberId),
-        }
+        self.with_group(&request.group_id, now, step, |group, context| group.heartbeat(request, context))
+            .unwrap_or(Err(GroupError::UnknownMemberId))
     }
 
     pub(crate) fn leave(
@@ -232,68 +239,47 @@ impl Groups {
         }
         let group_id = request.group_id.clone();
         let (groups, mut context) = self.split(now, step);
-        match groups.get_mut(&*group_id) {
-            Some(Group::Classic(group)) => Ok(group.leave(request, &mut context)),
-            Some(Group::Consumer(group)) => {
-                let (answers, left) = group.leave_classic(request, &mut context)?;
-                self.apply_leave(&group_id, left);
-                Ok(answers)
-            }
-            Some(Group::Modern(_)) | None => Ok(request.all_unknown()),
-        }
+        let Some(group) = groups.get_mut(&*group_id) else { return Ok(request.all_unknown()) };
+        let (answers, left) = group.as_group_mut().leave(request, &mut context)?;
+        self.apply_leave(&group_id, left);
+        Ok(answers)
     }
 
     /// DescribeGroups, for one group: as committed, or with uncommitted changes.
-    pub(crate) fn describe(group: Option<&Group>) -> Result<ClassicGroupDescription, GroupError> {
+    pub(crate) fn describe(group: Option<&AnyGroup>) -> Result<ClassicGroupDescription, GroupError> {
         match group {
-            Some(Group::Classic(group)) => Ok(group.describe()),
-            Some(Group::Consumer(_) | Group::Modern(_)) | None => Err(GroupError::GroupIdNotFound),
+            Some(AnyGroup::Classic(group)) => Ok(group.describe()),
+            _ => Err(GroupError::GroupIdNotFound),
         }
     }
 
     /// Whether the group may be deleted.
     pub(crate) fn validate_delete(&self, group_id: &str) -> Result<(), GroupError> {
-        match self.get(group_id) {
-            Some(Group::Classic(group)) => group.validate_delete(),
-            Some(Group::Consumer(group)) if group.is_empty() => Ok(()),
-            Some(Group::Modern(group)) if group.is_empty() => Ok(()),
-            Some(Group::Consumer(_) | Group::Modern(_)) => Err(GroupError::NonEmptyGroup),
-            None => Err(GroupError::GroupIdNotFound),
-        }
+        let group = self.group(group_id).ok_or(GroupError::GroupIdNotFound)?;
+        if group.is_empty() { Ok(()) } else { Err(GroupError::NonEmptyGroup) }
     }
 
-    /// Makes every member of a consumer group revoke its partitions and receive them again.
+    /// Makes every member of a group revoke its partitions and receive them again.
     pub(crate) fn rebalance(
         &mut self,
         group_id: &str,
         now: Now,
         step: &mut GroupStep,
     ) -> Result<(), GroupError> {
-        let (groups, mut context) = self.split(now, step);
-        match groups.get_mut(group_id) {
-            Some(Group::Classic(group)) => group.rebalance_members(&mut context),
-            Some(Group::Consumer(group)) => group.rebalance_members(&mut context),
-            Some(Group::Modern(_)) | None => Err(GroupError::GroupIdNotFound),
-        }
+        self.with_group(group_id, now, step, |group, context| group.rebalance(context))
+            .unwrap_or(Err(GroupError::GroupIdNotFound))
     }
 
     /// Ends the group if it has no members: DeleteGroups, or its last offset has expired.
     pub(crate) fn end_if_empty(&mut self, group_id: &str, now: Now, step: &mut GroupStep) {
-        if self.validate_delete(group_id).is_err() {
-            return;
+        if self.validate_delete(group_id).is_ok() {
+            self.with_group(group_id, now, step, |group, context| group.end(context));
+            self.set(GroupId::from(group_id), None);
         }
-        let (groups, mut context) = self.split(now, step);
-        match groups.get_mut(group_id) {
-            Some(Group::Classic(group)) => group.end(&mut context),
-            Some(Group::Consumer(group)) => group.end(&mut context),
-            Some(Group::Modern(group)) => context.step.records.extend(group.tombstones()),
-            None => {}
-        }
-        self.set(GroupId::from(group_id), None);
     }
 
     /// Replaces the group with this id, or removes it.
-    pub(crate) fn set(&mut self, id: GroupId, group: Option<Group>) {
+    pub(crate) fn set(&mut self, id: GroupId, group: Option<AnyGroup>) {
         let before = match group {
             Some(group) => self.by_id.insert(id.clone(), group),
             None => self.by_id.remove(&id),
@@ -303,7 +289,7 @@ impl Groups {
 
     fn create(&mut self, group_id: &str, now: Now) {
         let id = GroupId::from(group_id);
-        self.set(id.clone(), Some(Group::Classic(Box::new(ClassicGroup::new(id, now.clock_ms)))));
+        self.set(id.clone(), Some(AnyGroup::Classic(Box::new(ClassicGroup::new(id, now.clock_ms)))));
     }
 
     /// Undoes the creation of a group that has no content and is not in the log.
@@ -321,29 +307,14 @@ impl Groups {
     /// does not exist; `UnknownMemberId`, `FencedInstanceId`, `IllegalGeneration`; `RebalanceInProgress` while the
     /// leader assigns; `StaleMemberEpoch`, `UnsupportedVersion` of members with the consumer protocol.
     pub fn validate_commit(&mut self, request: &CommitOffsets, now: Now) -> Result<(), GroupError> {
-        let CommitOffsets { group_id, member_id, generation_or_member_epoch: generation, .. } = request;
-        if !self.by_id.contains_key(&**group_id) {
-            if *generation >= 0 {
-                return Err(GroupError::GroupIdNotFound);
-            }
+        let group_id = &*request.group_id;
+        if !self.by_id.contains_key(group_id) && request.generation_or_member_epoch < 0 {
             self.create(group_id, now);
         }
-        match self.by_id.get(&**group_id) {
-            Some(Group::Modern(group)) => return group.validate_commit(*generation),
-            Some(Group::Consumer(group)) => {
-                let may = group.validate_commit(member_id, *generation, request.knows_member_epochs)?;
-                let metadata_max = self.settings.offset_metadata_bytes_max;
-                let mut asked = request.offsets.iter().filter(|offset| !offset.is_too_long(metadata_max));
-                return asked
-                    .try_for_each(|offset| may.validate(offset.topic_id, offset.partition.partition));
-            }
-            Some(Group::Classic(_)) | None => {}
-        }
-        let instance_id = request.group_instance_id.as_deref();
-        let valid = self.with_classic(group_id, now, &mut GroupStep::default(), |group, context| {
-            group.validate_commit(member_id, instance_id, *generation, context)
-        });
-        valid.unwrap_or(Err(GroupError::GroupIdNotFound))
+        self.with_group(group_id, now, &mut GroupStep::default(), |group, context| {
+            group.validate_commit(request, context)
+        })
+        .unwrap_or(Err(GroupError::GroupIdNotFound))
     }
 
     /// Whether the client may commit within a transaction. It need not identify itself, and it may commit while the
@@ -357,37 +328,14 @@ impl Groups {
         request: &CommitOffsetsInTransaction,
         now: Now,
     ) -> Result<(), GroupError> {
-        let CommitOffsetsInTransaction {
-            group_id, member_id, generation_or_member_epoch: generation, ..
-        } = request;
+        let group_id = &*request.group_id;
         let if_known =
             |error| if request.knows_member_epochs { error } else { GroupError::IllegalGeneration };
-        if !self.by_id.contains_key(&**group_id) {
-            if *generation >= 0 {
-                return Err(if_known(GroupError::GroupIdNotFound));
-            }
+        if !self.by_id.contains_key(group_id) && request.generation_or_member_epoch < 0 {
             self.create(group_id, now);
         }
-        let instance_id = request.group_instance_id.as_deref();
-        let is_nobody = member_id.is_empty() && instance_id.is_none();
-        // Only the classic protocol treats every generation below 0 as none.
-        let is_anonymous = is_nobody && *generation == -1;
-        let valid = match self.by_id.get(&**group_id) {
-            Some(Group::Classic(_)) if is_nobody && *generation < 0 => Ok(()),
-            Some(Group::Classic(group)) => {
-                group.validate_commit_in_transaction(member_id, instance_id, *generation)
-            }
-            Some(Group::Consumer(_)) if is_anonymous => Ok(()),
-            Some(Group::Consumer(group)) => {
-                let metadata_max = self.settings.offset_metadata_bytes_max;
-                let mut asked = request.offsets.iter().filter(|offset| !offset.is_too_long(metadata_max));
-                group.validate_commit(member_id, *generation, true).and_then(|may| {
-                    asked.try_for_each(|offset| may.validate(offset.topic_id, offset.partition.partition))
-                })
-            }
-            Some(Group::Modern(group)) => group.validate_commit_in_transaction(*generation, is_anonymous),
-            None => Err(GroupError::IllegalGeneration),
-        };
+        let group = self.group(group_id).ok_or(if_known(GroupError::GroupIdNotFound))?;
+        let valid = group.validate_commit_in_transaction(request, self.settings.offset_metadata_bytes_max);
         valid.map_err(|error| match error {
             GroupError::StaleMemberEpoch => if_known(error),
             other => other,
@@ -410,12 +358,7 @@ impl Groups {
         group_id: &str,
         member: Option<(&str, i32)>,
     ) -> Result<(), GroupError> {
-        match self.get(group_id) {
-            Some(Group::Classic(_)) => Ok(()),
-            Some(Group::Consumer(group)) => group.validate_offset_fetch(member),
-            Some(Group::Modern(group)) => group.validate_offset_fetch(member),
-            None => Err(GroupError::GroupIdNotFound),
-        }
+        self.group(group_id).ok_or(GroupError::GroupIdNotFound)?.validate_offset_fetch(member)
     }
 
     /// Whether offsets of the group may be deleted, as far as its members go; see also [`Groups::is_subscribed_to`].
@@ -423,33 +366,17 @@ impl Groups {
     /// # Errors
     /// `GroupIdNotFound`, `NonEmptyGroup`.
     pub fn validate_offset_delete(&self, group_id: &str) -> Result<(), GroupError> {
-        match self.get(group_id) {
-            Some(Group::Classic(group)) => group.validate_offset_delete(),
-            Some(Group::Consumer(_)) => Ok(()),
-            Some(Group::Modern(group)) => group.validate_offset_delete(),
-            None => Err(GroupError::GroupIdNotFound),
-        }
+        self.group(group_id).ok_or(GroupError::GroupIdNotFound)?.validate_offset_delete()
     }
 
     /// Whether a member of the group subscribes to the topic, as far as that can be known.
     pub fn is_subscribed_to(&self, group_id: &str, topic: &str) -> bool {
-        match self.get(group_id) {
-            Some(Group::Classic(group)) => group.is_subscribed_to(topic),
-            Some(Group::Consumer(group)) => group.is_subscribed_to(topic),
-            Some(Group::Modern(group)) => !group.is_empty(),
-            None => false,
-        }
+        self.group(group_id).is_some_and(|group| group.is_subscribed_to(topic))
     }
 
     /// When the retention of the group's offsets starts.
     pub fn offset_expiry(&self, group_id: &str) -> OffsetExpiry {
-        match self.get(group_id) {
-            Some(Group::Classic(group)) => group.offset_expiry(),
-            Some(Group::Consumer(_)) => OffsetExpiry::FromCommit,
-            Some(Group::Modern(group)) if group.is_empty() => OffsetExpiry::FromCommit,
-            Some(Group::Modern(_)) => OffsetExpiry::Never,
-            None => OffsetExpiry::FromCommit,
-        }
+        self.group(group_id).map_or(OffsetExpiry::FromCommit, |group| group.offset_expiry())
     }
 
     // The log, and time.
@@ -463,7 +390,7 @@ impl Groups {
                     None => None,
                     Some(value) => {
                         let group = ClassicGroup::replayed(id.clone(), GroupMetadata::read(value)?)?;
-                        Some(Group::Classic(Box::new(group)))
+                        Some(AnyGroup::Classic(Box::new(group)))
                     }
                 };
                 self.set(id, group);
@@ -472,10 +399,13 @@ impl Groups {
                 let (group_id, record) = ConsumerRecord::read(record)?;
                 self.replay_consumer(GroupId::from(group_id), &record)?;
             }
-            RecordType::Modern { kind, part } => {
-                check_modern(record)?;
-                let id = GroupId::from(group_of(&record.key)?);
-                self.replay_modern(id, ModernGroup::new(kind), part, record)?;
+            RecordType::Share => {
+                let (group_id, record) = ShareRecord::read(record)?;
+                self.replay_share(GroupId::from(group_id), record)?;
+            }
+            RecordType::Streams(part) => {
+                check_streams(record)?;
+                self.replay_streams(GroupId::from(group_of(&record.key)?), part, record)?;
             }
             RecordType::Offset | RecordType::Unknown => {}
         }
@@ -486,15 +416,10 @@ impl Groups {
     /// must end before a consumer group uses its name.
     fn replay_consumer(&mut self, id: GroupId, record: &ConsumerRecord) -> Result<(), MalformedRecord> {
         let group = match self.by_id.get_mut(&id) {
-            Some(Group::Consumer(group)) => Some(group),
-            Some(Group::Classic(group)) if group.only_keeps_offsets() => None,
+            Some(AnyGroup::Consumer(group)) => Some(group),
+            Some(AnyGroup::Classic(group)) if group.only_keeps_offsets() => None,
             None => None,
-            Some(Group::Modern(_) | Group::Classic(_)) => {
-                return Err(MalformedRecord {
-                    kind: "group of another protocol",
-                    reason: format!("{id} is not a consumer group"),
-                });
-            }
+            Some(_) => return Err(of_another_protocol(&id, "consumer")),
         };
         match group {
             Some(group) => {
@@ -507,47 +432,51 @@ impl Groups {
             None => {
                 let mut group = Box::new(ConsumerGroup::new(id.clone()));
                 group.apply(record)?;
-                self.set(id, Some(Group::Consumer(group)));
+                self.set(id, Some(AnyGroup::Consumer(group)));
             }
         }
         Ok(())
     }
 
-    /// `fresh` is the group if this record is the first about it. A classic group that only keeps offsets is not in the
-    /// log, and becomes what the record says, except for a share group, which keeps none. Any other group must end
-    /// before one of another protocol uses its name.
-    fn replay_modern(
+    /// Any other group must end before a share group uses its name.
+    fn replay_share(&mut self, id: GroupId, record: ShareRecord) -> Result<(), MalformedRecord> {
+        let mut group = match self.by_id.remove(&id) {
+            Some(AnyGroup::Share(group)) => group,
+            Some(other) => {
+                self.by_id.insert(id.clone(), other);
+                return Err(of_another_protocol(&id, "share"));
+            }
+            None if record.is_end() => return Ok(()),
+            None => Box::new(ShareGroup::new(id.clone())),
+        };
+        if record != ShareRecord::Group(None) {
+            group.apply(record);
+            self.by_id.insert(id, AnyGroup::Share(group));
+        }
+        Ok(())
+    }
+
+    /// As [`Self::replay_consumer`].
+    fn replay_streams(
         &mut self,
         id: GroupId,
-        fresh: ModernGroup,
-        part: ModernPart,
+        part: StreamsPart,
         record: &CoordinatorRecord,
     ) -> Result<(), MalformedRecord> {
         let is_there = record.value.is_some();
         let known = match self.by_id.get_mut(&id) {
-            Some(Group::Modern(group)) if group.kind() == fresh.kind() => Some(group),
-            Some(Group::Classic(group))
-                if group.only_keeps_offsets() && fresh.kind() != ModernKind::Share =>
-            {
-                None
-            }
+            Some(AnyGroup::Streams(group)) => Some(group),
+            Some(AnyGroup::Classic(group)) if group.only_keeps_offsets() => None,
             None => None,
-            Some(Group::Modern(_) | Group::Consumer(_) | Group::Classic(_)) => {
-                let (kind, protocol) = ("group of another protocol", fresh.kind().name());
-                return Err(MalformedRecord { kind, reason: format!("{id} is not a {protocol} group") });
-            }
+            Some(_) => return Err(of_another_protocol(&id, "streams")),
         };
         match known {
-            Some(group) => {
-                group.note(&record.key, is_there);
-                if part == ModernPart::Group && !is_there {
-                    self.set(id, None);
-                }
-            }
+            Some(_) if part == StreamsPart::Group && !is_there => self.set(id, None),
+            Some(group) => group.note(&record.key, is_there),
             None if is_there => {
-                let mut group = fresh;
+                let mut group = StreamsGroup::default();
                 group.note(&record.key, true);
-                self.set(id, Some(Group::Modern(group)));
+                self.set(id, Some(AnyGroup::Streams(group)));
             }
             None => {}
         }
@@ -558,12 +487,7 @@ impl Groups {
     pub(crate) fn loaded(&mut self, now: Now, step: &mut GroupStep) {
         self.previous.begin();
         for id in self.ids() {
-            let (groups, mut context) = self.split(now, step);
-            match groups.get_mut(&id) {
-                Some(Group::Classic(group)) => group.loaded(&mut context),
-                Some(Group::Consumer(group)) => group.loaded(&mut context),
-                Some(Group::Modern(_)) | None => {}
-            }
+            self.with_group(&id, now, step, |group, context| group.loaded(context));
         }
     }
 
@@ -576,14 +500,17 @@ impl Groups {
             | TimerKey::MemberSync(group, _) => group,
             TimerKey::OffsetRetention => return,
         };
-        let (groups, mut context) = self.split(now, step);
-        match groups.get_mut(group_id) {
-            Some(Group::Classic(group)) => group.alarm(slot, &key, &mut context),
-            Some(Group::Consumer(group)) => {
-                let left = group.alarm(slot, &key, &mut context);
-                self.apply_leave(group_id, left);
-            }
-            Some(Group::Modern(_)) | None => {}
+        if let Some(left) =
+            self.with_group(group_id, now, step, |group, context| group.alarm(slot, &key, context))
+        {
+            self.apply_leave(group_id, left);
         }
+    }
+}
+
+fn of_another_protocol(group_id: &str, protocol: &str) -> MalformedRecord {
+    MalformedRecord {
+        kind: "group of another protocol",
+        reason: format!("{group_id} is not a {protocol} group"),
     }
 }

@@ -3,6 +3,7 @@
 //!
 //! - [`classic`]: groups of the classic protocol (JoinGroup, SyncGroup, Heartbeat, LeaveGroup).
 //! - [`consumer`]: groups of the consumer protocol (ConsumerGroupHeartbeat, KIP-848).
+//! - [`share`]: groups whose members share partitions (ShareGroupHeartbeat, KIP-932).
 //! - [`assignors`]: the assignment of partitions in groups whose partitions the coordinator assigns (KIP-848).
 //! - [`offsets`]: committed offsets, of groups and of clients without one.
 //!
@@ -14,14 +15,16 @@ pub mod classic;
 mod cluster;
 pub mod consumer;
 mod error;
+mod group;
 mod groups;
 mod list;
-mod modern;
 pub mod offsets;
 mod records;
 mod request;
 mod settings;
 mod shard;
+pub mod share;
+mod streams;
 mod summary;
 mod timers;
 mod topic_hash;
@@ -33,11 +36,13 @@ mod uncommitted_test;
 pub use activity::{GroupActivity, GroupEvent};
 pub use cluster::{Cluster, ClusterView, Topic};
 pub use error::GroupError;
-pub use groups::{Group, Groups};
+pub use groups::{AnyGroup, Groups};
 pub use list::GroupFilter;
-pub use modern::{ModernGroup, ModernKind};
-pub use request::{GroupReply, GroupRequest, ListedGroup};
+pub use request::{
+    DeleteGroup, DescribeConsumerGroup, DescribeGroup, GroupReply, GroupRequest, ListedGroup, RebalanceGroup,
+};
 pub use settings::GroupSettings;
 pub use shard::GroupShard;
+pub use streams::StreamsGroup;
 pub use summary::GroupSummary;
 pub use topic_hash::{group_hash, topic_hash};

@@ -4,7 +4,7 @@ use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
 use crate::ListedGroup;
-use crate::groups::Group;
+use crate::groups::AnyGroup;
 
 /// The states of groups of every type.
 const STATES: [&str; 8] = [
@@ -45,7 +45,7 @@ fn known(words: &[String], names: &[&'static str]) -> Option<BTreeSet<&'static s
 }
 
 /// The groups that pass, by id. `groups` are all that exist, as committed or with uncommitted changes.
-pub(crate) fn list<G: Borrow<Group>>(
+pub(crate) fn list<G: Borrow<AnyGroup>>(
     groups: impl Iterator<Item = (impl AsRef<str>, G)>,
     filter: &GroupFilter,
 ) -> Vec<ListedGroup> {
@@ -57,13 +57,14 @@ pub(crate) fn list<G: Borrow<Group>>(
     listed
 }
 
-fn describe(group_id: &str, group: &Group) -> ListedGroup {
-    let (protocol_type, state, group_type) = match group {
-        Group::Classic(group) => (group.protocol_type().unwrap_or_default(), group.state().name(), "classic"),
-        Group::Consumer(group) => ("consumer", group.state_name(), "consumer"),
-        Group::Modern(group) => (group.kind().name(), group.state_name(), group.kind().name()),
-    };
-    ListedGroup { group_id: group_id.to_owned(), protocol_type: protocol_type.to_owned(), state, group_type }
+fn describe(group_id: &str, group: &AnyGroup) -> ListedGroup {
+    let group = group.as_group();
+    ListedGroup {
+        group_id: group_id.to_owned(),
+        protocol_type: group.protocol_type().to_owned(),
+        state: group.state_name(),
+        group_type: group.type_name(),
+    }
 }
 
 #[cfg(test)]

@@ -19,96 +19,111 @@ use crate::offsets::{
     CommitOffsets, CommitOffsetsInTransaction, CommittedPartition, DeleteOffsets, DeletedPartition,
     FetchOffsets, FetchedOffsets,
 };
+use crate::share::{
+    AlterShareOffsets, DeleteShareOffsets, DescribeShareGroup, InitializedPartitions, Partitions,
+    ShareGroupDescription, ShareHeartbeat, ShareHeartbeatAnswer, StateChanged, StateInitialization,
+};
 
-/// One request to the shard that holds its group.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum GroupRequest {
-    /// JoinGroup.
-    Join(JoinGroup),
-    /// SyncGroup.
-    Sync(SyncGroup),
-    /// Heartbeat.
-    Heartbeat(Heartbeat),
-    /// LeaveGroup.
-    Leave(LeaveGroup),
-    /// DescribeGroups, for one group.
-    Describe {
-        /// The group.
-        group_id: String,
-    },
-    /// ListGroups, for this shard.
-    List(GroupFilter),
-    /// DeleteGroups, for one group.
-    Delete {
-        /// The group.
-        group_id: String,
-    },
-    /// OffsetCommit.
-    CommitOffsets(CommitOffsets),
-    /// TxnOffsetCommit.
-    CommitOffsetsInTransaction(CommitOffsetsInTransaction),
-    /// OffsetFetch, for one group.
-    FetchOffsets(FetchOffsets),
-    /// OffsetDelete.
-    DeleteOffsets(DeleteOffsets),
-    /// ConsumerGroupHeartbeat.
-    ConsumerHeartbeat(Box<ConsumerHeartbeat>),
-    /// ConsumerGroupDescribe, for one group.
-    ConsumerDescribe {
-        /// The group.
-        group_id: String,
-    },
-    /// The job of [`GroupReply::Assign`] is done. The reply is that of the original request.
-    Assigned(Box<Assigned>),
-    /// The job that accompanied the reply to a heartbeat is done.
-    TopicsResolved(TopicsResolved),
-    /// The topics or settings of the cluster have changed.
-    ClusterChanged {
-        /// The new view.
-        cluster: ClusterView,
-        /// Topics that are new, changed or deleted.
-        changed: Arc<BTreeSet<TopicName>>,
-        /// Whether there are new topics, which patterns may match.
-        has_new_topics: bool,
-    },
-    /// Makes every member revoke its partitions and receive them again. No Kafka request does this; embedded tests do.
-    Rebalance {
-        /// The group.
-        group_id: String,
-    },
-    /// These topics were deleted: delete their offsets.
-    TopicsDeleted {
-        /// Their names, each with the id of the topic that is gone: a new topic may have the same name.
-        topics: BTreeMap<TopicName, Uuid>,
-    },
+/// Defines requests that consist of the id of their group.
+macro_rules! by_group_id {
+    ($($(#[$doc:meta])* $name:ident,)*) => {
+        $($(#[$doc])*
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub struct $name(pub String);)*
+    };
 }
 
-/// The reply to the request of the same name.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(missing_docs, reason = "named like the requests")]
-pub enum GroupReply {
-    Join(Joined),
-    Sync(Result<Synced, GroupError>),
-    Heartbeat(Result<(), GroupError>),
-    Leave(Result<Vec<MemberLeft>, GroupError>),
-    Describe(Result<ClassicGroupDescription, GroupError>),
-    List(Vec<ListedGroup>),
-    Delete(Result<(), GroupError>),
-    CommitOffsets(Result<Vec<CommittedPartition>, GroupError>),
-    CommitOffsetsInTransaction(Result<Vec<CommittedPartition>, GroupError>),
-    FetchOffsets(Result<FetchedOffsets, GroupError>),
-    DeleteOffsets(Result<Vec<DeletedPartition>, GroupError>),
-    ConsumerHeartbeat(ConsumerHeartbeatReply),
-    ConsumerDescribe(Result<ConsumerGroupDescription, GroupError>),
-    /// A job for the caller, outside the coordinator's loop: see [`crate::consumer`].
-    Assign(Box<AssignmentJob>),
-    TopicsResolved,
-    ClusterChanged,
-    Rebalance(Result<(), GroupError>),
-    TopicsDeleted,
-    /// The marker of a transaction is committed. The caller that ended the transaction creates this reply, not the
-    /// shard.
-    TransactionEnded,
+by_group_id! {
+    /// DescribeGroups, for the group with this id.
+    DescribeGroup,
+    /// ConsumerGroupDescribe, for the group with this id.
+    DescribeConsumerGroup,
+    /// DeleteGroups, for the group with this id.
+    DeleteGroup,
+    /// Makes every member of the group with this id revoke its partitions and receive them again. No Kafka request does this; embedded
+    /// tests do.
+    RebalanceGroup,
+}
+
+coordinator::requests! {
+    /// One request to the shard that holds its group.
+    pub enum GroupRequest {
+        /// The job of [`GroupReply::Assign`] is done. The reply is that of the original request.
+        Assigned(Box<Assigned>),
+        /// The job that accompanied the reply to a heartbeat is done.
+        TopicsResolved(TopicsResolved),
+        /// The topics or settings of the cluster have changed.
+        ClusterChanged {
+            /// The new view.
+            cluster: ClusterView,
+            /// Topics that are new, changed or deleted.
+            changed: Arc<BTreeSet<TopicName>>,
+            /// Whether there are new topics, which patterns may match.
+            has_new_topics: bool,
+        },
+        /// These topics were deleted: delete their offsets.
+        TopicsDeleted {
+            /// Their names, each with the id of the topic that is gone: a new topic may have the same name.
+            topics: BTreeMap<TopicName, Uuid>,
+        },
+    }
+
+    /// The reply to the request of the same name.
+    pub enum GroupReply {
+        /// A job for the caller, outside the coordinator's loop: see [`crate::consumer`].
+        Assign(Box<AssignmentJob>),
+        /// The result of the job is applied.
+        TopicsResolved,
+        /// The view is replaced.
+        ClusterChanged,
+        /// The deletion has begun.
+        TopicsDeleted,
+        /// The marker of a transaction is committed. The caller that ended the transaction creates this reply, not the shard.
+        TransactionEnded,
+    }
+
+    for crate::GroupShard {
+        /// JoinGroup.
+        Join(JoinGroup) -> Joined;
+        /// SyncGroup.
+        Sync(SyncGroup) -> Result<Synced, GroupError>;
+        /// Heartbeat.
+        Heartbeat(Heartbeat) -> Result<(), GroupError>;
+        /// LeaveGroup.
+        Leave(LeaveGroup) -> Result<Vec<MemberLeft>, GroupError>;
+        /// DescribeGroups.
+        Describe(DescribeGroup) -> Result<ClassicGroupDescription, GroupError>;
+        /// ListGroups, for this shard.
+        List(GroupFilter) -> Vec<ListedGroup>;
+        /// DeleteGroups.
+        Delete(DeleteGroup) -> Result<(), GroupError>;
+        /// OffsetCommit.
+        CommitOffsets(CommitOffsets) -> Result<Vec<CommittedPartition>, GroupError>;
+        /// TxnOffsetCommit.
+        CommitOffsetsInTransaction(CommitOffsetsInTransaction) -> Result<Vec<CommittedPartition>, GroupError>;
+        /// OffsetFetch, for one group.
+        FetchOffsets(FetchOffsets) -> Result<FetchedOffsets, GroupError>;
+        /// OffsetDelete.
+        DeleteOffsets(DeleteOffsets) -> Result<Vec<DeletedPartition>, GroupError>;
+        /// ConsumerGroupHeartbeat.
+        ConsumerHeartbeat(Box<ConsumerHeartbeat>) -> ConsumerHeartbeatReply;
+        /// ConsumerGroupDescribe.
+        ConsumerDescribe(DescribeConsumerGroup) -> Result<ConsumerGroupDescription, GroupError>;
+        /// ShareGroupHeartbeat.
+        ShareHeartbeat(ShareHeartbeat) -> Result<ShareHeartbeatAnswer, GroupError>;
+        /// ShareGroupDescribe.
+        ShareDescribe(DescribeShareGroup) -> Result<ShareGroupDescription, GroupError>;
+        /// DescribeShareGroupOffsets for all partitions.
+        InitializedPartitions(InitializedPartitions) -> Partitions;
+        /// The first step of AlterShareGroupOffsets.
+        AlterShareOffsets(AlterShareOffsets) -> Result<StateInitialization, GroupError>;
+        /// The first step of DeleteShareGroupOffsets.
+        DeleteShareOffsets(DeleteShareOffsets) -> Result<Partitions, GroupError>;
+        /// The last step of a change in the share coordinator.
+        ShareStateChanged(StateChanged) -> Result<(), GroupError>;
+        /// A rebalance that a test asks for.
+        Rebalance(RebalanceGroup) -> Result<(), GroupError>;
+    }
 }
 
 /// A group in the response of ListGroups.

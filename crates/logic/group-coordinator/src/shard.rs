@@ -9,11 +9,15 @@ use waits::LastCommit;
 use crate::classic::GroupWhy;
 use crate::cluster::{ClusterView, NoCluster};
 use crate::consumer::ConsumerGroupDescription;
-use crate::groups::{Group, GroupStep, Groups};
+use crate::groups::{AnyGroup, GroupStep, Groups};
 use crate::offsets::{DeletionBudget, Expired, Offsets};
 use crate::records::RecordType;
+use crate::share::{DescribeShareGroup, InitializedPartitions};
 use crate::timers::{Alarm, TimerKey};
-use crate::{GroupActivity, GroupError, GroupEvent, GroupReply, GroupRequest, GroupSettings, list};
+use crate::{
+    DeleteGroup, DescribeConsumerGroup, DescribeGroup, GroupActivity, GroupError, GroupEvent, GroupReply,
+    GroupRequest, GroupSettings, RebalanceGroup, list,
+};
 
 /// Maximum number of records that one step writes because of expired alarms, so that they fit into a batch even with
 /// the longest group ids. The next step handles the remaining alarms.
@@ -68,18 +72,18 @@ impl GroupShard {
     /// What a group is doing and waits for, including changes that are not committed yet.
     ///
     /// # Errors
-    /// `GroupIdNotFound` if there is no classic or consumer group with this id.
+    /// `GroupIdNotFound` if there is no group with this id, or a streams group.
     pub fn why(&self, group_id: &str, now: Now) -> Result<GroupWhy, GroupError> {
         let last_commit = |partition: &TopicPartition| {
             let committed = self.offsets.get(group_id, partition)?;
             let ago_ms = now.clock_ms.saturating_sub(committed.committed_at_ms).max(0);
             Some(LastCommit { offset: committed.offset, ago_ms })
         };
-        match self.groups.get(group_id) {
-            Some(Group::Classic(group)) => Ok(group.why(now, last_commit)),
-            Some(Group::Consumer(group)) => Ok(group.why(self.groups.topics.cluster(), now, last_commit)),
-            Some(Group::Modern(_)) | None => Err(GroupError::GroupIdNotFound),
-        }
+        let why = self
+            .groups
+            .group(group_id)
+            .and_then(|group| group.why(self.groups.topics.cluster(), now, &last_commit));
+        why.ok_or(GroupError::GroupIdNotFound)
     }
 
     fn set_retention_alarm(&mut self, in_ms: i64, now: Now) {
@@ -101,7 +105,7 @@ impl GroupShard {
             return false;
         }
         for group_id in self.groups.ids() {
-            if !self.groups.get(&group_id).is_some_and(Group::expires) {
+            if !self.groups.group(&group_id).is_some_and(|group| group.has_offsets()) {
                 continue;
             }
             let before = step.records.len();
@@ -119,6 +123,11 @@ impl GroupShard {
 
     fn delete(&mut self, group_id: &str, now: Now, step: &mut GroupStep) -> Result<(), GroupError> {
         self.groups.validate_delete(group_id)?;
+        if let Some(AnyGroup::Share(group)) = self.groups.get(group_id)
+            && group.has_state(self.groups.topics.cluster())
+        {
+            return Err(GroupError::HasShareState);
+        }
         self.offsets.delete_all(group_id, step)?;
         self.groups.end_if_empty(group_id, now, step);
         Ok(())
@@ -189,18 +198,38 @@ impl Shard for GroupShard {
                 self.groups.cluster_changed(cluster, &changed, has_new_topics);
                 GroupReply::ClusterChanged
             }
-            GroupRequest::ConsumerDescribe { group_id } => {
+            GroupRequest::ConsumerDescribe(DescribeConsumerGroup(group_id)) => {
                 GroupReply::ConsumerDescribe(self.groups.consumer_describe(self.groups.get(&group_id)))
+            }
+            GroupRequest::ShareHeartbeat(request) => {
+                GroupReply::ShareHeartbeat(self.groups.share_heartbeat(request, now, &mut step))
+            }
+            GroupRequest::ShareDescribe(DescribeShareGroup(group_id)) => {
+                GroupReply::ShareDescribe(self.groups.share_describe(self.groups.get(&group_id)))
+            }
+            GroupRequest::InitializedPartitions(InitializedPartitions(group_id)) => {
+                GroupReply::InitializedPartitions(Groups::initialized_partitions(self.groups.get(&group_id)))
+            }
+            GroupRequest::AlterShareOffsets(request) => {
+                GroupReply::AlterShareOffsets(self.groups.alter_share_offsets(request, now, &mut step))
+            }
+            GroupRequest::DeleteShareOffsets(request) => {
+                GroupReply::DeleteShareOffsets(self.groups.delete_share_offsets(&request, now, &mut step))
+            }
+            GroupRequest::ShareStateChanged(changed) => {
+                GroupReply::ShareStateChanged(self.groups.share_state_changed(&changed, now, &mut step))
             }
             GroupRequest::Heartbeat(request) => {
                 GroupReply::Heartbeat(self.groups.heartbeat(&request, now, &mut step))
             }
             GroupRequest::Leave(request) => GroupReply::Leave(self.groups.leave(request, now, &mut step)),
-            GroupRequest::Describe { group_id } => {
+            GroupRequest::Describe(DescribeGroup(group_id)) => {
                 GroupReply::Describe(Groups::describe(self.groups.get(&group_id)))
             }
             GroupRequest::List(filter) => GroupReply::List(list::list(self.groups.iter(), &filter)),
-            GroupRequest::Delete { group_id } => GroupReply::Delete(self.delete(&group_id, now, &mut step)),
+            GroupRequest::Delete(DeleteGroup(group_id)) => {
+                GroupReply::Delete(self.delete(&group_id, now, &mut step))
+            }
             GroupRequest::CommitOffsets(request) => {
                 let committed = self.offsets.commit(&mut self.groups, request, now, &mut step);
                 self.groups.activity.note(GroupEvent::OffsetCommit, step.records.len(), now);
@@ -219,7 +248,7 @@ impl Shard for GroupShard {
                 self.groups.activity.note(GroupEvent::OffsetDeletion, step.records.len(), now);
                 GroupReply::DeleteOffsets(deleted)
             }
-            GroupRequest::Rebalance { group_id } => {
+            GroupRequest::Rebalance(RebalanceGroup(group_id)) => {
                 GroupReply::Rebalance(self.groups.rebalance(&group_id, now, &mut step))
             }
             GroupRequest::TopicsDeleted { topics } => {
@@ -239,13 +268,16 @@ impl Shard for GroupShard {
             GroupRequest::FetchOffsets(request) if !request.require_stable => {
                 Some(GroupReply::FetchOffsets(self.offsets.fetch_committed(&self.groups, request.clone())))
             }
-            GroupRequest::Describe { group_id } => {
+            GroupRequest::Describe(DescribeGroup(group_id)) => {
                 Some(GroupReply::Describe(Groups::describe(self.groups.get_committed(group_id).as_deref())))
             }
-            GroupRequest::ConsumerDescribe { group_id } => {
+            GroupRequest::ConsumerDescribe(DescribeConsumerGroup(group_id)) => {
                 let group = self.groups.get_committed(group_id);
                 Some(GroupReply::ConsumerDescribe(self.groups.consumer_describe(group.as_deref())))
             }
+            GroupRequest::ShareDescribe(DescribeShareGroup(group_id)) => Some(GroupReply::ShareDescribe(
+                self.groups.share_describe(self.groups.get_committed(group_id).as_deref()),
+            )),
             GroupRequest::List(filter) => {
                 Some(GroupReply::List(list::list(self.groups.iter_committed(), filter)))
             }
@@ -257,9 +289,10 @@ impl Shard for GroupShard {
     fn reads_loaded(request: &GroupRequest) -> bool {
         match request {
             GroupRequest::FetchOffsets(request) => !request.require_stable,
-            GroupRequest::Describe { .. } | GroupRequest::ConsumerDescribe { .. } | GroupRequest::List(_) => {
-                true
-            }
+            GroupRequest::Describe(_)
+            | GroupRequest::ConsumerDescribe(_)
+            | GroupRequest::ShareDescribe(_)
+            | GroupRequest::List(_) => true,
             _ => false,
         }
     }

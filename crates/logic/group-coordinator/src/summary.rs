@@ -3,7 +3,7 @@
 use types::{Offset, TopicPartition};
 
 use crate::GroupShard;
-use crate::groups::Group;
+use crate::groups::AnyGroup;
 
 /// A group, and the offsets that it has committed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,12 +23,9 @@ pub struct GroupSummary {
 impl GroupShard {
     /// Every group of this shard, in no order, with changes that are not committed yet.
     pub fn summaries(&self) -> Vec<GroupSummary> {
-        let summary = |(id, group): (&str, &Group)| {
-            let (protocol, state, members) = match group {
-                Group::Classic(group) => ("classic", group.state().name(), group.member_count()),
-                Group::Consumer(group) => ("consumer", group.state_name(), group.members().len()),
-                Group::Modern(group) => (group.kind().name(), group.state_name(), group.member_count()),
-            };
+        let summary = |(id, group): (&str, &AnyGroup)| {
+            let group = group.as_group();
+            let (protocol, state, members) = (group.type_name(), group.state_name(), group.member_count());
             let committed = self.offsets().committed(id);
             let committed = committed.map(|(partition, offset)| (partition.clone(), offset)).collect();
             GroupSummary { group_id: id.to_owned(), protocol, state, members, committed }

@@ -9,20 +9,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use coordinator::{CoordinatorRecord, Now};
 use types::Offset;
 
-use crate::groups::{Group, GroupStep, Groups};
+use crate::groups::{AnyGroup, GroupStep, Groups};
 use crate::records::{ConsumerRecord, RecordType, group_of};
+use crate::share::ShareGroup;
 use crate::timers::GroupId;
 
 /// The state before a change.
 #[derive(Clone, Debug)]
 pub(crate) enum Previous {
     /// The id had this group, or none.
-    Group(GroupId, Option<Group>),
+    Group(GroupId, Option<AnyGroup>),
     /// The earlier value of a record of a consumer group.
     Record(GroupId, ConsumerRecord),
 }
 
 impl Previous {
+    /// The id had this share group.
+    pub(crate) fn share(id: GroupId, group: ShareGroup) -> Self {
+        Self::Group(id, Some(AnyGroup::Share(Box::new(group))))
+    }
+
     fn group_id(&self) -> &GroupId {
         match self {
             Self::Group(id, _) | Self::Record(id, _) => id,
@@ -30,11 +36,11 @@ impl Previous {
     }
 
     /// Undoes the change.
-    fn restore(self, group: &mut Option<Group>) {
+    fn restore(self, group: &mut Option<AnyGroup>) {
         match self {
             Self::Group(_, before) => *group = before,
             Self::Record(_, record) => {
-                if let Some(Group::Consumer(group)) = group {
+                if let Some(AnyGroup::Consumer(group)) = group {
                     group.restore(&record);
                 }
             }
@@ -73,23 +79,18 @@ impl Groups {
             }
         }
         for id in changed {
-            let (groups, mut context) = self.split(now, step);
-            match groups.get_mut(&id) {
-                Some(Group::Classic(group)) => group.not_written(&mut context),
-                Some(Group::Consumer(group)) => group.not_written(&mut context),
-                Some(Group::Modern(_)) | None => {}
-            }
+            self.with_group(&id, now, step, |group, context| group.not_written(context));
         }
     }
 
     /// The group, as committed.
-    pub(crate) fn get_committed(&self, group_id: &str) -> Option<Cow<'_, Group>> {
+    pub(crate) fn get_committed(&self, group_id: &str) -> Option<Cow<'_, AnyGroup>> {
         let previous = self.previous.iter().filter(|before| **before.group_id() == *group_id);
         as_before(self.get(group_id), previous)
     }
 
     /// All groups, as committed, by their ids.
-    pub(crate) fn iter_committed(&self) -> impl Iterator<Item = (&str, Cow<'_, Group>)> {
+    pub(crate) fn iter_committed(&self) -> impl Iterator<Item = (&str, Cow<'_, AnyGroup>)> {
         let mut previous = BTreeMap::<&str, Vec<&Previous>>::new();
         for before in self.previous.iter() {
             previous.entry(before.group_id()).or_default().push(before);
@@ -105,9 +106,9 @@ impl Groups {
 
 /// A group as it was before these changes to it.
 fn as_before<'a>(
-    group: Option<&'a Group>,
+    group: Option<&'a AnyGroup>,
     previous: impl DoubleEndedIterator<Item = &'a Previous>,
-) -> Option<Cow<'a, Group>> {
+) -> Option<Cow<'a, AnyGroup>> {
     let mut previous = previous.rev().peekable();
     if previous.peek().is_none() {
         return group.map(Cow::Borrowed);

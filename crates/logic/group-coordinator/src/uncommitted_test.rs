@@ -7,7 +7,7 @@ use crate::classic::fixture::{Fixture, SETTINGS, at, heartbeat, id, sync};
 use crate::consumer::ConsumerGroupDescription;
 use crate::consumer::fixture::Fixture as ConsumerCast;
 use crate::offsets::{CommitOffset, CommitOffsets, CommitOffsetsInTransaction, FetchOffsets};
-use crate::{GroupError, GroupReply, GroupRequest, GroupShard};
+use crate::{DeleteGroup, DescribeConsumerGroup, GroupError, GroupReply, GroupRequest, GroupShard};
 
 const PRODUCER: (ProducerId, ProducerEpoch) = (ProducerId(7), ProducerEpoch(0));
 
@@ -79,7 +79,7 @@ fn a_reader_sees_an_offset_when_it_is_committed() {
         assert_eq!(committed(&shard), [10 * end]);
     }
     assert_eq!(shard.read_committed(&fetch(true), at(0)), None, "who wants it stable waits");
-    let deleted = ask(&mut shard, GroupRequest::Delete { group_id: "g".to_owned() });
+    let deleted = ask(&mut shard, GroupRequest::Delete(DeleteGroup("g".to_owned())));
     shard.appended(Offset(3 + deleted.records.len() as i64));
     assert_eq!(committed(&shard), [30]);
     shard.committed(Offset(9));
@@ -91,7 +91,7 @@ fn a_commit_or_a_deletion_that_the_log_does_not_take_never_was() {
     let mut shard = loaded();
     let _ = ask(&mut shard, commit("g", 5));
     shard.appended(Offset(1));
-    let delete = GroupRequest::Delete { group_id: "g".to_owned() };
+    let delete = GroupRequest::Delete(DeleteGroup("g".to_owned()));
     for request in [commit("g", 6), commit("new", 1), delete] {
         let records = ask(&mut shard, request).records;
         assert_eq!(shard.undo(&records, at(0)), Step::default());
@@ -142,7 +142,7 @@ fn members_of_a_classic_group_join_anew_where_the_log_does_not_take_their_assign
 fn a_consumer_group_is_described_as_committed_and_is_as_before_where_the_log_does_not_take_a_member() {
     let mut fixture = ConsumerCast::with_topic("t", 4);
     fixture.reload();
-    let describe = GroupRequest::ConsumerDescribe { group_id: "g".to_owned() };
+    let describe = GroupRequest::ConsumerDescribe(DescribeConsumerGroup("g".to_owned()));
     let committed = |fixture: &ConsumerCast| match fixture.shard.read_committed(&describe, at(0)) {
         Some(GroupReply::ConsumerDescribe(described)) => described,
         other => panic!("not described: {other:?}"),

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
 use group_coordinator::offsets::FetchOffsets;
-use group_coordinator::{GroupReply, GroupRequest, GroupSettings, GroupShard};
+use group_coordinator::{DeleteGroup, DescribeGroup, GroupReply, GroupRequest, GroupSettings, GroupShard};
 use io::Entropy;
 use protocol::records::group_metadata_value::{GroupMetadataValue, MemberMetadata};
 use protocol::{Message, Writer};
@@ -231,7 +231,7 @@ fn the_last_of_two_members_with_one_id_counts_unless_it_is_static() {
     let mut shard =
         replayed(&group_of(&[("m", None, "earlier"), ("m", None, "later")])).expect("as Kafka does");
     let now = Now { clock_ms: 0, uptime_ms: 0 };
-    let step = shard.handle(Token(1), GroupRequest::Describe { group_id: "g".to_owned() }, now);
+    let step = shard.handle(Token(1), GroupRequest::Describe(DescribeGroup("g".to_owned())), now);
     let [(_, GroupReply::Describe(Ok(described)))] = &step.replies[..] else { panic!("described") };
     let clients: Vec<&str> = described.members.iter().map(|member| &*member.client_id).collect();
     assert_eq!(clients, ["later"]);
@@ -319,8 +319,8 @@ fn outlive(mut shard: GroupShard) {
             FetchOffsets { group_id: group_id.clone(), member: None, partitions: None, require_stable: true };
         for request in [
             GroupRequest::FetchOffsets(fetch),
-            GroupRequest::Describe { group_id: group_id.clone() },
-            GroupRequest::Delete { group_id },
+            GroupRequest::Describe(DescribeGroup(group_id.clone())),
+            GroupRequest::Delete(DeleteGroup(group_id)),
         ] {
             assert_eq!(shard.handle(Token(1), request, now).replies.len(), 1);
         }

@@ -7,7 +7,8 @@ use crate::node_error::ConfigError;
 use crate::node_key::KeyType::{self, *};
 use crate::node_key::Valid::{self, *};
 use crate::node_key::{Mark, NodeKey, Support, Value};
-use crate::node_keys::ALWAYS_OFFLOADED;
+use crate::node_keys::{ALWAYS_OFFLOADED, IN_LINE};
+use crate::offset_reset::OffsetReset;
 
 /// A setting of a group (KIP-848, KIP-932, KIP-1071).
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -33,7 +34,7 @@ const fn group_key(
     bounds: (Option<&'static str>, Option<&'static str>),
     doc: &'static str,
 ) -> GroupKey {
-    let support = Support::NotYet("share groups and streams groups");
+    let support = Support::NotYet("streams groups");
     let key = NodeKey { name, key_type, default: Some(default), valid, support, marks: &[], meaning: None };
     GroupKey { key, doc, broker_synonym, min: bounds.0, max: bounds.1 }
 }
@@ -90,35 +91,35 @@ const KEYS: &[GroupKey] = &[
     served(group_key("consumer.session.timeout.ms", Int, "45000", AtLeast(1), Some("group.consumer.session.timeout.ms"),
         (Some("group.consumer.min.session.timeout.ms"), Some("group.consumer.max.session.timeout.ms")),
         "The time without a heartbeat after which a member of a consumer group is removed.")),
-    group_key("errors.deadletterqueue.copy.record.enable", Boolean, "false", Any, None, (None, None),
-        "Whether the dead letters of a share group contain the key and the value of the record."),
-    group_key("errors.deadletterqueue.topic.name", Text, "", Any, None, (None, None),
-        "The topic for the records that a share group cannot deliver; empty means none."),
-    assignment_interval("share.assignment.interval.ms",
+    served(group_key("errors.deadletterqueue.copy.record.enable", Boolean, "false", Any, None, (None, None),
+        "Whether the dead letters of a share group contain the key and the value of the record.")),
+    served(group_key("errors.deadletterqueue.topic.name", Text, "", Any, None, (None, None),
+        "The topic for the records that a share group cannot deliver; empty means none.")),
+    served(assignment_interval("share.assignment.interval.ms",
         "group.share.assignment.interval.ms", "group.share.min.assignment.interval.ms", "group.share.max.assignment.interval.ms",
-        "The minimum time between two assignments of a share group."),
-    offload("share.assignor.offload.enable", "group.share.assignor.offload.enable"),
-    group_key("share.auto.offset.reset", Text, "latest", Any, None, (None, None),
-        "Where a share group starts in a partition that it has not read: latest, earliest, or by_duration:<ISO 8601 duration> before the current time."),
-    group_key("share.delivery.count.limit", Int, "5", AtLeast(2), Some("group.share.delivery.count.limit"),
+        "The minimum time between two assignments of a share group.")),
+    no_effect(offload("share.assignor.offload.enable", "group.share.assignor.offload.enable"), IN_LINE),
+    served(group_key("share.auto.offset.reset", Text, "latest", Any, None, (None, None),
+        "Where a share group starts in a partition that it has not read: latest, earliest, or by_duration:<ISO 8601 duration> before the current time.")),
+    served(group_key("share.delivery.count.limit", Int, "5", AtLeast(2), Some("group.share.delivery.count.limit"),
         (Some("group.share.min.delivery.count.limit"), Some("group.share.max.delivery.count.limit")),
-        "The maximum number of deliveries of a record."),
-    group_key("share.heartbeat.interval.ms", Int, "5000", AtLeast(1), Some("group.share.heartbeat.interval.ms"),
+        "The maximum number of deliveries of a record.")),
+    served(group_key("share.heartbeat.interval.ms", Int, "5000", AtLeast(1), Some("group.share.heartbeat.interval.ms"),
         (Some("group.share.min.heartbeat.interval.ms"), Some("group.share.max.heartbeat.interval.ms")),
-        "The time between two heartbeats of a member of a share group."),
-    group_key("share.isolation.level", Text, "read_uncommitted", OneOf(&["read_committed", "read_uncommitted"]), None, (None, None),
-        "Whether a share group delivers only records of committed transactions."),
-    group_key("share.partition.max.record.locks", Int, "2000", AtLeast(100), Some("group.share.partition.max.record.locks"),
+        "The time between two heartbeats of a member of a share group.")),
+    served(group_key("share.isolation.level", Text, "read_uncommitted", OneOf(&["read_committed", "read_uncommitted"]), None, (None, None),
+        "Whether a share group delivers only records of committed transactions.")),
+    served(group_key("share.partition.max.record.locks", Int, "2000", AtLeast(100), Some("group.share.partition.max.record.locks"),
         (Some("group.share.min.partition.max.record.locks"), Some("group.share.max.partition.max.record.locks")),
-        "The maximum number of records in a partition that members of a share group can reserve at the same time."),
-    group_key("share.record.lock.duration.ms", Int, "30000", AtLeast(1000), Some("group.share.record.lock.duration.ms"),
+        "The maximum number of records in a partition that members of a share group can reserve at the same time.")),
+    served(group_key("share.record.lock.duration.ms", Int, "30000", AtLeast(1000), Some("group.share.record.lock.duration.ms"),
         (Some("group.share.min.record.lock.duration.ms"), Some("group.share.max.record.lock.duration.ms")),
-        "How long a record is reserved for the member of a share group that has received it."),
-    group_key("share.renew.acknowledge.enable", Boolean, "true", Any, None, (None, None),
-        "Whether members of a share group can extend the time for which a record is reserved."),
-    group_key("share.session.timeout.ms", Int, "45000", AtLeast(1), Some("group.share.session.timeout.ms"),
+        "How long a record is reserved for the member of a share group that has received it.")),
+    served(group_key("share.renew.acknowledge.enable", Boolean, "true", Any, None, (None, None),
+        "Whether members of a share group can extend the time for which a record is reserved.")),
+    served(group_key("share.session.timeout.ms", Int, "45000", AtLeast(1), Some("group.share.session.timeout.ms"),
         (Some("group.share.min.session.timeout.ms"), Some("group.share.max.session.timeout.ms")),
-        "The time without a heartbeat after which a member of a share group is removed."),
+        "The time without a heartbeat after which a member of a share group is removed.")),
     internal(group_key("streams.acceptable.recovery.lag", Long, "10000", AtLeast(0), Some("group.streams.acceptable.recovery.lag"), (None, None),
         "How many records the state of a task may lag behind for a member of a streams group to take the task over.")),
     assignment_interval("streams.assignment.interval.ms",
@@ -171,7 +172,7 @@ impl GroupKey {
     pub(crate) fn parse(&self, text: &str) -> Result<Value, ConfigError> {
         let value = self.key.parse(text)?;
         let expected = match (self.key.name, &value) {
-            ("share.auto.offset.reset", Value::Text(strategy)) if !is_reset(strategy) => {
+            ("share.auto.offset.reset", Value::Text(strategy)) if OffsetReset::parse(strategy).is_none() => {
                 "latest, earliest or by_duration:<ISO 8601 duration>, such as by_duration:PT1H"
             }
             ("errors.deadletterqueue.topic.name", Value::Text(topic)) if topic.starts_with("__") => {
@@ -185,50 +186,6 @@ impl GroupKey {
             expected: expected.to_owned(),
         })
     }
-}
-
-/// Where a share group may begin.
-fn is_reset(strategy: &str) -> bool {
-    matches!(strategy, "latest" | "earliest")
-        || strategy.strip_prefix("by_duration:").is_some_and(is_duration)
-}
-
-/// An ISO 8601 duration of days, hours, minutes and seconds that is not negative, such as `P1DT2H3M4.5S`.
-fn is_duration(text: &str) -> bool {
-    let text = text.to_ascii_uppercase();
-    let Some(text) = text.strip_prefix('+').unwrap_or(&text).strip_prefix('P') else { return false };
-    let (days, time) = match text.split_once('T') {
-        Some((days, time)) => (days, Some(time)),
-        None => (text, None),
-    };
-    let has_days = days.strip_suffix('D').is_some_and(is_whole);
-    match time {
-        None => has_days,
-        Some(time) => (has_days || days.is_empty()) && !time.is_empty() && is_time(time),
-    }
-}
-
-fn is_time(mut rest: &str) -> bool {
-    for unit in ['H', 'M'] {
-        if let Some((number, after)) = rest.split_once(unit) {
-            if !is_whole(number) {
-                return false;
-            }
-            rest = after;
-        }
-    }
-    let Some(seconds) = rest.strip_suffix('S') else { return rest.is_empty() };
-    match seconds.split_once(['.', ',']) {
-        None => is_whole(seconds),
-        Some((whole, fraction)) => {
-            is_whole(whole) && fraction.len() <= 9 && fraction.bytes().all(|byte| byte.is_ascii_digit())
-        }
-    }
-}
-
-/// A whole number that is not negative, small enough for any unit.
-fn is_whole(text: &str) -> bool {
-    text.parse::<i64>().is_ok_and(|number| (0..=i64::MAX / 86_400).contains(&number))
 }
 
 #[cfg(test)]
@@ -247,19 +204,6 @@ mod tests {
                 assert_eq!(NodeKey::find(synonym).and_then(|key| key.default), key.key.default, "{synonym}");
             }
             key.parse(key.key.default.expect("each has one")).expect("a default is a valid value");
-        }
-    }
-
-    #[test]
-    fn a_share_group_begins_somewhere() {
-        for good in ["latest", "earliest", "by_duration:PT1H", "by_duration:P1DT2H3M4.5S", "by_duration:PT0S"]
-        {
-            assert!(is_reset(good), "{good}");
-        }
-        for bad in
-            ["", "none", "LATEST", "by_duration:", "by_duration:P", "by_duration:PT", "by_duration:-PT1H"]
-        {
-            assert!(!is_reset(bad), "{bad}");
         }
     }
 }

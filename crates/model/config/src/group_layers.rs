@@ -9,6 +9,7 @@ use crate::described_config::DescribedConfig;
 use crate::group_keys::{GroupKey, SESSIONS, STREAMS_ASSIGNOR};
 use crate::node_error::ConfigError;
 use crate::node_key::{NodeKey, Value};
+use crate::offset_reset::OffsetReset;
 use crate::topic_key::shown;
 use crate::topic_layers::{ConfigSource, ConfigSynonym};
 
@@ -25,9 +26,11 @@ pub struct GroupConfig {
     pub consumer_assignment_interval_ms: i32,
     pub consumer_heartbeat_interval_ms: i32,
     pub consumer_session_timeout_ms: i32,
+    pub errors_deadletterqueue_copy_record_enable: bool,
+    /// Empty for none.
+    pub errors_deadletterqueue_topic_name: String,
     pub share_assignment_interval_ms: i32,
-    /// `latest`, `earliest`, or `by_duration:` and an ISO 8601 duration.
-    pub share_auto_offset_reset: String,
+    pub share_auto_offset_reset: OffsetReset,
     pub share_delivery_count_limit: i32,
     pub share_heartbeat_interval_ms: i32,
     /// `read_committed` or `read_uncommitted`.
@@ -41,6 +44,12 @@ pub struct GroupConfig {
     pub streams_initial_rebalance_delay_ms: i32,
     pub streams_num_standby_replicas: i32,
     pub streams_session_timeout_ms: i32,
+    // The keys below are the broker's.
+    pub errors_deadletterqueue_auto_create_topics_enable: bool,
+    pub errors_deadletterqueue_topic_name_prefix: String,
+    pub group_share_initialize_retry_interval_ms: i32,
+    pub group_share_max_size: i32,
+    pub message_max_bytes: i32,
 }
 
 /// Why a group cannot have these settings.
@@ -73,12 +82,20 @@ impl GroupLayers<'_> {
             other => panic!("{name} is a number, not {other:?}"),
         };
         let text = |name: &str| shown(&value(name));
+        let of_broker = |name: &str| {
+            NodeKey::find(name).and_then(|key| self.broker_value(key)).expect("the key has a default")
+        };
+        let int_of_broker = |name: &str| shown(&of_broker(name)).parse().expect("the key is an int");
         GroupConfig {
             consumer_assignment_interval_ms: int("consumer.assignment.interval.ms"),
             consumer_heartbeat_interval_ms: int("consumer.heartbeat.interval.ms"),
             consumer_session_timeout_ms: int("consumer.session.timeout.ms"),
+            errors_deadletterqueue_copy_record_enable: value("errors.deadletterqueue.copy.record.enable")
+                == Value::Boolean(true),
+            errors_deadletterqueue_topic_name: text("errors.deadletterqueue.topic.name"),
             share_assignment_interval_ms: int("share.assignment.interval.ms"),
-            share_auto_offset_reset: text("share.auto.offset.reset"),
+            share_auto_offset_reset: OffsetReset::parse(&text("share.auto.offset.reset"))
+                .expect("the key takes no other values"),
             share_delivery_count_limit: int("share.delivery.count.limit"),
             share_heartbeat_interval_ms: int("share.heartbeat.interval.ms"),
             share_isolation_level: text("share.isolation.level"),
@@ -91,6 +108,17 @@ impl GroupLayers<'_> {
             streams_initial_rebalance_delay_ms: int("streams.initial.rebalance.delay.ms"),
             streams_num_standby_replicas: int("streams.num.standby.replicas"),
             streams_session_timeout_ms: int("streams.session.timeout.ms"),
+            errors_deadletterqueue_auto_create_topics_enable: of_broker(
+                "errors.deadletterqueue.auto.create.topics.enable",
+            ) == Value::Boolean(true),
+            errors_deadletterqueue_topic_name_prefix: shown(&of_broker(
+                "errors.deadletterqueue.topic.name.prefix",
+            )),
+            group_share_initialize_retry_interval_ms: int_of_broker(
+                "group.share.initialize.retry.interval.ms",
+            ),
+            group_share_max_size: int_of_broker("group.share.max.size"),
+            message_max_bytes: int_of_broker("message.max.bytes"),
         }
     }
 

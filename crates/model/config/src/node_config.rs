@@ -25,6 +25,7 @@ use crate::replication_config::{
     replication,
 };
 use crate::roles::{self, QuorumAddresses, Roles};
+use crate::share_config::{ShareConfig, share};
 use crate::tiering_config::{TieringConfig, tiering};
 use crate::transaction_config::{TransactionConfig, transactions};
 
@@ -93,6 +94,8 @@ pub struct NodeConfig {
     pub groups: GroupCoordinatorConfig,
     /// Transactions.
     pub transactions: TransactionConfig,
+    /// Share groups.
+    pub share: ShareConfig,
     /// `None` without `remote.log.storage.system.enable`.
     pub tiering: Option<TieringConfig>,
     /// Metrics and health.
@@ -358,6 +361,7 @@ impl NodeConfig {
             producers: producers(&values),
             groups: groups(&values)?,
             transactions: transactions(&values),
+            share: share(&values),
             tiering: tiering(&values, &properties)?,
             monitoring: monitoring(&values)?,
             console: console(&values)?,

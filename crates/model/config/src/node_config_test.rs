@@ -184,7 +184,7 @@ fn keys_that_do_nothing_are_warned_of() {
     }
     let (_, warnings) = resolve(properties).expect("resolves");
     let expected = [
-        ConfigWarning::NotYet { key: "group.share.max.size".to_owned(), part: "share groups" },
+        ConfigWarning::NotYet { key: "group.streams.max.size".to_owned(), part: "streams groups" },
         ConfigWarning::Unknown { key: "log.retention.hour".to_owned(), nearest: Some("log.retention.hours") },
         ConfigWarning::NoEffect {
             key: "num.io.threads".to_owned(),

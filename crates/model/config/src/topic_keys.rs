@@ -1,7 +1,7 @@
 //! Every topic key of Apache Kafka 4.4.0 with its broker synonyms.
 
 use crate::node_key::KeyType::*;
-use crate::node_key::Support::{NoEffect, NotYet};
+use crate::node_key::Support::NoEffect;
 use crate::node_key::Valid::*;
 use crate::topic_key::Unit::{Hours, MillisOrForever, Minutes, Same};
 use crate::topic_key::{BrokerSynonym, TopicKey, Unit, topic_key};
@@ -39,7 +39,7 @@ pub(crate) const KEYS: &[TopicKey] = &[
         &[of("log.cleaner.delete.retention.ms", Same)],
         "How long a tombstone stays in a compacted log, so that readers from the beginning can still read it."),
     topic_key("errors.deadletterqueue.group.enable", Boolean, Some("false"), Any, &[],
-        "Whether share groups may write records that they cannot deliver to this topic.").but(NotYet("share groups")),
+        "Whether share groups may write records that they cannot deliver to this topic."),
     topic_key("file.delete.delay.ms", Long, Some("60000"), AtLeast(0),
         &[of("log.segment.delete.delay.ms", Same)],
         "The delay before the files of a deleted segment are removed from the disk."),

@@ -147,7 +147,12 @@ pub enum GroupWait {
         /// Milliseconds until it is removed, and the group rebalances.
         left_ms: i64,
     },
-    /// A consumer group (KIP-848) has changed, and its target assignment is outdated: the next heartbeat of a member
+    /// Partitions of a share group (KIP-932) are not assigned, because the share coordinator has not initialized their state.
+    ShareStateIsMissing {
+        /// How many.
+        partitions: usize,
+    },
+    /// A consumer group (KIP-848) or a share group has changed, and its target assignment is outdated: the next heartbeat of a member
     /// starts the computation of a new one.
     TargetIsDue {
         /// The group's epoch.
@@ -333,11 +338,18 @@ impl From<&GroupWait> for Explanation {
                 "its SyncGroup",
                 Some(*left_ms),
             ),
+            GroupWait::ShareStateIsMissing { partitions } => explain(
+                "group.share-state-is-missing",
+                "partitions are assigned after the share coordinator has initialized their state",
+                vec![format!("partitions without state: {partitions}")],
+                "a write to the topic __share_group_state, which has to exist and to have enough replicas in sync",
+                None,
+            ),
             GroupWait::TargetIsDue { group_epoch, assignment_epoch, left_ms } => explain(
                 "group.target-is-due",
                 "the group has changed since its last assignment",
                 vec![format!("group epoch {group_epoch}, assignment epoch {assignment_epoch}")],
-                "the first heartbeat of a member that comes consumer.assignment.interval.ms after the last assignment",
+                "the first heartbeat of a member that comes the group's assignment.interval.ms after the last assignment",
                 *left_ms,
             ),
             GroupWait::TargetIsMade { for_ms, left_ms } => explain(

@@ -22,10 +22,12 @@ use types::{Offset, SampleWindows};
 use crate::coordinators::CoordinatorSettings;
 use crate::coordinators::groups::{GroupCoordinator, GroupShards, OffsetsTopicSettings};
 use crate::coordinators::list::Coordinators;
+use crate::coordinators::share::{self, ShareCoordinator, ShareCoordinatorSettings};
 use crate::coordinators::transactions::{self, TransactionCoordinator, TransactionsTopicSettings};
 use crate::directory_assignments_driver::DirectoryAssignments;
 use crate::directory_moves::DirectoryMoves;
 use crate::fetch::FetchService;
+use crate::leaders::Leaders;
 use crate::lifecycle::BrokerLifecycle;
 use crate::load_meter::LoadMeter;
 use crate::partitions::{PartitionListeners, Partitions};
@@ -33,6 +35,7 @@ use crate::ports::{BrokerIdentity, Ports};
 use crate::produce::ProduceService;
 use crate::replica_fetcher::ReplicaFetcherManager;
 use crate::replication_quotas::ReplicationQuotas;
+use crate::share_groups::{ShareGroups, ShareParts};
 use crate::tiered_storage::{LedgerTopic, TieredStorage};
 use crate::transaction_verification::{JoinPatience, TransactionVerifier};
 use crate::txn_markers::TransactionMarkers;
@@ -53,6 +56,8 @@ pub struct Broker {
     produce: Arc<ProduceService>,
     fetch: Arc<FetchService>,
     groups: Arc<GroupCoordinator>,
+    share_coordinator: Arc<ShareCoordinator>,
+    share_groups: Arc<ShareGroups>,
     transactions: Arc<TransactionCoordinator>,
     transaction_verifier: Arc<TransactionVerifier>,
     transaction_markers: Arc<TransactionMarkers>,
@@ -93,6 +98,10 @@ pub struct BrokerSettings {
     pub group_coordinator: CoordinatorSettings,
     /// How `__consumer_offsets` is created.
     pub offsets_topic: OffsetsTopicSettings,
+    /// The shards of `__share_group_state`, and how it is created.
+    pub share_coordinator: ShareCoordinatorSettings,
+    /// `group.share.max.share.sessions`.
+    pub share_sessions_max: usize,
     /// Transactions.
     pub transactions: TransactionSettings,
     /// The shards of `__transaction_state`.
@@ -154,7 +163,9 @@ impl Broker {
         let delayed = (&produces, &fetches);
         let group_shards = GroupShards::new(node_id, &settings, properties, delayed, &ports);
         let transaction_shards = transactions::new_shards(&settings, delayed, &ports);
-        let coordinators = Arc::new(Coordinators::new(group_shards.coordinator(), &transaction_shards));
+        let share_shards = share::new_shards(settings.share_coordinator, delayed, &ports);
+        let coordinators =
+            Arc::new(Coordinators::new(group_shards.coordinator(), &transaction_shards, &share_shards));
 
         let listeners = Arc::new(PartitionListeners::new(produces, fetches, coordinators, blocking));
         let followers = (settings.replica_lag_max, settings.replica_durability);
@@ -187,7 +198,27 @@ impl Broker {
             tiered_storage.clone(),
         );
 
-        let groups = Arc::new(GroupCoordinator::new(group_shards, partitions.clone(), &settings, ports));
+        let groups =
+            Arc::new(GroupCoordinator::new(group_shards, partitions.clone(), &settings, ports.clone()));
+        let (fetch, topic_creation) =
+            (Arc::new(fetch), TopicCreation::new(controller.clone(), metadata.clone(), &settings));
+        let prune_interval = settings.share_coordinator.prune_interval;
+        let share_coordinator =
+            Arc::new(ShareCoordinator::new(share_shards, partitions.clone(), prune_interval));
+        let share_groups = ShareGroups::new(ShareParts {
+            groups: groups.clone(),
+            coordinator: share_coordinator.clone(),
+            leaders: Leaders {
+                partitions: partitions.clone(),
+                produce: produce.clone(),
+                peers: peers.apart(),
+                client_id: "dead-letters",
+            },
+            fetch: fetch.clone(),
+            creation: topic_creation.clone(),
+            sessions_max: settings.share_sessions_max,
+            ports,
+        });
         let producer_ids = ProducerIds::of_broker(controller.clone(), identity);
         let transactions = TransactionCoordinator::new(transaction_shards, partitions.clone(), producer_ids);
         let transactions = Arc::new(transactions);
@@ -207,15 +238,17 @@ impl Broker {
             client_quotas: Arc::new(client_quotas),
             client_telemetry: Arc::new(client_telemetry),
             identity,
-            topic_creation: TopicCreation::new(controller.clone(), metadata.clone(), &settings),
+            topic_creation,
             settings,
             controller,
             config,
             metadata,
             partitions,
             produce,
-            fetch: Arc::new(fetch),
+            fetch,
             groups,
+            share_coordinator,
+            share_groups: Arc::new(share_groups),
             transactions,
             transaction_verifier: Arc::new(verifier),
             transaction_markers: Arc::new(markers),
@@ -277,6 +310,16 @@ impl Broker {
     /// The coordinator of groups.
     pub fn groups(&self) -> &Arc<GroupCoordinator> {
         &self.groups
+    }
+
+    /// The durable state of share partitions.
+    pub fn share_coordinator(&self) -> &Arc<ShareCoordinator> {
+        &self.share_coordinator
+    }
+
+    /// Share sessions, locks on records, and the offsets of share groups.
+    pub fn share_groups(&self) -> &Arc<ShareGroups> {
+        &self.share_groups
     }
 
     /// The coordinator of transactions.

@@ -276,10 +276,7 @@ impl FetchService {
                 max_bytes: if is_held_back { 0 } else { asked.min(bytes_left) },
                 first_batch_always: first_batch_always && !is_held_back,
             };
-            let mut result = match &self.tiered_storage {
-                Some(tier) => tier.read(&entry.partition, request, patience),
-                None => entry.partition.read(&request, patience),
-            };
+            let mut result = self.read(&entry.partition, request, patience);
             if let (Ok(read), Some(follower)) = (&mut result, self.with_consumers(bounds)) {
                 read.is_awaited = entry.partition.is_unknown_to(follower, read.high_watermark);
             }
@@ -294,6 +291,24 @@ impl FetchService {
             results.push(result);
         }
         Some(results)
+    }
+
+    /// Reads one partition, from its log or from remote storage.
+    pub(crate) fn read(
+        &self,
+        partition: &Arc<Partition>,
+        request: ReadRequest,
+        patience: Patience,
+    ) -> FetchResult {
+        match &self.tiered_storage {
+            Some(tier) => tier.read(partition, request, patience),
+            None => partition.read(&request, patience),
+        }
+    }
+
+    /// `None` without `remote.log.storage.system.enable`.
+    pub(crate) fn tiered_storage(&self) -> Option<&TieredStorage> {
+        self.tiered_storage.as_deref()
     }
 
     /// The follower, if it gets no records of its throttled partitions now: more than their quota was taken. Those in sync are

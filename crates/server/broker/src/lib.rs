@@ -7,6 +7,8 @@
 //! | [`produce::ProduceService`], [`fetch::FetchService`] | appending and reading, with the requests that wait |
 //! | [`coordinators::groups::GroupCoordinator`] | groups and committed offsets |
 //! | [`coordinators::transactions::TransactionCoordinator`] | transactional ids and producer ids |
+//! | [`coordinators::share::ShareCoordinator`] | the durable state of share partitions |
+//! | [`share_groups::ShareGroups`] | share sessions, and the locks on records |
 //! | [`transaction_verification::TransactionVerifier`] | whether a partition is in a transaction |
 //! | [`txn_markers::TransactionMarkers`] | the markers that end transactions |
 //! | [`replica_fetcher::ReplicaFetcherManager`] | copies of partitions that other brokers lead |
@@ -44,6 +46,7 @@ mod fenced_lately;
 pub mod fetch;
 pub mod fetch_sessions;
 pub mod handover_driver;
+mod leaders;
 pub mod lifecycle;
 pub mod load_meter;
 pub mod log_cleaner;
@@ -65,6 +68,7 @@ mod purgatory_test;
 pub mod record_times;
 pub mod replica_fetcher;
 mod replication_quotas;
+pub mod share_groups;
 pub mod tiered_storage;
 mod topic_creation;
 pub mod transaction_verification;

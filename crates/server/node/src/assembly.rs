@@ -123,6 +123,8 @@ impl Node {
         for time in broker.coordinators().timers() {
             self.tasks.spawn(time);
         }
+        self.tasks.spawn(broker.share_coordinator().clone().run());
+        self.tasks.spawn(broker.share_groups().clone().run());
         self.tasks.spawn(txn_markers::run(broker.transaction_markers().clone()));
         self.tasks.spawn(txn_markers::run_hanging(broker.transaction_markers().clone()));
         let found = metadata_applier::adopt(broker, broker.metadata().committed().borrow().clone())?;

@@ -3,18 +3,20 @@
 use std::time::Duration;
 
 use broker::coordinators::groups::OffsetsTopicSettings;
+use broker::coordinators::share::ShareCoordinatorSettings;
 use broker::coordinators::transactions::TransactionsTopicSettings;
 use broker::coordinators::{Compression, CoordinatorSettings};
 use broker::log_maintenance::MaintenanceSettings;
 use broker::transaction_verification::JoinPatience;
 use broker::{AutomaticTopicSettings, BrokerSettings, Peers};
-use config::{ConsumerGroupsConfig, GroupCoordinatorConfig, NodeConfig, TransactionConfig};
+use config::{ConsumerGroupsConfig, GroupCoordinatorConfig, NodeConfig, ShareConfig, TransactionConfig};
 use group_coordinator::GroupSettings;
 use group_coordinator::assignors::ServerAssignor;
 use group_coordinator::consumer::{ConsumerSettings, MigrationPolicy};
 use metadata::Endpoint;
 use net::client::{ApiConnectionSettings, ConnectionSettings};
 use remote_storage::{RemoteSegments, SettingError, StoreSettings};
+use share_coordinator::ShareSettings;
 use storage::{Expiration, FlushedBytes, LogSettings, OpenFiles, Switch};
 use transaction_coordinator::TransactionSettings;
 use types::SampleWindows;
@@ -137,6 +139,8 @@ pub(crate) fn broker_settings(config: &NodeConfig) -> BrokerSettings {
             replication_factor: config.groups.offsets_topic_replication_factor,
             segment_bytes: config.groups.offsets_topic_segment_bytes,
         },
+        share_coordinator: share_coordinator_settings(&config.share),
+        share_sessions_max: usize::try_from(config.share.max_share_sessions).unwrap_or(0),
         transactions: transaction_settings(&config.transactions),
         transaction_coordinator: CoordinatorSettings {
             write_timeout_ms: TRANSACTION_WRITE_TIMEOUT_MS,
@@ -166,6 +170,25 @@ fn automatic_topics(config: &NodeConfig) -> AutomaticTopicSettings {
         partitions: is_written("num.partitions").then_some(partitions),
         replication_factor: is_written("default.replication.factor")
             .then(|| i16::try_from(factor).unwrap_or(i16::MAX)),
+    }
+}
+
+fn share_coordinator_settings(config: &ShareConfig) -> ShareCoordinatorSettings {
+    ShareCoordinatorSettings {
+        shard: ShareSettings {
+            updates_per_snapshot: config.update_records_per_snapshot.unsigned_abs(),
+            cold_ms: config.cold_partition_snapshot_interval_ms.into(),
+        },
+        runtime: CoordinatorSettings {
+            write_timeout_ms: config.write_timeout_ms.into(),
+            compression: offsets_compression(config.topic_compression_codec),
+            load_bytes: usize::try_from(config.load_buffer_size).unwrap_or(1),
+        },
+        prune_interval: millis(config.topic_prune_interval_ms.into()),
+        partitions: config.topic_num_partitions,
+        replication_factor: config.topic_replication_factor,
+        segment_bytes: config.topic_segment_bytes,
+        min_insync_replicas: config.topic_min_isr,
     }
 }
 

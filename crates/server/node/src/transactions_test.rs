@@ -459,10 +459,10 @@ async fn commit(node: &Node, producer: Producer) {
                 request(),
             )
             .await;
-        match called.expect("the transaction takes it").reply().await {
+        match called.expect("the transaction takes it").answer().await {
             Err(Unavailable::Loading) => tokio::task::yield_now().await,
             reply => {
-                assert!(matches!(reply, Ok(GroupReply::CommitOffsetsInTransaction(Ok(_)))), "{reply:?}");
+                assert!(matches!(reply, Ok(Ok(_))), "{reply:?}");
                 return;
             }
         }

@@ -7,6 +7,7 @@
 //! of the writer; the recovery point moves only after the bytes below it are durable.
 
 mod append;
+mod batch_places;
 pub mod checkpoint;
 pub mod cleaner;
 mod control;
@@ -41,6 +42,7 @@ mod truncate;
 mod view;
 
 pub use append::{AppendContext, AppendError, AppendInfo, CheckedBatch};
+pub use batch_places::{BatchPlace, batch_places};
 pub use error::LogError;
 pub use expiration::Expiration;
 pub use future_log::CopyProgress;

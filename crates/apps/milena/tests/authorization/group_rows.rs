@@ -50,6 +50,9 @@ pub fn rows() -> Vec<Row> {
         find_coordinator(1, "of a transactional id")
             .allowed(&["Describe transactional id g"], "g NONE")
             .denied(&["Describe transactional id g"], "g TRANSACTIONAL_ID_AUTHORIZATION_FAILED"),
+        find_coordinator(2, "of a share partition, by a malformed key")
+            .allowed(&["ClusterAction cluster"], "g INVALID_REQUEST")
+            .denied(&["ClusterAction cluster"], "g CLUSTER_AUTHORIZATION_FAILED"),
         join_group()
             .allowed(&["Read group g"], "MEMBER_ID_REQUIRED")
             .denied(&["Read group g"], "GROUP_AUTHORIZATION_FAILED"),

@@ -21,6 +21,7 @@ mod past_cves;
 mod policy;
 mod record_rows;
 mod row;
+mod share_rows;
 mod topic_rows;
 mod transaction_rows;
 mod versions;
@@ -51,6 +52,7 @@ fn rows() -> Vec<Row> {
         admin_rows::rows(),
         group_rows::rows(),
         older_rows::rows(),
+        share_rows::rows(),
         transaction_rows::rows(),
     ];
     rows.into_iter().flatten().collect()

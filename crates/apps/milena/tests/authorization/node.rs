@@ -39,6 +39,8 @@ impl TestNode {
     pub async fn start() -> Self {
         let mut properties = NodeConfig::embedded_defaults();
         properties.set("log.dirs", "/data");
+        properties.set("offsets.topic.num.partitions", "2");
+        properties.set("transaction.state.log.num.partitions", "2");
         let (config, _) =
             NodeConfig::from_properties(properties, "localhost").expect("the defaults are valid");
         let environment = Environment {

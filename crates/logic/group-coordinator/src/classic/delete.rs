@@ -3,18 +3,9 @@
 use coordinator::CoordinatorRecord;
 
 use super::{ClassicGroup, ClassicState, EventContext};
-use crate::GroupError;
 use crate::records::group_metadata_tombstone;
 
 impl ClassicGroup {
-    /// Whether the group may be deleted: it is empty.
-    pub(crate) fn validate_delete(&self) -> Result<(), GroupError> {
-        match self.state {
-            ClassicState::Empty => Ok(()),
-            _ => Err(GroupError::NonEmptyGroup),
-        }
-    }
-
     /// Whether it has no members.
     pub(crate) fn is_empty(&self) -> bool {
         self.state == ClassicState::Empty

@@ -4,6 +4,7 @@ use coordinator::{CoordinatorRecord, Now, Step, Token, Uncommitted, fit_into_bat
 
 use super::{Joined, Synced};
 use crate::consumer::{ConsumerGroupSettings, KnownTopics};
+use crate::share::ShareGroupSettings;
 use crate::timers::Timers;
 use crate::uncommitted::Previous;
 use crate::{GroupActivity, GroupError, GroupEvent, GroupReply, GroupSettings};
@@ -46,6 +47,10 @@ impl EventContext<'_> {
     /// The settings that a group of the consumer protocol can override.
     pub(crate) fn group_settings(&self, group_id: &str) -> ConsumerGroupSettings {
         self.topics.cluster().consumer_group_settings(group_id)
+    }
+
+    pub(crate) fn share_settings(&self, group_id: &str) -> ShareGroupSettings {
+        self.topics.cluster().share_group_settings(group_id)
     }
 
     /// The time `timeout_ms` from now, in `uptime_ms`.

@@ -14,6 +14,7 @@
 //!
 //! *Invariant:* a rebalance costs time in proportion to the members, a heartbeat takes constant time.
 
+mod as_group;
 mod assignment;
 #[cfg(test)]
 mod classic_test;

@@ -5,6 +5,7 @@ use types::{PartitionIndex, Uuid};
 use super::ConsumerGroup;
 use super::member::Member;
 use crate::GroupError;
+use crate::offsets::CommitOffset;
 
 /// Which partitions a client may commit offsets of.
 #[derive(Clone, Copy, Debug)]
@@ -16,16 +17,22 @@ pub(crate) enum CommitScope<'a> {
 }
 
 impl CommitScope<'_> {
+    /// [`Self::validate`] for each offset whose metadata is not too long.
+    pub(super) fn validate_all(
+        &self,
+        offsets: &[CommitOffset],
+        metadata_max: usize,
+    ) -> Result<(), GroupError> {
+        let mut asked = offsets.iter().filter(|offset| !offset.is_too_long(metadata_max));
+        asked.try_for_each(|offset| self.validate(offset.topic_id, offset.partition.partition))
+    }
+
     /// Whether the client may commit an offset of this partition.
     ///
     /// # Errors
     /// `StaleMemberEpoch`, or for a member with the classic protocol `IllegalGeneration`: the member does not have the
     /// partition, or received it later. Then no offset of the request is committed.
-    pub(crate) fn validate(
-        &self,
-        topic_id: Option<Uuid>,
-        partition: PartitionIndex,
-    ) -> Result<(), GroupError> {
+    fn validate(&self, topic_id: Option<Uuid>, partition: PartitionIndex) -> Result<(), GroupError> {
         let Self::SinceEpoch { member, epoch } = self else { return Ok(()) };
         let since = topic_id.and_then(|topic_id| member.assignment_epoch(topic_id, partition));
         if since.is_some_and(|since| *epoch >= since) { Ok(()) } else { Err(another_epoch(member)) }
@@ -39,7 +46,7 @@ impl ConsumerGroup {
     /// `UnknownMemberId`; `UnsupportedVersion` for a member that commits with a version without member epochs;
     /// `StaleMemberEpoch`, or for a member with the classic protocol `IllegalGeneration`, if the member has not reached
     /// this epoch yet.
-    pub(crate) fn validate_commit(
+    pub(super) fn commit_scope(
         &self,
         member_id: &str,
         epoch: i32,

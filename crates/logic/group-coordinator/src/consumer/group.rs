@@ -32,13 +32,24 @@ pub(crate) struct TargetEpoch {
 
 impl TargetEpoch {
     /// Of a new group: all assignments are empty.
-    const INITIAL: Self = Self { epoch: 1, made_at_ms: 0 };
+    pub(crate) const INITIAL: Self = Self { epoch: 1, made_at_ms: 0 };
     /// Of a group whose records are being deleted.
-    const ENDED: Self = Self { epoch: -1, made_at_ms: 0 };
+    pub(crate) const ENDED: Self = Self { epoch: -1, made_at_ms: 0 };
+
+    /// As a record has it.
+    pub(crate) fn checked(epoch: i32, made_at_ms: i64) -> Result<Self, MalformedRecord> {
+        if epoch < -1 || made_at_ms < 0 {
+            return Err(MalformedRecord {
+                kind: "target assignment",
+                reason: format!("epoch {epoch} of {made_at_ms}"),
+            });
+        }
+        Ok(Self { epoch, made_at_ms })
+    }
 
     /// Milliseconds until the next one may be computed; 0: now. One from the future, created before the clock was set
     /// back, causes no delay.
-    pub(super) fn next_in_ms(self, interval_ms: i32, clock_ms: i64) -> i64 {
+    pub(crate) fn next_in_ms(self, interval_ms: i32, clock_ms: i64) -> i64 {
         let Self { made_at_ms, .. } = self;
         if made_at_ms == 0 || made_at_ms > clock_ms {
             return 0;

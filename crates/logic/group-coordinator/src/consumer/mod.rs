@@ -10,10 +10,11 @@
 //! | `Join(JoinGroup)` of a classic member | `Join(Joined)`, or `Assign(AssignmentJob)` |
 //! | `Assigned(Assigned)` | the reply to the request before the job |
 //! | `TopicsResolved(TopicsResolved)` | `TopicsResolved` |
-//! | `ConsumerDescribe { group_id }` | `ConsumerDescribe(Result<ConsumerGroupDescription, GroupError>)` |
+//! | `ConsumerDescribe(DescribeConsumerGroup)` | `ConsumerDescribe(Result<ConsumerGroupDescription, GroupError>)` |
 //! | `ClusterChanged { cluster, changed, has_new_topics }` | `ClusterChanged` |
 
 mod alarms;
+mod as_group;
 mod classic_join;
 #[cfg(test)]
 mod classic_join_test;
@@ -64,6 +65,7 @@ mod why_test;
 
 pub(crate) use group::{Applied, TargetEpoch};
 pub(crate) use known_topics::KnownTopics;
+pub(crate) use leave::GroupAfterLeave;
 pub(crate) use member::{ClassicProtocolMetadata, CurrentAssignment, MemberMetadata, MemberState, Owned};
 pub(crate) use subscriptions::ResolvedRegex;
 

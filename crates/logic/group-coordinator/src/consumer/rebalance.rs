@@ -32,10 +32,10 @@ impl ConsumerGroup {
 #[cfg(test)]
 mod tests {
     use super::super::fixture::Fixture;
-    use crate::{GroupReply, GroupRequest};
+    use crate::{GroupReply, GroupRequest, RebalanceGroup};
 
     fn rebalances(fixture: &mut Fixture) -> bool {
-        let mut step = fixture.ask(GroupRequest::Rebalance { group_id: "g".to_owned() });
+        let mut step = fixture.ask(GroupRequest::Rebalance(RebalanceGroup("g".to_owned())));
         matches!(step.replies.pop(), Some((_, GroupReply::Rebalance(Ok(())))))
     }
 

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::classic::{EventContext, JoinGroup, Joined};
 use crate::cluster::ClusterView;
-use crate::groups::{Group, GroupStep, Groups};
+use crate::groups::{AnyGroup, GroupStep, Groups};
 use crate::timers::GroupId;
 use crate::{GroupError, GroupReply};
 
@@ -44,7 +44,7 @@ impl Groups {
         step: &mut GroupStep,
     ) -> Result<ConsumerHeartbeatReply, GroupError> {
         let (groups, mut context) = self.split(now, step);
-        let Some(Group::Consumer(group)) = groups.get_mut(&*request.group_id) else {
+        let Some(AnyGroup::Consumer(group)) = groups.get_mut(&*request.group_id) else {
             return Err(GroupError::GroupIdNotFound);
         };
         let (answer, left) = group.leave(request, &mut context)?;
@@ -62,24 +62,24 @@ impl Groups {
         let (groups, mut context) = self.split(now, step);
         let new_group = || ConsumerGroup::new(GroupId::from(request.group_id.as_str()));
         let (mut fresh, draft) = match groups.get_mut(&*request.group_id) {
-            Some(Group::Consumer(group)) => {
+            Some(AnyGroup::Consumer(group)) => {
                 let prepared = group.prepare(request, Draft::default(), &mut context)?;
                 return Ok(group.continue_request(prepared, &mut context));
             }
             None if is_joining => (new_group(), Draft::default()),
-            Some(Group::Classic(group)) if is_joining && group.is_empty() => {
+            Some(AnyGroup::Classic(group)) if is_joining && group.is_empty() => {
                 (new_group(), Draft::after(vec![group.tombstone()]))
             }
-            Some(Group::Classic(group)) if is_joining => ConsumerGroup::upgraded(group, &mut context)?,
-            Some(Group::Classic(_) | Group::Modern(_)) | None => return Err(GroupError::GroupIdNotFound),
+            Some(AnyGroup::Classic(group)) if is_joining => ConsumerGroup::upgraded(group, &mut context)?,
+            _ => return Err(GroupError::GroupIdNotFound),
         };
         let prepared = fresh.prepare(request, draft, &mut context)?;
-        if let Some(Group::Classic(group)) = groups.get_mut(&*request.group_id) {
+        if let Some(AnyGroup::Classic(group)) = groups.get_mut(&*request.group_id) {
             group.migrate_away(&mut context);
         }
         fresh.begin_upgraded(&mut context);
         let reply = fresh.continue_request(prepared, &mut context);
-        self.set(GroupId::from(request.group_id.as_str()), Some(Group::Consumer(Box::new(fresh))));
+        self.set(GroupId::from(request.group_id.as_str()), Some(AnyGroup::Consumer(Box::new(fresh))));
         Ok(reply)
     }
 
@@ -91,7 +91,7 @@ impl Groups {
         step: &mut GroupStep,
     ) -> Option<GroupReply> {
         let (groups, mut context) = self.split(now, step);
-        let Some(Group::Consumer(group)) = groups.get_mut(&*request.group_id) else { return None };
+        let Some(AnyGroup::Consumer(group)) = groups.get_mut(&*request.group_id) else { return None };
         if group.is_empty() {
             return None;
         }
@@ -111,7 +111,7 @@ impl Groups {
         let group_id = assigned.group_id.clone();
         let (groups, mut context) = self.split(now, step);
         let reply = match groups.get_mut(&*group_id) {
-            Some(Group::Consumer(group)) => {
+            Some(AnyGroup::Consumer(group)) => {
                 let (paused, taken) = group.take_assigned(assigned, &mut context);
                 match taken {
                     Ok(()) => group.continue_request(Prepared::Ready(paused), &mut context),
@@ -126,7 +126,7 @@ impl Groups {
     /// The result of a pattern job.
     pub(crate) fn topics_resolved(&mut self, found: TopicsResolved, now: Now, step: &mut GroupStep) {
         let (groups, mut context) = self.split(now, step);
-        if let Some(Group::Consumer(group)) = groups.get_mut(&*found.group_id) {
+        if let Some(AnyGroup::Consumer(group)) = groups.get_mut(&*found.group_id) {
             // If the records do not fit into the batch, the next refresh of the patterns repeats this.
             let _too_large = group.take_resolved(found, &mut context);
         }
@@ -144,9 +144,7 @@ impl Groups {
             return;
         }
         for group in self.by_id.values_mut() {
-            if let Group::Consumer(group) = group {
-                group.topics_changed(changed);
-            }
+            group.as_group_mut().topics_changed(changed);
         }
     }
 
@@ -156,10 +154,10 @@ impl Groups {
     /// `GroupIdNotFound` if there is no consumer group with this id.
     pub(crate) fn consumer_describe(
         &self,
-        group: Option<&Group>,
+        group: Option<&AnyGroup>,
     ) -> Result<ConsumerGroupDescription, GroupError> {
         match group {
-            Some(Group::Consumer(group)) => {
+            Some(AnyGroup::Consumer(group)) => {
                 Ok(group.describe(self.settings.consumer.default_assignor(), self.topics.cluster()))
             }
             _ => Err(GroupError::GroupIdNotFound),
@@ -169,7 +167,7 @@ impl Groups {
     /// Replaces the group if it has become a classic group.
     pub(crate) fn apply_leave(&mut self, group_id: &str, left: GroupAfterLeave) {
         if let GroupAfterLeave::BecameClassic(group) = left {
-            self.set(GroupId::from(group_id), Some(Group::Classic(group)));
+            self.set(GroupId::from(group_id), Some(AnyGroup::Classic(group)));
         }
     }
 }

@@ -6,7 +6,7 @@ use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
 use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 
 use super::{CommitOffset, CommitOffsets, CommittedPartition, DeleteOffsets, DeletedPartition, FetchOffsets};
-use crate::{GroupError, GroupEvent, GroupReply, GroupRequest, GroupSettings, GroupShard};
+use crate::{DeleteGroup, GroupError, GroupEvent, GroupReply, GroupRequest, GroupSettings, GroupShard};
 
 pub(super) const HOUR_MS: i64 = 3_600_000;
 
@@ -188,7 +188,7 @@ fn offsets_of_an_empty_group_are_deleted_one_by_one_or_with_it() {
         GroupReply::DeleteOffsets(Ok(deleted))
     );
     assert_eq!(logged.fetched("g", false), [("b-0".to_owned(), Ok(Some(2)))]);
-    let request = GroupRequest::Delete { group_id: "g".to_owned() };
+    let request = GroupRequest::Delete(DeleteGroup("g".to_owned()));
     assert_eq!(logged.ask(request, at(0)), GroupReply::Delete(Ok(())));
     let last: Vec<_> = logged.log.iter().rev().take(2).map(|record| record.value.is_none()).collect();
     assert_eq!(last, [true, true], "its offset and then the group");
@@ -208,7 +208,7 @@ fn a_group_with_more_offsets_than_fit_into_a_batch_is_deleted_in_several_request
     let mut asked = 0;
     loop {
         asked += 1;
-        match logged.ask(GroupRequest::Delete { group_id: "g".to_owned() }, at(0)) {
+        match logged.ask(GroupRequest::Delete(DeleteGroup("g".to_owned())), at(0)) {
             GroupReply::Delete(Err(GroupError::NotFinished)) => {}
             reply => break assert_eq!(reply, GroupReply::Delete(Ok(()))),
         }

@@ -10,6 +10,7 @@ use types::{TopicPartition, Uuid};
 
 use super::DeleteOffsets;
 use super::offsets_test::{HOUR_MS, LoggedShard, at};
+use crate::DeleteGroup;
 use crate::GroupRequest;
 
 fn group(dice: &Entropy) -> String {
@@ -68,7 +69,7 @@ fn run(seed: u64) {
             }
             8 => {
                 let group_id = group(&dice);
-                logged.ask(GroupRequest::Delete { group_id: group_id.clone() }, now);
+                logged.ask(GroupRequest::Delete(DeleteGroup(group_id.clone())), now);
                 model.retain(|(group, _), _| *group != group_id);
             }
             9 => {

@@ -125,3 +125,10 @@ pub struct DeletedPartition {
     /// Why it was not deleted.
     pub error: Option<GroupError>,
 }
+
+impl CommitOffsetsInTransaction {
+    /// Whether the client does not say which member it is. It may then commit even if there are members.
+    pub(crate) fn is_anonymous(&self) -> bool {
+        self.member_id.is_empty() && self.group_instance_id.is_none() && self.generation_or_member_epoch == -1
+    }
+}

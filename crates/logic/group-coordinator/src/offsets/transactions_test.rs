@@ -6,7 +6,7 @@ use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicPartition};
 use super::offsets_test::{HOUR_MS, LoggedShard, SETTINGS, at, commit, with_a_topic_half_deleted};
 use super::{CommitOffsetsInTransaction, CommittedPartition};
 use crate::classic::fixture::{Fixture, id};
-use crate::{GroupError, GroupReply, GroupRequest, GroupShard};
+use crate::{DeleteGroup, GroupError, GroupReply, GroupRequest, GroupShard};
 
 const PRODUCER: (ProducerId, ProducerEpoch) = (ProducerId(7), ProducerEpoch(0));
 const OTHER: (ProducerId, ProducerEpoch) = (ProducerId(8), ProducerEpoch(3));
@@ -98,7 +98,7 @@ fn pending_offsets_keep_their_group_and_go_with_it() {
     let mut logged = with_pending();
     logged.wait(at(48 * HOUR_MS));
     assert_eq!(logged.shard.offsets().len(), 1, "a transaction holds it");
-    logged.ask(GroupRequest::Delete { group_id: "g".to_owned() }, at(48 * HOUR_MS));
+    logged.ask(GroupRequest::Delete(DeleteGroup("g".to_owned())), at(48 * HOUR_MS));
     assert!(logged.shard.offsets().pending.is_empty());
     logged.shard.replay_end_of_transaction(PRODUCER, true);
     assert_eq!(logged.fetched("g", true), []);

@@ -30,10 +30,9 @@ use protocol::records::consumer_group_target_assignment_member_value::{
     ConsumerGroupTargetAssignmentMemberValue, TopicPartition,
 };
 use protocol::records::consumer_group_target_assignment_metadata_value::ConsumerGroupTargetAssignmentMetadataValue;
-use protocol::{EncodeError, Message, Reader, Writer};
 use types::{PartitionIndex, TopicName, Uuid};
 
-use super::versioned;
+use super::{decode, encode, encode_key, versioned};
 use crate::assignors::{Assignment, Subscription, TopicAssignment};
 use crate::classic::Protocol;
 use crate::consumer::{
@@ -42,7 +41,6 @@ use crate::consumer::{
 };
 use crate::timers::MemberId;
 
-const VERSION: i16 = 0;
 /// The types at the start of keys.
 mod key_type {
     pub(super) const GROUP: i16 = 3;
@@ -109,12 +107,7 @@ impl ConsumerRecord {
                 (key_type::REGEX, Some(regex), resolved.as_ref().map(encode_resolved))
             }
         };
-        let mut key = Writer::new();
-        key.i16(number);
-        let strings = std::iter::once(group_id).chain(part.map(|part| &**part));
-        let written = strings.into_iter().try_for_each(|text| key.string(text, false, "Key"));
-        written.expect("strings from requests are short enough for records");
-        CoordinatorRecord { key: key.into_bytes(), value }
+        CoordinatorRecord { key: encode_key(number, group_id, part.map(|part| &**part)), value }
     }
 
     /// Reads a record; returns it with the group id.
@@ -153,18 +146,6 @@ fn read_key(key: &Bytes) -> Result<(i16, String, Arc<str>), MalformedRecord> {
         let part = if has_part { reader.string(false)? } else { String::new() };
         Ok((number, group_id, Arc::from(part)))
     })
-}
-
-fn decode<V: Message>(value: &Bytes) -> Result<V, MalformedRecord> {
-    versioned(V::NAME, value, |reader: &mut Reader, version| V::decode(reader, version))
-}
-
-fn encode<V: Message>(value: &V) -> Bytes {
-    let mut writer = Writer::new();
-    writer.i16(VERSION);
-    let written: Result<(), EncodeError> = value.encode(&mut writer, VERSION);
-    written.expect("strings from requests are short enough for records");
-    writer.into_bytes()
 }
 
 fn encode_group(group: GroupEpoch) -> Bytes {
@@ -240,11 +221,7 @@ fn encode_target_epoch(target: TargetEpoch) -> Bytes {
 
 fn read_target_epoch(value: &Bytes) -> Result<TargetEpoch, MalformedRecord> {
     let value: ConsumerGroupTargetAssignmentMetadataValue = decode(value)?;
-    if value.assignment_epoch < -1 || value.assignment_timestamp < 0 {
-        let reason = format!("epoch {} of {}", value.assignment_epoch, value.assignment_timestamp);
-        return Err(MalformedRecord { kind: "ConsumerGroupTargetAssignmentMetadata", reason });
-    }
-    Ok(TargetEpoch { epoch: value.assignment_epoch, made_at_ms: value.assignment_timestamp })
+    TargetEpoch::checked(value.assignment_epoch, value.assignment_timestamp)
 }
 
 fn encode_target(target: &Assignment) -> Bytes {

@@ -4,7 +4,6 @@ use bytes::Bytes;
 use coordinator::MalformedRecord;
 
 use super::versioned;
-use crate::modern::ModernKind;
 
 /// What a record is about, by the first two bytes of its key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,20 +14,17 @@ pub(crate) enum RecordType {
     ClassicGroup,
     /// A record of a consumer group (3–8, 16).
     Consumer,
-    /// A record of a group of another protocol.
-    Modern {
-        /// Which protocol.
-        kind: ModernKind,
-        /// Which part of the group.
-        part: ModernPart,
-    },
+    /// A record of a share group (10–15).
+    Share,
+    /// A record of a streams group (17, 19–23).
+    Streams(StreamsPart),
     /// A type that Kafka 4.4 does not know.
     Unknown,
 }
 
-/// The subject of a record of a group with a newer protocol than the classic one.
+/// The subject of a record of a streams group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ModernPart {
+pub(crate) enum StreamsPart {
     /// The group itself: it exists only with this record.
     Group,
     /// A member's metadata.
@@ -43,24 +39,19 @@ impl RecordType {
     /// # Errors
     /// If the key is too short.
     pub(crate) fn of(key: &[u8]) -> Result<Self, MalformedRecord> {
-        use ModernKind::{Share, Streams};
-        use ModernPart::{Group, Member, Other};
         let Some((number, _)) = key.split_first_chunk::<2>() else {
             return Err(MalformedRecord { kind: "record key", reason: "it has no type".to_owned() });
         };
-        let (kind, part) = match i16::from_be_bytes(*number) {
-            0 | 1 => return Ok(Self::Offset),
-            2 => return Ok(Self::ClassicGroup),
-            3..=8 | 16 => return Ok(Self::Consumer),
-            10 => (Share, Member),
-            11 => (Share, Group),
-            12..=15 => (Share, Other),
-            17 => (Streams, Group),
-            19 => (Streams, Member),
-            20..=23 => (Streams, Other),
-            _ => return Ok(Self::Unknown),
-        };
-        Ok(Self::Modern { kind, part })
+        Ok(match i16::from_be_bytes(*number) {
+            0 | 1 => Self::Offset,
+            2 => Self::ClassicGroup,
+            3..=8 | 16 => Self::Consumer,
+            10..=15 => Self::Share,
+            17 => Self::Streams(StreamsPart::Group),
+            19 => Self::Streams(StreamsPart::Member),
+            20..=23 => Self::Streams(StreamsPart::Other),
+            _ => Self::Unknown,
+        })
     }
 }
 

@@ -122,7 +122,7 @@ fn has_everything(fixture: &Fixture, clients: &[&Client]) -> bool {
 
 pub fn describe(shard: &GroupShard, group_id: &str) -> Option<ConsumerGroupDescription> {
     match shard.groups().get(group_id)? {
-        group_coordinator::Group::Consumer(_) => {}
+        group_coordinator::AnyGroup::Consumer(_) => {}
         _ => return None,
     }
     shard.describe_consumer(group_id)
@@ -130,7 +130,7 @@ pub fn describe(shard: &GroupShard, group_id: &str) -> Option<ConsumerGroupDescr
 
 fn classic_state(shard: &GroupShard, group_id: &str) -> Option<(&'static str, usize)> {
     match shard.groups().get(group_id)? {
-        group_coordinator::Group::Classic(group) => Some((group.state().name(), group.member_count())),
+        group_coordinator::AnyGroup::Classic(group) => Some((group.state().name(), group.member_count())),
         _ => None,
     }
 }

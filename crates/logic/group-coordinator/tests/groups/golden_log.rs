@@ -9,7 +9,7 @@ use bytes::Bytes;
 use coordinator::{CoordinatorRecord, Shard, Token, Written};
 use flate2::read::GzDecoder;
 use group_coordinator::offsets::FetchOffsets;
-use group_coordinator::{GroupReply, GroupRequest, GroupShard};
+use group_coordinator::{DescribeGroup, GroupReply, GroupRequest, GroupShard};
 use protocol::Reader;
 use protocol::records::consumer_protocol_assignment::ConsumerProtocolAssignment;
 use record::{Batches, Limits};
@@ -73,7 +73,7 @@ fn members_are_described_as_kafka_describes_them() {
     let (mut shard, _) = loaded();
     let mut lines = Vec::new();
     for group_id in group_ids() {
-        let describe = GroupRequest::Describe { group_id: group_id.to_owned() };
+        let describe = GroupRequest::Describe(DescribeGroup(group_id.to_owned()));
         let GroupReply::Describe(Ok(group)) = ask(&mut shard, describe) else { panic!("no {group_id}") };
         for member in group.members {
             let mut assignment = Reader::new(member.assignment);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use coordinator::Token;
-use group_coordinator::Group;
+use group_coordinator::AnyGroup;
 use group_coordinator::classic::ClassicState;
 
 use crate::fixture::Fixture;
@@ -80,10 +80,10 @@ pub fn every_request_is_answered(history: &History, gone: &BTreeSet<Token>) {
 pub fn every_group_is_stable(fixture: &Fixture) -> bool {
     let Some(shard) = fixture.coordinator.runtime.shard() else { return false };
     fixture.groups().iter().all(|(group_id, clients)| match shard.groups().get(group_id) {
-        Some(Group::Classic(group)) => {
+        Some(AnyGroup::Classic(group)) => {
             let is_whole = clients.iter().all(|client| client.is_steady(group.generation()));
             is_whole && group.state() == ClassicState::Stable && group.member_count() == clients.len()
         }
-        Some(Group::Consumer(_) | Group::Modern(_)) | None => false,
+        _ => false,
     })
 }

@@ -24,7 +24,10 @@ use group_coordinator::classic::{
 };
 use group_coordinator::consumer::{ConsumerHeartbeatReply, MigrationPolicy, ResolveTopics};
 use group_coordinator::offsets::{CommitOffset, CommitOffsets};
-use group_coordinator::{GroupError, GroupReply, GroupRequest, GroupSettings, GroupShard};
+use group_coordinator::{
+    DeleteGroup, DescribeConsumerGroup, DescribeGroup, GroupError, GroupReply, GroupRequest, GroupSettings,
+    GroupShard,
+};
 use protocol::Reader;
 use protocol::records::group_metadata_key::GroupMetadataKey;
 use protocol::records::group_metadata_value::GroupMetadataValue;
@@ -170,10 +173,10 @@ impl Scenario {
             }),
             "commit" => GroupRequest::CommitOffsets(self.commit(name, &words)),
             "hb" => GroupRequest::ConsumerHeartbeat(Box::new(self.hb(name, &words))),
-            "describe-consumer" => GroupRequest::ConsumerDescribe { group_id: words.group() },
-            "describe" => GroupRequest::Describe { group_id: words.group() },
+            "describe-consumer" => GroupRequest::ConsumerDescribe(DescribeConsumerGroup(words.group())),
+            "describe" => GroupRequest::Describe(DescribeGroup(words.group())),
             "list" => GroupRequest::List(Default::default()),
-            "delete" => GroupRequest::Delete { group_id: words.group() },
+            "delete" => GroupRequest::Delete(DeleteGroup(words.group())),
             _ => panic!("no such command: {line}"),
         };
         let step = self.ask(request);

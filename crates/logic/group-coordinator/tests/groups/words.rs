@@ -21,7 +21,7 @@ pub fn error_name(error: GroupError) -> &'static str {
         GroupError::InconsistentGroupProtocol => "INCONSISTENT_GROUP_PROTOCOL",
         GroupError::InvalidSessionTimeout => "INVALID_SESSION_TIMEOUT",
         GroupError::GroupMaxSizeReached => "GROUP_MAX_SIZE_REACHED",
-        GroupError::NonEmptyGroup => "NON_EMPTY_GROUP",
+        GroupError::NonEmptyGroup | GroupError::HasShareState => "NON_EMPTY_GROUP",
         GroupError::GroupSubscribedToTopic => "GROUP_SUBSCRIBED_TO_TOPIC",
         GroupError::OffsetMetadataTooLarge => "OFFSET_METADATA_TOO_LARGE",
         GroupError::UnstableOffsetCommit => "UNSTABLE_OFFSET_COMMIT",

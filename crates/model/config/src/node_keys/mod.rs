@@ -10,7 +10,7 @@ mod replication;
 mod security;
 mod tiered_storage;
 
-pub(crate) use coordinators::ALWAYS_OFFLOADED;
+pub(crate) use coordinators::{ALWAYS_OFFLOADED, IN_LINE};
 pub use tiered_storage::{AIVEN_PLUG_IN, LOCAL_TIERED_STORAGE};
 
 use crate::node_key::NodeKey;

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::{Arc, MutexGuard};
 use std::task::{Context, Poll};
 
-use coordinator::{Now, Shard, Token, Unavailable};
+use coordinator::{Ask, Now, Shard, Token, Unavailable};
 use tokio::sync::oneshot;
 use types::PartitionIndex;
 use waits::UnreadLog;
@@ -27,6 +27,47 @@ impl<S: Shard> ShardCall<S> {
         match self {
             Self::Replied(reply) => reply,
             Self::Pending(reply) => reply.await,
+        }
+    }
+}
+
+impl<S: Shard<Request: Send, Reply: Send> + Send + 'static> ShardCall<S> {
+    /// The answer to the request `R`, with which the shard was called.
+    pub(super) fn typed<R: Ask<S>>(self) -> Asked<R::Answer> {
+        match self {
+            Self::Replied(reply) => Asked::Now(reply.map(R::answer)),
+            Self::Pending(reply) => Asked::Later(Box::pin(async move { reply.await.map(R::answer) })),
+        }
+    }
+}
+
+/// The answer of a shard to a typed request. All effects of the request have happened.
+#[must_use]
+pub enum Asked<T> {
+    /// It is there.
+    Now(Result<T, Unavailable>),
+    /// It comes later.
+    Later(Pin<Box<dyn Future<Output = Result<T, Unavailable>> + Send>>),
+}
+
+impl<T> Asked<T> {
+    /// The answer, now or later.
+    ///
+    /// # Errors
+    /// Why the shard does not answer.
+    pub async fn answer(self) -> Result<T, Unavailable> {
+        match self {
+            Self::Now(answer) => answer,
+            Self::Later(answer) => answer.await,
+        }
+    }
+}
+
+impl<S: Shard<Request: Send, Reply: Send> + Send + 'static> From<ShardCall<S>> for Asked<S::Reply> {
+    fn from(called: ShardCall<S>) -> Self {
+        match called {
+            ShardCall::Replied(reply) => Self::Now(reply),
+            ShardCall::Pending(reply) => Self::Later(Box::pin(reply)),
         }
     }
 }

@@ -12,12 +12,13 @@ use config::TopicConfig;
 use metadata::{ConfigResource, ConfigResourceType, MetadataImage};
 
 use super::groups::OFFSETS_TOPIC;
+use super::share::SHARE_STATE_TOPIC;
 use super::transactions::TRANSACTIONS_TOPIC;
 
 const FLUSH_MESSAGES: &str = "flush.messages";
 
 /// The topics that coordinators keep their state in.
-pub(crate) const COORDINATOR_TOPICS: [&str; 2] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC];
+pub(crate) const COORDINATOR_TOPICS: [&str; 3] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC];
 
 /// Whether any topic has every append flushed before it is acknowledged.
 pub(crate) fn is_asked_for(image: &MetadataImage) -> bool {

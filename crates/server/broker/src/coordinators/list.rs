@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use group_coordinator::GroupShard;
 use metadata::MetadataImage;
+use share_coordinator::ShareShard;
 use transaction_coordinator::TransactionShard;
 use types::PartitionIndex;
 use waits::UnreadLog;
@@ -53,8 +54,9 @@ impl Coordinators {
     pub(crate) fn new(
         groups: &Arc<Coordinator<GroupShard>>,
         transactions: &Arc<Coordinator<TransactionShard>>,
+        share: &Arc<Coordinator<ShareShard>>,
     ) -> Self {
-        Self { all: vec![groups.clone(), transactions.clone()] }
+        Self { all: vec![groups.clone(), transactions.clone(), share.clone()] }
     }
 
     /// The partition of a coordinator's topic that `key` belongs to; `None` if the topic has no coordinator.

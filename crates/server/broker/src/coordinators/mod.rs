@@ -11,7 +11,7 @@
 //! | `durability` | whether what is acknowledged is flushed first |
 //! | `timer_driver` | the one task that lets the time of all shards pass |
 //! | `batches` | records to batches and back |
-//! | `groups`, `transactions` | one coordinator each: the services that handlers call |
+//! | `groups`, `share`, `transactions` | one coordinator each: the services that handlers call |
 //! | `placement` | which partition a group or a transactional id belongs to |
 //!
 //! *Locks:* the map of shards, then a shard's mutex, then whatever an append takes. No lock is held over `.await`.
@@ -26,6 +26,7 @@ mod leadership;
 pub mod list;
 mod load;
 mod placement;
+pub mod share;
 mod timer_driver;
 pub mod transactions;
 
@@ -50,9 +51,9 @@ use load::LoadQueue;
 use timer_driver::Timer;
 
 pub(crate) use call::NotificationKind;
-pub use call::{PendingReply, ShardCall, ShardView, ViewError};
+pub use call::{Asked, PendingReply, ShardCall, ShardView, ViewError};
 pub use coordinator::runtime::EndOfTransaction;
-pub use coordinator::{Shard, Unavailable};
+pub use coordinator::{Ask, Shard, Unavailable};
 pub use record::Compression;
 
 /// What a shard answers, or why it does not.

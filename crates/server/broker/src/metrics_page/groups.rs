@@ -12,6 +12,7 @@ use types::measures::lag;
 use super::{PageContent, RemoteOffsets};
 use crate::coordinators::groups::{GroupCoordinator, KnownGroups};
 use crate::partitions::Partitions;
+use crate::share_groups::ShareGroups;
 
 pub(super) fn write(
     known: &KnownGroups,
@@ -39,12 +40,19 @@ pub(super) fn write(
     page.add(&groups::OFFSETS, &[], offsets);
 }
 
+pub(super) fn write_share_sessions(share_groups: &ShareGroups, page: &mut Page) {
+    let (sessions, partitions) = share_groups.session_counts();
+    page.add(&groups::SHARE_SESSIONS, &[], sessions);
+    page.add(&groups::SHARE_SESSION_PARTITIONS, &[], partitions);
+}
+
 /// What has happened to groups and offsets.
 pub(super) fn write_activity(coordinator: &GroupCoordinator, page: &mut Page) {
     for event in GroupEvent::ALL {
         let (count, rate) = match event {
             GroupEvent::ClassicRebalance => (&groups::CLASSIC_REBALANCES, &groups::CLASSIC_REBALANCE_RATE),
             GroupEvent::ConsumerRebalance => (&groups::CONSUMER_REBALANCES, &groups::CONSUMER_REBALANCE_RATE),
+            GroupEvent::ShareRebalance => (&groups::SHARE_REBALANCES, &groups::SHARE_REBALANCE_RATE),
             GroupEvent::OffsetCommit => (&groups::OFFSET_COMMITS, &groups::OFFSET_COMMIT_RATE),
             GroupEvent::OffsetExpiration => (&groups::OFFSET_EXPIRATIONS, &groups::OFFSET_EXPIRATION_RATE),
             GroupEvent::OffsetDeletion => (&groups::OFFSET_DELETIONS, &groups::OFFSET_DELETION_RATE),

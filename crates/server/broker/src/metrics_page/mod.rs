@@ -53,6 +53,7 @@ impl Broker {
         directories::write(partitions, page);
         groups::write(known, partitions, &image, content, remote, page);
         groups::write_activity(self.groups(), page);
+        groups::write_share_sessions(self.share_groups(), page);
         clients::write(self.client_quotas(), page);
         waits::write(self, known, page);
     }

@@ -58,6 +58,28 @@ pub struct ReadRequest {
     pub first_batch_always: bool,
 }
 
+impl ReadRequest {
+    /// A consumer's read from the leader, of at least one batch.
+    pub(crate) fn of_consumer(fetch_offset: Offset, max_bytes: usize, isolation: Isolation) -> Self {
+        let partition = PartitionRequest {
+            fetch_offset,
+            log_start_offset: Offset(-1),
+            max_bytes: i32::try_from(max_bytes).unwrap_or(i32::MAX),
+            current_leader_epoch: None,
+            last_fetched_epoch: None,
+        };
+        Self {
+            partition,
+            isolation,
+            from: ReadFrom::Leader,
+            replica: None,
+            nearest: None,
+            max_bytes,
+            first_batch_always: true,
+        }
+    }
+}
+
 /// The records, and the offsets of the partition at the time of the read.
 #[derive(Debug)]
 pub struct PartitionRead {

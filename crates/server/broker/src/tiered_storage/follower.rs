@@ -10,8 +10,8 @@ use storage::{TierStart, copied, decode_producer_snapshot};
 use tiering::RemoteSegment;
 use types::{LeaderEpoch, NodeId, Offset};
 
-use super::ledger_leader::{checked, only};
 use super::{Counted, TieredStorage};
+use crate::leaders::{checked, only};
 use crate::partition::{Partition, TierError};
 
 /// Timestamps of ListOffsets, each with the first version that has it.

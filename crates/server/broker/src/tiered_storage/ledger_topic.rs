@@ -13,7 +13,7 @@ use storage::OffsetQuery;
 use tiering::{Event, Ledger, ledger_partition};
 use types::{ErrorCode, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
 
-use super::ledger_leader::Leaders;
+use crate::leaders::Leaders;
 use crate::partition::TierError;
 use crate::partitions::Partitions;
 use crate::produce::ProduceService;
@@ -93,7 +93,11 @@ impl LedgerTopic {
         peers: Peers,
         config: LedgerTopicConfig,
     ) -> Self {
-        Self { leaders: Leaders { partitions, produce, peers }, config, shards: Mutex::default() }
+        Self {
+            leaders: Leaders { partitions, produce, peers, client_id: "tiered-storage" },
+            config,
+            shards: Mutex::default(),
+        }
     }
 
     pub(super) fn partitions(&self) -> &Arc<Partitions> {

@@ -2,7 +2,7 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `ledger_topic`, `ledger_leader` | reads and writes the list of remote segments, `__remote_log_metadata` |
+//! | `ledger_topic` | reads and writes the list of remote segments, `__remote_log_metadata` |
 //! | `rounds_driver`, `look` | looks at every tiered partition from time to time, and starts the work that is due |
 //! | `copy`, `removal`, `sweep` | that work |
 //! | `cold` | Fetch and ListOffsets below the local start |
@@ -17,7 +17,6 @@ mod cold;
 mod copy;
 mod counts;
 mod follower;
-mod ledger_leader;
 mod ledger_topic;
 mod limits;
 mod look;

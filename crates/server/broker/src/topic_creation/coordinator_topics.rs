@@ -5,6 +5,7 @@ use types::ErrorCode;
 
 use super::TopicCreation;
 use crate::coordinators::groups::OFFSETS_TOPIC;
+use crate::coordinators::share::SHARE_STATE_TOPIC;
 use crate::coordinators::transactions::TRANSACTIONS_TOPIC;
 
 /// A topic whose partitions are the shards of a coordinator.
@@ -14,12 +15,14 @@ pub enum CoordinatorTopic {
     Offsets,
     /// `__transaction_state`.
     Transactions,
+    /// `__share_group_state`.
+    ShareState,
 }
 
 impl CoordinatorTopic {
     /// The coordinator's topic with this name.
     pub fn named(name: &str) -> Option<Self> {
-        [Self::Offsets, Self::Transactions].into_iter().find(|topic| topic.name() == name)
+        [Self::Offsets, Self::Transactions, Self::ShareState].into_iter().find(|topic| topic.name() == name)
     }
 
     /// Its name.
@@ -27,6 +30,7 @@ impl CoordinatorTopic {
         match self {
             Self::Offsets => OFFSETS_TOPIC,
             Self::Transactions => TRANSACTIONS_TOPIC,
+            Self::ShareState => SHARE_STATE_TOPIC,
         }
     }
 
@@ -35,6 +39,7 @@ impl CoordinatorTopic {
         match self {
             Self::Offsets => "offsets.topic.replication.factor",
             Self::Transactions => "transaction.state.log.replication.factor",
+            Self::ShareState => "share.coordinator.state.topic.replication.factor",
         }
     }
 }
@@ -54,6 +59,18 @@ impl TopicCreation {
                 let configs = vec![
                     compact,
                     config("compression.type", "producer".to_owned()),
+                    config("segment.bytes", settings.segment_bytes.to_string()),
+                ];
+                (settings.partitions, settings.replication_factor, configs)
+            }
+            CoordinatorTopic::ShareState => {
+                let settings = self.share_coordinator;
+                // The coordinator deletes what it no longer needs.
+                let configs = vec![
+                    config("cleanup.policy", "delete".to_owned()),
+                    config("retention.ms", "-1".to_owned()),
+                    config("compression.type", "producer".to_owned()),
+                    config("min.insync.replicas", settings.min_insync_replicas.to_string()),
                     config("segment.bytes", settings.segment_bytes.to_string()),
                 ];
                 (settings.partitions, settings.replication_factor, configs)

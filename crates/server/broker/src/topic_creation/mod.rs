@@ -11,6 +11,7 @@ use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequ
 use types::ErrorCode;
 
 use crate::coordinators::groups::OffsetsTopicSettings;
+use crate::coordinators::share::ShareCoordinatorSettings;
 use crate::coordinators::transactions::TransactionsTopicSettings;
 use crate::{AppliedMetadata, BrokerSettings};
 
@@ -53,6 +54,7 @@ pub struct TopicCreation {
     automatic_topics: AutomaticTopicSettings,
     offsets_topic: OffsetsTopicSettings,
     transactions_topic: TransactionsTopicSettings,
+    share_coordinator: ShareCoordinatorSettings,
 }
 
 impl TopicCreation {
@@ -67,6 +69,7 @@ impl TopicCreation {
             automatic_topics: settings.automatic_topics,
             offsets_topic: settings.offsets_topic,
             transactions_topic: settings.transactions_topic,
+            share_coordinator: settings.share_coordinator,
         }
     }
 

@@ -5,9 +5,10 @@
 //! switched off), INVALID_GROUP_ID, GROUP_ID_NOT_FOUND, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR,
 //! COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED.
 
-use broker::coordinators::ShardCall;
+use std::sync::Arc;
+
 use broker::coordinators::groups::GroupCoordinator;
-use group_coordinator::GroupRequest;
+use group_coordinator::DescribeConsumerGroup;
 use group_coordinator::consumer::{ConsumerGroupDescription, ConsumerMemberDescription, NamedPartitions};
 use net::Request;
 use protocol::messages::consumer_group_describe_request::ConsumerGroupDescribeRequest;
@@ -24,7 +25,7 @@ const CLASSIC_MEMBER: i8 = 0;
 const CONSUMER_MEMBER: i8 = 1;
 
 /// Asks each group.
-pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request: &Request) -> Handled {
+pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: ConsumerGroupDescribeRequest = exchange::decode(request)?;
     if !groups.serves_consumer_groups() {
         let groups =
@@ -36,16 +37,15 @@ pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request
         |group: &String| authorizer.allows(&request.connection, Operation::Describe, Resource::Group(group));
     let (allowed, denied): (Vec<_>, Vec<_>) = body.group_ids.into_iter().partition(may_describe);
     let (named, nameless): (Vec<_>, Vec<_>) = allowed.into_iter().partition(|group| !group.is_empty());
-    let called: Vec<ShardCall<_>> = (named.iter())
-        .map(|group| groups.call(group, GroupRequest::ConsumerDescribe { group_id: group.clone() }))
-        .collect();
+    let called: Vec<_> =
+        (named.iter()).map(|group| groups.ask(group, DescribeConsumerGroup(group.clone()))).collect();
     let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
     group_replies::answer_all(&request.header, called, move |replies| {
         let denied = denied.into_iter().map(|group| refused(group, ErrorCode::GroupAuthorizationFailed));
         let nameless = nameless.into_iter().map(|group| refused(group, ErrorCode::InvalidGroupId));
         let mut groups: Vec<DescribedGroup> = denied.chain(nameless).collect();
         for (group_id, reply) in named.into_iter().zip(replies) {
-            let group = match group_reply!(reply, ConsumerDescribe) {
+            let group = match group_reply(reply) {
                 Ok(description) => described(group_id, description),
                 Err(ErrorCode::GroupIdNotFound) => not_found(group_id),
                 Err(error) => refused(group_id, error),

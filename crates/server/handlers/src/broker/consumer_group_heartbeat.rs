@@ -13,13 +13,12 @@
 use std::sync::Arc;
 
 use broker::coordinators::groups::GroupCoordinator;
-use group_coordinator::GroupRequest;
+use group_coordinator::GroupError;
 use group_coordinator::assignors::{Assignment, TopicAssignment};
 use group_coordinator::consumer::{
     ConsumerHeartbeat, ConsumerHeartbeatReply, HeartbeatAnswer, LEAVE_EPOCH, LEAVE_STATIC_EPOCH,
 };
 use group_coordinator::topic_pattern::{PatternError, TopicPattern};
-use group_coordinator::{GroupError, GroupReply};
 use net::Request;
 use protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use protocol::messages::consumer_group_heartbeat_response::{
@@ -28,6 +27,7 @@ use protocol::messages::consumer_group_heartbeat_response::{
 use types::{ErrorCode, PartitionIndex, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
+use crate::broker::common::peer::is_blank;
 use crate::broker::common::{errors, group_replies, peer};
 use crate::exchange::{self, Handled};
 
@@ -56,11 +56,11 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
     let regex = body.subscribed_topic_regex.clone().filter(|regex| !regex.is_empty());
     let why_not = regex.as_deref().and_then(|regex| TopicPattern::compile(regex).err());
     let heartbeat = heartbeat(groups, request, body, why_not.is_none());
-    let called = groups.call(&group_id, GroupRequest::ConsumerHeartbeat(Box::new(heartbeat)));
+    let called = groups.ask(&group_id, Box::new(heartbeat));
     let (resolving, authorizer, connection) =
         (groups.clone(), authorizer.clone(), request.connection.clone());
-    group_replies::answer_with_jobs(groups, &request.header, called, move |reply| match reply {
-        Ok(GroupReply::ConsumerHeartbeat(ConsumerHeartbeatReply { answer, resolve })) => {
+    group_replies::answer(&request.header, called, move |reply| match reply {
+        Ok(ConsumerHeartbeatReply { answer, resolve }) => {
             if let Some(resolve) = resolve {
                 resolving.resolve_topics(resolve, move |topic| {
                     authorizer.would_allow(&connection, Operation::Describe, Resource::Topic(topic))
@@ -68,7 +68,6 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
             }
             answer.map_or_else(|error| to_error(error, regex.as_deref(), why_not), to_response)
         }
-        Ok(other) => refused(group_replies::mistaken(&other), None),
         Err(error) => refused(errors::unavailable(&error), None),
     })
 }
@@ -123,11 +122,6 @@ fn validate(
         }
         _ => Ok(()),
     }
-}
-
-/// Nothing but what Java's `String.trim` removes.
-fn is_blank(text: &str) -> bool {
-    text.chars().all(|character| character <= ' ')
 }
 
 fn heartbeat(

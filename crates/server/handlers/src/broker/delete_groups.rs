@@ -7,34 +7,38 @@
 //! GROUP_AUTHORIZATION_FAILED.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use broker::coordinators::groups::GroupCoordinator;
-use group_coordinator::GroupRequest;
+use broker::share_groups::ShareGroups;
 use net::Request;
 use protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use protocol::messages::delete_groups_response::{DeletableGroupResult, DeleteGroupsResponse};
 use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
-use crate::broker::common::group_replies::{self, group_reply};
+use crate::broker::common::{errors, shard_replies};
 use crate::exchange::{self, Handled};
 
-/// Asks each group.
-pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request: &Request) -> Handled {
+/// Asks each group. The offsets of a share group are deleted in the share coordinator.
+pub(crate) fn handle(share_groups: &Arc<ShareGroups>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: DeleteGroupsRequest = exchange::decode(request)?;
     let mut seen = BTreeSet::new();
     let named = body.groups_names.into_iter().filter(|group| seen.insert(group.clone()));
     let may_delete =
         |group: &String| authorizer.allows(&request.connection, Operation::Delete, Resource::Group(group));
     let (allowed, denied): (Vec<_>, Vec<_>) = named.partition(may_delete);
-    let called = (allowed.iter())
-        .map(|group| groups.call(group, GroupRequest::Delete { group_id: group.clone() }))
-        .collect();
-    group_replies::answer_all(&request.header, called, move |replies| {
-        let asked = allowed.into_iter().zip(replies);
-        let asked = asked.map(|(group, reply)| (group, group_replies::code(&group_reply!(reply, Delete))));
+    let deleting: Vec<_> =
+        allowed.into_iter().map(|group| (share_groups.delete_group(group.clone()), group)).collect();
+    shard_replies::answer_later(&request.header, async move {
+        let mut asked = Vec::with_capacity(deleting.len());
+        for (deleted, group) in deleting {
+            asked.push((
+                group,
+                deleted.await.err().map_or(0, |error| errors::share_offsets_error(&error).code()),
+            ));
+        }
         let denied = denied.into_iter().map(|group| (group, ErrorCode::GroupAuthorizationFailed.code()));
-        let results = asked.chain(denied).map(|(group_id, error_code)| DeletableGroupResult {
+        let results = asked.into_iter().chain(denied).map(|(group_id, error_code)| DeletableGroupResult {
             group_id,
             error_code,
             ..Default::default()

@@ -4,8 +4,10 @@
 //! GROUP_ID_NOT_FOUND with a message, while older versions receive a dead group. Broker listeners. Needs DESCRIBE on each group.
 //! Errors of each group: GROUP_ID_NOT_FOUND, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, GROUP_AUTHORIZATION_FAILED.
 
+use std::sync::Arc;
+
 use broker::coordinators::groups::GroupCoordinator;
-use group_coordinator::GroupRequest;
+use group_coordinator::DescribeGroup;
 use group_coordinator::classic::ClassicGroupDescription;
 use net::Request;
 use protocol::messages::describe_groups_request::DescribeGroupsRequest;
@@ -24,7 +26,7 @@ const OPERATIONS_SINCE: i16 = 3;
 const NOT_FOUND_SINCE: i16 = 6;
 
 /// Asks each group.
-pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request: &Request) -> Handled {
+pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: DescribeGroupsRequest = exchange::decode(request)?;
     let version = request.header.api_version;
     let may_describe =
@@ -36,14 +38,12 @@ pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request
         false => i32::MIN,
     };
     let operations: Vec<i32> = allowed.iter().map(operations).collect();
-    let called = (allowed.iter())
-        .map(|group| groups.call(group, GroupRequest::Describe { group_id: group.clone() }))
-        .collect();
+    let called = (allowed.iter()).map(|group| groups.ask(group, DescribeGroup(group.clone()))).collect();
     group_replies::answer_all(&request.header, called, move |replies| {
         let mut groups: Vec<DescribedGroup> =
             denied.into_iter().map(|group| refused(group, ErrorCode::GroupAuthorizationFailed)).collect();
         for ((group_id, reply), operations) in allowed.into_iter().zip(replies).zip(operations) {
-            let mut group = match group_reply!(reply, Describe) {
+            let mut group = match group_reply(reply) {
                 Ok(description) => described(group_id, description),
                 Err(ErrorCode::GroupIdNotFound) => not_found(group_id, version),
                 Err(error) => refused(group_id, error),

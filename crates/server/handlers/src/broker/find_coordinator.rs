@@ -4,18 +4,18 @@
 //! v5 TRANSACTION_ABORTABLE; v6 (KIP-932) share groups' partitions (type 2). Broker listeners. Needs DESCRIBE on the group
 //! or the transactional id, CLUSTER_ACTION on the cluster for type 2.
 //!
-//! The first look makes `__consumer_offsets` or `__transaction_state`. Errors: COORDINATOR_NOT_AVAILABLE (the topic cannot be made, its partition
-//! has no leader), INVALID_REQUEST (unknown key type), GROUP_AUTHORIZATION_FAILED,
+//! The first look makes the internal topic. Errors: COORDINATOR_NOT_AVAILABLE (the topic cannot be made, its partition
+//! has no leader), INVALID_REQUEST (unknown key type, malformed key of type 2), GROUP_AUTHORIZATION_FAILED,
 //! TRANSACTIONAL_ID_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED.
 //!
-//! Difference from Apache Kafka: the answer that makes the topic names the coordinator. This build does not coordinate
-//! share groups: a share group's partition is refused with INVALID_REQUEST.
+//! Difference from Apache Kafka: the answer that makes the topic names the coordinator.
 
 use broker::coordinators::list::Coordinators;
 use broker::{AppliedMetadata, CoordinatorTopic, NodeEndpoint, TopicCreation};
 use net::Request;
 use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::messages::find_coordinator_response::{Coordinator, FindCoordinatorResponse};
+use share_coordinator::SharePartitionKey;
 use types::{ErrorCode, NodeId};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
@@ -79,17 +79,21 @@ impl Finder<'_> {
             {
                 return Err(ErrorCode::ClusterAuthorizationFailed);
             }
-            GROUP | TRANSACTION => {}
-            _ => return Err(ErrorCode::InvalidRequest),
+            _ => {}
         }
-        let topic = match key_type {
-            TRANSACTION => CoordinatorTopic::Transactions,
-            _ => CoordinatorTopic::Offsets,
+        let (topic, key) = match key_type {
+            GROUP => (CoordinatorTopic::Offsets, key.to_owned()),
+            TRANSACTION => (CoordinatorTopic::Transactions, key.to_owned()),
+            SHARE if request.header.api_version >= SHARE_SINCE => (
+                CoordinatorTopic::ShareState,
+                SharePartitionKey::parse(key).ok_or(ErrorCode::InvalidRequest)?.to_string(),
+            ),
+            _ => return Err(ErrorCode::InvalidRequest),
         };
         if !self.creation.ensure(topic).await {
             return Err(ErrorCode::CoordinatorNotAvailable);
         }
-        let leader = self.leader(topic, key).ok_or(ErrorCode::CoordinatorNotAvailable)?;
+        let leader = self.leader(topic, &key).ok_or(ErrorCode::CoordinatorNotAvailable)?;
         let endpoint = self.metadata.endpoint(leader, &request.connection.listener);
         Ok((leader, endpoint.ok_or(ErrorCode::CoordinatorNotAvailable)?))
     }

@@ -5,8 +5,9 @@
 //! COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED. While the coordinator loads, every heartbeat is welcome: whether
 //! the member is one is known afterwards.
 
+use std::sync::Arc;
+
 use broker::coordinators::groups::GroupCoordinator;
-use group_coordinator::GroupRequest;
 use group_coordinator::classic::Heartbeat;
 use net::Request;
 use protocol::messages::heartbeat_request::HeartbeatRequest;
@@ -18,7 +19,7 @@ use crate::broker::common::group_replies::{self, group_reply};
 use crate::exchange::{self, Handled};
 
 /// Asks the group.
-pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request: &Request) -> Handled {
+pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: HeartbeatRequest = exchange::decode(request)?;
     if !authorizer.allows(&request.connection, Operation::Read, Resource::Group(&body.group_id)) {
         return exchange::answer(&request.header, &to_response(Err(ErrorCode::GroupAuthorizationFailed)));
@@ -33,8 +34,8 @@ pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request
         member_id: body.member_id,
         group_instance_id: body.group_instance_id,
     };
-    let called = groups.call(&group_id, GroupRequest::Heartbeat(heartbeat));
-    group_replies::answer(&request.header, called, |reply| match group_reply!(reply, Heartbeat) {
+    let called = groups.ask(&group_id, heartbeat);
+    group_replies::answer(&request.header, called, |reply| match group_reply(reply) {
         Err(ErrorCode::CoordinatorLoadInProgress) => to_response(Ok(())),
         result => to_response(result),
     })

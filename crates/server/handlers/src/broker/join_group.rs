@@ -15,7 +15,6 @@ use std::sync::Arc;
 use broker::coordinators::groups::GroupCoordinator;
 use bytes::Bytes;
 use group_coordinator::classic::{JoinGroup, Joined, Protocol};
-use group_coordinator::{GroupReply, GroupRequest};
 use net::Request;
 use protocol::messages::join_group_request::JoinGroupRequest;
 use protocol::messages::join_group_response::{JoinGroupResponse, JoinGroupResponseMember};
@@ -48,10 +47,9 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
     }
     let group_id = body.group_id.clone();
     let join = join(groups, request, body);
-    let called = groups.call(&group_id, GroupRequest::Join(join));
-    group_replies::answer_with_jobs(groups, &request.header, called, move |reply| match reply {
-        Ok(GroupReply::Join(joined)) => to_response(joined, version),
-        Ok(other) => refused(group_replies::mistaken(&other), String::new(), version),
+    let called = groups.ask(&group_id, join);
+    group_replies::answer(&request.header, called, move |reply| match reply {
+        Ok(joined) => to_response(joined, version),
         Err(error) => refused(errors::unavailable(&error), String::new(), version),
     })
 }

@@ -5,8 +5,9 @@
 //! NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED; of each member: UNKNOWN_MEMBER_ID,
 //! FENCED_INSTANCE_ID. Before v3 the member's error is that of the whole.
 
+use std::sync::Arc;
+
 use broker::coordinators::groups::GroupCoordinator;
-use group_coordinator::GroupRequest;
 use group_coordinator::classic::{LeaveGroup, LeavingMember, MemberLeft};
 use net::Request;
 use protocol::messages::leave_group_request::LeaveGroupRequest;
@@ -22,7 +23,7 @@ use crate::exchange::{self, Handled};
 const MEMBERS_SINCE: i16 = 3;
 
 /// Asks the group.
-pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request: &Request) -> Handled {
+pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: LeaveGroupRequest = exchange::decode(request)?;
     let version = request.header.api_version;
     if !authorizer.allows(&request.connection, Operation::Read, Resource::Group(&body.group_id)) {
@@ -34,8 +35,8 @@ pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request
     let group_id = body.group_id.clone();
     let leave = leave(body, version);
     let asked = leave.members.clone();
-    let called = groups.call(&group_id, GroupRequest::Leave(leave));
-    group_replies::answer(&request.header, called, move |reply| match group_reply!(reply, Leave) {
+    let called = groups.ask(&group_id, leave);
+    group_replies::answer(&request.header, called, move |reply| match group_reply(reply) {
         Ok(members) => to_response(members.into_iter().map(member_left).collect(), version),
         // There is no such group, so none of them is in it.
         Err(ErrorCode::UnknownMemberId) => to_response(asked.into_iter().map(unknown).collect(), version),

@@ -7,14 +7,13 @@
 
 use broker::coordinators::Unavailable;
 use broker::coordinators::groups::GroupCoordinator;
-use group_coordinator::{GroupFilter, GroupReply, GroupRequest};
+use group_coordinator::GroupFilter;
 use net::Request;
 use protocol::messages::list_groups_request::ListGroupsRequest;
 use protocol::messages::list_groups_response::{ListGroupsResponse, ListedGroup};
 use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
-use crate::broker::common::group_replies::Reply;
 use crate::broker::common::{errors, group_replies};
 use crate::exchange::{self, Handled};
 
@@ -23,7 +22,7 @@ pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request
     let body: ListGroupsRequest = exchange::decode(request)?;
     let sees_all = authorizer.would_allow(&request.connection, Operation::Describe, Resource::Cluster);
     let filter = GroupFilter::new(&body.states_filter, &body.types_filter);
-    let called = groups.call_all(|| GroupRequest::List(filter.clone()));
+    let called = groups.list(&filter);
     let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
     group_replies::answer_all(&request.header, called, move |replies| match collect(replies) {
         Ok(mut groups) => {
@@ -41,18 +40,19 @@ pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request
     })
 }
 
-fn collect(replies: Vec<Reply>) -> Result<Vec<ListedGroup>, ErrorCode> {
+fn collect(
+    replies: Vec<Result<Vec<group_coordinator::ListedGroup>, Unavailable>>,
+) -> Result<Vec<ListedGroup>, ErrorCode> {
     let mut groups = Vec::new();
     for reply in replies {
         match reply {
-            Ok(GroupReply::List(listed)) => groups.extend(listed.into_iter().map(|group| ListedGroup {
+            Ok(listed) => groups.extend(listed.into_iter().map(|group| ListedGroup {
                 group_id: group.group_id,
                 protocol_type: group.protocol_type,
                 group_state: group.state.to_owned(),
                 group_type: group.group_type.to_owned(),
                 ..Default::default()
             })),
-            Ok(other) => return Err(group_replies::mistaken(&other)),
             // Another broker lists the groups of this partition.
             Err(Unavailable::NotCoordinator) => {}
             Err(error) => return Err(errors::unavailable(&error)),

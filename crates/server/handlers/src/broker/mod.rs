@@ -4,16 +4,20 @@ pub(crate) mod add_offsets_to_txn;
 pub(crate) mod add_partitions_to_txn;
 pub(crate) mod alter_configs;
 pub(crate) mod alter_replica_log_dirs;
+pub(crate) mod alter_share_group_offsets;
 pub(crate) mod common;
 pub(crate) mod consumer_group_describe;
 pub(crate) mod consumer_group_heartbeat;
 pub(crate) mod delete_groups;
 pub(crate) mod delete_records;
+pub(crate) mod delete_share_group_offsets;
+pub(crate) mod delete_share_group_state;
 pub(crate) mod describe_client_quotas;
 pub(crate) mod describe_cluster;
 pub(crate) mod describe_groups;
 pub(crate) mod describe_log_dirs;
 pub(crate) mod describe_producers;
+pub(crate) mod describe_share_group_offsets;
 pub(crate) mod describe_topic_partitions;
 pub(crate) mod describe_transactions;
 pub(crate) mod end_txn;
@@ -23,6 +27,7 @@ pub(crate) mod get_telemetry_subscriptions;
 pub(crate) mod heartbeat;
 pub(crate) mod incremental_alter_configs;
 pub(crate) mod init_producer_id;
+pub(crate) mod initialize_share_group_state;
 pub(crate) mod join_group;
 pub(crate) mod leave_group;
 pub(crate) mod list_config_resources;
@@ -36,9 +41,16 @@ pub(crate) mod offset_fetch;
 pub(crate) mod offset_for_leader_epoch;
 pub(crate) mod produce;
 pub(crate) mod push_telemetry;
+pub(crate) mod read_share_group_state;
+pub(crate) mod read_share_group_state_summary;
+pub(crate) mod share_acknowledge;
+pub(crate) mod share_fetch;
+pub(crate) mod share_group_describe;
+pub(crate) mod share_group_heartbeat;
 pub(crate) mod sync_group;
 pub(crate) mod txn_offset_commit;
 pub(crate) mod why;
+pub(crate) mod write_share_group_state;
 pub(crate) mod write_txn_markers;
 
 use std::sync::Arc;
@@ -47,6 +59,7 @@ use broker::{Broker, loggers};
 use net::{Answer, Request, Service};
 use protocol::api::{self, Api};
 
+use self::common::share_members::ShareCall;
 use self::produce::Handling;
 use crate::common::described_settings::DescribedSettings;
 use crate::exchange::Handled;
@@ -89,6 +102,8 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
     let Handlers { broker, authorizer, sasl: listeners } = handlers;
     let (controller, config, metadata) = (broker.controller(), broker.config(), broker.metadata());
     let (partitions, groups, transactions) = (broker.partitions(), broker.groups(), broker.transactions());
+    let (share_groups, share_coordinator) = (broker.share_groups(), broker.share_coordinator());
+    let share_call = ShareCall { partitions, share_groups, authorizer, request };
     match request.header.api_key {
         api::PRODUCE => match produce::handle(
             partitions,
@@ -166,7 +181,7 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
             crate::describe_configs::handle(&settings, authorizer, request)
         }
         api::ALTER_CONFIGS => Box::pin(alter_configs::handle(controller, partitions, request)).await,
-        api::DELETE_GROUPS => delete_groups::handle(groups, authorizer, request),
+        api::DELETE_GROUPS => delete_groups::handle(share_groups, authorizer, request),
         api::OFFSET_DELETE => offset_delete::handle(metadata, groups, authorizer, request),
         api::INCREMENTAL_ALTER_CONFIGS => {
             Box::pin(incremental_alter_configs::handle(controller, partitions, config, authorizer, request))
@@ -195,6 +210,32 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         ),
         api::CONSUMER_GROUP_HEARTBEAT => consumer_group_heartbeat::handle(groups, authorizer, request),
         api::CONSUMER_GROUP_DESCRIBE => consumer_group_describe::handle(groups, authorizer, request),
+        api::SHARE_GROUP_HEARTBEAT => share_group_heartbeat::handle(share_groups, authorizer, request),
+        api::SHARE_GROUP_DESCRIBE => share_group_describe::handle(groups, share_groups, authorizer, request),
+        api::SHARE_FETCH => share_fetch::handle(share_call, broker.client_quotas()),
+        api::SHARE_ACKNOWLEDGE => share_acknowledge::handle(share_call),
+        api::DESCRIBE_SHARE_GROUP_OFFSETS => {
+            describe_share_group_offsets::handle(metadata, groups, share_groups, authorizer, request)
+        }
+        api::ALTER_SHARE_GROUP_OFFSETS => {
+            alter_share_group_offsets::handle(&metadata.image(), share_groups, authorizer, request)
+        }
+        api::DELETE_SHARE_GROUP_OFFSETS => {
+            delete_share_group_offsets::handle(&metadata.image(), share_groups, authorizer, request)
+        }
+        api::INITIALIZE_SHARE_GROUP_STATE => {
+            initialize_share_group_state::handle(share_coordinator, authorizer, request)
+        }
+        api::READ_SHARE_GROUP_STATE => read_share_group_state::handle(share_coordinator, authorizer, request),
+        api::WRITE_SHARE_GROUP_STATE => {
+            write_share_group_state::handle(share_coordinator, authorizer, request)
+        }
+        api::DELETE_SHARE_GROUP_STATE => {
+            delete_share_group_state::handle(share_coordinator, authorizer, request)
+        }
+        api::READ_SHARE_GROUP_STATE_SUMMARY => {
+            read_share_group_state_summary::handle(share_coordinator, authorizer, request)
+        }
         api::GET_TELEMETRY_SUBSCRIPTIONS => {
             get_telemetry_subscriptions::handle(broker.client_telemetry(), request)
         }

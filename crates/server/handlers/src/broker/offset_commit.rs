@@ -9,9 +9,10 @@
 //! REBALANCE_IN_PROGRESS, GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH, GROUP_AUTHORIZATION_FAILED, COORDINATOR_LOAD_IN_PROGRESS,
 //! NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, UNKNOWN_SERVER_ERROR (larger than the topic takes).
 
+use std::sync::Arc;
+
 use broker::AppliedMetadata;
 use broker::coordinators::groups::GroupCoordinator;
-use group_coordinator::GroupRequest;
 use group_coordinator::offsets::CommitOffsets;
 use net::Request;
 use protocol::messages::offset_commit_request::{OffsetCommitRequest, OffsetCommitRequestPartition};
@@ -33,7 +34,7 @@ const TOPIC_IDS_SINCE: i16 = 10;
 /// Asks the group for what exists and may be read.
 pub(crate) fn handle(
     metadata: &AppliedMetadata,
-    groups: &GroupCoordinator,
+    groups: &Arc<GroupCoordinator>,
     authorizer: &Authorizer,
     request: &Request,
 ) -> Handled {
@@ -54,9 +55,9 @@ pub(crate) fn handle(
     if offsets.is_empty() {
         return exchange::answer(&request.header, &response(results.finish(|_| ErrorCode::None)));
     }
-    let called = groups.call(
+    let called = groups.ask(
         &body.group_id,
-        GroupRequest::CommitOffsets(CommitOffsets {
+        CommitOffsets {
             group_id: body.group_id.clone(),
             member_id: body.member_id,
             group_instance_id: body.group_instance_id,
@@ -64,10 +65,10 @@ pub(crate) fn handle(
             knows_member_epochs: version >= GROUP_ID_NOT_FOUND_SINCE,
             retention_ms: Some(body.retention_time_ms).filter(|retention_ms| *retention_ms != -1),
             offsets,
-        }),
+        },
     );
     group_replies::answer(&request.header, called, move |reply| {
-        let reply = group_reply!(reply, CommitOffsets).map_err(|error| match error {
+        let reply = group_reply(reply).map_err(|error| match error {
             // Older clients know no group that is not there, only a generation that is not.
             ErrorCode::GroupIdNotFound if version < GROUP_ID_NOT_FOUND_SINCE => ErrorCode::IllegalGeneration,
             error => error,

@@ -5,9 +5,10 @@
 //! GROUP_AUTHORIZATION_FAILED; of each partition: GROUP_SUBSCRIBED_TO_TOPIC, UNKNOWN_TOPIC_OR_PARTITION,
 //! TOPIC_AUTHORIZATION_FAILED.
 
+use std::sync::Arc;
+
 use broker::AppliedMetadata;
 use broker::coordinators::groups::GroupCoordinator;
-use group_coordinator::GroupRequest;
 use group_coordinator::offsets::DeleteOffsets;
 use net::Request;
 use protocol::messages::offset_delete_request::OffsetDeleteRequest;
@@ -25,7 +26,7 @@ use crate::exchange::{self, Handled};
 /// Asks the group for what exists and may be read.
 pub(crate) fn handle(
     metadata: &AppliedMetadata,
-    groups: &GroupCoordinator,
+    groups: &Arc<GroupCoordinator>,
     authorizer: &Authorizer,
     request: &Request,
 ) -> Handled {
@@ -53,8 +54,8 @@ pub(crate) fn handle(
         return exchange::answer(&request.header, &refused(ErrorCode::InvalidGroupId));
     }
     let delete = DeleteOffsets { group_id: body.group_id.clone(), partitions };
-    let called = groups.call(&body.group_id, GroupRequest::DeleteOffsets(delete));
-    group_replies::answer(&request.header, called, move |reply| match group_reply!(reply, DeleteOffsets) {
+    let called = groups.ask(&body.group_id, delete);
+    group_replies::answer(&request.header, called, move |reply| match group_reply(reply) {
         Ok(deleted) => {
             for it in deleted {
                 let error = it.error.map_or(ErrorCode::None, |error| errors::group_error(&error));

@@ -10,11 +10,13 @@
 //! COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR; of each partition: UNSTABLE_OFFSET_COMMIT, UNKNOWN_TOPIC_ID,
 //! TOPIC_AUTHORIZATION_FAILED.
 
+use std::sync::Arc;
+
 use broker::AppliedMetadata;
 use broker::coordinators::groups::GroupCoordinator;
-use broker::coordinators::{ShardCall, Unavailable};
+use broker::coordinators::{Asked, Unavailable};
+use group_coordinator::GroupError;
 use group_coordinator::offsets::{FetchOffsets, FetchedOffset, FetchedOffsets};
-use group_coordinator::{GroupRequest, GroupShard};
 use metadata::MetadataImage;
 use net::{ConnectionContext, Request};
 use protocol::messages::offset_fetch_request::{
@@ -43,7 +45,7 @@ const TOPIC_IDS_SINCE: i16 = 10;
 /// Asks each group.
 pub(crate) fn handle(
     metadata: &AppliedMetadata,
-    groups: &GroupCoordinator,
+    groups: &Arc<GroupCoordinator>,
     authorizer: &Authorizer,
     request: &Request,
 ) -> Handled {
@@ -97,12 +99,12 @@ enum RequestedGroup {
 }
 
 fn ask(
-    (metadata, groups): (&AppliedMetadata, &GroupCoordinator),
+    (metadata, groups): (&AppliedMetadata, &Arc<GroupCoordinator>),
     authorizer: &Authorizer,
     request: &Request,
     mut group: OffsetFetchRequestGroup,
     require_stable: bool,
-) -> (RequestedGroup, Option<ShardCall<GroupShard>>) {
+) -> (RequestedGroup, Option<Asked<Result<FetchedOffsets, GroupError>>>) {
     let connection = &request.connection;
     if !authorizer.allows(connection, Operation::Describe, Resource::Group(&group.group_id)) {
         return (RequestedGroup::Refused(group, ErrorCode::GroupAuthorizationFailed), None);
@@ -114,7 +116,7 @@ fn ask(
     let fetch = |partitions| {
         let group_id = group.group_id.clone();
         let fetch = FetchOffsets { group_id, member: member.clone(), partitions, require_stable };
-        groups.call(&group.group_id, GroupRequest::FetchOffsets(fetch))
+        groups.ask(&group.group_id, fetch)
     };
     let Some(topics) = &mut group.topics else {
         let called = fetch(None);
@@ -173,7 +175,7 @@ impl View<'_> {
     fn group(
         &self,
         asked: RequestedGroup,
-        replies: &mut impl Iterator<Item = Reply>,
+        replies: &mut impl Iterator<Item = Reply<FetchedOffsets>>,
     ) -> OffsetFetchResponseGroup {
         let (group_id, result) = match asked {
             RequestedGroup::Refused(group, error) => return self.refuse_group(group, error),
@@ -260,11 +262,11 @@ impl View<'_> {
     }
 }
 
-fn fetched(reply: Option<Reply>) -> Result<FetchedOffsets, ErrorCode> {
+fn fetched(reply: Option<Reply<FetchedOffsets>>) -> Result<FetchedOffsets, ErrorCode> {
     match reply {
         // Consumers before 3.9 know no COORDINATOR_NOT_AVAILABLE here.
         None | Some(Err(Unavailable::NotAvailable)) => Err(ErrorCode::NotCoordinator),
-        Some(reply) => group_reply!(reply, FetchOffsets),
+        Some(reply) => group_reply(reply),
     }
 }
 

@@ -8,9 +8,10 @@
 //! COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, UNKNOWN_SERVER_ERROR (an assignment larger
 //! than the topic takes), GROUP_AUTHORIZATION_FAILED.
 
+use std::sync::Arc;
+
 use broker::coordinators::groups::GroupCoordinator;
 use bytes::Bytes;
-use group_coordinator::GroupRequest;
 use group_coordinator::classic::{SyncGroup, Synced};
 use net::Request;
 use protocol::messages::sync_group_request::SyncGroupRequest;
@@ -25,7 +26,7 @@ use crate::exchange::{self, Handled};
 const PROTOCOL_SINCE: i16 = 5;
 
 /// Asks the group.
-pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request: &Request) -> Handled {
+pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: SyncGroupRequest = exchange::decode(request)?;
     let names_protocol = body.protocol_type.is_some() && body.protocol_name.is_some();
     if request.header.api_version >= PROTOCOL_SINCE && !names_protocol {
@@ -38,8 +39,8 @@ pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request
         return exchange::answer(&request.header, &to_response(Err(ErrorCode::InvalidGroupId)));
     }
     let group_id = body.group_id.clone();
-    let called = groups.call(&group_id, GroupRequest::Sync(sync(body)));
-    group_replies::answer(&request.header, called, |reply| to_response(group_reply!(reply, Sync)))
+    let called = groups.ask(&group_id, sync(body));
+    group_replies::answer(&request.header, called, |reply| to_response(group_reply(reply)))
 }
 
 fn sync(body: SyncGroupRequest) -> SyncGroup {

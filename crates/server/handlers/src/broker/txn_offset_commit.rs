@@ -96,9 +96,7 @@ pub(crate) async fn handle(
     let answer =
         move |reply| response(results.finish(|at| known_at(version, commits::result_at(&reply, at))));
     match called {
-        Ok(called) => group_replies::answer(&request.header, called, |reply| {
-            answer(group_reply!(reply, CommitOffsetsInTransaction))
-        }),
+        Ok(called) => group_replies::answer(&request.header, called, |reply| answer(group_reply(reply))),
         Err(error) => exchange::answer(&request.header, &answer(Err(error))),
     }
 }

@@ -52,7 +52,7 @@ const SYNTAX: Syntax = Syntax {
             "BYTES",
             "The largest batch that an index may point to; the default is 5 MiB.",
         ),
-        switch("share-group-state-decoder", "Not supported: there are no share groups yet."),
+        switch("share-group-state-decoder", "Not supported yet."),
         switch("remote-log-metadata-decoder", "Decode the records of __remote_log_metadata."),
     ],
 };

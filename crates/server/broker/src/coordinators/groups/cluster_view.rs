@@ -1,10 +1,12 @@
 //! The cluster as the coordinator of groups knows it: the applied metadata, and the settings of groups.
 
+use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use config::{BrokerLayers, GroupConfig, GroupOverrides, Properties};
+use config::{BrokerLayers, GroupConfig, Properties};
 use group_coordinator::consumer::ConsumerGroupSettings;
+use group_coordinator::share::ShareGroupSettings;
 use group_coordinator::{Cluster, Topic};
 use metadata::{ConfigResource, ConfigResourceType, MetadataImage, TopicChange};
 use types::{NodeId, PartitionIndex, TopicName, Uuid};
@@ -15,7 +17,9 @@ pub(super) struct BrokerCluster {
     properties: Arc<Properties>,
     node_id: NodeId,
     /// Of groups that set nothing themselves.
-    defaults: ConsumerGroupSettings,
+    defaults: OnceLock<Arc<GroupConfig>>,
+    /// Of the other groups that were asked for.
+    own: Mutex<BTreeMap<String, Arc<GroupConfig>>>,
 }
 
 impl fmt::Debug for BrokerCluster {
@@ -26,10 +30,7 @@ impl fmt::Debug for BrokerCluster {
 
 impl BrokerCluster {
     pub(super) fn new(image: Arc<MetadataImage>, properties: Arc<Properties>, node_id: NodeId) -> Self {
-        let defaults = ConsumerGroupSettings::DEFAULT;
-        let cluster = Self { image, properties, node_id, defaults };
-        let defaults = cluster.resolve(&GroupOverrides::new());
-        Self { defaults, ..cluster }
+        Self { image, properties, node_id, defaults: OnceLock::new(), own: Mutex::default() }
     }
 
     /// The same broker's view of another image.
@@ -37,19 +38,27 @@ impl BrokerCluster {
         Self::new(image, self.properties.clone(), self.node_id)
     }
 
-    fn resolve(&self, own: &GroupOverrides) -> ConsumerGroupSettings {
-        let layers = BrokerLayers {
-            properties: &self.properties,
-            dynamic_default: self.image.configs.of(&ConfigResource::broker_defaults()),
-            dynamic_broker: self.image.configs.of(&ConfigResource::broker(self.node_id)),
+    /// The settings of a group. They are resolved once for each image.
+    pub(super) fn config(&self, group_id: &str) -> Arc<GroupConfig> {
+        let resource = ConfigResource { resource_type: ConfigResourceType::Group, name: group_id.to_owned() };
+        let own = self.image.configs.of(&resource);
+        let resolve = || {
+            let layers = BrokerLayers {
+                properties: &self.properties,
+                dynamic_default: self.image.configs.of(&ConfigResource::broker_defaults()),
+                dynamic_broker: self.image.configs.of(&ConfigResource::broker(self.node_id)),
+            };
+            Arc::new(layers.resolve_group(own))
         };
-        let GroupConfig {
-            consumer_session_timeout_ms: session_timeout_ms,
-            consumer_heartbeat_interval_ms: heartbeat_interval_ms,
-            consumer_assignment_interval_ms: assignment_interval_ms,
-            ..
-        } = layers.resolve_group(own);
-        ConsumerGroupSettings { session_timeout_ms, heartbeat_interval_ms, assignment_interval_ms }
+        if own.is_empty() {
+            return self.defaults.get_or_init(resolve).clone();
+        }
+        self.own
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .entry(resource.name)
+            .or_insert_with(resolve)
+            .clone()
     }
 }
 
@@ -79,9 +88,23 @@ impl Cluster for BrokerCluster {
     }
 
     fn consumer_group_settings(&self, group_id: &str) -> ConsumerGroupSettings {
-        let resource = ConfigResource { resource_type: ConfigResourceType::Group, name: group_id.to_owned() };
-        let own = self.image.configs.of(&resource);
-        if own.is_empty() { self.defaults } else { self.resolve(own) }
+        let config = self.config(group_id);
+        ConsumerGroupSettings {
+            session_timeout_ms: config.consumer_session_timeout_ms,
+            heartbeat_interval_ms: config.consumer_heartbeat_interval_ms,
+            assignment_interval_ms: config.consumer_assignment_interval_ms,
+        }
+    }
+
+    fn share_group_settings(&self, group_id: &str) -> ShareGroupSettings {
+        let config = self.config(group_id);
+        ShareGroupSettings {
+            session_timeout_ms: config.share_session_timeout_ms,
+            heartbeat_interval_ms: config.share_heartbeat_interval_ms,
+            assignment_interval_ms: config.share_assignment_interval_ms,
+            members_max: config.group_share_max_size.unsigned_abs() as usize,
+            initialize_retry_ms: config.group_share_initialize_retry_interval_ms,
+        }
     }
 
     fn has_flexible_offset_records(&self) -> bool {

@@ -1,11 +1,12 @@
 //! TxnOffsetCommit: offsets that a group commits in a transaction. Both coordinators take part.
 
 use coordinator::Unavailable;
-use group_coordinator::offsets::CommitOffsetsInTransaction;
-use group_coordinator::{GroupRequest, GroupShard};
+use group_coordinator::offsets::{CommitOffsetsInTransaction, CommittedPartition};
+use group_coordinator::{GroupError, GroupRequest};
 use transaction_coordinator::Producer;
 
-use super::{GroupCoordinator, OFFSETS_TOPIC, ShardCall};
+use super::{GroupCoordinator, OFFSETS_TOPIC};
+use crate::coordinators::Asked;
 use crate::fetch_sessions::TopicKey;
 use crate::partition::ProducerStateError;
 use crate::transaction_verification::{Joining, ToVerify, TransactionVerifier, VerificationError};
@@ -36,7 +37,7 @@ impl GroupCoordinator {
         producer: Producer,
         joining: Joining,
         request: CommitOffsetsInTransaction,
-    ) -> Result<ShardCall<GroupShard>, TransactionalCommitError> {
+    ) -> Result<Asked<Result<Vec<CommittedPartition>, GroupError>>, TransactionalCommitError> {
         let image = self.metadata.image();
         let index = self.shards.partition_of(&image, &request.group_id);
         let Ok(partition) = self.partitions.find(&TopicKey::Name(OFFSETS_TOPIC.into()), index) else {
@@ -48,6 +49,9 @@ impl GroupCoordinator {
         let guard = verified.into_iter().next().unwrap_or(Ok(None))?;
         let producer_and_epoch = request.producer;
         let request = GroupRequest::CommitOffsetsInTransaction(request);
-        Ok(self.shards.call_in_transaction(index, producer_and_epoch, guard, request)?)
+        Ok(self
+            .shards
+            .call_in_transaction(index, producer_and_epoch, guard, request)?
+            .typed::<CommitOffsetsInTransaction>())
     }
 }

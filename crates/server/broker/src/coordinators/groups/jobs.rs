@@ -11,11 +11,22 @@ use group_coordinator::{GroupReply, GroupRequest, GroupShard};
 use types::TopicName;
 
 use super::{GroupCoordinator, ShardCall};
-use crate::coordinators::ShardReply;
+use crate::coordinators::{Ask, Asked, ShardReply};
 
 impl GroupCoordinator {
+    /// Asks the shard that a group belongs to.
+    pub fn ask<R: Ask<GroupShard>>(self: &Arc<Self>, group_id: &str, request: R) -> Asked<R::Answer> {
+        match self.call(group_id, request.request()) {
+            called @ (ShardCall::Replied(Ok(GroupReply::Assign(_))) | ShardCall::Pending(_)) => {
+                let reply = self.complete(called);
+                Asked::Later(Box::pin(async move { reply.await.map(R::answer) }))
+            }
+            called => called.typed::<R>(),
+        }
+    }
+
     /// Waits for the reply to a request, and does the jobs that the shard returns before it.
-    pub fn complete(
+    fn complete(
         self: &Arc<Self>,
         called: ShardCall<GroupShard>,
     ) -> impl Future<Output = ShardReply<GroupShard>> + Send + use<> {

@@ -18,14 +18,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
-use config::Properties;
+use config::{GroupConfig, Properties};
 use group_coordinator::{
-    ClusterView, GroupActivity, GroupEvent, GroupReply, GroupRequest, GroupSettings, GroupShard,
+    ClusterView, GroupActivity, GroupEvent, GroupFilter, GroupReply, GroupRequest, GroupSettings, GroupShard,
+    ListedGroup,
 };
 use metadata::{MetadataImage, TopicChange};
 use types::{NodeId, PartitionIndex, TopicName, Uuid};
 
-use super::{Coordinator, CoordinatorParts, EndOfTransaction, NotificationKind, ShardCall};
+use super::{Asked, Coordinator, CoordinatorParts, EndOfTransaction, NotificationKind, ShardCall};
 use crate::fetch::DelayedFetches;
 use crate::partition::ProducerStateError;
 use crate::partitions::Partitions;
@@ -135,6 +136,11 @@ impl GroupCoordinator {
         &self.settings
     }
 
+    /// The settings of one group: its own override the broker's.
+    pub fn config(&self, group_id: &str) -> Arc<GroupConfig> {
+        self.cluster.load().config(group_id)
+    }
+
     /// A new random id, for a member without one.
     pub fn new_id(&self) -> Uuid {
         self.ports.new_id()
@@ -160,9 +166,10 @@ impl GroupCoordinator {
         self.shards.call_by_key(&self.metadata, group_id, request)
     }
 
-    /// Calls every shard, in the order of their partitions.
-    pub fn call_all(&self, request: impl Fn() -> GroupRequest) -> Vec<ShardCall<GroupShard>> {
-        self.shards.call_all(request)
+    /// The groups of every shard, in the order of their partitions.
+    pub fn list(&self, filter: &GroupFilter) -> Vec<Asked<Vec<ListedGroup>>> {
+        let called = self.shards.call_all(|| GroupRequest::List(filter.clone()));
+        called.into_iter().map(ShardCall::typed::<GroupFilter>).collect()
     }
 
     /// Appends the marker that ends a transaction to a partition of `__consumer_offsets`: the offsets in it take effect, or

@@ -9,9 +9,12 @@ use broker::partition::{
     ProducerStateError,
 };
 use broker::produce::AcknowledgementError;
+use broker::share_groups::{AcknowledgeFailure, ShareFetchError, ShareOffsetsError};
 use broker::transaction_verification::VerificationError;
 use broker::txn_markers::MarkerError;
 use group_coordinator::GroupError;
+use share_coordinator::partition::AcknowledgeError;
+use share_coordinator::sessions::SessionError;
 use transaction_coordinator::TransactionError;
 use types::{ErrorCode, LeaderEpoch, NodeId};
 
@@ -124,7 +127,7 @@ pub(crate) fn group_error(error: &GroupError) -> ErrorCode {
         GroupError::InconsistentGroupProtocol => ErrorCode::InconsistentGroupProtocol,
         GroupError::InvalidSessionTimeout => ErrorCode::InvalidSessionTimeout,
         GroupError::GroupMaxSizeReached => ErrorCode::GroupMaxSizeReached,
-        GroupError::NonEmptyGroup => ErrorCode::NonEmptyGroup,
+        GroupError::NonEmptyGroup | GroupError::HasShareState => ErrorCode::NonEmptyGroup,
         GroupError::GroupSubscribedToTopic => ErrorCode::GroupSubscribedToTopic,
         GroupError::OffsetMetadataTooLarge => ErrorCode::OffsetMetadataTooLarge,
         GroupError::TooLarge => ErrorCode::UnknownServerError,
@@ -181,6 +184,55 @@ pub(crate) fn transactional_commit_error(
         TransactionalCommitError::Verification(error) => verification_error(error, knows_abortable),
         TransactionalCommitError::Producer(error) => producer_state_error(error),
         TransactionalCommitError::Unavailable(error) => unavailable(error),
+    }
+}
+
+pub(crate) fn share_offsets_error(error: &ShareOffsetsError) -> ErrorCode {
+    match error {
+        ShareOffsetsError::Group(error) => group_error(error),
+        ShareOffsetsError::Unavailable(error) => unavailable(error),
+        ShareOffsetsError::State(error) => *error,
+    }
+}
+
+pub(crate) fn session_error(error: &SessionError) -> ErrorCode {
+    match error {
+        SessionError::NotFound => ErrorCode::ShareSessionNotFound,
+        SessionError::InvalidEpoch => ErrorCode::InvalidShareSessionEpoch,
+        SessionError::LimitReached => ErrorCode::ShareSessionLimitReached,
+    }
+}
+
+pub(crate) fn acknowledge_failure(error: &AcknowledgeFailure) -> ErrorCode {
+    match error {
+        AcknowledgeFailure::NotLoaded => ErrorCode::UnknownTopicOrPartition,
+        AcknowledgeFailure::Refused(AcknowledgeError::NotDelivered) => ErrorCode::InvalidRequest,
+        AcknowledgeFailure::Refused(AcknowledgeError::NotAcquired | AcknowledgeError::RenewalIsOff) => {
+            ErrorCode::InvalidRecordState
+        }
+        AcknowledgeFailure::NotWritten(ErrorCode::CoordinatorNotAvailable) => {
+            ErrorCode::CoordinatorNotAvailable
+        }
+        AcknowledgeFailure::NotWritten(error) => share_state_error(*error),
+    }
+}
+
+/// Share consumers end at other codes than these.
+pub(crate) fn share_fetch_error(error: &ShareFetchError) -> ErrorCode {
+    match error {
+        ShareFetchError::Read(error) => match read_error(error) {
+            ErrorCode::OffsetOutOfRange | ErrorCode::RequestTimedOut => ErrorCode::UnknownServerError,
+            error => error,
+        },
+        ShareFetchError::State(error) => share_state_error(*error),
+    }
+}
+
+/// What a member learns about a refusal of the share coordinator.
+fn share_state_error(error: ErrorCode) -> ErrorCode {
+    match error {
+        ErrorCode::NotLeaderOrFollower | ErrorCode::UnknownTopicOrPartition => error,
+        _ => ErrorCode::UnknownServerError,
     }
 }
 

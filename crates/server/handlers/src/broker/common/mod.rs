@@ -10,5 +10,7 @@ pub(crate) mod group_replies;
 pub(crate) mod node_endpoints;
 pub(crate) mod peer;
 pub(crate) mod shard_replies;
+pub(crate) mod share_members;
+pub(crate) mod share_state;
 pub(crate) mod throttling;
 pub(crate) mod transaction_replies;

@@ -13,6 +13,11 @@ pub(crate) fn waiting_client(request: &Request) -> WaitingClient {
     }
 }
 
+/// Whether an id has nothing but what Java's `String.trim` removes.
+pub(crate) fn is_blank(text: &str) -> bool {
+    text.chars().all(|character| character <= ' ')
+}
+
 /// The client's address as Kafka writes it: a slash and the address, IPv6 with all its groups. A stream that is no
 /// socket has none.
 pub(crate) fn client_host(connection: &ConnectionContext) -> String {

@@ -35,9 +35,6 @@ impl Formatter {
             Some("OffsetsMessageFormatter") => Kind::Json(Coordinator::Group, &[0, 1]),
             Some("GroupMetadataMessageFormatter") => Kind::Json(Coordinator::Group, &[2]),
             Some("TransactionLogMessageFormatter") => Kind::Json(Coordinator::Transaction, &[0]),
-            Some("ShareGroupMessageFormatter" | "ShareGroupStateMessageFormatter") => {
-                return Err(not_served(format!("There are no share groups yet: the formatter {class}")));
-            }
             _ => return Err(not_served(format!("The formatter {class}"))),
         }))
     }

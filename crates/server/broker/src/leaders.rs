@@ -1,4 +1,4 @@
-//! The leader of a partition of `__remote_log_metadata`, on this broker or on another: where its log ends, its batches, and new ones.
+//! The leader of a partition, on this broker or on another: where its log ends, its batches, and new ones.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,9 +9,7 @@ use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsets
 use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use protocol::{Records, Request};
 use storage::{OffsetQuery, ReadRequest, ReadUpTo};
-use types::{
-    ErrorCode, LeaderEpoch, NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, TopicPartition,
-};
+use types::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition, TopicName, TopicPartition};
 use waits::WaitingClient;
 
 use crate::Peers;
@@ -24,11 +22,13 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The ways to leaders. Errors are texts: whatever has failed is tried again later.
 #[derive(Debug)]
-pub(super) struct Leaders {
-    pub(super) partitions: Arc<Partitions>,
-    pub(super) produce: Arc<ProduceService>,
+pub(crate) struct Leaders {
+    pub(crate) partitions: Arc<Partitions>,
+    pub(crate) produce: Arc<ProduceService>,
     /// A write waits for replicas, and must not delay the calls of transactions.
-    pub(super) peers: Peers,
+    pub(crate) peers: Peers,
+    /// The name of its writes in `milena why`.
+    pub(crate) client_id: &'static str,
 }
 
 enum Leader {
@@ -37,7 +37,7 @@ enum Leader {
 }
 
 /// `Ok` for the code of no error.
-pub(super) fn checked(code: i16) -> Result<(), String> {
+pub(crate) fn checked(code: i16) -> Result<(), String> {
     match ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError) {
         ErrorCode::None => Ok(()),
         error => Err(error.to_string()),
@@ -45,14 +45,26 @@ pub(super) fn checked(code: i16) -> Result<(), String> {
 }
 
 /// The only partition of a response.
-pub(super) fn only<T>(partitions: impl IntoIterator<Item = T>) -> Result<T, String> {
+pub(crate) fn only<T>(partitions: impl IntoIterator<Item = T>) -> Result<T, String> {
     partitions.into_iter().next().ok_or_else(|| "an answer without the partition".to_owned())
 }
 
 impl Leaders {
     /// Who leads a partition; `None` if nobody does.
-    pub(super) fn node_of(&self, id: TopicIdPartition) -> Option<NodeId> {
+    pub(crate) fn node_of(&self, id: TopicIdPartition) -> Option<NodeId> {
         self.partitions.metadata().image().topics.by_id(id.topic_id)?.partition(id.partition)?.leader
+    }
+
+    fn topic_of(&self, id: TopicIdPartition) -> Result<TopicName, String> {
+        Ok(self
+            .partitions
+            .metadata()
+            .image()
+            .topics
+            .by_id(id.topic_id)
+            .ok_or("its topic is deleted")?
+            .name
+            .clone())
     }
 
     fn of(&self, id: TopicIdPartition) -> Result<Leader, String> {
@@ -63,7 +75,7 @@ impl Leaders {
     }
 
     /// Asks another broker, with at least the version `oldest`.
-    pub(super) async fn call<R: Request>(
+    pub(crate) async fn call<R: Request>(
         &self,
         node: NodeId,
         oldest: i16,
@@ -74,7 +86,7 @@ impl Leaders {
     }
 
     /// The offset that another broker names for a partition and a timestamp; `follower` is this broker and the epoch that it follows in.
-    pub(super) async fn list_offset(
+    pub(crate) async fn list_offset(
         &self,
         node: NodeId,
         name: &TopicPartition,
@@ -98,7 +110,7 @@ impl Leaders {
     }
 
     /// The high watermark, which is never below an earlier one (KIP-207), or the log start.
-    pub(super) async fn offset(&self, id: TopicIdPartition, query: OffsetQuery) -> Result<Offset, String> {
+    pub(crate) async fn offset(&self, id: TopicIdPartition, query: OffsetQuery) -> Result<Offset, String> {
         match self.of(id)? {
             Leader::Here(partition) => {
                 let (isolation, from) = (Isolation::ReadUncommitted, ReadFrom::Leader);
@@ -107,7 +119,7 @@ impl Leaders {
                 Ok(only(found.map_err(|error| error.to_string())?)?.offset)
             }
             Leader::Other(node) => {
-                let name = TopicPartition::new(REMOTE_LOG_METADATA_TOPIC, id.partition);
+                let name = TopicPartition { topic: self.topic_of(id)?, partition: id.partition };
                 self.list_offset(node, &name, (if query == OffsetQuery::Latest { -1 } else { -2 }, 5), None)
                     .await
             }
@@ -115,7 +127,7 @@ impl Leaders {
     }
 
     /// Committed batches from an offset on; the last one may be incomplete.
-    pub(super) async fn read(&self, id: TopicIdPartition, from: Offset) -> Result<Bytes, String> {
+    pub(crate) async fn read(&self, id: TopicIdPartition, from: Offset) -> Result<Bytes, String> {
         let node = match self.of(id)? {
             Leader::Other(node) => node,
             Leader::Here(partition) => {
@@ -145,13 +157,13 @@ impl Leaders {
     }
 
     /// Appends a batch, and waits until it is committed. After an error, it may be so anyway.
-    pub(super) async fn append(&self, id: TopicIdPartition, records: Bytes) -> Result<(), String> {
+    pub(crate) async fn append(&self, id: TopicIdPartition, records: Bytes) -> Result<(), String> {
         let partition = match self.of(id)? {
             Leader::Here(partition) => partition,
             Leader::Other(node) => {
                 let (index, records) = (id.partition.0, Some(records));
                 let topic = TopicProduceData {
-                    name: REMOTE_LOG_METADATA_TOPIC.to_owned(),
+                    name: self.topic_of(id)?.to_string(),
                     topic_id: id.topic_id,
                     partition_data: vec![PartitionProduceData { index, records, ..Default::default() }],
                     ..Default::default()
@@ -171,7 +183,7 @@ impl Leaders {
             return Err(error.to_string());
         }
         let client =
-            WaitingClient { client_id: Some("tiered-storage".to_owned()), client_host: "/".to_owned() };
+            WaitingClient { client_id: Some(self.client_id.to_owned()), client_host: "/".to_owned() };
         let outcomes = self.produce.acknowledge(appends.unacknowledged, WRITE_TIMEOUT, client).await;
         outcomes
             .into_iter()

@@ -1,4 +1,4 @@
-//! Groups of protocols that are not served yet: share (KIP-932), streams (KIP-1071).
+//! Streams groups (KIP-1071), which are not served yet.
 //!
 //! Their records are kept, so that none is mistaken for a classic group and none is lost. An empty group may be
 //! deleted, or be replaced by a classic group of the same name, as with Kafka.
@@ -6,133 +6,109 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use coordinator::CoordinatorRecord;
+use coordinator::{CoordinatorRecord, Now};
 
 use crate::GroupError;
-use crate::records::{ModernPart, RecordType};
+use crate::classic::{EventContext, GroupWhy, OffsetExpiry};
+use crate::cluster::ClusterView;
+use crate::consumer::GroupAfterLeave;
+use crate::group::{Group, LastCommits};
+use crate::offsets::{CommitOffsets, CommitOffsetsInTransaction};
+use crate::records::{RecordType, StreamsPart};
+use crate::timers::{Slot, TimerKey};
 
-/// The protocol of a group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ModernKind {
-    /// Consumers that share partitions.
-    Share,
-    /// Kafka Streams.
-    Streams,
-}
-
-impl ModernKind {
-    /// As ListGroups writes it, for the type of the group and for its protocol.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Share => "share",
-            Self::Streams => "streams",
-        }
-    }
-}
-
-/// A group, as far as its records show without being decoded.
-#[derive(Clone, Debug)]
-pub struct ModernGroup {
-    kind: ModernKind,
+/// A streams group, as far as its records show without being decoded.
+#[derive(Clone, Debug, Default)]
+pub struct StreamsGroup {
     /// Keys of the existing records.
     keys: BTreeSet<Bytes>,
     members: usize,
 }
 
-impl ModernGroup {
-    pub(crate) fn new(kind: ModernKind) -> Self {
-        Self { kind, keys: BTreeSet::new(), members: 0 }
-    }
-
-    /// Its protocol.
-    pub fn kind(&self) -> ModernKind {
-        self.kind
-    }
-
-    /// How many members it has.
-    pub fn member_count(&self) -> usize {
-        self.members
-    }
-
-    /// Whether it has no members.
-    pub fn is_empty(&self) -> bool {
-        self.members == 0
-    }
-
-    /// As ListGroups writes it. With members, the state depends on rules that are not served.
-    pub fn state_name(&self) -> &'static str {
-        if self.is_empty() { "Empty" } else { "Unknown" }
-    }
-
-    /// Whether a classic group may replace it.
-    pub(crate) fn may_be_replaced_by_classic(&self) -> bool {
-        self.is_empty() && self.kind != ModernKind::Share
-    }
-
-    /// Whether it is deleted when it is empty; share groups stay until they are deleted.
-    pub(crate) fn expires(&self) -> bool {
-        self.kind != ModernKind::Share
-    }
-
-    /// Whether a client may commit. Members cannot be served, so that only clients without an epoch can, if the group
-    /// is empty; share groups have no such offsets.
-    pub(crate) fn validate_commit(&self, member_epoch: i32) -> Result<(), GroupError> {
-        match self.kind {
-            ModernKind::Share => Err(GroupError::GroupIdNotFound),
-            _ if member_epoch < 0 && self.is_empty() => Ok(()),
-            _ => Err(GroupError::UnknownMemberId),
-        }
-    }
-
-    /// As [`Self::validate_commit`], within a transaction: a client without a member id may commit even if there are
-    /// members.
-    pub(crate) fn validate_commit_in_transaction(
-        &self,
-        member_epoch: i32,
-        is_anonymous: bool,
-    ) -> Result<(), GroupError> {
-        match self.validate_commit(member_epoch) {
-            Err(GroupError::UnknownMemberId) if is_anonymous => Ok(()),
-            valid => valid,
-        }
-    }
-
-    /// Whether a client may read the offsets. Members cannot be served.
-    pub(crate) fn validate_offset_fetch(&self, member: Option<(&str, i32)>) -> Result<(), GroupError> {
-        let is_member = member.is_some_and(|(_, epoch)| epoch >= 0);
-        match self.kind {
-            ModernKind::Share => Err(GroupError::GroupIdNotFound),
-            _ if is_member => Err(GroupError::UnknownMemberId),
-            _ => Ok(()),
-        }
-    }
-
-    /// Whether offsets may be deleted: if the group is empty.
-    pub(crate) fn validate_offset_delete(&self) -> Result<(), GroupError> {
-        match self.kind {
-            ModernKind::Share => Err(GroupError::GroupIdNotFound),
-            _ if self.is_empty() => Ok(()),
-            _ => Err(GroupError::NonEmptyGroup),
-        }
-    }
-
+impl StreamsGroup {
     /// Records that the record with `key` exists, or no longer exists.
     pub(crate) fn note(&mut self, key: &Bytes, is_there: bool) {
         let is_changed =
             if is_there { self.keys.insert(Bytes::copy_from_slice(key)) } else { self.keys.remove(key) };
-        if is_changed && is_member(key) {
+        if is_changed && RecordType::of(key) == Ok(RecordType::Streams(StreamsPart::Member)) {
             self.members = if is_there { self.members + 1 } else { self.members - 1 };
         }
     }
 
-    /// Deletes all records of the group. The group's own is last, because Kafka refuses to delete it before the others.
-    pub(crate) fn tombstones(&self) -> impl Iterator<Item = CoordinatorRecord> + '_ {
-        self.keys.iter().rev().map(|key| CoordinatorRecord { key: key.clone(), value: None })
+    /// Members cannot be served, so that only clients without an epoch can commit, if the group is empty.
+    fn validate_epoch(&self, member_epoch: i32) -> Result<(), GroupError> {
+        if member_epoch < 0 && self.is_empty() { Ok(()) } else { Err(GroupError::UnknownMemberId) }
     }
 }
 
-fn is_member(key: &[u8]) -> bool {
-    matches!(RecordType::of(key), Ok(RecordType::Modern { part: ModernPart::Member, .. }))
+impl Group for StreamsGroup {
+    fn type_name(&self) -> &'static str {
+        "streams"
+    }
+
+    /// With members, the state depends on rules that are not served.
+    fn state_name(&self) -> &'static str {
+        if self.is_empty() { "Empty" } else { "Unknown" }
+    }
+
+    fn member_count(&self) -> usize {
+        self.members
+    }
+
+    fn why(&self, _: &ClusterView, _: Now, _: LastCommits<'_>) -> Option<GroupWhy> {
+        None
+    }
+
+    fn loaded(&mut self, _: &mut EventContext<'_>) {}
+
+    fn not_written(&mut self, _: &mut EventContext<'_>) {}
+
+    fn alarm(&mut self, _: Slot, _: &TimerKey, _: &mut EventContext<'_>) -> GroupAfterLeave {
+        GroupAfterLeave::Continues
+    }
+
+    /// The group's own record is last, because Kafka refuses to delete it before the others.
+    fn end(&mut self, context: &mut EventContext<'_>) {
+        let tombstones =
+            self.keys.iter().rev().map(|key| CoordinatorRecord { key: key.clone(), value: None });
+        context.step.records.extend(tombstones);
+    }
+
+    fn has_offsets(&self) -> bool {
+        true
+    }
+
+    fn validate_commit(
+        &mut self,
+        request: &CommitOffsets,
+        _: &mut EventContext<'_>,
+    ) -> Result<(), GroupError> {
+        self.validate_epoch(request.generation_or_member_epoch)
+    }
+
+    fn validate_commit_in_transaction(
+        &self,
+        request: &CommitOffsetsInTransaction,
+        _: usize,
+    ) -> Result<(), GroupError> {
+        if request.is_anonymous() { Ok(()) } else { self.validate_epoch(request.generation_or_member_epoch) }
+    }
+
+    fn validate_offset_fetch(&self, member: Option<(&str, i32)>) -> Result<(), GroupError> {
+        if member.is_some_and(|(_, epoch)| epoch >= 0) { Err(GroupError::UnknownMemberId) } else { Ok(()) }
+    }
+
+    fn validate_offset_delete(&self) -> Result<(), GroupError> {
+        if self.is_empty() { Ok(()) } else { Err(GroupError::NonEmptyGroup) }
+    }
+
+    fn is_subscribed_to(&self, _: &str) -> bool {
+        !self.is_empty()
+    }
+
+    fn offset_expiry(&self) -> OffsetExpiry {
+        if self.is_empty() { OffsetExpiry::FromCommit } else { OffsetExpiry::Never }
+    }
 }
 
 #[cfg(test)]
@@ -143,8 +119,7 @@ mod tests {
     use super::*;
     use crate::classic::fixture::{Fixture, heartbeat, id, join, joined, leave, sync};
     use crate::classic::{Heartbeat, JoinGroup};
-    use crate::offsets::CommitOffsetsInTransaction;
-    use crate::{GroupFilter, GroupReply, GroupRequest};
+    use crate::{DeleteGroup, DescribeGroup, GroupFilter, GroupReply, GroupRequest};
 
     /// A record of the group `g`, of the type with this number, and of this member if it is about one.
     fn record(number: u8, member: &str, is_there: bool) -> CoordinatorRecord {
@@ -182,11 +157,11 @@ mod tests {
         assert_eq!(left[0].error, Some(unknown));
         let group_id = "g".to_owned();
         assert_eq!(
-            fixture.answer(GroupRequest::Describe { group_id: group_id.clone() }),
+            fixture.answer(GroupRequest::Describe(DescribeGroup(group_id.clone()))),
             GroupReply::Describe(Err(GroupError::GroupIdNotFound))
         );
         assert_eq!(
-            fixture.answer(GroupRequest::Delete { group_id }),
+            fixture.answer(GroupRequest::Delete(DeleteGroup(group_id))),
             GroupReply::Delete(Err(GroupError::NonEmptyGroup))
         );
     }
@@ -212,7 +187,7 @@ mod tests {
         assert_eq!(step.records[..2], [record(20, "", false), record(17, "", false)]);
         assert_eq!(step.records.len(), 3, "and the classic group begins");
         let GroupReply::Describe(Ok(group)) =
-            fixture.answer(GroupRequest::Describe { group_id: "g".to_owned() })
+            fixture.answer(GroupRequest::Describe(DescribeGroup("g".to_owned())))
         else {
             panic!()
         };
@@ -235,8 +210,8 @@ mod tests {
         let refusal = joined(fixture.answer(GroupRequest::Join(join("a"))));
         assert_eq!(refusal.error, Some(GroupError::InconsistentGroupProtocol));
         assert_eq!(fixture.pass(600_000).records, []);
-        let deleted = fixture.ask(GroupRequest::Delete { group_id: "g".to_owned() });
-        assert_eq!(deleted.records, [record(11, "", false)]);
+        let deleted = fixture.ask(GroupRequest::Delete(DeleteGroup("g".to_owned())));
+        assert_eq!(deleted.records, [12, 15, 11].map(|number| record(number, "", false)));
     }
 
     #[test]

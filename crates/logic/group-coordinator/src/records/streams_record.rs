@@ -1,4 +1,4 @@
-//! Records of groups of newer protocols: consumer (KIP-848), share (KIP-932), streams (KIP-1071).
+//! Records of streams groups (KIP-1071).
 //!
 //! Keys and values are decoded completely, but not stored: a log that Kafka refuses to load is refused.
 
@@ -6,12 +6,6 @@ use std::collections::BTreeSet;
 
 use coordinator::{CoordinatorRecord, MalformedRecord};
 use protocol::Message;
-use protocol::records::share_group_current_member_assignment_value::ShareGroupCurrentMemberAssignmentValue;
-use protocol::records::share_group_member_metadata_value::ShareGroupMemberMetadataValue;
-use protocol::records::share_group_metadata_value::ShareGroupMetadataValue;
-use protocol::records::share_group_state_partition_metadata_value::ShareGroupStatePartitionMetadataValue;
-use protocol::records::share_group_target_assignment_member_value::ShareGroupTargetAssignmentMemberValue;
-use protocol::records::share_group_target_assignment_metadata_value::ShareGroupTargetAssignmentMetadataValue;
 use protocol::records::streams_group_current_member_assignment_value::StreamsGroupCurrentMemberAssignmentValue;
 use protocol::records::streams_group_member_metadata_value::StreamsGroupMemberMetadataValue;
 use protocol::records::streams_group_metadata_value::StreamsGroupMetadataValue;
@@ -26,22 +20,9 @@ use super::versioned;
 /// # Errors
 /// If the key or the value is truncated, the value has an unknown version or an invalid null, or contains a key of a
 /// map twice.
-pub(crate) fn check_modern(record: &CoordinatorRecord) -> Result<(), MalformedRecord> {
+pub(crate) fn check_streams(record: &CoordinatorRecord) -> Result<(), MalformedRecord> {
     let number = record.key.first_chunk().map_or(-1, |number| i16::from_be_bytes(*number));
     match number {
-        10 => check::<ShareGroupMemberMetadataValue>(2, record, any),
-        11 => check::<ShareGroupMetadataValue>(1, record, any),
-        12 => check::<ShareGroupTargetAssignmentMetadataValue>(1, record, any),
-        13 => check::<ShareGroupTargetAssignmentMemberValue>(2, record, |value| {
-            each_once(&value.topic_partitions, |of_topic| of_topic.topic_id)
-        }),
-        14 => check::<ShareGroupCurrentMemberAssignmentValue>(2, record, |value| {
-            each_once(&value.assigned_partitions, |of_topic| of_topic.topic_id)
-        }),
-        15 => check::<ShareGroupStatePartitionMetadataValue>(1, record, |value| {
-            let lists = [&value.initializing_topics, &value.initialized_topics];
-            lists.into_iter().all(|topics| each_once(topics, |topic| topic.topic_id))
-        }),
         17 => check::<StreamsGroupMetadataValue>(1, record, |value| {
             each_once(value.last_assignment_configs.as_deref().unwrap_or_default(), |config| &*config.key)
         }),

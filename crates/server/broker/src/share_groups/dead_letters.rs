@@ -1,0 +1,250 @@
+//! Dead letters (KIP-1191): a record in another topic for each record that is rejected or delivered too often.
+//!
+//! The state "archiving" is durable before the letter is written, and ends after that. So a crash may double a letter, but loses none.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use config::GroupConfig;
+use metadata::ConfigResource;
+use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
+use record::{AnyHeader, BatchBuilder, BatchOptions, Batches, HEADER_SIZE, HeaderRef, Limits};
+use share_coordinator::partition::{Cause, DeadLetters};
+use storage::Patience;
+use types::{ErrorCode, Offset, PartitionIndex, TopicIdPartition};
+
+use super::ShareGroups;
+use super::led::Led;
+use crate::partition::{Isolation, Partition, ReadRequest, Source};
+
+/// The setting that allows share groups to write to a topic.
+const ENABLE: &str = "errors.deadletterqueue.group.enable";
+
+/// Letters in one batch at most.
+const LETTERS_MAX: i64 = 1_000;
+
+/// Bytes of originals that are read at once.
+const READ_BYTES: usize = 1 << 20;
+
+/// The pause after a failure.
+const TRY_AGAIN: Duration = Duration::from_secs(1);
+
+/// Why letters are not written.
+enum Failure {
+    /// The settings allow none: the records are archived without them, as in Kafka.
+    Refused(String),
+    /// It is tried again.
+    Temporary(String),
+}
+
+impl<E: ToString> From<E> for Failure {
+    fn from(error: E) -> Self {
+        Self::Temporary(error.to_string())
+    }
+}
+
+/// Keys and values by offset.
+type Originals = BTreeMap<i64, (Option<Vec<u8>>, Option<Vec<u8>>)>;
+
+impl ShareGroups {
+    pub(super) async fn write_dead_letters(&self, led: &Led) -> Infallible {
+        let mut written = led.written.subscribe();
+        loop {
+            written.mark_unchanged();
+            let due = led
+                .state()
+                .as_ref()
+                .and_then(|partition| Some((partition.dead_letters()?, partition.ticket())));
+            let Some((letters, ticket)) = due else {
+                // Cannot fail: `led` owns the sender.
+                let _ = written.changed().await;
+                continue;
+            };
+            // Cannot fail: this task is still running.
+            let _ = led.durable(ticket).await;
+            let end = match self.send(led, &letters).await {
+                Ok(end) => end,
+                Err(Failure::Refused(reason)) => {
+                    tracing::warn!(share_partition = %led.key, offsets = ?letters.offsets, reason, "records are archived without dead letters");
+                    letters.offsets.end
+                }
+                Err(Failure::Temporary(reason)) => {
+                    tracing::warn!(share_partition = %led.key, reason, "dead letters are not written yet");
+                    // The share partition may no longer be led here.
+                    led.changed.notify_one();
+                    tokio::time::sleep(TRY_AGAIN).await;
+                    continue;
+                }
+            };
+            led.change(|partition| partition.archive(letters.offsets.start..end));
+        }
+    }
+
+    /// Writes one batch of letters, and returns the offset after its last original.
+    async fn send(&self, led: &Led, letters: &DeadLetters) -> Result<i64, Failure> {
+        let config = self.parts.groups.config(&led.key.group_id);
+        let (destination, bytes_max) = self.destination(&config, led.key.partition.partition).await?;
+        let source =
+            self.parts.leaders.partitions.get(&led.key.partition).ok_or("the partition is not here")?;
+        let (first, mut end) = (
+            letters.offsets.start,
+            letters.offsets.end.min(letters.offsets.start.saturating_add(LETTERS_MAX)),
+        );
+        let mut originals = Originals::new();
+        if config.errors_deadletterqueue_copy_record_enable {
+            (originals, end) = self.originals(&source, first, end, bytes_max).await?;
+        }
+        let message = match letters.cause {
+            Cause::Rejected => "Offset rejected by client.",
+            Cause::CountedOut => "Offset delivery count exceeded the threshold.",
+        };
+        let (index, count) = (source.name().partition.to_string(), letters.delivery_count.to_string());
+        let (mut batch, now_ms) =
+            (BatchBuilder::new(BatchOptions::default())?, self.parts.ports.clock.now_ms());
+        for offset in first..end {
+            let number = offset.to_string();
+            let headers = [
+                ("__dlq.errors.topic", &*source.name().topic),
+                ("__dlq.errors.partition", &index),
+                ("__dlq.errors.offset", &number),
+                ("__dlq.errors.group", &led.key.group_id),
+                ("__dlq.errors.delivery.count", &count),
+                ("__dlq.errors.message", message),
+            ]
+            .map(|(key, value)| HeaderRef { key: key.as_bytes(), value: Some(value.as_bytes()) });
+            let size = |key, value| BatchBuilder::record_size(0, batch.count(), key, value, &headers);
+            // A record that is too large for the topic gets a letter without a copy.
+            let copy = originals.get(&offset).map(|(key, value)| (key.as_deref(), value.as_deref()));
+            let (key, value) =
+                copy.filter(|(key, value)| HEADER_SIZE + size(*key, *value) <= bytes_max).unwrap_or_default();
+            if !batch.is_empty() && batch.uncompressed_size() + size(key, value) > bytes_max {
+                end = offset;
+                break;
+            }
+            batch.append(now_ms, key, value, &headers)?;
+        }
+        self.parts.leaders.append(destination, batch.build()?.unwrap_or_default()).await?;
+        Ok(end)
+    }
+
+    /// The partition for the letters of a source partition, and its `max.message.bytes`. The topic is created if that is allowed.
+    async fn destination(
+        &self,
+        config: &GroupConfig,
+        source: PartitionIndex,
+    ) -> Result<(TopicIdPartition, usize), Failure> {
+        let (name, prefix) =
+            (&config.errors_deadletterqueue_topic_name, &config.errors_deadletterqueue_topic_name_prefix);
+        let metadata = self.parts.leaders.partitions.metadata();
+        if name.is_empty() || !name.starts_with(prefix) {
+            return Err(Failure::Refused(format!(
+                "errors.deadletterqueue.topic.name does not begin with \"{prefix}\""
+            )));
+        }
+        if metadata.image().topics.by_name(name).is_none()
+            && config.errors_deadletterqueue_auto_create_topics_enable
+        {
+            self.create(name).await?;
+        }
+        let image = metadata.image();
+        let topic = image
+            .topics
+            .by_name(name)
+            .ok_or_else(|| Failure::Refused(format!("there is no topic {name}")))?;
+        let own = image.configs.of(&ConfigResource::topic(name));
+        if !own.get(ENABLE).is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
+            return Err(Failure::Refused(format!("the topic {name} does not have {ENABLE}=true")));
+        }
+        let bytes_max = own
+            .get("max.message.bytes")
+            .and_then(|bytes| bytes.trim().parse().ok())
+            .unwrap_or(config.message_max_bytes);
+        let partition = PartitionIndex(source.0 % i32::try_from(topic.partitions.len().max(1))?);
+        Ok((TopicIdPartition { topic_id: topic.id, partition }, bytes_max.unsigned_abs() as usize))
+    }
+
+    async fn create(&self, name: &str) -> Result<(), Failure> {
+        let configs = [(ENABLE, "true"), ("message.timestamp.type", "CreateTime")].map(|(name, value)| {
+            CreatableTopicConfig {
+                name: name.to_owned(),
+                value: Some(value.to_owned()),
+                ..Default::default()
+            }
+        });
+        let topic = CreatableTopic {
+            name: name.to_owned(),
+            num_partitions: -1,
+            replication_factor: -1,
+            configs: configs.into(),
+            ..Default::default()
+        };
+        let refused =
+            self.parts.creation.create(vec![topic], None).await?.into_iter().find_map(|(_, refused)| refused);
+        match (self.parts.leaders.partitions.metadata().image().topics.by_name(name), refused) {
+            (Some(_), _) => Ok(()),
+            (None, Some((error @ ErrorCode::InvalidTopicException, _))) => {
+                Err(Failure::Refused(format!("{name}: {error}")))
+            }
+            (None, refused) => Err(format!("the topic {name} is not created yet: {refused:?}").into()),
+        }
+    }
+
+    /// The records from `first` on that the log still has, up to about `bytes_max`, and the offset up to which that is all of them.
+    async fn originals(
+        &self,
+        source: &Arc<Partition>,
+        first: i64,
+        end: i64,
+        bytes_max: usize,
+    ) -> Result<(Originals, i64), String> {
+        let offsets = source.log().offsets();
+        if first < offsets.log_start.0 || first >= offsets.log_end.0 {
+            return Ok((
+                Originals::new(),
+                if first < offsets.log_start.0 { end.min(offsets.log_start.0) } else { end },
+            ));
+        }
+        let (fetch, source) = (self.parts.fetch.clone(), source.clone());
+        let read = move || {
+            let request = ReadRequest::of_consumer(Offset(first), READ_BYTES, Isolation::ReadUncommitted);
+            let read = fetch.read(&source, request, Patience::Waits).map_err(|error| error.to_string())?;
+            match read.records {
+                Some(region) => {
+                    Ok(decoded(region.read().map_err(|error| error.to_string())?, first, end, bytes_max))
+                }
+                None if read.source == Source::Local && first < read.high_watermark.0 => {
+                    Ok((Originals::new(), end))
+                }
+                None => Err("the originals cannot be read yet".to_owned()),
+            }
+        };
+        self.parts.ports.blocking.run(read).await
+    }
+}
+
+/// Records that cannot be decoded get letters without copies: they may be the reason for them.
+fn decoded(batches: Bytes, first: i64, end: i64, bytes_max: usize) -> (Originals, i64) {
+    let (mut originals, mut bytes, mut covered) = (Originals::new(), 0, first + 1);
+    for batch in Batches::new(batches).map_while(Result::ok) {
+        let is_control = matches!(batch.header(), AnyHeader::Batch(header) if header.attributes.is_control());
+        let mut records = batch.records(Limits::default()).ok().filter(|_| !is_control);
+        while let Some(record) = records.as_mut().and_then(|records| records.next().ok()?) {
+            let size = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+            if record.offset.0 >= end || bytes > bytes_max {
+                return (originals, end.min(record.offset.0));
+            }
+            if record.offset.0 >= first && size <= bytes_max {
+                bytes += size;
+                originals.insert(
+                    record.offset.0,
+                    (record.key.map(<[u8]>::to_vec), record.value.map(<[u8]>::to_vec)),
+                );
+            }
+        }
+        covered = covered.max(batch.last_offset().0 + 1);
+    }
+    (originals, end.min(covered))
+}

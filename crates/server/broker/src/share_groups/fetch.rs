@@ -1,0 +1,296 @@
+//! ShareFetch: reads the log from the first available record, and locks what the member gets.
+//!
+//! No lock is held while the log is read. If another member was faster, the read is repeated at the next available record.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use io::FileRegion;
+use share_coordinator::partition::{AcquiredRecords, Limits, LogBatch, Wanted};
+use share_coordinator::sessions::ShareMember;
+use storage::{BatchPlace, LogError, Patience, batch_places};
+use tokio::time::Instant;
+use types::{ErrorCode, Offset, TopicIdPartition};
+
+use super::ShareGroups;
+use super::led::Led;
+use crate::partition::{
+    Isolation, Partition, PartitionRead, PartitionReadError, ReadError, ReadFrom, ReadRequest, Source,
+};
+
+/// What a member asks for.
+#[derive(Clone, Debug)]
+pub struct ShareFetch {
+    /// The member.
+    pub member: ShareMember,
+    /// The partitions, in the order in which they are read.
+    pub partitions: Vec<Arc<Partition>>,
+    /// Records of all partitions together.
+    pub wanted: Wanted,
+    /// Bytes of all partitions together; the last batch may exceed it.
+    pub max_bytes: usize,
+    /// Bytes that are worth answering before `max_wait` has passed.
+    pub min_bytes: usize,
+    /// How long to wait for `min_bytes`.
+    pub max_wait: Duration,
+}
+
+/// Records of one partition that are locked for the member.
+#[derive(Debug)]
+pub struct ShareRead {
+    /// The batches that contain them, and those in between.
+    pub records: FileRegion,
+    /// Which records are the member's.
+    pub acquired: Vec<AcquiredRecords>,
+    source: Source,
+    partition: Arc<Partition>,
+    led: Arc<Led>,
+}
+
+/// Why a partition delivers nothing.
+#[derive(Debug, thiserror::Error)]
+pub enum ShareFetchError {
+    /// Its log cannot be read here.
+    #[error(transparent)]
+    Read(#[from] PartitionReadError),
+    /// The share coordinator has refused to read or to write its state.
+    #[error("the state of the share partition is not available: {0}")]
+    State(ErrorCode),
+}
+
+type Results = Vec<(TopicIdPartition, Result<ShareRead, ShareFetchError>)>;
+
+/// One fetch on its way to an answer.
+struct Fetching {
+    service: Arc<ShareGroups>,
+    request: ShareFetch,
+    /// For each partition of the request; `None` if this broker does not lead it.
+    led: Vec<Option<Arc<Led>>>,
+    limits: Limits,
+    isolation: Isolation,
+}
+
+impl ShareGroups {
+    /// Locks records, as soon as there are enough or `max_wait` has passed. Partitions without records and errors are omitted.
+    pub async fn fetch(self: Arc<Self>, mut request: ShareFetch) -> Results {
+        let deadline = Instant::now() + request.max_wait;
+        request.max_bytes = request.max_bytes.min(usize::try_from(self.parts.fetch.max_bytes()).unwrap_or(0));
+        let config = self.parts.groups.config(&request.member.group_id);
+        let isolation = match &*config.share_isolation_level {
+            "read_committed" => Isolation::ReadCommitted,
+            _ => Isolation::ReadUncommitted,
+        };
+        let open = |partition: &Arc<Partition>| {
+            Some(self.open(&request.member.group_id, partition.id(), partition.led_epoch()?))
+        };
+        let led = request.partitions.iter().map(open).collect();
+        let fetching = Arc::new(Fetching {
+            service: self.clone(),
+            request,
+            led,
+            limits: self.limits_of(&config),
+            isolation,
+        });
+        if let Some(results) = fetching.attempt(false).await {
+            return results;
+        }
+        loop {
+            // The wait begins before the attempt, so that no change is missed. Its first check is not a change.
+            let (keys, mut is_first) =
+                (fetching.request.partitions.iter().map(|partition| partition.id()), true);
+            let mut changed = pin!(
+                self.parts
+                    .fetch
+                    .delayed()
+                    .wait(keys, deadline, move || (!std::mem::take(&mut is_first)).then_some(()))
+            );
+            let is_last = changed.as_mut().now_or_never().is_some() || Instant::now() >= deadline;
+            if let Some(results) = fetching.attempt(is_last).await {
+                return results;
+            }
+            let _ = changed.await;
+        }
+    }
+
+    /// Counts what is sent to the member.
+    pub fn note_sent(&self, read: &ShareRead) {
+        read.partition.traffic().note_sent(read.records.length, false);
+        if let Some(tier) = self.parts.fetch.tiered_storage().filter(|_| read.source == Source::Tier) {
+            tier.note_sent(&read.partition, read.records.length);
+        }
+    }
+
+    /// Undoes the locks on records that are not sent.
+    pub fn give_back(&self, member: &ShareMember, read: &ShareRead) {
+        read.led.change(|partition| partition.give_back(&member.member_id, &read.acquired));
+        self.wake(&read.led);
+    }
+}
+
+impl Fetching {
+    /// The answer, if there is one now. The last attempt always has one.
+    async fn attempt(self: &Arc<Self>, is_last: bool) -> Option<Results> {
+        let mut results = self.read_all(is_last, Patience::Hurries);
+        if !results.iter().any(|(_, result)| result.is_ok())
+            && results.iter().any(|(_, result)| needs_disk(result))
+        {
+            let fetching = self.clone();
+            results = self
+                .service
+                .parts
+                .ports
+                .blocking
+                .run(move || fetching.read_all(is_last, Patience::Waits))
+                .await;
+        }
+        results.retain(|(_, result)| !needs_disk(result));
+        // Other errors wait, because clients ask again at once.
+        let is_urgent = |result: &_| {
+            matches!(result, Ok(_) | Err(ShareFetchError::Read(PartitionReadError::Leadership(_))))
+        };
+        let is_loaded = || self.led.iter().flatten().all(|led| led.state().is_some());
+        (is_last
+            || results.iter().any(|(_, result)| is_urgent(result))
+            || self.request.min_bytes == 0 && is_loaded())
+        .then_some(results)
+    }
+
+    fn read_all(&self, is_last: bool, patience: Patience) -> Results {
+        let has_enough = is_last
+            || self.request.min_bytes <= 1
+            || self.available_bytes(patience) >= self.request.min_bytes;
+        let (mut wanted, mut bytes_left, mut results) =
+            (self.request.wanted.clone(), self.request.max_bytes, Vec::new());
+        for (partition, led) in self.request.partitions.iter().zip(&self.led) {
+            let is_wanted = has_enough && wanted.records_max > 0 && bytes_left > 0;
+            let result = match (partition.check_readable(None, ReadFrom::Leader), led) {
+                (Err(error), _) => {
+                    // Its task ends, too.
+                    led.iter().for_each(|led| led.changed.notify_one());
+                    Err(PartitionReadError::from(error).into())
+                }
+                (Ok(()), Some(led)) if is_wanted && led.is_current(partition.led_epoch()) => {
+                    self.acquire(partition, led, &wanted, bytes_left, patience)
+                }
+                (Ok(()), _) => Ok(None),
+            };
+            if let Ok(Some(read)) = &result {
+                wanted.records_max -=
+                    read.acquired.iter().map(|it| it.offsets.end - it.offsets.start).sum::<i64>();
+                bytes_left = bytes_left.saturating_sub(read.records.length);
+            }
+            results.extend(result.transpose().map(|result| (partition.id(), result)));
+        }
+        results
+    }
+
+    /// What cannot be measured now counts as enough.
+    fn available_bytes(&self, patience: Patience) -> usize {
+        let of_partition = |(partition, led): (&Arc<Partition>, &Option<Arc<Led>>)| {
+            let from = self.next_offset(partition, led.as_ref()?)?;
+            Some(match self.read(partition, from, self.request.max_bytes, patience) {
+                Ok(read) if read.source == Source::Local => read.records.map_or(0, |region| region.length),
+                _ => self.request.min_bytes,
+            })
+        };
+        self.request.partitions.iter().zip(&self.led).filter_map(of_partition).fold(0, usize::saturating_add)
+    }
+
+    fn acquire(
+        &self,
+        partition: &Arc<Partition>,
+        led: &Arc<Led>,
+        wanted: &Wanted,
+        max_bytes: usize,
+        patience: Patience,
+    ) -> Result<Option<ShareRead>, ShareFetchError> {
+        (*led.written.borrow()).map_err(ShareFetchError::State)?;
+        let mut tried = None;
+        while let Some(from) =
+            self.next_offset(partition, led).filter(|from| tried.replace(*from) != Some(*from))
+        {
+            let read = match self.read(partition, from, max_bytes, patience) {
+                // The log start has just moved.
+                Err(PartitionReadError::Read(ReadError::OffsetOutOfRange { .. })) => continue,
+                read => read?,
+            };
+            let Some(region) = &read.records else { break };
+            let places = batch_places(region, from, wanted.records_max, patience)
+                .map_err(|error| PartitionReadError::Read(error.into()))?;
+            let batches: Vec<_> = places
+                .iter()
+                .map(|it| LogBatch { offsets: it.offsets.clone(), is_aborted: is_aborted(it, &read) })
+                .collect();
+            let now_ms = self.service.parts.ports.uptime_ms();
+            let Some((acquired, _)) =
+                led.change(|it| it.acquire(from, &batches, wanted, &self.limits, now_ms))
+            else {
+                break;
+            };
+            if let Some(records) = containing(region, &places, &acquired) {
+                led.locked.notify_one();
+                return Ok(Some(ShareRead {
+                    records,
+                    acquired,
+                    source: read.source,
+                    partition: partition.clone(),
+                    led: led.clone(),
+                }));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The first available record that the log has. Those before its start are skipped.
+    fn next_offset(&self, partition: &Partition, led: &Led) -> Option<Offset> {
+        let offsets = partition.log().offsets();
+        let (next, _) = led.change(|it| {
+            it.skip(0..offsets.log_start.0);
+            it.next_offset(&self.limits)
+        })?;
+        next.filter(|next| *next < self.isolation.end(&offsets))
+    }
+
+    fn read(
+        &self,
+        partition: &Arc<Partition>,
+        from: Offset,
+        max_bytes: usize,
+        patience: Patience,
+    ) -> Result<PartitionRead, PartitionReadError> {
+        self.service.parts.fetch.read(
+            partition,
+            ReadRequest::of_consumer(from, max_bytes, self.isolation),
+            patience,
+        )
+    }
+}
+
+fn needs_disk(result: &Result<ShareRead, ShareFetchError>) -> bool {
+    matches!(
+        result,
+        Err(ShareFetchError::Read(PartitionReadError::Read(ReadError::Log(LogError::NotInMemory))))
+    )
+}
+
+fn is_aborted(batch: &BatchPlace, read: &PartitionRead) -> bool {
+    let mut aborted = read.aborted_transactions.iter().flatten();
+    aborted.any(|it| {
+        batch.transaction == Some(it.producer_id)
+            && (it.first_offset.0..it.last_offset.0).contains(&batch.offsets.start)
+    })
+}
+
+/// The part of a read from the batch of the first acquired record to that of the last; `None` if none is acquired.
+fn containing(
+    region: &FileRegion,
+    places: &[BatchPlace],
+    acquired: &[AcquiredRecords],
+) -> Option<FileRegion> {
+    let (first, end) = (acquired.first()?.offsets.start, acquired.last()?.offsets.end);
+    let position = places.iter().find(|place| place.offsets.end > first)?.bytes.start;
+    let length = places.iter().find(|place| place.offsets.end >= end)?.bytes.end - position;
+    Some(FileRegion { file: region.file.clone(), position, length: length as usize })
+}

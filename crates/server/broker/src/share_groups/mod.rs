@@ -1,0 +1,152 @@
+//! Share groups on this broker (KIP-932): the sessions of their members, the share partitions that it leads, and the calls of the share
+//! coordinator. The rules are in the crates `share-coordinator` and `group-coordinator`.
+//!
+//! | file | what |
+//! |---|---|
+//! | `sessions` | share sessions, acknowledgements, and which share partitions are in memory |
+//! | `fetch` | ShareFetch: reads, locks, and waits |
+//! | `led` | one share partition, as requests and its task share it |
+//! | `partition_driver` | that task: reads its state, writes its changes, and lets its locks expire |
+//! | `dead_letters` | records that cannot be delivered (KIP-1191) |
+//! | `offsets` | what needs both coordinators: heartbeats, and describing, altering and deleting offsets |
+//! | `persister` | calls of the share coordinator, on this broker or on another |
+//!
+//! *Locks:* the registry, then a share partition. No lock is held over `.await`.
+
+mod dead_letters;
+mod fetch;
+mod led;
+mod offsets;
+mod partition_driver;
+mod persister;
+mod sessions;
+
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use config::GroupConfig;
+use share_coordinator::partition::Limits;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinSet;
+
+use crate::TopicCreation;
+use crate::coordinators::groups::GroupCoordinator;
+use crate::coordinators::share::ShareCoordinator;
+use crate::fetch::FetchService;
+use crate::leaders::Leaders;
+use crate::ports::Ports;
+use sessions::Registry;
+
+pub use fetch::{ShareFetch, ShareFetchError, ShareRead};
+pub use offsets::{ShareOffset, ShareOffsetsError};
+pub use sessions::AcknowledgeFailure;
+
+/// The feature that enables share groups at level 1, and dead letters at level 2.
+const SHARE_VERSION: &str = "share.version";
+
+type Job = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// What the service is assembled from.
+#[derive(Debug)]
+pub(crate) struct ShareParts {
+    pub(crate) groups: Arc<GroupCoordinator>,
+    pub(crate) coordinator: Arc<ShareCoordinator>,
+    pub(crate) leaders: Leaders,
+    pub(crate) fetch: Arc<FetchService>,
+    pub(crate) creation: TopicCreation,
+    pub(crate) sessions_max: usize,
+    pub(crate) ports: Ports,
+}
+
+/// Serves the members of share groups.
+#[derive(Debug)]
+pub struct ShareGroups {
+    parts: ShareParts,
+    registry: Mutex<Registry>,
+    jobs: mpsc::UnboundedSender<Job>,
+    /// [`Self::run`] takes it.
+    waiting_jobs: Mutex<Option<mpsc::UnboundedReceiver<Job>>>,
+}
+
+impl ShareGroups {
+    pub(crate) fn new(parts: ShareParts) -> Self {
+        let (jobs, waiting) = mpsc::unbounded_channel();
+        Self {
+            registry: Mutex::new(Registry::new(parts.sessions_max)),
+            parts,
+            jobs,
+            waiting_jobs: Mutex::new(Some(waiting)),
+        }
+    }
+
+    /// Runs the tasks of share partitions and the jobs of requests, until it is dropped.
+    ///
+    /// # Panics
+    /// If one of them does.
+    pub async fn run(self: Arc<Self>) {
+        let Some(mut waiting) = self.waiting_jobs.lock().unwrap_or_else(PoisonError::into_inner).take()
+        else {
+            return;
+        };
+        let mut running = JoinSet::new();
+        loop {
+            tokio::select! {
+                biased;
+                Some(ended) = running.join_next() => {
+                    if let Some(panic) = ended.err().and_then(|error| error.try_into_panic().ok()) {
+                        std::panic::resume_unwind(panic);
+                    }
+                }
+                Some(job) = waiting.recv() => drop(running.spawn(job)),
+            }
+        }
+    }
+
+    /// Whether `share.version` is at least 1.
+    pub fn is_enabled(&self) -> bool {
+        self.version() >= 1
+    }
+
+    /// `share.record.lock.duration.ms` of a group.
+    pub fn lock_duration_ms(&self, group_id: &str) -> i32 {
+        self.parts.groups.config(group_id).share_record_lock_duration_ms
+    }
+
+    fn version(&self) -> i16 {
+        self.parts.leaders.partitions.metadata().image().features.level(SHARE_VERSION)
+    }
+
+    fn limits(&self, group_id: &str) -> Limits {
+        self.limits_of(&self.parts.groups.config(group_id))
+    }
+
+    fn limits_of(&self, config: &GroupConfig) -> Limits {
+        Limits {
+            deliveries_max: i16::try_from(config.share_delivery_count_limit).unwrap_or(i16::MAX),
+            locks_max: config.share_partition_max_record_locks.into(),
+            lock_ms: config.share_record_lock_duration_ms.into(),
+            may_renew: config.share_renew_acknowledge_enable,
+            has_dead_letters: !config.errors_deadletterqueue_topic_name.is_empty() && self.version() >= 2,
+        }
+    }
+
+    /// Starts a job that continues if its caller stops waiting.
+    fn spawn(&self, job: impl Future<Output = ()> + Send + 'static) {
+        // Fails only if the node stops.
+        let _ = self.jobs.send(Box::pin(job));
+    }
+
+    /// As [`Self::spawn`], with a result; `None` if the node stops.
+    fn detached<T: Send + 'static, J: Future<Output = T> + Send + 'static>(
+        &self,
+        job: J,
+    ) -> impl Future<Output = Option<T>> + use<T, J> {
+        let (sender, result) = oneshot::channel();
+        self.spawn(async move { _ = sender.send(job.await) });
+        async move { result.await.ok() }
+    }
+
+    fn registry(&self) -> MutexGuard<'_, Registry> {
+        self.registry.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

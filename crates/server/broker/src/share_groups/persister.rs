@@ -1,0 +1,178 @@
+//! Calls of the share coordinator, wherever it is. Errors are Kafka's codes, because most come over the wire.
+
+use std::time::Duration;
+
+use protocol::Request;
+use protocol::messages::write_share_group_state_request::StateBatch;
+use protocol::messages::{
+    delete_share_group_state_request as delete, initialize_share_group_state_request as initialize,
+    read_share_group_state_request as read, read_share_group_state_summary_request as summary,
+    write_share_group_state_request as write,
+};
+use share_coordinator::{
+    DeleteState, InitializeState, ReadState, ReadSummary, SharePartitionKey, ShareState, StateError,
+    WriteState, state_batches,
+};
+use tokio::time::{Instant, sleep, timeout_at};
+use types::{ErrorCode, LeaderEpoch, Offset};
+
+use super::ShareGroups;
+use crate::CoordinatorTopic;
+use crate::coordinators::share::ShareCoordinator;
+use crate::coordinators::{Asked, Unavailable};
+
+/// How long a call is repeated. It is less than the default of `group.share.initialize.retry.interval.ms`.
+const PATIENCE: Duration = Duration::from_secs(15);
+
+/// The first pause between two attempts; it doubles…
+const PAUSE_MIN: Duration = Duration::from_millis(10);
+
+/// …up to this.
+const PAUSE_MAX: Duration = Duration::from_secs(1);
+
+/// Whether a later call may succeed.
+pub(super) fn is_temporary(error: ErrorCode) -> bool {
+    use ErrorCode::{CoordinatorLoadInProgress, CoordinatorNotAvailable, NotCoordinator, RequestTimedOut};
+    matches!(error, CoordinatorLoadInProgress | CoordinatorNotAvailable | NotCoordinator | RequestTimedOut)
+}
+
+/// A request to the share coordinator, in its two forms.
+pub(super) trait StateCall: Sync {
+    type Answer: Send;
+    type Message: Request<Response: Send> + Send + Sync;
+
+    fn ask_here(
+        &self,
+        coordinator: &ShareCoordinator,
+        key: &SharePartitionKey,
+    ) -> Asked<Result<Self::Answer, StateError>>;
+
+    fn message(&self, key: &SharePartitionKey) -> Self::Message;
+
+    /// The error code and the answer of the response's partition.
+    fn answer(response: <Self::Message as Request>::Response) -> Option<(i16, Self::Answer)>;
+}
+
+/// Implements [`StateCall`]: the messages differ only in the fields of their partitions.
+macro_rules! state_call {
+    ($call:ty => $answer:ty, $module:ident::$message:ident, $topic:ident, |$this:pat_param| { $($fields:tt)* }, |$result:ident| $read:expr) => {
+        impl StateCall for $call {
+            type Answer = $answer;
+            type Message = $module::$message;
+
+            fn ask_here(&self, coordinator: &ShareCoordinator, key: &SharePartitionKey) -> Asked<Result<$answer, StateError>> {
+                coordinator.ask(key, Clone::clone(self))
+            }
+
+            fn message(&self, key: &SharePartitionKey) -> Self::Message {
+                let $this = self;
+                let partition = $module::PartitionData { partition: key.partition.partition.0, $($fields)* ..Default::default() };
+                let topic = $module::$topic { topic_id: key.partition.topic_id, partitions: vec![partition], ..Default::default() };
+                $module::$message { group_id: key.group_id.to_string(), topics: vec![topic], ..Default::default() }
+            }
+
+            fn answer(response: <Self::Message as Request>::Response) -> Option<(i16, $answer)> {
+                let $result = response.results.into_iter().flat_map(|topic| topic.partitions).next()?;
+                Some(($result.error_code, $read))
+            }
+        }
+    };
+}
+
+state_call!(InitializeState => (), initialize::InitializeShareGroupStateRequest, InitializeStateData,
+    |call| { state_epoch: call.state_epoch, start_offset: call.start_offset.0, },
+    |result| ()
+);
+
+state_call!(ReadState => ShareState, read::ReadShareGroupStateRequest, ReadStateData,
+    |ReadState(epoch)| { leader_epoch: epoch.0, },
+    |result| ShareState {
+        state_epoch: result.state_epoch,
+        start_offset: Offset(result.start_offset),
+        batches: state_batches!(result.state_batches),
+        ..ShareState::NONE
+    }
+);
+
+state_call!(WriteState => (), write::WriteShareGroupStateRequest, WriteStateData,
+    |WriteState(change)| {
+        state_epoch: change.state_epoch,
+        leader_epoch: change.leader_epoch.0,
+        start_offset: change.start_offset.0,
+        delivery_complete_count: change.delivery_complete_count,
+        state_batches: state_batches!(change.batches => StateBatch),
+    },
+    |result| ()
+);
+
+state_call!(DeleteState => (), delete::DeleteShareGroupStateRequest, DeleteStateData, |_| {}, |result| ());
+
+state_call!(ReadSummary => ShareState, summary::ReadShareGroupStateSummaryRequest, ReadStateSummaryData,
+    |_| {},
+    |result| ShareState {
+        state_epoch: result.state_epoch,
+        leader_epoch: LeaderEpoch(result.leader_epoch),
+        start_offset: Offset(result.start_offset),
+        delivery_complete_count: result.delivery_complete_count,
+        batches: Vec::new(),
+    }
+);
+
+impl ShareGroups {
+    /// Calls the coordinator of a share partition, for some seconds if it moves or loads.
+    ///
+    /// # Errors
+    /// The coordinator's. After a temporary one, the request may take effect anyway.
+    pub(super) async fn persist<R: StateCall>(
+        &self,
+        key: &SharePartitionKey,
+        request: &R,
+    ) -> Result<R::Answer, ErrorCode> {
+        let (deadline, mut pause) = (Instant::now() + PATIENCE, PAUSE_MIN);
+        loop {
+            match timeout_at(deadline, self.attempt(key, request)).await {
+                Ok(Err(error)) if is_temporary(error) && Instant::now() + pause < deadline => {
+                    sleep(pause).await
+                }
+                answer => return answer.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable)),
+            }
+            pause = PAUSE_MAX.min(pause * 2);
+        }
+    }
+
+    /// Creates the coordinator's topic if it does not exist.
+    pub(super) async fn ensure_coordinator(&self) -> Result<(), ErrorCode> {
+        self.parts
+            .creation
+            .ensure(CoordinatorTopic::ShareState)
+            .await
+            .then_some(())
+            .ok_or(ErrorCode::CoordinatorNotAvailable)
+    }
+
+    async fn attempt<R: StateCall>(
+        &self,
+        key: &SharePartitionKey,
+        request: &R,
+    ) -> Result<R::Answer, ErrorCode> {
+        let (coordinator, leaders) = (&self.parts.coordinator, &self.parts.leaders);
+        let node = coordinator.node_of(key).ok_or(ErrorCode::CoordinatorNotAvailable)?;
+        if node == leaders.partitions.metadata().node_id() {
+            return match request.ask_here(coordinator, key).answer().await {
+                Ok(answer) => answer.map_err(StateError::code),
+                Err(Unavailable::TooLarge) => Err(ErrorCode::UnknownServerError),
+                Err(_) => Err(ErrorCode::CoordinatorNotAvailable),
+            };
+        }
+        let response = leaders.call(node, 0, &request.message(key)).await.map_err(|error| {
+            tracing::debug!(share_partition = %key, %node, error, "the share coordinator does not answer");
+            ErrorCode::CoordinatorNotAvailable
+        })?;
+        match R::answer(response) {
+            Some((0, answer)) => Ok(answer),
+            other => Err(other
+                .and_then(|(code, _)| ErrorCode::from_code(code))
+                .unwrap_or(ErrorCode::UnknownServerError)),
+        }
+    }
+}

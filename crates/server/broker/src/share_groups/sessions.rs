@@ -1,0 +1,193 @@
+//! Share sessions, and the share partitions that are in memory for them.
+//!
+//! A share partition stays while a member of its group has a session on this broker, and until all its changes are written.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use net::ConnectionContext;
+use share_coordinator::SharePartitionKey;
+use share_coordinator::partition::{AcknowledgeError, Acknowledgement, SharePartition};
+use share_coordinator::sessions::{OPEN_EPOCH, SessionError, Sessions, ShareMember};
+use tokio::time::{Instant, timeout_at};
+use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
+
+use super::ShareGroups;
+use super::led::Led;
+
+/// How long an acknowledgement waits for the share coordinator: longer than its failover, and shorter than clients wait.
+const DURABLE_TIMEOUT: Duration = Duration::from_secs(20);
+
+#[derive(Debug)]
+pub(super) struct Registry {
+    sessions: Sessions,
+    /// By group.
+    led: BTreeMap<Arc<str>, BTreeMap<TopicIdPartition, Arc<Led>>>,
+    /// Connections whose end a job waits for.
+    watched: BTreeSet<u64>,
+}
+
+impl Registry {
+    pub(super) fn new(sessions_max: usize) -> Self {
+        Self { sessions: Sessions::new(sessions_max), led: BTreeMap::new(), watched: BTreeSet::new() }
+    }
+
+    fn get(&self, group_id: &str, partition: &TopicIdPartition) -> Option<&Arc<Led>> {
+        self.led.get(group_id)?.get(partition)
+    }
+
+    fn has(&self, led: &Led) -> bool {
+        self.get(&led.key.group_id, &led.key.partition).is_some_and(|known| std::ptr::eq(&**known, led))
+    }
+
+    pub(super) fn remove(&mut self, led: &Led) {
+        if self.has(led)
+            && let Some(of_group) = self.led.get_mut(&led.key.group_id)
+        {
+            of_group.remove(&led.key.partition);
+            if of_group.is_empty() {
+                self.led.remove(&led.key.group_id);
+            }
+        }
+    }
+}
+
+/// Why acknowledgements are not known to be durable.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AcknowledgeFailure {
+    /// Nothing of this partition was delivered by this broker since it leads it.
+    #[error("the broker has no locks on records of the partition")]
+    NotLoaded,
+    /// They had no effect.
+    #[error(transparent)]
+    Refused(#[from] AcknowledgeError),
+    /// They may take effect anyway.
+    #[error("the share coordinator has not written the acknowledgements: {0}")]
+    NotWritten(ErrorCode),
+}
+
+impl ShareGroups {
+    /// The session of a ShareFetch. Returns the partitions to read. A session ends with the connection that has opened it.
+    ///
+    /// # Errors
+    /// See [`SessionError`].
+    pub fn continue_fetching(
+        self: &Arc<Self>,
+        member: &ShareMember,
+        (epoch, connection): (i32, &Arc<ConnectionContext>),
+        added: &[TopicIdPartition],
+        forgotten: &[TopicIdPartition],
+    ) -> Result<Vec<TopicIdPartition>, SessionError> {
+        let mut registry = self.registry();
+        let partitions = registry.sessions.fetch(member, (epoch, connection.id), added, forgotten)?;
+        if epoch == OPEN_EPOCH && registry.watched.insert(connection.id) {
+            let (service, connection) = (self.clone(), connection.clone());
+            self.spawn(async move {
+                connection.closed().await;
+                let mut registry = service.registry();
+                registry.watched.remove(&connection.id);
+                registry
+                    .sessions
+                    .of_connection(connection.id)
+                    .iter()
+                    .for_each(|member| service.close_in(&mut registry, member));
+            });
+        }
+        Ok(partitions)
+    }
+
+    /// The session of a ShareAcknowledge.
+    ///
+    /// # Errors
+    /// See [`SessionError`].
+    pub fn continue_acknowledging(&self, member: &ShareMember, epoch: i32) -> Result<(), SessionError> {
+        self.registry().sessions.acknowledge(member, epoch)
+    }
+
+    /// Ends the session of a member, and releases its records.
+    pub fn close_session(&self, member: &ShareMember) {
+        self.close_in(&mut self.registry(), member);
+    }
+
+    fn close_in(&self, registry: &mut Registry, member: &ShareMember) {
+        registry.sessions.close(member);
+        let limits = self.limits(&member.group_id);
+        for led in registry.led.get(&member.group_id).into_iter().flat_map(BTreeMap::values) {
+            led.change(|partition| partition.release(&member.member_id, &limits));
+            led.changed.notify_one();
+        }
+    }
+
+    /// Applies acknowledgements of one partition at once. The future waits until they are durable.
+    ///
+    /// # Errors
+    /// See [`AcknowledgeFailure`].
+    pub fn acknowledge(
+        &self,
+        member: &ShareMember,
+        partition: TopicIdPartition,
+        acknowledgements: &[Acknowledgement],
+    ) -> impl Future<Output = Result<(), AcknowledgeFailure>> + Send + use<> {
+        let (limits, now_ms) = (self.limits(&member.group_id), self.parts.ports.uptime_ms());
+        let led =
+            self.registry().get(&member.group_id, &partition).cloned().filter(|led| self.is_current(led));
+        let acknowledge = |partition: &mut SharePartition| {
+            // Records before the start are done with, but that may not be written yet.
+            partition
+                .acknowledge(&member.member_id, acknowledgements, &limits, now_ms)
+                .map(|()| partition.ticket())
+        };
+        let applied = led.and_then(|led| Some((led.change(acknowledge)?.0, led)));
+        let deadline = Instant::now() + DURABLE_TIMEOUT;
+        async move {
+            let (ticket, led) = applied.ok_or(AcknowledgeFailure::NotLoaded)?;
+            let durable = timeout_at(deadline, led.durable(ticket?)).await;
+            durable.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable)).map_err(AcknowledgeFailure::NotWritten)
+        }
+    }
+
+    /// The number of share sessions, and of the partitions in them.
+    pub(crate) fn session_counts(&self) -> (usize, usize) {
+        self.registry().sessions.counts()
+    }
+
+    /// The share partition of a partition that this broker leads in `epoch`. Its state is read if it is not in memory.
+    pub(super) fn open(
+        self: &Arc<Self>,
+        group_id: &Arc<str>,
+        partition: TopicIdPartition,
+        epoch: LeaderEpoch,
+    ) -> Arc<Led> {
+        let mut registry = self.registry();
+        if let Some(led) = registry.get(group_id, &partition).filter(|led| led.is_current(Some(epoch))) {
+            return led.clone();
+        }
+        let led = Arc::new(Led::new(SharePartitionKey { group_id: group_id.clone(), partition }, epoch));
+        if let Some(former) = registry.led.entry(group_id.clone()).or_default().insert(partition, led.clone())
+        {
+            former.changed.notify_one();
+        }
+        self.spawn(self.clone().drive(led.clone()));
+        led
+    }
+
+    /// Whether this broker has led the partition ever since the state was read.
+    pub(super) fn is_current(&self, led: &Led) -> bool {
+        led.is_current(
+            self.parts.leaders.partitions.get(&led.key.partition).and_then(|partition| partition.led_epoch()),
+        )
+    }
+
+    /// Removes a share partition that nobody needs any longer. Returns whether it is gone.
+    pub(super) fn retire(&self, led: &Led) -> bool {
+        let mut registry = self.registry();
+        let is_used = registry.sessions.has_group(&led.key.group_id)
+            || led.state().as_ref().is_some_and(|it| !it.is_settled());
+        let is_gone = !is_used || !registry.has(led) || !self.is_current(led);
+        if is_gone {
+            registry.remove(led);
+        }
+        is_gone
+    }
+}

@@ -1,0 +1,120 @@
+//! What ShareFetch and ShareAcknowledge have in common: who asks, and its acknowledgements.
+
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::sync::Arc;
+
+use broker::Partitions;
+use broker::share_groups::ShareGroups;
+use net::Request;
+use share_coordinator::partition::{AcknowledgeType, Acknowledgement};
+use share_coordinator::sessions::ShareMember;
+use types::{ErrorCode, TopicIdPartition};
+
+use super::errors;
+use crate::authorizer::{Authorizer, Operation, Resource};
+
+/// The length of a UUID in its longest form.
+pub(crate) const MEMBER_ID_MAX: usize = 36;
+
+/// An error, and its message.
+pub(crate) type Refusal = (ErrorCode, Option<String>);
+
+/// First offset, last offset, and one type for all of them or one for each.
+pub(crate) type Batch = (i64, i64, Vec<i8>);
+
+type Durable = Pin<Box<dyn Future<Output = Result<(), Refusal>> + Send>>;
+
+/// The services of both requests, and one request.
+#[derive(Clone, Copy)]
+pub(crate) struct ShareCall<'a> {
+    pub(crate) partitions: &'a Partitions,
+    pub(crate) share_groups: &'a Arc<ShareGroups>,
+    pub(crate) authorizer: &'a Authorizer,
+    pub(crate) request: &'a Request,
+}
+
+impl ShareCall<'_> {
+    /// The member that asks, if it may READ its group.
+    pub(crate) fn member(
+        self,
+        group_id: Option<String>,
+        member_id: Option<String>,
+    ) -> Result<ShareMember, Refusal> {
+        if !self.share_groups.is_enabled() {
+            return Err((ErrorCode::UnsupportedVersion, None));
+        }
+        let group_id = group_id.ok_or_else(|| invalid("the group id is missing"))?;
+        if !self.authorizer.allows(&self.request.connection, Operation::Read, Resource::Group(&group_id)) {
+            return Err((ErrorCode::GroupAuthorizationFailed, None));
+        }
+        let member_id = member_id.filter(|id| (1..=MEMBER_ID_MAX).contains(&id.chars().count()));
+        let member_id = member_id.ok_or_else(|| invalid("a member id has 1 to 36 characters"))?;
+        Ok(ShareMember { group_id: group_id.into(), member_id: member_id.into() })
+    }
+
+    /// Whether the partition exists, and the member may READ its topic.
+    pub(crate) fn admit(self, id: TopicIdPartition) -> Result<(), Refusal> {
+        let image = self.partitions.metadata().image();
+        let topic = image.topics.by_id(id.topic_id).ok_or((ErrorCode::UnknownTopicId, None))?;
+        if !self.authorizer.allows(&self.request.connection, Operation::Read, Resource::Topic(&topic.name)) {
+            return Err((ErrorCode::TopicAuthorizationFailed, None));
+        }
+        topic.partition(id.partition).map(drop).ok_or((ErrorCode::UnknownTopicOrPartition, None))
+    }
+
+    /// Applies the acknowledgements of each partition at once. The future waits until they are durable.
+    pub(crate) fn acknowledge(
+        self,
+        member: &ShareMember,
+        batches: BTreeMap<TopicIdPartition, Vec<Batch>>,
+        may_renew: bool,
+    ) -> impl Future<Output = BTreeMap<TopicIdPartition, Result<(), Refusal>>> + Send + use<> {
+        let apply = |id, batches: Vec<Batch>| -> Result<Durable, Refusal> {
+            self.admit(id)?;
+            let durable = self.share_groups.acknowledge(member, id, &acknowledgements(&batches, may_renew)?);
+            Ok(Box::pin(async {
+                durable.await.map_err(|error| (errors::acknowledge_failure(&error), Some(error.to_string())))
+            }))
+        };
+        let applied: Vec<_> = batches.into_iter().map(|(id, batches)| (id, apply(id, batches))).collect();
+        async move {
+            let mut results = BTreeMap::new();
+            for (id, applied) in applied {
+                results.insert(id, async { applied?.await }.await);
+            }
+            results
+        }
+    }
+}
+
+pub(crate) fn invalid(words: &str) -> Refusal {
+    (ErrorCode::InvalidRequest, Some(words.to_owned()))
+}
+
+/// One for each run of equal types.
+fn acknowledgements(batches: &[Batch], may_renew: bool) -> Result<Vec<Acknowledgement>, Refusal> {
+    let (mut all, mut previous) = (Vec::new(), -1);
+    for (first, last, types) in batches {
+        if first > last || *first < previous {
+            return Err(invalid("the offsets of acknowledgements have to ascend"));
+        }
+        if types.len() != 1 && last.abs_diff(*first).checked_add(1) != Some(types.len() as u64) {
+            return Err(invalid("an acknowledgement has one type, or one for each offset"));
+        }
+        let mut next = *first;
+        for run in types.chunk_by(PartialEq::eq) {
+            let kind =
+                usize::try_from(run[0]).ok().and_then(|number| AcknowledgeType::ALL.get(number).copied());
+            let kind = kind.filter(|kind| may_renew || *kind != AcknowledgeType::Renew);
+            let run_last = if types.len() == 1 { *last } else { next + (run.len() as i64 - 1) };
+            all.push(Acknowledgement {
+                offsets: next..=run_last,
+                kind: kind.ok_or_else(|| invalid("the type of an acknowledgement is not valid"))?,
+            });
+            next = run_last.saturating_add(1);
+        }
+        previous = *last;
+    }
+    Ok(all)
+}

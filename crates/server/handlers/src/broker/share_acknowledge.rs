@@ -1,0 +1,102 @@
+//! ShareAcknowledge (key 79), versions 1–2: a member of a share group accepts, releases or rejects records, or closes its session
+//! (KIP-932).
+//!
+//! v2 (KIP-1222) renews locks. Broker listeners. Needs READ on the group and on each topic. The answer waits until the share coordinator
+//! has the acknowledgements.
+//!
+//! Errors of the whole: UNSUPPORTED_VERSION (where `share.version` is 0), INVALID_REQUEST, SHARE_SESSION_NOT_FOUND,
+//! INVALID_SHARE_SESSION_EPOCH, GROUP_AUTHORIZATION_FAILED. Of each partition: INVALID_REQUEST, INVALID_RECORD_STATE, UNKNOWN_TOPIC_ID,
+//! UNKNOWN_TOPIC_OR_PARTITION (also if this broker has no locks on it), NOT_LEADER_OR_FOLLOWER, COORDINATOR_NOT_AVAILABLE,
+//! TOPIC_AUTHORIZATION_FAILED.
+
+use std::collections::BTreeMap;
+
+use broker::AppliedMetadata;
+use protocol::messages::share_acknowledge_request::ShareAcknowledgeRequest;
+use protocol::messages::share_acknowledge_response::{
+    LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareAcknowledgeResponse, ShareAcknowledgeTopicResponse,
+};
+use share_coordinator::sessions::CLOSE_EPOCH;
+use types::{ErrorCode, PartitionIndex, TopicIdPartition, Uuid};
+
+use crate::broker::common::node_endpoints::ShareLeaders;
+use crate::broker::common::share_members::{Batch, Refusal, ShareCall};
+use crate::broker::common::{errors, shard_replies};
+use crate::exchange::{self, Handled};
+
+/// Applies the acknowledgements.
+pub(crate) fn handle(call: ShareCall<'_>) -> Handled {
+    let ShareCall { share_groups, request, .. } = call;
+    let body: ShareAcknowledgeRequest = exchange::decode(request)?;
+    let member = call.member(body.group_id, body.member_id).and_then(|member| {
+        let session = share_groups.continue_acknowledging(&member, body.share_session_epoch);
+        session.map(|()| member).map_err(|error| (errors::session_error(&error), Some(error.to_string())))
+    });
+    let member = match member {
+        Ok(member) => member,
+        Err((error, error_message)) => {
+            let response =
+                ShareAcknowledgeResponse { error_code: error.code(), error_message, ..Default::default() };
+            return exchange::answer(&request.header, &response);
+        }
+    };
+    let mut batches = BTreeMap::<_, Vec<Batch>>::new();
+    for topic in body.topics {
+        for partition in topic.partitions {
+            let id = TopicIdPartition {
+                topic_id: topic.topic_id,
+                partition: PartitionIndex(partition.partition_index),
+            };
+            let of_partition = partition.acknowledgement_batches.into_iter();
+            batches
+                .entry(id)
+                .or_default()
+                .extend(of_partition.map(|it| (it.first_offset, it.last_offset, it.acknowledge_types)));
+        }
+    }
+    let results = call.acknowledge(&member, batches, body.is_renew_ack);
+    if body.share_session_epoch == CLOSE_EPOCH {
+        share_groups.close_session(&member);
+    }
+    let acquisition_lock_timeout_ms = share_groups.lock_duration_ms(&member.group_id);
+    let (metadata, listener) = (call.partitions.metadata().clone(), request.connection.listener.clone());
+    shard_replies::answer_later(&request.header, async move {
+        ShareAcknowledgeResponse {
+            acquisition_lock_timeout_ms,
+            ..to_response(results.await, &metadata, &listener)
+        }
+    })
+}
+
+fn to_response(
+    results: BTreeMap<TopicIdPartition, Result<(), Refusal>>,
+    metadata: &AppliedMetadata,
+    listener: &str,
+) -> ShareAcknowledgeResponse {
+    let (mut topics, mut leaders) = (BTreeMap::<Uuid, Vec<_>>::new(), ShareLeaders::default());
+    for (id, result) in results {
+        let (error, error_message) = result.err().unwrap_or((ErrorCode::None, None));
+        let (leader_id, leader_epoch) = leaders.after(error, id, metadata, listener);
+        topics.entry(id.topic_id).or_default().push(PartitionData {
+            partition_index: id.partition.0,
+            error_code: error.code(),
+            error_message,
+            current_leader: LeaderIdAndEpoch { leader_id, leader_epoch, ..Default::default() },
+            ..Default::default()
+        });
+    }
+    let topic =
+        |(topic_id, partitions)| ShareAcknowledgeTopicResponse { topic_id, partitions, ..Default::default() };
+    let endpoints = leaders.0.into_iter().map(|(node_id, it)| NodeEndpoint {
+        node_id,
+        host: it.host,
+        port: it.port,
+        rack: it.rack,
+        ..Default::default()
+    });
+    ShareAcknowledgeResponse {
+        responses: topics.into_iter().map(topic).collect(),
+        node_endpoints: endpoints.collect(),
+        ..Default::default()
+    }
+}

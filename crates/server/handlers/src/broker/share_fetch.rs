@@ -1,0 +1,188 @@
+//! ShareFetch (key 78), versions 1–2: a member of a share group gets records with locks on them, and acknowledges earlier ones (KIP-932).
+//!
+//! v2 (KIP-1206) the mode `record_limit`; (KIP-1222) renews locks, in a request that fetches nothing. Broker listeners. Needs READ on
+//! the group and on each topic. The answer waits for records, and until the share coordinator has the acknowledgements.
+//!
+//! Errors of the whole: UNSUPPORTED_VERSION (where `share.version` is 0), INVALID_REQUEST, SHARE_SESSION_NOT_FOUND,
+//! INVALID_SHARE_SESSION_EPOCH, SHARE_SESSION_LIMIT_REACHED, GROUP_AUTHORIZATION_FAILED. Of each partition: UNKNOWN_TOPIC_ID,
+//! UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR, TOPIC_AUTHORIZATION_FAILED; UNKNOWN_SERVER_ERROR if the group
+//! has no state for it. Those of acknowledgements are as in ShareAcknowledge.
+
+mod answer;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use broker::fetch_sessions::TopicKey;
+use broker::share_groups::ShareFetch;
+use broker::{ClientQuotas, FetchDecision};
+use net::Answer;
+use protocol::messages::share_fetch_request::ShareFetchRequest;
+use protocol::messages::share_fetch_response::ShareFetchResponse;
+use share_coordinator::partition::Wanted;
+use share_coordinator::sessions::{CLOSE_EPOCH, OPEN_EPOCH, SessionError, ShareMember};
+use types::{PartitionIndex, TopicIdPartition};
+
+use self::answer::Outcomes;
+use crate::broker::common::consumer_quota::ConsumerQuota;
+use crate::broker::common::share_members::{Batch, Refusal, ShareCall, invalid};
+use crate::broker::common::{errors, shard_replies};
+use crate::exchange::{self, Handled};
+
+const BATCH_OPTIMIZED: i8 = 0;
+const RECORD_LIMIT: i8 = 1;
+
+/// Applies the acknowledgements, and fetches.
+pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled {
+    let ShareCall { share_groups, request, .. } = call;
+    let mut body: ShareFetchRequest = exchange::decode(request)?;
+    let (named, batches) = take_partitions(&mut body);
+    let member = call.member(body.group_id.take(), body.member_id.take());
+    let member = match member.and_then(|member| validate(&body, !batches.is_empty()).map(|()| member)) {
+        Ok(member) => member,
+        Err(refusal) => return exchange::answer(&request.header, &refused(refusal)),
+    };
+    let max_wait = Duration::from_millis(u64::try_from(body.max_wait_ms).unwrap_or(0));
+    let session = (body.share_session_epoch, &request.connection);
+    let in_session = match share_groups.continue_fetching(&member, session, &named, &forgotten(&body)) {
+        Ok(_) if body.is_renew_ack => Vec::new(),
+        Ok(in_session) => in_session,
+        Err(error) => {
+            // Clients ask again at once.
+            let wait = if error == SessionError::LimitReached { max_wait } else { Duration::ZERO };
+            return shard_replies::answer_later(&request.header, async move {
+                tokio::time::sleep(wait).await;
+                refused((errors::session_error(&error), Some(error.to_string())))
+            });
+        }
+    };
+    let acknowledged = call.acknowledge(&member, batches, body.is_renew_ack);
+    if body.share_session_epoch == CLOSE_EPOCH {
+        share_groups.close_session(&member);
+    }
+
+    let quota = ConsumerQuota::of(quotas, request);
+    let mut outcomes = Outcomes::new(share_groups.lock_duration_ms(&member.group_id));
+    let mut fetch =
+        to_fetch(&body, member.clone(), max_wait, quota.as_ref().and_then(ConsumerQuota::bytes_max));
+    for id in in_session {
+        let find = || {
+            call.partitions
+                .find(&TopicKey::Id(id.topic_id), id.partition)
+                .map_err(|error| (errors::lookup_error(&error), None))
+        };
+        match call.admit(id).and_then(|()| find()) {
+            Ok(partition) => fetch.partitions.push(partition),
+            Err(refusal) => outcomes.refused(id, refusal),
+        }
+    }
+    let (share_groups, metadata) = (share_groups.clone(), call.partitions.metadata().clone());
+    let (header, listener) = (request.header.clone(), request.connection.listener.clone());
+    Ok(Answer::Later(Box::pin(async move {
+        // Locks begin as late as possible, and the room that the acknowledgements make is used.
+        outcomes.acknowledged(acknowledged.await);
+        let is_wanted = !fetch.partitions.is_empty() && fetch.wanted.records_max > 0 && fetch.max_bytes > 0;
+        let results = if is_wanted { share_groups.clone().fetch(fetch).await } else { Vec::new() };
+        let bytes = results.iter().flat_map(|(_, result)| result).map(|read| read.records.length).sum();
+        let (is_sent, wait) = match quota.as_ref().map(|quota| quota.record(bytes)) {
+            None => (true, Duration::ZERO),
+            Some(FetchDecision::Send { wait }) => (true, wait),
+            Some(FetchDecision::Withhold { wait }) => (false, wait),
+        };
+        for (id, result) in results {
+            match result {
+                Ok(read) if is_sent => {
+                    share_groups.note_sent(&read);
+                    outcomes.read(id, read);
+                }
+                Ok(read) => share_groups.give_back(&member, &read),
+                Err(error) => {
+                    outcomes.refused(id, (errors::share_fetch_error(&error), Some(error.to_string())))
+                }
+            }
+        }
+        let response = outcomes.into_response(&header, &metadata, &listener);
+        match quota {
+            Some(quota) => quota.delayed(response, wait, Duration::ZERO),
+            None => response,
+        }
+    })))
+}
+
+/// The partitions that the request names, and the acknowledgements of those that have some.
+fn take_partitions(
+    body: &mut ShareFetchRequest,
+) -> (Vec<TopicIdPartition>, BTreeMap<TopicIdPartition, Vec<Batch>>) {
+    let (mut named, mut batches) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+    for topic in std::mem::take(&mut body.topics) {
+        for partition in topic.partitions {
+            let id = TopicIdPartition {
+                topic_id: topic.topic_id,
+                partition: PartitionIndex(partition.partition_index),
+            };
+            named.push(id);
+            for batch in partition.acknowledgement_batches {
+                batches.entry(id).or_default().push((
+                    batch.first_offset,
+                    batch.last_offset,
+                    batch.acknowledge_types,
+                ));
+            }
+        }
+    }
+    (named, batches)
+}
+
+fn forgotten(body: &ShareFetchRequest) -> Vec<TopicIdPartition> {
+    let topics = body.forgotten_topics_data.iter();
+    topics
+        .flat_map(|topic| {
+            topic
+                .partitions
+                .iter()
+                .map(|index| TopicIdPartition { topic_id: topic.topic_id, partition: PartitionIndex(*index) })
+        })
+        .collect()
+}
+
+fn validate(body: &ShareFetchRequest, has_acknowledgements: bool) -> Result<(), Refusal> {
+    if body.is_renew_ack && [body.max_bytes, body.min_bytes, body.max_records, body.max_wait_ms] != [0; 4] {
+        Err(invalid("a request that renews locks cannot fetch"))
+    } else if body.share_session_epoch == OPEN_EPOCH && has_acknowledgements {
+        Err(invalid("a request that opens a session cannot acknowledge"))
+    } else if !matches!(body.share_acquire_mode, BATCH_OPTIMIZED | RECORD_LIMIT) {
+        Err(invalid("the acquire mode is not known"))
+    } else {
+        Ok(())
+    }
+}
+
+/// Without partitions yet.
+fn to_fetch(
+    body: &ShareFetchRequest,
+    member: ShareMember,
+    max_wait: Duration,
+    quota_bytes: Option<usize>,
+) -> ShareFetch {
+    let bytes = |bytes: i32| usize::try_from(bytes).unwrap_or(0);
+    let max_bytes = bytes(body.max_bytes).min(quota_bytes.unwrap_or(usize::MAX).max(1));
+    let wanted = Wanted {
+        member: member.member_id.clone(),
+        records_max: body.max_records.into(),
+        batch_records: body.batch_size.into(),
+        is_exact: body.share_acquire_mode == RECORD_LIMIT,
+    };
+    ShareFetch {
+        member,
+        partitions: Vec::new(),
+        wanted,
+        max_bytes,
+        min_bytes: bytes(body.min_bytes).min(max_bytes),
+        max_wait,
+    }
+}
+
+fn refused((error, error_message): Refusal) -> ShareFetchResponse {
+    ShareFetchResponse { error_code: error.code(), error_message, ..Default::default() }
+}
