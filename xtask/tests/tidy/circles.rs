@@ -39,6 +39,7 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
     ),
     ("client", "consumer::coordinator_driver", &["consumer::consumer_driver"], "a driver and its helper"),
     ("client", "producer", &["builder"], "each client has a function for its builder"),
+    ("client", "share_consumer", &["builder"], "each client has a function for its builder"),
     (
         "commands",
         "produce::reading",

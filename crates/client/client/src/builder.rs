@@ -11,6 +11,7 @@ use crate::consumer::{Consumer, ConsumerConfig, ConsumerInterceptor};
 use crate::network_client::NetworkClient;
 use crate::producer::{Partitioner, Producer, ProducerConfig, ProducerInterceptor};
 use crate::settings::SettingError;
+use crate::share_consumer::{ShareConsumer, ShareConsumerConfig};
 
 /// Settings by Kafka's names. If a key is set more than once, the last value applies.
 #[derive(Clone, Debug)]
@@ -197,6 +198,43 @@ impl ConsumerBuilder {
         let (client, mut config) = ConsumerConfig::from_settings(self.settings.pairs())?;
         config.interceptors = self.interceptors;
         Ok(Consumer::with_clock(&NetworkClient::new(client), config, self.clock))
+    }
+}
+
+/// Builds a [`ShareConsumer`]; see [`ShareConsumer::builder`].
+#[derive(Clone, Debug)]
+#[must_use = "`build` returns the share consumer"]
+pub struct ShareConsumerBuilder {
+    settings: Settings,
+}
+
+impl ShareConsumer {
+    /// Returns a builder for a share consumer. `bootstrap_servers` is a comma-separated list of `host:port`, as in
+    /// `bootstrap.servers`.
+    ///
+    /// Example: [`share_consumer`](crate::share_consumer).
+    pub fn builder(bootstrap_servers: impl Into<String>) -> ShareConsumerBuilder {
+        ShareConsumerBuilder { settings: Settings::of_brokers(bootstrap_servers.into()) }
+    }
+}
+
+impl ShareConsumerBuilder {
+    /// Sets a setting by Kafka's name, such as `group.id`. If it is set more than once, the last value applies.
+    pub fn set(mut self, key: impl Into<String>, value: impl ToString) -> Self {
+        self.settings.set(key.into(), value.to_string());
+        self
+    }
+
+    /// Builds the share consumer. It reads nothing until it has a subscription.
+    ///
+    /// # Errors
+    /// If Kafka's share consumer has no setting of this name, a value is invalid, or `group.id` is missing.
+    ///
+    /// # Panics
+    /// If it is called outside a tokio runtime, on which the consumer starts its tasks.
+    pub fn build(self) -> Result<ShareConsumer, SettingError> {
+        let (client, config) = ShareConsumerConfig::from_settings(self.settings.pairs())?;
+        Ok(ShareConsumer::new(&NetworkClient::new(client), config))
     }
 }
 

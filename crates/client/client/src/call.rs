@@ -7,6 +7,7 @@ use protocol::messages::add_raft_voter_request::AddRaftVoterRequest;
 use protocol::messages::alter_client_quotas_request::AlterClientQuotasRequest;
 use protocol::messages::alter_partition_reassignments_request::AlterPartitionReassignmentsRequest;
 use protocol::messages::alter_replica_log_dirs_request::AlterReplicaLogDirsRequest;
+use protocol::messages::alter_share_group_offsets_request::AlterShareGroupOffsetsRequest;
 use protocol::messages::alter_user_scram_credentials_request::AlterUserScramCredentialsRequest;
 use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::consumer_group_describe_request::ConsumerGroupDescribeRequest;
@@ -17,6 +18,7 @@ use protocol::messages::create_topics_request::CreateTopicsRequest;
 use protocol::messages::delete_acls_request::DeleteAclsRequest;
 use protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use protocol::messages::delete_records_request::DeleteRecordsRequest;
+use protocol::messages::delete_share_group_offsets_request::DeleteShareGroupOffsetsRequest;
 use protocol::messages::delete_topics_request::DeleteTopicsRequest;
 use protocol::messages::describe_acls_request::DescribeAclsRequest;
 use protocol::messages::describe_client_quotas_request::DescribeClientQuotasRequest;
@@ -26,6 +28,7 @@ use protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use protocol::messages::describe_log_dirs_request::DescribeLogDirsRequest;
 use protocol::messages::describe_producers_request::DescribeProducersRequest;
 use protocol::messages::describe_quorum_request::DescribeQuorumRequest;
+use protocol::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequest;
 use protocol::messages::describe_topic_partitions_request::DescribeTopicPartitionsRequest;
 use protocol::messages::describe_transactions_request::DescribeTransactionsRequest;
 use protocol::messages::describe_user_scram_credentials_request::DescribeUserScramCredentialsRequest;
@@ -50,6 +53,10 @@ use protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest;
 use protocol::messages::produce_request::ProduceRequest;
 use protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
+use protocol::messages::share_acknowledge_request::ShareAcknowledgeRequest;
+use protocol::messages::share_fetch_request::ShareFetchRequest;
+use protocol::messages::share_group_describe_request::ShareGroupDescribeRequest;
+use protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
 use protocol::messages::sync_group_request::SyncGroupRequest;
 use protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
 use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
@@ -144,6 +151,13 @@ calls! {
     WriteTxnMarkersRequest,
     ListConfigResourcesRequest,
     DescribeTopicPartitionsRequest throttled since 0,
+    AlterShareGroupOffsetsRequest throttled since 0,
+    DeleteShareGroupOffsetsRequest throttled since 0,
+    DescribeShareGroupOffsetsRequest throttled since 0,
+    ShareAcknowledgeRequest throttled since 0,
+    ShareFetchRequest throttled since 0,
+    ShareGroupDescribeRequest throttled since 0,
+    ShareGroupHeartbeatRequest throttled since 0,
     WhyRequest,
 }
 

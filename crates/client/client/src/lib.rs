@@ -1,5 +1,5 @@
-//! Kafka clients: producer, consumer and admin client. They connect to brokers over the network, also if the
-//! broker runs in the same process.
+//! Kafka clients: producer, consumer, share consumer and admin client. They connect to brokers over the network,
+//! also if the broker runs in the same process.
 //!
 //! ```
 //! # use client as milena_client;
@@ -63,6 +63,7 @@ mod retry_timer;
 mod security;
 pub mod serialization;
 pub mod settings;
+pub mod share_consumer;
 
 pub use ::security::Secret;
 pub use io::{Clock, Entropy};

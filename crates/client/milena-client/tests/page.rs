@@ -3,6 +3,9 @@
 #[path = "../examples/bills.rs"]
 #[allow(dead_code, reason = "the test calls what `main` calls")]
 mod bills;
+#[path = "../examples/jobs.rs"]
+#[allow(dead_code, reason = "the test calls what `main` calls")]
+mod jobs;
 #[path = "../examples/orders.rs"]
 #[allow(dead_code, reason = "the test calls what `main` calls")]
 mod orders;
@@ -11,6 +14,8 @@ use std::collections::BTreeMap;
 
 use milena_client::admin::{Admin, OffsetSpec};
 use milena_client::consumer::IsolationLevel;
+use milena_client::producer::{Producer, ProducerRecord};
+use milena_client::share_consumer::ShareConsumer;
 use milena_client::{Offset, TopicPartition};
 use milena_embedded::Milena;
 
@@ -19,7 +24,11 @@ const PAGE: &str = include_str!("../../../../docs/client.md");
 #[test]
 fn the_page_shows_the_examples_as_they_are() {
     let blocks = PAGE.split("```rust\n").skip(1).map(|rest| rest.split("```").next().unwrap_or_default());
-    let examples = [include_str!("../examples/orders.rs"), include_str!("../examples/bills.rs")];
+    let examples = [
+        include_str!("../examples/orders.rs"),
+        include_str!("../examples/bills.rs"),
+        include_str!("../examples/jobs.rs"),
+    ];
     assert_eq!(blocks.collect::<Vec<_>>(), examples);
 }
 
@@ -36,4 +45,35 @@ async fn the_examples_write_read_and_commit() {
     let mut ends = admin.list_offsets(&end, IsolationLevel::ReadCommitted).await.expect("the node answers");
     let end = ends.remove(&bills).expect("it is listed").expect("the partition exists");
     assert_eq!(end.offset, Some(Offset(2)), "one bill, and the marker of its transaction");
+}
+
+#[tokio::test]
+async fn the_worker_accepts_a_job_and_leaves_its_group() {
+    let node = Milena::builder().start().expect("a node starts");
+    let producer = Producer::builder(node.bootstrap()).build().expect("an address");
+    producer
+        .send(ProducerRecord { topic: "jobs", ..Default::default() })
+        .await
+        .expect("taken")
+        .wait()
+        .await
+        .expect("written");
+    let (admin, partition) = (Admin::new(node.client("test")), TopicPartition::new("jobs", 0));
+    admin
+        .alter_share_group_offsets("workers", &[(partition.clone(), Offset(0))].into())
+        .await
+        .expect("the group is created");
+    let is_done = async {
+        while admin.list_share_group_offsets("workers").await.expect("answered")[&partition]
+            .as_ref()
+            .expect("known")
+            .lag
+            != Some(0)
+        {
+            tokio::task::yield_now().await;
+        }
+    };
+    let queue = ShareConsumer::builder(node.bootstrap()).set("group.id", "workers").build().expect("valid");
+    jobs::work(queue, is_done).await.expect("it stops cleanly");
+    assert_eq!(admin.list_groups().await.expect("answered")[0].state, "Empty");
 }

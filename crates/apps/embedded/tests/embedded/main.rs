@@ -10,6 +10,7 @@ mod cluster_clients;
 mod leaving;
 mod nodes;
 mod script;
+mod share_groups;
 mod silent_coordinator;
 mod transactions;
 mod virtual_time;

@@ -69,7 +69,7 @@ pub use configs::{
 pub use features::{FeatureDescription, FeatureDirection, FeatureUpdate, NodeVersions};
 pub use groups::{
     CommittedOffset, CommittedOffsets, GroupDescription, GroupEpochs, GroupListing, GroupMember,
-    GroupsFilter, MemberTarget, OffsetToCommit,
+    GroupsFilter, MemberTarget, OffsetToCommit, ShareOffset,
 };
 pub use log_dirs::{LogDirDescription, ReplicaDescription, ReplicaFilter};
 pub use metadata_listing::{ListedPartition, ListedTopic, MetadataListing};

@@ -22,6 +22,7 @@ mod client;
 mod consumer;
 mod key;
 mod producer;
+mod share_consumer;
 mod values;
 
 pub use client::without_protocol;

@@ -81,6 +81,15 @@ impl Values {
         kind: ClientKind,
         settings: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<Self, SettingError> {
+        Self::with_own(kind, &[], settings)
+    }
+
+    /// As [`Self::new`], for a client that supports the settings in `own`, which others of its kind do not.
+    pub(super) fn with_own<'a>(
+        kind: ClientKind,
+        own: &[&str],
+        settings: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> Result<Self, SettingError> {
         let mut given = BTreeMap::new();
         for (name, value) in settings {
             let value = value.trim();
@@ -92,7 +101,7 @@ impl Values {
             let key = ConfigKey::by_name(kind, name).ok_or_else(unknown)?;
             let is_default = key.default(kind) == Some(value);
             match key.support {
-                Support::Refused(reason) if !key.supports(kind, value) => {
+                Support::Refused(reason) if !key.supports(kind, value) && !own.contains(&key.name) => {
                     return Err(SettingError::NotServed { key: key.name, value: value.to_owned(), reason });
                 }
                 Support::NoEffect(reason) if !is_default => {
