@@ -41,6 +41,8 @@ moves       three nodes as in `cluster`: CPU-seconds of all for a gigabyte that 
 tiers       one node with a server of S3 (needs `weed`): CPU-seconds, requests and bytes for a gigabyte that is copied there, and
             that is read from there, in rounds of N megabytes, with and without TLS; the time of a deletion; the latency of
             a producer meanwhile; the threads while consumers wait for S3; a start with 100,000 segments in the ledger
+queues      a share group: CPU-seconds for a million records of 1 KB that 10 workers of Java accept, and their rate, in rounds of
+            N megabytes; the memory for 2,000 locks on each of 1,000 partitions, taken 100 at a time
 failover    three brokers and three controllers of each, with Kafka's timeouts, and a producer of Java with acks=all: its longest
             pause for each of 20 kills (kill -9) of the leader that it writes to, and for as many clean restarts; and the time
             from the kill of the active controller until a topic can be created (--kills N: so many)
@@ -82,6 +84,7 @@ from harness import (
     metrics_costs,
     move_costs,
     processes,
+    queue_costs,
     rounds,
     security_costs,
     throughput,
@@ -91,7 +94,7 @@ from harness import (
 
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
-    *("cluster", "many", "moves", "tiers"),
+    *("cluster", "many", "moves", "tiers", "queues"),
     *("failover", "synced", "acls", "silent", "quota", "metrics", "console", "clients"),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
@@ -177,6 +180,11 @@ def moves(kind, megabytes):
 def tiers(kind: type[brokers.Node], megabytes: int) -> Iterator[cluster_costs.Figure]:
     """What tiered storage costs."""
     yield from tier_costs.measured(kind_name(kind), megabytes * 1_000_000 // throughput.RECORD_BYTES)
+
+
+def queues(kind: type[brokers.Node], megabytes: int) -> Iterator[cluster_costs.Figure]:
+    """What share groups cost."""
+    yield from queue_costs.measured(kind, megabytes * 1_000_000 // throughput.RECORD_BYTES)
 
 
 def failover(kind, _):

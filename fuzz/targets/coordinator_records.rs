@@ -10,7 +10,7 @@ use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
 use group_coordinator::assignors::Assignment;
 use group_coordinator::consumer::ConsumerHeartbeat;
 use group_coordinator::offsets::FetchOffsets;
-use group_coordinator::{GroupRequest, GroupSettings, GroupShard};
+use group_coordinator::{DescribeGroup, DescribeConsumerGroup, GroupRequest, GroupSettings, GroupShard};
 use libfuzzer_sys::fuzz_target;
 use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid};
 
@@ -75,8 +75,8 @@ fn outlive(mut shard: GroupShard) {
         let group_id = group_id.to_string();
         let fetch =
             FetchOffsets { group_id: group_id.clone(), member: None, partitions: None, require_stable: true };
-        let describe = GroupRequest::Describe { group_id: group_id.clone() };
-        let describe_consumer = GroupRequest::ConsumerDescribe { group_id: group_id.clone() };
+        let describe = GroupRequest::Describe(DescribeGroup(group_id.clone()));
+        let describe_consumer = GroupRequest::ConsumerDescribe(DescribeConsumerGroup(group_id.clone()));
         let join = GroupRequest::ConsumerHeartbeat(Box::new(joining(group_id.clone())));
         for request in [GroupRequest::FetchOffsets(fetch), describe, describe_consumer, join] {
             let step = shard.handle(Token(1), request, now);

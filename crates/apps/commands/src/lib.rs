@@ -10,6 +10,7 @@
 #![warn(clippy::print_stderr)]
 
 pub mod acl;
+pub mod any_group;
 pub mod arguments;
 pub mod balance;
 pub mod broker_address;

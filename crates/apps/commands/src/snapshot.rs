@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use types::measures::ReplicaCounts;
 use types::{NodeId, TopicPartition};
 
+use crate::any_group::SHARE;
 use crate::reached::{self, Reached};
 use crate::replicas;
 
@@ -91,7 +92,7 @@ impl PartitionSnapshot {
 pub struct GroupSnapshot {
     /// Such as `Stable`.
     pub state: String,
-    /// Its offsets.
+    /// Its offsets. Those of a share group are the ends of the logs, less its lags.
     pub committed: BTreeMap<TopicPartition, i64>,
 }
 
@@ -205,7 +206,7 @@ struct Positions {
 
 impl Positions {
     async fn take(admin: &Admin, specs: &BTreeMap<TopicPartition, OffsetSpec>, groups_max: usize) -> Self {
-        let mut this = Self::default();
+        let (mut this, mut share_groups) = (Self::default(), Vec::new());
         // Before the ends of the logs: otherwise new commits could be after these ends.
         match admin.list_groups_by_broker(&GroupsFilter::default()).await {
             Ok(listed) => {
@@ -213,6 +214,7 @@ impl Positions {
                 let mut listed: Vec<GroupListing> = listed.into_values().flatten().flatten().collect();
                 this.group_count = listed.len();
                 listed.truncate(groups_max);
+                share_groups.extend(listed.extract_if(.., |group| group.group_type == SHARE));
                 this.add_groups(admin, listed).await;
             }
             Err(error) => (this.problem, this.lacks_groups) = (Some(error), true),
@@ -225,7 +227,28 @@ impl Positions {
             }
             Err(error) => this.problem = this.problem.or(Some(error)),
         }
+        this.add_share_groups(admin, share_groups).await;
         this
+    }
+
+    async fn add_share_groups(&mut self, admin: &Admin, asked: Vec<GroupListing>) {
+        let mut states: BTreeMap<_, _> =
+            asked.into_iter().map(|listed| (listed.group, listed.state)).collect();
+        for (group, lags) in admin.list_offsets_of_share_groups(&Vec::from_iter(states.keys().cloned())).await
+        {
+            self.lacks_groups |= lags
+                .as_ref()
+                .map_or_else(ClientError::is_retriable, |lags| lags.values().any(Result::is_err));
+            let committed = lags.into_iter().flatten().filter_map(|(partition, offset)| {
+                let done = (*self.ends.get(&partition)?)? - offset.ok()?.lag?;
+                Some((partition, done.max(0)))
+            });
+            let snapshot = GroupSnapshot {
+                state: states.remove(&group).unwrap_or_default(),
+                committed: committed.collect(),
+            };
+            self.groups.insert(group, snapshot);
+        }
     }
 
     async fn add_groups(&mut self, admin: &Admin, asked: Vec<GroupListing>) {

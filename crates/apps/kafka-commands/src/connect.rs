@@ -7,6 +7,7 @@ use client::admin::Admin;
 use client::consumer::{Consumer, ConsumerConfig};
 use client::producer::{Producer, ProducerConfig};
 use client::settings::{ClientKind, SettingError};
+use client::share_consumer::{ShareConsumer, ShareConsumerConfig};
 use client::{AutoCreate, ClientConfig, ClientError, NetworkClient};
 use config::Properties;
 use tokio::time::{Instant, sleep_until, timeout_at};
@@ -130,6 +131,21 @@ pub(crate) fn consumer(options: &Options, properties: Properties) -> Outcome<Con
     let parse = |all: &[(&str, &str)]| ConsumerConfig::from_settings(all.iter().copied());
     let (client, config) = configured(options, properties, ClientKind::Consumer, parse)?;
     Ok(Consumer::new(&NetworkClient::new(client), config))
+}
+
+/// A share consumer with these settings, which has to be created in a runtime.
+pub(crate) fn share_consumer(options: &Options, mut properties: Properties) -> Outcome<ShareConsumer> {
+    let own = ShareConsumerConfig::OWN_KEYS.map(|key| {
+        let value = properties.get(key).map(str::to_owned);
+        properties.remove(key);
+        Some((key, value?))
+    });
+    let own = own.iter().flatten().map(|(key, value)| (*key, value.as_str()));
+    let parse = |all: &[(&str, &str)]| {
+        ShareConsumerConfig::from_settings(all.iter().copied().chain(own.collect::<Vec<_>>()))
+    };
+    let (client, config) = configured(options, properties, ClientKind::Consumer, parse)?;
+    Ok(ShareConsumer::new(&NetworkClient::new(client), config))
 }
 
 /// The configuration of a client for the cluster of the options, as `parse` reads it.

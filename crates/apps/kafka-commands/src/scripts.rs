@@ -40,9 +40,6 @@ const OF_JAVA: Served = Served::No(
 const OF_JMX: Served = Served::No(
     "a node has no JMX. Its metrics are at /metrics; for Java programs, take the command from https://kafka.apache.org/downloads",
 );
-const SHARE_GROUPS: Served = Served::No(
-    "the commands for share groups are not here yet. Those of Apache Kafka (https://kafka.apache.org/downloads) work with Milena's clusters",
-);
 
 const fn script(name: &'static str, class: &'static str, served: Served) -> Script {
     Script { name, class, served }
@@ -66,7 +63,7 @@ pub const SCRIPTS: [Script; 44] = [
     client("kafka-configs", "ConfigCommand", tools::configs::run),
     client("kafka-console-consumer", "ConsoleConsumer", tools::console_consumer::run),
     client("kafka-console-producer", "ConsoleProducer", tools::console_producer::run),
-    script("kafka-console-share-consumer", "ConsoleShareConsumer", SHARE_GROUPS),
+    client("kafka-console-share-consumer", "ConsoleShareConsumer", tools::console_consumer::share::run),
     client("kafka-consumer-groups", "ConsumerGroupCommand", tools::consumer_groups::run),
     client("kafka-consumer-perf-test", "ConsumerPerformance", tools::consumer_perf_test::run),
     script(
@@ -91,8 +88,12 @@ pub const SCRIPTS: [Script; 44] = [
     script("kafka-run-class", "", Served::RunClass),
     script("kafka-server-start", "Kafka", Served::ServerStart),
     script("kafka-server-stop", "", Served::ServerStop),
-    script("kafka-share-consumer-perf-test", "ShareConsumerPerformance", SHARE_GROUPS),
-    script("kafka-share-groups", "ShareGroupCommand", SHARE_GROUPS),
+    client(
+        "kafka-share-consumer-perf-test",
+        "ShareConsumerPerformance",
+        tools::share_consumer_perf_test::run,
+    ),
+    client("kafka-share-groups", "ShareGroupCommand", tools::consumer_groups::share::run),
     script("kafka-storage", "StorageTool", Served::Storage),
     client("kafka-streams-application-reset", "StreamsResetter", tools::streams_application_reset::run),
     script("kafka-streams-groups", "StreamsGroupCommand", Served::No("there are no streams groups yet")),
@@ -100,7 +101,11 @@ pub const SCRIPTS: [Script; 44] = [
     client("kafka-transactions", "TransactionsCommand", tools::transactions::run),
     client("kafka-verifiable-consumer", "VerifiableConsumer", tools::verifiable::consumer::run),
     client("kafka-verifiable-producer", "VerifiableProducer", tools::verifiable::producer::run),
-    script("kafka-verifiable-share-consumer", "VerifiableShareConsumer", SHARE_GROUPS),
+    client(
+        "kafka-verifiable-share-consumer",
+        "VerifiableShareConsumer",
+        tools::verifiable::share_consumer::run,
+    ),
     script("trogdor", "", OF_JAVA),
 ];
 

@@ -70,10 +70,7 @@ impl StateRecord {
         // The keys of both types have the same fields.
         let (group_id, TopicIdPartition { topic_id, partition }) = (key.group_id.to_string(), key.partition);
         CoordinatorRecord {
-            key: encode(
-                number,
-                &ShareSnapshotKey { group_id, topic_id, partition: partition.0, ..Default::default() },
-            ),
+            key: encode(number, &ShareSnapshotKey { group_id, topic_id, partition: partition.0 }),
             value,
         }
     }

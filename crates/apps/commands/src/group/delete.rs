@@ -9,7 +9,7 @@ use types::ErrorCode;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing};
+use crate::{any_group, completion, missing};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {
@@ -25,7 +25,7 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
     let (names, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let outcomes = match arguments.change.dry_run {
             false => admin.delete_groups(&arguments.groups).await,
-            true => admin.describe_groups(&arguments.groups).await.map(deletable),
+            true => any_group::describe(admin, &arguments.groups).await.map(deletable),
         };
         Ok(missing::settle(admin, outcomes?).await)
     })?;

@@ -5,6 +5,7 @@ use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::ErrorCode;
 
+use crate::any_group::Group;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::{completion, missing};
@@ -26,7 +27,8 @@ pub struct DeleteOffsetsArguments {
 pub(crate) fn delete_offsets(arguments: &DeleteOffsetsArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let group = &arguments.group;
     let (deleted, failures) = caller.ask(&arguments.change.ask, async |admin| {
-        let mut committed = missing::answered(admin, admin.list_group_offsets(group).await).await?;
+        let found = missing::answered(admin, Group::find(admin, group).await).await?;
+        let mut committed = missing::answered(admin, found.offsets().await).await?;
         committed.retain(|partition, _| arguments.topics.iter().any(|topic| **topic == *partition.topic));
         let is_unread = |topic: &&String| !committed.keys().any(|partition| ***topic == *partition.topic);
         if let Some(topic) = arguments.topics.iter().find(is_unread) {
@@ -37,7 +39,7 @@ pub(crate) fn delete_offsets(arguments: &DeleteOffsetsArguments, caller: &Caller
         // OffsetDelete has no validation mode.
         let outcomes = match arguments.change.dry_run {
             true => partitions.map(|partition| (partition, Ok(()))).collect(),
-            false => admin.delete_group_offsets(group, &partitions.collect()).await?,
+            false => found.delete_offsets(partitions.collect()).await?,
         };
         Ok(missing::settle(admin, outcomes).await)
     })?;

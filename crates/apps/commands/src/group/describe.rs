@@ -7,9 +7,10 @@ use client::admin::{Admin, GroupDescription, GroupMember, OffsetSpec};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::TopicPartition;
 use types::measures::lag;
+use types::{Offset, TopicPartition};
 
+use crate::any_group::{self, SHARE};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::connect::impatient;
@@ -59,7 +60,7 @@ pub struct DescribeArguments {
 
 pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let (items, failures) = caller.ask(&arguments.ask, async |admin| {
-        let described = admin.describe_groups(&arguments.groups).await?;
+        let described = any_group::describe(admin, &arguments.groups).await?;
         let (found, failures) = missing::settle(admin, described).await;
         let mut items = Vec::new();
         for (_, group) in found {
@@ -72,11 +73,32 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
     Failure::of_all(failures)
 }
 
+/// The offset of a group in each partition, and the lag of a share group, which does not follow from it.
+async fn positions(
+    admin: &Admin,
+    group: &GroupDescription,
+) -> Result<BTreeMap<TopicPartition, (Option<Offset>, Option<i64>)>, Failure> {
+    if group.protocol_type == SHARE {
+        let offsets = admin.list_share_group_offsets(&group.group).await?.into_iter();
+        return Ok(offsets
+            .map(|(partition, it)| (partition, it.map_or((None, None), |it| (it.start_offset, it.lag))))
+            .collect());
+    }
+    Ok(admin
+        .list_group_offsets(&group.group)
+        .await?
+        .into_iter()
+        .map(|(partition, it)| (partition, (Some(it.offset), None)))
+        .collect())
+}
+
 async fn item(admin: &Admin, group: GroupDescription) -> Result<Value, Failure> {
-    let committed = admin.list_group_offsets(&group.group).await?;
+    let (committed, is_share) = (positions(admin, &group).await?, group.protocol_type == SHARE);
+    // The partitions of a share group belong to no single member.
     let readers: BTreeMap<TopicPartition, &GroupMember> = group
         .members
         .iter()
+        .filter(|_| !is_share)
         .flat_map(|member| {
             member.assignment.iter().flat_map(move |(topic, partitions)| {
                 partitions.iter().map(move |index| (TopicPartition::new(topic.as_str(), *index), member))
@@ -90,8 +112,8 @@ async fn item(admin: &Admin, group: GroupDescription) -> Result<Value, Failure> 
     for partition in queries.keys() {
         // A deleted topic has no end offset, and its committed offsets have no lag.
         let end = ends.get(partition).and_then(|outcome| outcome.as_ref().ok()?.offset);
-        let committed = committed.get(partition).map(|committed| committed.offset);
-        let lag = committed.zip(end).and_then(|(committed, end)| lag(committed, end));
+        let (committed, known_lag) = committed.get(partition).copied().unwrap_or_default();
+        let lag = known_lag.or_else(|| lag(committed?, end?));
         // A deleted topic has no records to read.
         total = if end.is_none() { total } else { total.zip(lag).map(|(total, lag)| total + lag) };
         let reader = readers.get(partition);
@@ -113,7 +135,7 @@ async fn item(admin: &Admin, group: GroupDescription) -> Result<Value, Failure> 
         ("protocol_type", group.protocol_type.as_str().into()),
         ("protocol", group.protocol.as_str().into()),
         ("lag", total.into()),
-        ("type", if group.epochs.is_some() { "consumer" } else { "classic" }.into()),
+        ("type", if is_share { SHARE } else { group.epochs.map_or("classic", |_| "consumer") }.into()),
         ("epoch", group.epochs.map(|epochs| epochs.group).into()),
         ("assignment_epoch", group.epochs.map(|epochs| epochs.assignment).into()),
         ("offsets", Value::List(offsets)),

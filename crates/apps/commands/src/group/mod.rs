@@ -1,4 +1,4 @@
-//! `milena group`: consumer groups and the offsets they have committed.
+//! `milena group`: consumer groups and share groups, and their offsets.
 
 mod delete;
 mod delete_offsets;

@@ -109,6 +109,11 @@ pub(crate) fn run(words: &[String]) -> Outcome {
 fn check(options: &Options) -> Outcome {
     options.require(&[SERVER.name])?;
     options.require_one_of(&["topic", "include"])?;
+    check_renamed(options)
+}
+
+/// Checks the options that have two names, and warns of the earlier ones.
+pub(super) fn check_renamed(options: &Options) -> Outcome {
     options.require_one_of(&["messages", "num-records"])?;
     options.exclude("consumer.config", &[COMMAND_CONFIG.name])?;
     for (old, new) in RENAMED.iter().filter(|(old, _)| options.has(old)) {

@@ -20,6 +20,7 @@ pub(crate) mod metadata_quorum;
 pub(crate) mod producer_perf_test;
 pub(crate) mod reassign_partitions;
 pub(crate) mod replica_verification;
+pub(crate) mod share_consumer_perf_test;
 pub(crate) mod streams_application_reset;
 pub(crate) mod topics;
 pub(crate) mod transactions;

@@ -1,4 +1,4 @@
-//! `milena group reset` of several groups at once, and its files of offsets.
+//! `milena group`: a reset of several groups at once, its files of offsets, and share groups.
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use crate::node::{Node, signal};
+use crate::node::{Node, milena, signal};
 
 /// A node with two records in the topic `t`.
 fn node() -> Node {
@@ -106,4 +106,32 @@ fn offsets_of_all_groups_are_kept_in_a_file_and_restored() {
     assert_eq!(node.done(&of_one), "t,0,1\n", "one group needs no name");
     let of_another = [&["group", "reset", "a", "d"], &from_file[..]].concat();
     node.refused(&of_another, 2, "error[reset-file]: the file has no offsets for the group d");
+}
+
+#[test]
+fn a_share_group_is_described_reset_and_deleted_like_others() {
+    let node = node();
+    node.done(&["config", "set", "group", "workers", "share.auto.offset.reset=earliest"]);
+    let mut worker = milena();
+    worker.args([
+        "kafka",
+        "console-share-consumer",
+        "--bootstrap-server",
+        &node.bootstrap,
+        "--topic",
+        "t",
+        "--group",
+        "workers",
+        "--max-messages",
+        "1",
+    ]);
+    assert_eq!(worker.output().expect("the binary runs").stdout, b"one\n");
+    let described = &node.answer(&["group", "describe", "workers"])[0];
+    assert!(described["type"] == "share" && described["lag"] == 1, "{described}");
+    node.done(&["group", "reset", "workers", "--shift-by", "1", "--execute"]);
+    assert_eq!(committed(&node, "workers"), 2);
+    node.done(&["group", "delete-offsets", "workers", "t"]);
+    assert!(committed(&node, "workers").is_null());
+    node.done(&["group", "delete", "workers"]);
+    assert_eq!(node.ask(&["group", "describe", "workers"]).code, Some(3));
 }

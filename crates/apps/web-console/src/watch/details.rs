@@ -72,7 +72,7 @@ async fn add_records(figures: &mut Figures, snapshot: &Snapshot, admin: &Admin) 
 async fn add_members(figures: &mut Figures, admin: &Admin) {
     let active = figures.groups.iter().filter(|(_, group)| group.state != "Empty");
     let active: Vec<_> = active.map(|(name, _)| name.clone()).collect();
-    let described = admin.describe_groups(&active).await.unwrap_or_default();
+    let described = commands::any_group::describe(admin, &active).await.unwrap_or_default();
     for (name, group) in &mut figures.groups {
         let members = described.get(name).and_then(|described| Some(described.as_ref().ok()?.members.len()));
         group.members = if group.state == "Empty" { Some(0) } else { members };

@@ -116,10 +116,11 @@ impl Choice<'_> {
             (None, Some(portion)) => {
                 (self.wanted.records_max, self.wanted.is_exact) = (self.wanted.records_max.min(portion), true)
             }
-            (Some(first), portion) if first.delivery_count != delivery_count => {
-                if portion.or(self.portion(first.delivery_count - 1, 0)).is_some() {
-                    return false;
-                }
+            (Some(first), portion)
+                if first.delivery_count != delivery_count
+                    && portion.or(self.portion(first.delivery_count - 1, 0)).is_some() =>
+            {
+                return false;
             }
             _ => {}
         }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::ClientError;
-use client::admin::{Admin, CommittedOffset, GroupDescription, OffsetSpec, OffsetToCommit};
+use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::Value;
@@ -11,6 +11,7 @@ use types::{ErrorCode, Offset, TopicPartition};
 
 use super::ResetArguments;
 use super::target::{Known, Target};
+use crate::any_group::Group;
 use crate::missing;
 
 /// The options that apply to every group.
@@ -47,16 +48,16 @@ impl Reset<'_> {
     /// # Errors
     /// If there is no plan, or the group has members and the plan should be executed.
     pub(super) async fn move_group(&self, group: &str, outcome: &mut Outcome) -> Result<(), Failure> {
-        let described = self.describe(group).await?;
-        let is_active = described.as_ref().is_some_and(|group| !group.members.is_empty());
+        let found = Group::find(self.admin, group).await?;
+        let is_active = found.description.as_ref().is_some_and(|group| !group.members.is_empty());
         if self.arguments.execute && is_active {
             // The coordinator would refuse each partition, because the request has no member id.
             let subject = format!("group {group}");
             let refused = ClientError::Topic { subject, code: ErrorCode::NonEmptyGroup, message: None };
             return Err(refused.into());
         }
-        let committed = self.admin.list_group_offsets(group).await?;
-        let partitions = self.partitions(group, described.is_some(), &committed).await?;
+        let committed = found.offsets().await?;
+        let partitions = self.partitions(group, found.description.is_some(), &committed).await?;
         let (known, failures) = self.known(&partitions, &committed).await?;
         let may_commit = self.arguments.execute && failures.is_empty();
         outcome.failures.extend(failures);
@@ -68,8 +69,8 @@ impl Reset<'_> {
             .collect();
         let mut done = BTreeSet::new();
         if may_commit && !plan.is_empty() {
-            let offsets = plan.iter().map(|(partition, offset)| (partition.clone(), to_commit(*offset)));
-            let altered = self.admin.alter_group_offsets(group, &offsets.collect()).await?;
+            let offsets = plan.iter().map(|(partition, offset)| (partition.clone(), Offset(*offset)));
+            let altered = found.alter_offsets(offsets.collect()).await?;
             let altered = missing::done(self.admin, altered, &mut outcome.failures).await;
             done = altered.into_iter().map(|(partition, ())| partition).collect();
         }
@@ -84,21 +85,12 @@ impl Reset<'_> {
         Ok(())
     }
 
-    /// The current state of the group; `None` if it does not exist.
-    async fn describe(&self, group: &str) -> Result<Option<GroupDescription>, Failure> {
-        let described = self.admin.describe_groups(&[group.to_owned()]).await?;
-        match described.into_values().next() {
-            Some(Err(error)) if error.code() != Some(ErrorCode::GroupIdNotFound) => Err(error.into()),
-            described => Ok(described.and_then(Result::ok)),
-        }
-    }
-
     /// The partitions of a group that are reset.
     async fn partitions(
         &self,
         group: &str,
         exists: bool,
-        committed: &BTreeMap<TopicPartition, CommittedOffset>,
+        committed: &BTreeMap<TopicPartition, Option<Offset>>,
     ) -> Result<Vec<TopicPartition>, Failure> {
         if let Target::Listed(plan) = self.target {
             let offsets = plan.get(group).ok_or_else(|| {
@@ -126,7 +118,7 @@ impl Reset<'_> {
     async fn known(
         &self,
         partitions: &[TopicPartition],
-        committed: &BTreeMap<TopicPartition, CommittedOffset>,
+        committed: &BTreeMap<TopicPartition, Option<Offset>>,
     ) -> Result<(BTreeMap<TopicPartition, Known>, Vec<Failure>), Failure> {
         let mut failures = Vec::new();
         let mut offsets = async |partitions: Vec<TopicPartition>, query| {
@@ -147,7 +139,7 @@ impl Reset<'_> {
         let known = at_time.into_iter().map(|(partition, at_time)| {
             let earliest = earliest[&partition].unwrap_or(0);
             let known = Known {
-                committed: committed.get(&partition).map(|committed| committed.offset.0),
+                committed: committed.get(&partition).copied().flatten().map(|offset| offset.0),
                 earliest,
                 latest: latest[&partition].unwrap_or(earliest),
                 at_time,
@@ -156,10 +148,6 @@ impl Reset<'_> {
         });
         Ok((known.collect(), failures))
     }
-}
-
-fn to_commit(offset: i64) -> OffsetToCommit {
-    OffsetToCommit { offset: Offset(offset), leader_epoch: None, metadata: String::new() }
 }
 
 impl Move {

@@ -1,6 +1,7 @@
 //! `kafka-console-consumer`. Like Kafka's, it ends with 0 when no more records come in time, or reading fails.
 
 mod formatter;
+pub(crate) mod share;
 
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -12,7 +13,7 @@ use client::consumer::{Consumer, PartitionRecords};
 use config::Properties;
 use types::{Offset, TopicPartition};
 
-use self::formatter::Formatter;
+use self::formatter::{Formatter, Shown};
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, Stop, failed};
 use crate::print::joined;
@@ -163,27 +164,31 @@ fn renamed(options: &Options, old: &'static str, new: &'static str) -> Outcome<&
     }
 }
 
-fn consumer_properties(options: &Options, file: Option<&str>, assignments: &[&str]) -> Outcome<Properties> {
-    let (of_file, of_options) = (connect::load_properties(file)?, connect::layered(None, assignments)?);
-    let groups: BTreeSet<&str> = [options.one("group")?, of_file.get(GROUP_ID), of_options.get(GROUP_ID)]
-        .into_iter()
-        .flatten()
-        .collect();
+/// The group that the options and the settings agree on. `file_flag` is the earlier name of the option for a file.
+fn named_group(options: &Options, settings: [&Properties; 2], file_flag: &str) -> Outcome<Option<String>> {
+    let groups: BTreeSet<&str> =
+        settings.iter().filter_map(|it| it.get(GROUP_ID)).chain(options.one("group")?).collect();
     if groups.len() > 1 {
         return Err(options.usage(format!(
             "The group ids provided in different places (directly using '--group', via '--consumer-property', or via \
-             '--consumer.config') do not match. Detected group ids: {}",
+             '--{file_flag}') do not match. Detected group ids: {}",
             joined(groups.iter().map(|group| format!("'{group}'")), ", ")
         )));
     }
+    Ok(groups.first().map(|group| (*group).to_owned()))
+}
+
+fn consumer_properties(options: &Options, file: Option<&str>, assignments: &[&str]) -> Outcome<Properties> {
+    let (of_file, of_options) = (connect::load_properties(file)?, connect::layered(None, assignments)?);
+    let group = named_group(options, [&of_file, &of_options], "consumer.config")?;
     let mut properties = Properties::default();
     properties.set("client.id", "console-consumer");
     properties.set("auto.offset.reset", if options.has("from-beginning") { "earliest" } else { "latest" });
-    match groups.first() {
+    match group {
         Some(_) if options.has("partition") => {
             return Err(options.usage("Options group and partition cannot be specified together."));
         }
-        Some(group) => properties.set(GROUP_ID, *group),
+        Some(group) => properties.set(GROUP_ID, group),
         None => {
             properties.set(
                 GROUP_ID,
@@ -281,7 +286,7 @@ impl Printer {
                 return ControlFlow::Break(record.offset);
             }
             self.count += 1;
-            match self.formatter.write(&records.partition, batch, &record, &mut text) {
+            match self.formatter.write(&Shown::of(records.partition.partition, batch, &record), &mut text) {
                 Err(reason) if self.skips_errors => {
                     tracing::warn!(reason, offset = record.offset.0, "a record is skipped")
                 }

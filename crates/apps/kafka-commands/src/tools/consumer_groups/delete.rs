@@ -16,22 +16,33 @@ pub(super) async fn groups(admin: &Admin, options: &Options) -> Outcome {
     let groups = chosen(admin, options).await?;
     connect::reach(admin, "deleteConsumerGroups(api=FIND_COORDINATOR)").await?;
     let outcomes = admin.delete_groups(&groups).await?;
+    print(
+        "consumer",
+        &outcomes
+            .into_iter()
+            .map(|(group, it)| (group, it.map_err(|error| Exception::from(&error))))
+            .collect(),
+    );
+    Ok(())
+}
+
+/// Prints the results for groups of this kind.
+pub(super) fn print(kind: &str, outcomes: &BTreeMap<String, Result<(), Exception>>) {
     let deleted = outcomes.iter().filter(|(_, outcome)| outcome.is_ok());
     let deleted = joined(deleted.map(|(group, _)| format!("'{group}'")), ", ");
     if outcomes.values().all(Result::is_ok) {
-        say!("Deletion of requested consumer groups ({deleted}) was successful.");
-        return Ok(());
+        say!("Deletion of requested {kind} groups ({deleted}) was successful.");
+        return;
     }
-    print_error("Deletion of some consumer groups failed:");
+    print_error(format!("Deletion of some {kind} groups failed:"));
     for (group, error) in
         outcomes.iter().filter_map(|(group, outcome)| Some((group, outcome.as_ref().err()?)))
     {
-        say!("* Group '{group}' could not be deleted due to: {}", Exception::from(error));
+        say!("* Group '{group}' could not be deleted due to: {error}");
     }
     if !deleted.is_empty() {
-        say!("\nThese consumer groups were deleted successfully: {deleted}");
+        say!("\nThese {kind} groups were deleted successfully: {deleted}");
     }
-    Ok(())
 }
 
 pub(super) async fn offsets(admin: &Admin, options: &Options) -> Outcome {

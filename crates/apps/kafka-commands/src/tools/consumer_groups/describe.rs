@@ -15,7 +15,7 @@ use crate::syntax::Options;
 use crate::{complain, connect, say};
 
 /// What a cell without a value shows.
-const NONE: &str = "-";
+pub(super) const NONE: &str = "-";
 
 type Assignment = [(String, Vec<PartitionIndex>)];
 
@@ -42,7 +42,7 @@ pub(super) async fn describe(admin: &Admin, options: &Options) -> Outcome {
     Ok(())
 }
 
-fn partitions(assignment: &Assignment) -> BTreeSet<TopicPartition> {
+pub(super) fn partitions(assignment: &Assignment) -> BTreeSet<TopicPartition> {
     let of_topics = assignment
         .iter()
         .map(|(topic, indexes)| indexes.iter().map(|index| TopicPartition::new(topic.as_str(), *index)));
@@ -172,7 +172,7 @@ fn members(group: &GroupDescription, is_verbose: bool) -> Vec<String> {
 }
 
 /// `a:0,1;b:2`.
-fn assignment(assignment: &Assignment) -> String {
+pub(super) fn assignment(assignment: &Assignment) -> String {
     let topics = assignment.iter().filter(|(_, indexes)| !indexes.is_empty());
     let topics: BTreeSet<String> = topics
         .map(|(topic, indexes)| format!("{topic}:{}", joined(BTreeSet::from_iter(indexes), ",")))
@@ -180,11 +180,15 @@ fn assignment(assignment: &Assignment) -> String {
     if topics.is_empty() { NONE.to_owned() } else { joined(topics, ";") }
 }
 
-fn state(admin: &Admin, group: &GroupDescription, is_verbose: bool) -> Vec<String> {
+pub(super) fn coordinator(admin: &Admin, group: &GroupDescription) -> String {
     let address = or(admin.client().metadata().nodes.get(&group.coordinator), NONE).replace(['[', ']'], "");
+    format!("{address}  ({})", group.coordinator)
+}
+
+fn state(admin: &Admin, group: &GroupDescription, is_verbose: bool) -> Vec<String> {
     let mut cells = row![
         group.group,
-        format!("{address}  ({})", group.coordinator),
+        coordinator(admin, group),
         if group.protocol.is_empty() { NONE } else { &group.protocol },
         group.state,
         group.members.len(),

@@ -43,7 +43,7 @@ async fn listed(admin: &Admin, filter: &GroupsFilter) -> Outcome<Vec<GroupListin
 }
 
 /// The known words that a list names, in any case.
-fn among(text: &str, known: &[&str], noun: &str, nouns: &str) -> Outcome<Vec<String>> {
+pub(super) fn among(text: &str, known: &[&str], noun: &str, nouns: &str) -> Outcome<Vec<String>> {
     let find = |word: &str| {
         known.iter().find(|each| each.eq_ignore_ascii_case(word.trim())).map(|each| (*each).to_owned())
     };

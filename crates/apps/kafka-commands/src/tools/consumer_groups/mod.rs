@@ -4,6 +4,7 @@ mod delete;
 mod describe;
 mod list;
 mod reset;
+pub(crate) mod share;
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -85,33 +86,38 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         validate(options.text(action)?);
         return Ok(());
     }
+    perform(&options, "consumer", async |admin| match action {
+        "list" => list::list(admin, &options).await,
+        "describe" => describe::describe(admin, &options).await,
+        "delete" => delete::groups(admin, &options).await,
+        "delete-offsets" => delete::offsets(admin, &options).await,
+        _ => reset::reset(admin, &options).await,
+    })
+}
+
+/// Does an action on groups of this kind, and prints its failure.
+fn perform(options: &Options, kind: &str, action: impl AsyncFnOnce(&Admin) -> Outcome) -> Outcome {
     let done = connect::run(async {
         let mut properties =
             connect::load_properties(options.one(COMMAND_CONFIG.name)?).map_err(Stop::unchecked)?;
         properties
             .set("default.api.timeout.ms", options.number::<u32>("timeout")?.unwrap_or(30_000).to_string());
-        let admin = connect::admin_with(&options, properties)?;
-        match action {
-            "list" => list::list(&admin, &options).await,
-            "describe" => describe::describe(&admin, &options).await,
-            "delete" => delete::groups(&admin, &options).await,
-            "delete-offsets" => delete::offsets(&admin, &options).await,
-            _ => reset::reset(&admin, &options).await,
-        }
+        action(&connect::admin_with(options, properties)?).await
     });
     done.map_err(|stop| {
         stop.caught(|exception| {
             if exception.is_illegal_argument() && !exception.is_of_parser() {
                 return options.usage(exception.message);
             }
-            print_error(format!("Executing consumer group command failed due to {}", exception.message));
+            print_error(format!("Executing {kind} group command failed due to {}", exception.message));
             complain!("{exception}");
             Stop::Exit(0)
         })
     })
 }
 
-fn check(options: &Options) -> Outcome {
+/// Refuses options that need another action.
+fn check_available(options: &Options) -> Outcome {
     let with = [
         ("members", "describe"),
         ("verbose", "describe"),
@@ -130,6 +136,11 @@ fn check(options: &Options) -> Outcome {
             unavailable.join(", ")
         )));
     }
+    Ok(())
+}
+
+fn check(options: &Options) -> Outcome {
+    check_available(options)?;
     if !options.has("validate-regex") {
         options.require(&[SERVER.name])?;
     }

@@ -36,6 +36,12 @@ pub(super) async fn reset(admin: &Admin, options: &Options) -> Outcome {
             }
         }
     }
+    print(options, &groups, &rows);
+    Ok(())
+}
+
+/// Prints rows of group, topic, partition and new offset.
+pub(super) fn print(options: &Options, groups: &[String], rows: &[Vec<String>]) {
     if options.has("export") {
         let first = usize::from(options.all("group").len() == 1);
         say!(
@@ -54,9 +60,8 @@ pub(super) async fn reset(admin: &Admin, options: &Options) -> Outcome {
             Fixed("PARTITION", 10),
             Fixed("NEW-OFFSET", 0),
         ];
-        say!("\n{}", aligned(&columns, &rows, " ").join("\n"));
+        say!("\n{}", aligned(&columns, rows, " ").join("\n"));
     }
-    Ok(())
 }
 
 /// With quotes where Kafka's writer has them: around long texts, and those with a space or punctuation below `-`.
@@ -88,7 +93,7 @@ async fn of_group(admin: &Admin, options: &Options, group: &str) -> Outcome<Offs
     Ok(offsets)
 }
 
-async fn check_partitions(admin: &Admin, partitions: &Partitions) -> Outcome {
+pub(super) async fn check_partitions(admin: &Admin, partitions: &Partitions) -> Outcome {
     let topics: BTreeSet<String> = partitions.iter().map(|partition| partition.topic.to_string()).collect();
     let known = partitions_of(admin, Vec::from_iter(topics)).await.map_err(Stop::unchecked)?;
     let faults = [
@@ -104,7 +109,7 @@ async fn check_partitions(admin: &Admin, partitions: &Partitions) -> Outcome {
     Ok(())
 }
 
-async fn planned(
+pub(super) async fn planned(
     admin: &Admin,
     options: &Options,
     group: &str,

@@ -8,7 +8,7 @@ use client::consumer::{Callback, Consumer, OffsetAndMetadata, PartitionRecords, 
 use config::Properties;
 use types::{ErrorCode, Offset, TopicPartition};
 
-use super::{array, event, json, object};
+use super::{array, at, event, json, object};
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, Stop, illegal};
 use crate::signals::Signals;
@@ -183,11 +183,6 @@ async fn commit(consumer: &Consumer, partition: &TopicPartition, next: Offset) -
         ),
     }
     Ok(())
-}
-
-/// The fields that name a partition, and further ones.
-fn at<'a>(partition: &TopicPartition, further: &[(&'a str, String)]) -> Vec<(&'a str, String)> {
-    [&[("topic", json(&*partition.topic)), ("partition", json(partition.partition.0))], further].concat()
 }
 
 fn rebalanced(name: &str, partitions: &[TopicPartition]) -> Callback<'static> {

@@ -1,11 +1,13 @@
-//! The producer and the consumer for system tests, which print each event as a line of JSON.
+//! The producer and the consumers for system tests, which print each event as a line of JSON.
 
 pub(crate) mod consumer;
 pub(crate) mod producer;
+pub(crate) mod share_consumer;
 
 use config::Properties;
 use io::Clock;
 use serde_json::Value;
+use types::TopicPartition;
 
 use crate::connect::{self, COMMAND_CONFIG};
 use crate::exception::Outcome;
@@ -31,6 +33,11 @@ fn array(items: impl IntoIterator<Item = String>) -> String {
 
 fn json(value: impl Into<Value>) -> String {
     value.into().to_string()
+}
+
+/// The fields that name a partition, and further ones.
+fn at<'a>(partition: &TopicPartition, further: &[(&'a str, String)]) -> Vec<(&'a str, String)> {
+    [&[("topic", json(&*partition.topic)), ("partition", json(partition.partition.0))], further].concat()
 }
 
 /// The settings in the file of `--command-config`, or of the option with its `old` name.

@@ -1,12 +1,13 @@
 //! `DefaultMessageFormatter`: a record as a line.
 
-use client::consumer::{BatchHeader, RecordView, TimestampType};
+use client::consumer::TimestampType;
 use config::Properties;
-use types::TopicPartition;
 
 use super::deserializer::Deserializer;
+use super::shown::Shown;
 use crate::exception::Outcome;
 use crate::java;
+use crate::print::or;
 
 /// The parts of a line in their order, by the property `print.NAME` of each.
 const PARTS: [(&str, Part); 8] = [
@@ -64,35 +65,31 @@ impl Line {
     }
 
     /// Appends the line of a record. After an error, the line is incomplete.
-    pub(super) fn write(
-        &self,
-        partition: &TopicPartition,
-        batch: Option<&BatchHeader>,
-        record: &RecordView<'_>,
-        line: &mut Vec<u8>,
-    ) -> Result<(), String> {
+    pub(super) fn write(&self, record: &Shown<'_>, line: &mut Vec<u8>) -> Result<(), String> {
         let [of_keys, of_values, of_headers] = self.deserializers.each_ref().map(Option::as_ref);
         for (at, part) in self.parts.iter().enumerate() {
             match part {
                 Part::Timestamp => line.extend(
-                    match batch.map(|batch| batch.attributes.timestamp_type()) {
+                    match record.timestamp_type {
                         Some(TimestampType::LogAppendTime) => format!("LogAppendTime:{}", record.timestamp),
                         None if record.timestamp < 0 => "NO_TIMESTAMP".to_owned(),
                         _ => format!("CreateTime:{}", record.timestamp),
                     }
                     .bytes(),
                 ),
-                Part::Partition => line.extend(format!("Partition:{}", partition.partition).bytes()),
+                Part::Partition => line.extend(format!("Partition:{}", record.partition).bytes()),
                 Part::Offset => line.extend(format!("Offset:{}", record.offset).bytes()),
-                Part::Delivery => line.extend(b"Delivery:NOT_PRESENT"),
+                Part::Delivery => {
+                    line.extend(format!("Delivery:{}", or(record.delivery_count, "NOT_PRESENT")).bytes())
+                }
                 // Kafka's command does not pass the epoch on to its formatter.
                 Part::Epoch => line.extend(b"Epoch:NOT_PRESENT"),
                 Part::Headers if record.headers.is_empty() => line.extend(b"NO_HEADERS"),
                 Part::Headers => {
-                    for (at, header) in record.headers.iter().enumerate() {
+                    for (at, (key, value)) in record.headers.iter().enumerate() {
                         let separator = if at == 0 { "" } else { &self.between_headers };
-                        line.extend([separator.as_bytes(), header.key, b":"].concat());
-                        self.write_bytes(header.value, of_headers, line)?;
+                        line.extend([separator.as_bytes(), key, b":"].concat());
+                        self.write_bytes(*value, of_headers, line)?;
                     }
                 }
                 Part::Key => self.write_bytes(record.key, of_keys, line)?,

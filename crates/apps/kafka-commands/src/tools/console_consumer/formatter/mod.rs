@@ -2,12 +2,12 @@
 
 mod deserializer;
 mod line;
+mod shown;
 
-use client::consumer::{BatchHeader, RecordView};
 use config::Properties;
-use types::TopicPartition;
 
 use self::line::Line;
+pub(super) use self::shown::Shown;
 use crate::exception::{Outcome, not_served};
 use crate::internal_records::{Coordinator, Json, Unreadable, utf8};
 
@@ -40,18 +40,12 @@ impl Formatter {
     }
 
     /// Appends the text of a record. After an error, it may be incomplete.
-    pub(super) fn write(
-        &self,
-        partition: &TopicPartition,
-        batch: Option<&BatchHeader>,
-        record: &RecordView<'_>,
-        text: &mut Vec<u8>,
-    ) -> Result<(), String> {
+    pub(super) fn write(&self, record: &Shown<'_>, text: &mut Vec<u8>) -> Result<(), String> {
         match &self.0 {
             Kind::Nothing => {}
-            Kind::Line(line) => line.write(partition, batch, record, text)?,
+            Kind::Line(line) => line.write(record, text)?,
             Kind::Logged(line) => {
-                line.write(partition, batch, record, text)?;
+                line.write(record, text)?;
                 let shown = |bytes: Option<&[u8]>| utf8(bytes.unwrap_or(b"null")).into_owned();
                 let (timestamp, key, value) = (record.timestamp, record.key, record.value);
                 tracing::info!(timestamp, key = shown(key), value = shown(value), "a record is printed");
@@ -63,7 +57,7 @@ impl Formatter {
 }
 
 /// As in Kafka, no line break follows it.
-fn json(coordinator: Coordinator, types: &[i16], record: &RecordView<'_>) -> Result<String, String> {
+fn json(coordinator: Coordinator, types: &[i16], record: &Shown<'_>) -> Result<String, String> {
     match record.key.map(|key| coordinator.decode(key, record.value)) {
         Some(Ok(decoded)) if types.contains(&decoded.record_type) => {
             let value = decoded.value.map_or("null".to_owned(), |(version, fields)| {
@@ -85,10 +79,11 @@ mod tests {
 
     fn printed(class: &str, key: &[u8]) -> Option<String> {
         let (offset, headers) = (types::Offset(0), Default::default());
-        let record = RecordView { offset, timestamp: 0, key: Some(key), value: None, headers };
+        let record =
+            client::consumer::RecordView { offset, timestamp: 0, key: Some(key), value: None, headers };
         let mut text = Vec::new();
         let formatter = Formatter::new(Some(class), &Properties::default()).ok()?;
-        formatter.write(&TopicPartition::new("a", 0), None, &record, &mut text).unwrap();
+        formatter.write(&Shown::of(types::PartitionIndex(0), None, &record), &mut text).unwrap();
         String::from_utf8(text).ok()
     }
 
