@@ -84,6 +84,7 @@ SUITES = [
     "cluster_replicas",
     "cluster_tools",
     "cluster_share_groups",
+    "share_groups_corners",
     "cluster_moves",
     "cluster_move_corners",
     "cluster_tiered",
