@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 21] = [
+const PAGES: [&str; 22] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -33,6 +33,7 @@ const PAGES: [&str; 21] = [
     "recovery.md",
     "security.md",
     "settings.md",
+    "share-groups.md",
     "tiered-storage.md",
     "why.md",
 ];

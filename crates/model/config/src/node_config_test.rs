@@ -179,7 +179,7 @@ fn what_asks_for_nothing_is_let_through() {
 #[test]
 fn keys_that_do_nothing_are_warned_of() {
     let mut properties = NodeConfig::embedded_defaults();
-    for key in ["log.retention.hour", "num.io.threads", "group.share.max.size"] {
+    for key in ["log.retention.hour", "num.io.threads", "group.streams.max.size"] {
         properties.set(key, "9");
     }
     let (_, warnings) = resolve(properties).expect("resolves");
