@@ -42,7 +42,7 @@ tiers       one node with a server of S3 (needs `weed`): CPU-seconds, requests a
             that is read from there, in rounds of N megabytes, with and without TLS; the time of a deletion; the latency of
             a producer meanwhile; the threads while consumers wait for S3; a start with 100,000 segments in the ledger
 queues      a share group: CPU-seconds for a million records of 1 KB that 10 workers of Java accept, and their rate, in rounds of
-            N megabytes; the memory for 2,000 locks on each of 1,000 partitions, taken 100 at a time
+            N megabytes; Milena's memory for 2,000 locks on each of 1,000 partitions, taken 100 at a time
 failover    three brokers and three controllers of each, with Kafka's timeouts, and a producer of Java with acks=all: its longest
             pause for each of 20 kills (kill -9) of the leader that it writes to, and for as many clean restarts; and the time
             from the kill of the active controller until a topic can be created (--kills N: so many)

@@ -7,7 +7,7 @@ import struct
 from collections.abc import Iterator
 
 from harness import kafka, kcat, processes, rounds, throughput, wire
-from harness.brokers import Node
+from harness.brokers import Milena, Node
 from harness.cluster_costs import Figure
 
 WORKERS = 10
@@ -36,6 +36,9 @@ def measured(broker: type[Node], records: int) -> Iterator[Figure]:
         title = f"CPU time per million records that {WORKERS} workers accept"
         yield title, rounds.cheapest(f"{node.name}: {title}", cost), "s"
         yield "their best rate", max(rates) / 1000, "thousand records/s"
+    # Kafka does not always lock exactly the records that `acquire` expects.
+    if broker is not Milena:
+        return
     with broker(overrides=SETTINGS) as node:
         yield f"memory for {LOCKS:,} locks on each of {LOCKED_PARTITIONS:,} partitions", locked(node), "MB"
 
@@ -87,4 +90,4 @@ def acquire(connection: socket.socket, topic_id: bytes, index: int, end: int) ->
     # The last range, before the tags of range, partition and topic, the endpoints and the tags of the answer.
     _, last, deliveries = struct.unpack(">qqh", answer[-23:-5])
     if (last + 1, deliveries) != (end, 1):
-        raise SystemExit(f"partition {index} has not delivered {LOCKS_PER_FETCH} records: {answer[:80]!r}")
+        raise SystemExit(f"partition {index} has not delivered {LOCKS_PER_FETCH} records: {answer[-40:]!r}")
