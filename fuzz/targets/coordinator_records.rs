@@ -10,7 +10,7 @@ use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
 use group_coordinator::assignors::Assignment;
 use group_coordinator::consumer::ConsumerHeartbeat;
 use group_coordinator::offsets::FetchOffsets;
-use group_coordinator::{DescribeGroup, DescribeConsumerGroup, GroupRequest, GroupSettings, GroupShard};
+use group_coordinator::{DescribeConsumerGroup, DescribeGroup, GroupRequest, GroupSettings, GroupShard};
 use libfuzzer_sys::fuzz_target;
 use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid};
 
