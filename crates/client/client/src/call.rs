@@ -57,6 +57,7 @@ use protocol::messages::share_acknowledge_request::ShareAcknowledgeRequest;
 use protocol::messages::share_fetch_request::ShareFetchRequest;
 use protocol::messages::share_group_describe_request::ShareGroupDescribeRequest;
 use protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
+use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
 use protocol::messages::sync_group_request::SyncGroupRequest;
 use protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
 use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
@@ -158,6 +159,7 @@ calls! {
     ShareFetchRequest throttled since 0,
     ShareGroupDescribeRequest throttled since 0,
     ShareGroupHeartbeatRequest throttled since 0,
+    StreamsGroupDescribeRequest throttled since 0,
     WhyRequest,
 }
 

@@ -69,7 +69,9 @@ pub use configs::{
 pub use features::{FeatureDescription, FeatureDirection, FeatureUpdate, NodeVersions};
 pub use groups::{
     CommittedOffset, CommittedOffsets, GroupDescription, GroupEpochs, GroupListing, GroupMember,
-    GroupsFilter, MemberTarget, OffsetToCommit, ShareOffset,
+    GroupsFilter, MemberTarget, OffsetToCommit, ShareOffset, StoredTopologyDescription, StreamsAssignment,
+    StreamsGroupDescription, StreamsGroupDetails, StreamsInternalTopic, StreamsMember, StreamsTask,
+    StreamsTopology, Subtopology, TopologyDescription, TopologyNode, TopologyNodeKind,
 };
 pub use log_dirs::{LogDirDescription, ReplicaDescription, ReplicaFilter};
 pub use metadata_listing::{ListedPartition, ListedTopic, MetadataListing};
