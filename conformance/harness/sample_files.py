@@ -5,6 +5,7 @@ record, and damage. Their batches and records come from Kafka's classes, by way 
     metadata/0.log                    every type and version of record, with several values each; then bytes that are none
     offsets/0.log, transactions/0.log the same for the coordinators
     offsets.kcat, transactions.kcat   these records for `kcat -P -Z -K '<key>' -D '<end>'`; typed.kcat has some for deserializers
+    shares/0.log, shares.kcat         the same two for the share coordinator
     control/0.log, text/0.log         rare control records; keys and values that are not quite UTF-8
     damaged/N.log                     one kind of damage each
     indexes/N.*                       segments with wrong and preallocated indexes
@@ -56,12 +57,15 @@ def of_records() -> Iterator[tuple[str, bytes]]:
     metadata += [(None, value) for value in (b"\x01\x14\0\0more", b"\x01\x02\0\x09a", b"\x01\x14\x07\0")]
     metadata += [(None, quota({"ip": "\x01\t\x7f"}, value)) for value in (1e7, 1e-4, float("nan"), float("-inf"), -0.0)]
     yield "metadata/0.log", batch(0, metadata)
-    for name, kind, first in (("offsets", "group", b"\0\x02"), ("transactions", "transaction", b"\0\0")):
+    logs = (("offsets", "group", b"\0\x02"), ("transactions", "transaction", b"\0\0"), ("shares", "share", b"\0\0"))
+    for name, kind, first in logs:
         keys = {key: short(key) + body for key, _, body in golden(f"{kind}-key")}
         records = [(keys[key], short(version) + body) for key, version, body in golden(f"{kind}-value")]
         records += [(key, None) for key in keys.values()] + [(b"\0\x63", b"unknown")]
         records += [(keys[2], consumers(version)) for version in (0, 1, 3, 9) if kind == "group"]
-        records += [(keys[0], struct.pack(">hqhibiqq", 0, 1, 2, 3, state, -1, 4, 5)) for state in range(9) if kind != "group"]
+        records += [
+            (keys[0], struct.pack(">hqhibiqq", 0, 1, 2, 3, state, -1, 4, 5)) for state in range(9) if kind == "transaction"
+        ]
         records += [(key, b"x") for key in (b"\0", first, first + b"\0\x09a", first + b"\xff\xff", first + b"\0\x01a")]
         records += [(first + b"\0\x01a", value) for value in (b"\0\x63", b"\xff\xff", b"\0\0\0")]
         yield f"{name}/0.log", batch(0, records)

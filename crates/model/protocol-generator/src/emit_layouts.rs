@@ -7,8 +7,7 @@ use crate::schema::{Default, Field, Kind, Message, Type};
 /// The expression of a slice with a `Layout` for each of the `messages` that Kafka's commands show.
 pub fn emit_layouts(messages: &[Message]) -> String {
     let mut out = String::from("&[\n");
-    let is_shown = |kind: Kind| !matches!(kind, Kind::RemoteLog | Kind::ShareKey | Kind::ShareValue);
-    for message in messages.iter().filter(|message| is_shown(message.kind)) {
+    for message in messages.iter().filter(|message| message.kind != Kind::RemoteLog) {
         let _ = writeln!(
             out,
             "Layout {{ family: Family::{:?}, key: {}, name: {:?}, version_max: {}, flexible_since: {}, fields: {} }},",

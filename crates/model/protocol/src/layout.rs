@@ -19,6 +19,8 @@ pub enum Family {
     Metadata,
     GroupKey,
     GroupValue,
+    ShareKey,
+    ShareValue,
     TransactionKey,
     TransactionValue,
     Data,

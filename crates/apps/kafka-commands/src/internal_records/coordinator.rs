@@ -1,4 +1,4 @@
-//! Records of `__consumer_offsets` and `__transaction_state`.
+//! Records of `__consumer_offsets`, `__share_group_state` and `__transaction_state`.
 
 use protocol::FieldValue;
 use protocol::layout::{Family, Layout};
@@ -22,6 +22,8 @@ const STATES: [&str; 8] = [
 pub enum Coordinator {
     /// `__consumer_offsets`.
     Group,
+    /// `__share_group_state`.
+    Share,
     /// `__transaction_state`.
     Transaction,
 }
@@ -54,6 +56,7 @@ impl Coordinator {
     pub fn decode(self, key: &[u8], value: Option<&[u8]>) -> Result<CoordinatorRecord, Unreadable> {
         let (of_keys, of_values) = match self {
             Self::Group => (Family::GroupKey, Family::GroupValue),
+            Self::Share => (Family::ShareKey, Family::ShareValue),
             Self::Transaction => (Family::TransactionKey, Family::TransactionValue),
         };
         let (record_type, key) = numbered(key, "key")?;

@@ -133,7 +133,7 @@ fn layouts_give_the_fields_of_kafkas_json() {
         }
         types.insert(case.name);
     }
-    assert_eq!(types.len(), 86);
+    assert_eq!(types.len(), 90);
 }
 
 fn json(value: FieldValue) -> serde_json::Value {

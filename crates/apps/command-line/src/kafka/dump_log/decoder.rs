@@ -30,6 +30,8 @@ impl Decoder {
             Self::Metadata
         } else if options.has("remote-log-metadata-decoder") {
             Self::RemoteLog
+        } else if options.has("share-group-state-decoder") {
+            Self::Coordinator(Coordinator::Share)
         } else {
             let of = |flag: &str| options.one(flag)?.map_or(Ok(STRING), class);
             Self::Classes([of("key-decoder-class")?, of("value-decoder-class")?])

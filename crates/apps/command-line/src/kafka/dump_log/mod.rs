@@ -10,7 +10,7 @@ pub(super) mod output;
 mod producers;
 mod remote_log;
 
-use kafka_commands::exception::{Outcome, Stop, not_served};
+use kafka_commands::exception::{Outcome, Stop};
 use kafka_commands::syntax::plain::Syntax;
 use kafka_commands::syntax::{Options, switch, value};
 use kafka_commands::{complain, java};
@@ -52,18 +52,19 @@ const SYNTAX: Syntax = Syntax {
             "BYTES",
             "The largest batch that an index may point to; the default is 5 MiB.",
         ),
-        switch("share-group-state-decoder", "Not supported yet."),
+        switch("share-group-state-decoder", "Decode the records of __share_group_state."),
         switch("remote-log-metadata-decoder", "Decode the records of __remote_log_metadata."),
     ],
 };
 
 /// The options that print keys and values.
-const CONTENTS: [&str; 7] = [
+const CONTENTS: [&str; 8] = [
     "print-data-log",
     "offsets-decoder",
     "transaction-log-decoder",
     "cluster-metadata-decoder",
     "remote-log-metadata-decoder",
+    "share-group-state-decoder",
     "key-decoder-class",
     "value-decoder-class",
 ];
@@ -71,9 +72,6 @@ const CONTENTS: [&str; 7] = [
 pub(super) fn run(words: &[String]) -> Outcome {
     let options = SYNTAX.parse(words)?;
     options.require(&["files"])?;
-    if options.has("share-group-state-decoder") {
-        return Err(not_served("--share-group-state-decoder"));
-    }
     let decoder = Decoder::of(&options)?;
     let (mut output, mut findings) = (Output::start()?, Findings::default());
     let dumped = java::split(options.text("files")?, ',')

@@ -34,6 +34,8 @@ impl Formatter {
             Some("NoOpMessageFormatter") => Kind::Nothing,
             Some("OffsetsMessageFormatter") => Kind::Json(Coordinator::Group, &[0, 1]),
             Some("GroupMetadataMessageFormatter") => Kind::Json(Coordinator::Group, &[2]),
+            Some("ShareGroupMessageFormatter") => Kind::Json(Coordinator::Group, &[10, 11, 12, 13, 14, 15]),
+            Some("ShareGroupStateMessageFormatter") => Kind::Json(Coordinator::Share, &[0, 1]),
             Some("TransactionLogMessageFormatter") => Kind::Json(Coordinator::Transaction, &[0]),
             _ => return Err(not_served(format!("The formatter {class}"))),
         }))
@@ -95,6 +97,6 @@ mod tests {
         assert_eq!(printed(&format!("{earlier}OffsetsMessageFormatter"), group).unwrap(), "");
         assert_eq!(printed("kafka.tools.LoggingMessageFormatter", group).unwrap(), "null\n");
         assert_eq!(printed("com.example.DefaultMessageFormatter", group), None);
-        assert_eq!(printed("org.apache.kafka.tools.consumer.ShareGroupMessageFormatter", group), None);
+        assert_eq!(printed("org.apache.kafka.tools.consumer.NoSuchFormatter", group), None);
     }
 }
