@@ -21,6 +21,27 @@ use crate::error::ClientError;
 const OPEN_EPOCH: i32 = 0;
 const CLOSE_EPOCH: i32 = -1;
 
+/// The topics of a request: the partitions `$ids`, each with its acknowledgements among `$all`. Both requests have
+/// the same fields in types of their own.
+macro_rules! topics {
+    ($request:ident, $topic:ident, $partition:ident, $ids:expr, $all:expr) => {{
+        let batch = |(first_offset, last_offset, kind)| $request::AcknowledgementBatch {
+            first_offset,
+            last_offset,
+            acknowledge_types: vec![kind],
+            ..Default::default()
+        };
+        let topics = by_topic($ids, |id| $request::$partition {
+            partition_index: id.partition.0,
+            acknowledgement_batches: $all.runs(id).into_iter().map(batch).collect(),
+            ..Default::default()
+        });
+        topics
+            .map(|(topic_id, partitions)| $request::$topic { topic_id, partitions, ..Default::default() })
+            .collect()
+    }};
+}
+
 /// Partitions, with their names.
 pub(super) type Partitions = BTreeMap<TopicIdPartition, TopicPartition>;
 
@@ -95,30 +116,12 @@ impl Session {
             // The broker has released the records of the session that is lost.
             return for_all(all, &self.verdict(ErrorCode::ShareSessionNotFound.code(), None));
         }
-        let topics = by_topic(all.0.keys(), |id| acknowledge::AcknowledgePartition {
-            partition_index: id.partition.0,
-            acknowledgement_batches: (all.runs(id).into_iter())
-                .map(|(first_offset, last_offset, kind)| acknowledge::AcknowledgementBatch {
-                    first_offset,
-                    last_offset,
-                    acknowledge_types: vec![kind],
-                    ..Default::default()
-                })
-                .collect(),
-            ..Default::default()
-        });
         let request = ShareAcknowledgeRequest {
             group_id: Some(self.member.config.group_id.clone()),
             member_id: Some(self.member.id.clone()),
             share_session_epoch: if closes { CLOSE_EPOCH } else { self.epoch },
             is_renew_ack: all.renews(),
-            topics: topics
-                .map(|(topic_id, partitions)| acknowledge::AcknowledgeTopic {
-                    topic_id,
-                    partitions,
-                    ..Default::default()
-                })
-                .collect(),
+            topics: topics!(acknowledge, AcknowledgeTopic, AcknowledgePartition, all.0.keys(), all),
             ..Default::default()
         };
         let answer = match self
@@ -201,18 +204,6 @@ impl Session {
     fn fetch_request(&self, wanted: &Partitions, all: &Acknowledgements) -> ShareFetchRequest {
         let config = &self.member.config;
         let named = wanted.keys().filter(|id| !self.partitions.contains(id) || all.0.contains_key(id));
-        let topics = by_topic(named, |id| fetch::FetchPartition {
-            partition_index: id.partition.0,
-            acknowledgement_batches: (all.runs(id).into_iter())
-                .map(|(first_offset, last_offset, kind)| fetch::AcknowledgementBatch {
-                    first_offset,
-                    last_offset,
-                    acknowledge_types: vec![kind],
-                    ..Default::default()
-                })
-                .collect(),
-            ..Default::default()
-        });
         let forgotten =
             by_topic(self.partitions.iter().filter(|id| !wanted.contains_key(id)), |id| id.partition.0);
         ShareFetchRequest {
@@ -225,13 +216,7 @@ impl Session {
             max_records: config.max_poll_records,
             batch_size: config.max_poll_records,
             share_acquire_mode: config.acquire_mode as i8,
-            topics: topics
-                .map(|(topic_id, partitions)| fetch::FetchTopic {
-                    topic_id,
-                    partitions,
-                    ..Default::default()
-                })
-                .collect(),
+            topics: topics!(fetch, FetchTopic, FetchPartition, named, all),
             forgotten_topics_data: forgotten
                 .map(|(topic_id, partitions)| fetch::ForgottenTopic {
                     topic_id,
