@@ -101,11 +101,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
     let start = start(&options)?;
     let patience =
         options.number::<i64>("timeout-ms")?.and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis);
-    let formatter =
-        formatter(&options).map_err(|stop| stop.caught(|exception| options.usage(exception.message)))?;
-    let count_max = options.number("max-messages")?.unwrap_or(-1);
-    let mut printer =
-        Printer { formatter, count: 0, count_max, skips_errors: options.has("skip-message-on-error") };
+    let mut printer = Printer::new(&options, "skip-message-on-error")?;
     let is_classic =
         properties.get("group.protocol").is_none_or(|protocol| protocol.eq_ignore_ascii_case("classic"));
     connect::run_beside_network(async {
@@ -126,10 +122,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         if let Err(error) = consumer.close().await {
             tracing::warn!(%error, "the offsets may not be committed");
         }
-        complain!("Processed a total of {} messages", printer.count);
-        if options.has("enable-systest-events") {
-            say!("shutdown_complete");
-        }
+        printer.sum_up(&options);
         ended
     })
 }
@@ -256,6 +249,25 @@ fn subscribe(consumer: &Consumer, options: &Options, start: Start) -> Outcome {
 }
 
 impl Printer {
+    /// `skipping` is the option with which it goes on after a record that cannot be printed.
+    fn new(options: &Options, skipping: &str) -> Outcome<Self> {
+        Ok(Self {
+            formatter: formatter(options)
+                .map_err(|stop| stop.caught(|exception| options.usage(exception.message)))?,
+            count: 0,
+            count_max: options.number("max-messages")?.unwrap_or(-1),
+            skips_errors: options.has(skipping),
+        })
+    }
+
+    /// Prints the last lines, after the consumer is closed.
+    fn sum_up(&self, options: &Options) {
+        complain!("Processed a total of {} messages", self.count);
+        if options.has("enable-systest-events") {
+            say!("shutdown_complete");
+        }
+    }
+
     fn wants_more(&self) -> bool {
         self.count < self.count_max || self.count_max == -1
     }
@@ -294,17 +306,13 @@ impl Printer {
             }
             ControlFlow::Continue(())
         });
-        let mut output = std::io::stdout().lock();
-        let is_written = output.write_all(&text).and_then(|()| output.flush()).is_ok();
+        let is_written = write_out(&text);
         let unread = match &visited {
             Ok(visited) if is_written => visited.break_value(),
             _ => Some(records.position),
         };
         // It fails if the partition has moved to another member, which reads the records again.
         unread.inspect(|offset| drop(consumer.seek(&records.partition, *offset)));
-        if !is_written {
-            complain!("Unable to write to standard out, closing consumer.");
-        }
         if let Some(reason) = failure {
             tracing::warn!(
                 reason,
@@ -315,6 +323,13 @@ impl Printer {
         let goes_on = visited.inspect_err(report).is_ok() && is_written;
         Ok(if goes_on { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
     }
+}
+
+/// Returns whether standard output has taken the text.
+fn write_out(text: &[u8]) -> bool {
+    let mut output = std::io::stdout().lock();
+    let written = output.write_all(text).and_then(|()| output.flush());
+    written.inspect_err(|_| complain!("Unable to write to standard out, closing consumer.")).is_ok()
 }
 
 fn report(error: &ClientError) {

@@ -1,19 +1,17 @@
 //! `kafka-console-share-consumer`. Like Kafka's, it ends with 0 when no more records come in time, or reading fails.
 
-use std::io::Write;
 use std::time::Duration;
 
 use client::ClientError;
 use client::share_consumer::{AcknowledgeType, ShareConsumer, ShareRecord};
 use config::Properties;
 
-use super::{GROUP_ID, Printer, formatter, named_group, renamed, report};
+use super::{GROUP_ID, Printer, named_group, renamed, report, write_out};
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Outcome, Stop};
 use crate::signals::Signals;
 use crate::syntax::plain::Syntax;
 use crate::syntax::{Options, switch, value};
-use crate::{complain, say};
 
 const SYNTAX: Syntax = Syntax {
     name: "kafka-console-share-consumer",
@@ -68,13 +66,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         .number::<i32>("timeout-ms")?
         .and_then(|ms| u64::try_from(ms).ok())
         .map_or(Duration::MAX, Duration::from_millis);
-    let mut printer = Printer {
-        formatter: formatter(&options)
-            .map_err(|stop| stop.caught(|exception| options.usage(exception.message)))?,
-        count: 0,
-        count_max: options.number("max-messages")?.unwrap_or(-1),
-        skips_errors: options.has("reject-message-on-error"),
-    };
+    let mut printer = Printer::new(&options, "reject-message-on-error")?;
     connect::run_beside_network(async {
         let (mut signals, mut consumer) =
             (Signals::listen()?, connect::share_consumer(&options, properties)?);
@@ -87,10 +79,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         if let Err(error) = consumer.close().await {
             tracing::warn!(%error, "records may be delivered again");
         }
-        complain!("Processed a total of {} messages", printer.count);
-        if options.has("enable-systest-events") {
-            say!("shutdown_complete");
-        }
+        printer.sum_up(&options);
         ended
     })
 }
@@ -123,9 +112,7 @@ impl Printer {
             let Ok(records) = polled.inspect_err(report) else { break };
             let mut text = Vec::new();
             let (kinds, ended) = self.format(&records, kind, &mut text);
-            let mut output = std::io::stdout().lock();
-            if output.write_all(&text).and_then(|()| output.flush()).is_err() {
-                complain!("Unable to write to standard out, closing consumer.");
+            if !write_out(&text) {
                 break;
             }
             records.iter().zip(kinds).try_for_each(|(record, kind)| consumer.acknowledge(record, kind))?;
