@@ -32,6 +32,7 @@ SUITES = [
     "wire",
     "groups",
     "share_groups",
+    "streams_groups",
     "transactions",
     "epochs",
     "sessions",

@@ -3,7 +3,7 @@
 import re
 
 # The highest versions of APIs in 4.3, by key; None: it lacks the API.
-API_VERSIONS = {18: 4, 28: 5, 42: 2, 94: None}
+API_VERSIONS = {18: 4, 28: 5, 42: 2, 88: 0, 89: 0, 93: None, 94: None}
 FEATURE_LEVELS = {"metadata.version": 30, "share.version": 1}
 SETTINGS = re.compile(
     r"errors\.deadletterqueue\..*|max\.decompressed\.message\.bytes|(log\.)?remote\.copy\.lag\..*"
@@ -19,8 +19,8 @@ def without_additions(api: str, answer: object) -> object:
         return answer
     earlier = {key: without_additions(api, value) for key, value in answer.items()}
     if api == "API_VERSIONS" and "maxVersion" in earlier:
-        highest = API_VERSIONS.get(earlier.get("apiKey")) or FEATURE_LEVELS.get(earlier.get("name"))
-        earlier["maxVersion"] = highest or earlier["maxVersion"]
+        highest = FEATURE_LEVELS.get(earlier.get("name"), earlier["maxVersion"])
+        earlier["maxVersion"] = API_VERSIONS.get(earlier.get("apiKey"), highest)
     return earlier
 
 

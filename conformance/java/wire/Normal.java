@@ -46,6 +46,8 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -168,6 +170,11 @@ final class Normal {
             json.get("groups").forEach(group -> sort(group, "members", "memberId"));
             json.findValues("partitions").forEach(Normal::sortByText);
             json.findValues("subscribedTopicNames").forEach(Normal::sortByText);
+        } else if (response instanceof StreamsGroupHeartbeatResponseData || response instanceof StreamsGroupDescribeResponseData) {
+            for (String list : List.of("activeTasks", "standbyTasks", "activePartitions", "standbyPartitions", "partitionsByUserEndpoint",
+                "clientTags", "topicConfigs", "members")) {
+                json.findValues(list).forEach(Normal::sortByText);
+            }
         } else if (response instanceof DescribeShareGroupOffsetsResponseData) {
             json.findParents("partitions").forEach(topic -> sort(topic, "partitions", "partitionIndex"));
         } else if (response instanceof AddPartitionsToTxnResponseData) {
@@ -351,7 +358,7 @@ final class Normal {
             case "lastFetchTimestamp", "lastCaughtUpTimestamp" -> value.asLong() < 0 ? value : text("now");
             case "transactionStartTimeMs" -> value.asLong() < 0 ? value : text("now");
             case "logAppendTimeMs" -> value.asLong() < 0 ? value : text("now");
-            case "errorMessage", "acknowledgeErrorMessage", "batchIndexErrorMessage", "documentation" -> text("text");
+            case "errorMessage", "acknowledgeErrorMessage", "batchIndexErrorMessage", "documentation", "statusDetail" -> text("text");
             default -> value;
         };
     }

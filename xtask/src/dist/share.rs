@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 22] = [
+const PAGES: [&str; 23] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -34,6 +34,7 @@ const PAGES: [&str; 22] = [
     "security.md",
     "settings.md",
     "share-groups.md",
+    "streams-groups.md",
     "tiered-storage.md",
     "why.md",
 ];

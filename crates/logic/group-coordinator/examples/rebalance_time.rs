@@ -1,31 +1,20 @@
 //! How long a shard is busy, and how long a parallel job takes, while 1,000 members join a consumer group over 10,000
 //! partitions until all have their assignment: `cargo run --release -p group-coordinator --example rebalance_time`.
 
+mod timing;
+
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use coordinator::{Now, Shard, Token};
 use group_coordinator::assignors::Assignment;
-use group_coordinator::consumer::{
-    ConsumerGroupSettings, ConsumerHeartbeat, ConsumerHeartbeatReply, ConsumerSettings,
-};
-use group_coordinator::{Cluster, ClusterView, GroupReply, GroupRequest, GroupSettings, GroupShard, Topic};
+use group_coordinator::consumer::{ConsumerGroupSettings, ConsumerHeartbeat, ConsumerHeartbeatReply};
+use group_coordinator::{Cluster, ClusterView, GroupReply, GroupRequest, GroupShard, Topic};
+use timing::{Longest, SETTINGS, timed};
 use types::{PartitionIndex, TopicName, Uuid};
 
 const MEMBERS: usize = 1_000;
 const TOPICS: u64 = 100;
 const PARTITIONS_EACH: i32 = 100;
-
-const SETTINGS: GroupSettings = GroupSettings {
-    session_timeout_ms_min: 6_000,
-    session_timeout_ms_max: 1_800_000,
-    initial_rebalance_delay_ms: 3_000,
-    members_max: i32::MAX as usize,
-    offset_metadata_bytes_max: 4_096,
-    offsets_retention_ms: 604_800_000,
-    offsets_retention_check_interval_ms: 600_000,
-    consumer: ConsumerSettings::DEFAULT,
-};
 
 #[derive(Debug)]
 struct Topics(Vec<Topic>);
@@ -65,14 +54,6 @@ struct Member {
     is_behind: bool,
 }
 
-/// The maximum durations.
-#[derive(Default)]
-struct Longest {
-    heartbeat: Duration,
-    job: Duration,
-    result: Duration,
-}
-
 fn heartbeat(number: usize, member: &Member, topics: &[TopicName]) -> GroupRequest {
     let is_joining = member.epoch == 0;
     GroupRequest::ConsumerHeartbeat(Box::new(ConsumerHeartbeat {
@@ -91,14 +72,6 @@ fn heartbeat(number: usize, member: &Member, topics: &[TopicName]) -> GroupReque
         client_host: "/127.0.0.1".to_owned(),
         fresh_id: Uuid::ZERO,
     }))
-}
-
-#[allow(clippy::disallowed_methods, reason = "what it takes on this machine is the question")]
-fn timed<T>(longest: &mut Duration, what: impl FnOnce() -> T) -> T {
-    let started = Instant::now();
-    let done = what();
-    *longest = (*longest).max(started.elapsed());
-    done
 }
 
 fn main() {
@@ -146,12 +119,9 @@ fn main() {
             break;
         }
     }
-    let ms = |took: Duration| took.as_secs_f64() * 1e3;
     println!(
         "{MEMBERS} members, {TOPICS} topics of {PARTITIONS_EACH} partitions, stable after {rounds} rounds"
     );
-    println!("{:>8.2} ms  a heartbeat, at most", ms(longest.heartbeat));
-    println!("{:>8.2} ms  a target assignment, beside the shard, at most", ms(longest.job));
-    println!("{:>8.2} ms  taking it over, at most", ms(longest.result));
+    longest.print();
     println!("{bytes:>8} bytes written");
 }

@@ -15,6 +15,8 @@ pub enum GroupEvent {
     ConsumerRebalance,
     /// The same for a share group.
     ShareRebalance,
+    /// The same for a streams group.
+    StreamsRebalance,
     /// An offset was committed, also in a transaction.
     OffsetCommit,
     /// An offset was deleted because it was not used for long.
@@ -25,10 +27,11 @@ pub enum GroupEvent {
 
 impl GroupEvent {
     /// Every kind of event.
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 7] = [
         Self::ClassicRebalance,
         Self::ConsumerRebalance,
         Self::ShareRebalance,
+        Self::StreamsRebalance,
         Self::OffsetCommit,
         Self::OffsetExpiration,
         Self::OffsetDeletion,

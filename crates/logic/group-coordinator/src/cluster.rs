@@ -10,6 +10,7 @@ use types::{PartitionIndex, TopicName, Uuid};
 
 use crate::consumer::ConsumerGroupSettings;
 use crate::share::ShareGroupSettings;
+use crate::streams::StreamsGroupSettings;
 
 /// The cluster after a certain record of the metadata log.
 pub trait Cluster: fmt::Debug + Send + Sync {
@@ -35,6 +36,11 @@ pub trait Cluster: fmt::Debug + Send + Sync {
     /// The settings of a share group: the group's own override the broker's.
     fn share_group_settings(&self, _group_id: &str) -> ShareGroupSettings {
         ShareGroupSettings::DEFAULT
+    }
+
+    /// The settings of a streams group: the group's own override the broker's.
+    fn streams_group_settings(&self, _group_id: &str) -> StreamsGroupSettings {
+        StreamsGroupSettings::DEFAULT
     }
 
     /// Whether every broker reads committed offsets with tagged fields (KIP-915). Kafka 3.3 loses all groups of a log with one.

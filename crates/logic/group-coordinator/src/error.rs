@@ -45,8 +45,8 @@ pub enum GroupError {
     /// The records do not fit into a batch of the internal topic. Nothing is written.
     #[error("the records are larger than a batch may be")]
     TooLarge,
-    /// There is more to delete than fits into a batch of the internal topic; what fits is deleted. The request must be
-    /// repeated.
+    /// There is more to delete than fits into a batch of the internal topic; what fits is deleted. Or a heartbeat was
+    /// outdated before its end. The request must be repeated.
     #[error("there is more to delete than fits into a batch")]
     NotFinished,
     /// Offsets of an open transaction decide what is committed: the request must be repeated (KIP-447).
@@ -76,6 +76,12 @@ pub enum GroupError {
     /// The share coordinator has state of the group, which has to be deleted before the group (KIP-932).
     #[error("the share group has offsets")]
     HasShareState,
+    /// The topology of a streams group contradicts itself (KIP-1071).
+    #[error("the topology is not valid")]
+    InvalidTopology,
+    /// The description of a topology is too large (KIP-1331).
+    #[error("the description of the topology was not stored")]
+    DescriptionNotStored,
     /// The assignor found no assignment.
     #[error("no assignment was found")]
     NotAssigned,

@@ -36,8 +36,8 @@ pub(crate) trait Group {
         self.member_count() == 0
     }
 
-    /// What it is doing and waits for; `None` if that is not known.
-    fn why(&self, cluster: &ClusterView, now: Now, last_commit: LastCommits<'_>) -> Option<GroupWhy>;
+    /// What it is doing and waits for.
+    fn why(&self, cluster: &ClusterView, now: Now, last_commit: LastCommits<'_>) -> GroupWhy;
 
     // The log, and time.
 

@@ -14,9 +14,7 @@ use crate::cluster::ClusterView;
 use crate::consumer::{Applied, ConsumerGroup, KnownTopics};
 use crate::group::Group;
 use crate::offsets::{CommitOffsets, CommitOffsetsInTransaction};
-use crate::records::{
-    ConsumerRecord, GroupMetadata, RecordType, ShareRecord, StreamsPart, check_streams, group_of,
-};
+use crate::records::{ConsumerRecord, GroupMetadata, RecordType, ShareRecord, StreamsRecord, group_of};
 use crate::share::ShareGroup;
 use crate::streams::StreamsGroup;
 use crate::timers::{GroupId, Slot, TimerKey, Timers};
@@ -32,8 +30,8 @@ pub enum AnyGroup {
     Consumer(Box<ConsumerGroup>),
     /// Of consumers that share partitions.
     Share(Box<ShareGroup>),
-    /// Of Kafka Streams, which is not served yet.
-    Streams(StreamsGroup),
+    /// Of Kafka Streams.
+    Streams(Box<StreamsGroup>),
 }
 
 impl AnyGroup {
@@ -42,7 +40,7 @@ impl AnyGroup {
             Self::Classic(group) => &**group,
             Self::Consumer(group) => &**group,
             Self::Share(group) => &**group,
-            Self::Streams(group) => group,
+            Self::Streams(group) => &**group,
         }
     }
 
@@ -51,7 +49,7 @@ impl AnyGroup {
             Self::Classic(group) => &mut **group,
             Self::Consumer(group) => &mut **group,
             Self::Share(group) => &mut **group,
-            Self::Streams(group) => group,
+            Self::Streams(group) => &mut **group,
         }
     }
 }
@@ -352,7 +350,7 @@ impl Groups {
     /// Whether the client may read the offsets of the group. `member` is the client's member id and epoch.
     ///
     /// # Errors
-    /// `GroupIdNotFound`; `UnknownMemberId` for members of a protocol that is not served.
+    /// `GroupIdNotFound`; `UnknownMemberId`, `StaleMemberEpoch`.
     pub fn validate_offset_fetch(
         &self,
         group_id: &str,
@@ -403,10 +401,7 @@ impl Groups {
                 let (group_id, record) = ShareRecord::read(record)?;
                 self.replay_share(GroupId::from(group_id), record)?;
             }
-            RecordType::Streams(part) => {
-                check_streams(record)?;
-                self.replay_streams(GroupId::from(group_of(&record.key)?), part, record)?;
-            }
+            RecordType::Streams => self.replay_streams(record)?,
             RecordType::Offset | RecordType::Unknown => {}
         }
         Ok(())
@@ -457,13 +452,10 @@ impl Groups {
     }
 
     /// As [`Self::replay_consumer`].
-    fn replay_streams(
-        &mut self,
-        id: GroupId,
-        part: StreamsPart,
-        record: &CoordinatorRecord,
-    ) -> Result<(), MalformedRecord> {
+    fn replay_streams(&mut self, record: &CoordinatorRecord) -> Result<(), MalformedRecord> {
         let is_there = record.value.is_some();
+        let (group_id, record) = StreamsRecord::read(record)?;
+        let id = GroupId::from(group_id);
         let known = match self.by_id.get_mut(&id) {
             Some(AnyGroup::Streams(group)) => Some(group),
             Some(AnyGroup::Classic(group)) if group.only_keeps_offsets() => None,
@@ -471,11 +463,14 @@ impl Groups {
             Some(_) => return Err(of_another_protocol(&id, "streams")),
         };
         match known {
-            Some(_) if part == StreamsPart::Group && !is_there => self.set(id, None),
-            Some(group) => group.note(&record.key, is_there),
+            Some(_) if record == StreamsRecord::Group(None) => self.set(id, None),
+            Some(group) => {
+                let before = group.apply(record);
+                self.previous.note(|| Previous::Streams(id, Box::new(before)));
+            }
             None if is_there => {
-                let mut group = StreamsGroup::default();
-                group.note(&record.key, true);
+                let mut group = Box::new(StreamsGroup::new(id.clone()));
+                group.apply(record);
                 self.set(id, Some(AnyGroup::Streams(group)));
             }
             None => {}

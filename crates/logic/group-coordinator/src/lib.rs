@@ -4,6 +4,7 @@
 //! - [`classic`]: groups of the classic protocol (JoinGroup, SyncGroup, Heartbeat, LeaveGroup).
 //! - [`consumer`]: groups of the consumer protocol (ConsumerGroupHeartbeat, KIP-848).
 //! - [`share`]: groups whose members share partitions (ShareGroupHeartbeat, KIP-932).
+//! - [`streams`]: groups that run the tasks of Kafka Streams (StreamsGroupHeartbeat, KIP-1071).
 //! - [`assignors`]: the assignment of partitions in groups whose partitions the coordinator assigns (KIP-848).
 //! - [`offsets`]: committed offsets, of groups and of clients without one.
 //!
@@ -17,6 +18,8 @@ pub mod consumer;
 mod error;
 mod group;
 mod groups;
+#[cfg(test)]
+mod kinds_test;
 mod list;
 pub mod offsets;
 mod records;
@@ -24,7 +27,7 @@ mod request;
 mod settings;
 mod shard;
 pub mod share;
-mod streams;
+pub mod streams;
 mod summary;
 mod timers;
 mod topic_hash;
@@ -43,6 +46,5 @@ pub use request::{
 };
 pub use settings::GroupSettings;
 pub use shard::GroupShard;
-pub use streams::StreamsGroup;
 pub use summary::GroupSummary;
 pub use topic_hash::{group_hash, topic_hash};

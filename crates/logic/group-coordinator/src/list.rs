@@ -15,7 +15,7 @@ const STATES: [&str; 8] = [
     "Dead",
     "Assigning",
     "Reconciling",
-    "Unknown",
+    "NotReady",
 ];
 const TYPES: [&str; 4] = ["classic", "consumer", "share", "streams"];
 
@@ -40,7 +40,11 @@ impl GroupFilter {
 }
 
 fn known(words: &[String], names: &[&'static str]) -> Option<BTreeSet<&'static str>> {
-    let known = |word: &String| names.iter().copied().find(|name| name.eq_ignore_ascii_case(word.trim()));
+    let known = |word: &String| {
+        // Kafka's brokers know this state by the first name, and its clients send the second.
+        let word = if word.trim().eq_ignore_ascii_case("not_ready") { "NotReady" } else { word.trim() };
+        names.iter().copied().find(|name| name.eq_ignore_ascii_case(word))
+    };
     (!words.is_empty()).then(|| words.iter().filter_map(known).collect())
 }
 

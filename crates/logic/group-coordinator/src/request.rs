@@ -23,6 +23,10 @@ use crate::share::{
     AlterShareOffsets, DeleteShareOffsets, DescribeShareGroup, InitializedPartitions, Partitions,
     ShareGroupDescription, ShareHeartbeat, ShareHeartbeatAnswer, StateChanged, StateInitialization,
 };
+use crate::streams::{
+    DescribeStreamsGroup, Refusal, StreamsGroupDescription, StreamsHeartbeat, StreamsHeartbeatAnswer,
+    TaskJob, TasksAssigned, TopicsNotCreated, UpdateTopologyDescription,
+};
 
 /// Defines requests that consist of the id of their group.
 macro_rules! by_group_id {
@@ -50,6 +54,8 @@ coordinator::requests! {
     pub enum GroupRequest {
         /// The job of [`GroupReply::Assign`] is done. The reply is that of the original request.
         Assigned(Box<Assigned>),
+        /// The same for [`GroupReply::AssignTasks`].
+        TasksAssigned(Box<TasksAssigned>),
         /// The job that accompanied the reply to a heartbeat is done.
         TopicsResolved(TopicsResolved),
         /// The topics or settings of the cluster have changed.
@@ -72,6 +78,8 @@ coordinator::requests! {
     pub enum GroupReply {
         /// A job for the caller, outside the coordinator's loop: see [`crate::consumer`].
         Assign(Box<AssignmentJob>),
+        /// The same for a streams group.
+        AssignTasks(Box<TaskJob>),
         /// The result of the job is applied.
         TopicsResolved,
         /// The view is replaced.
@@ -121,8 +129,38 @@ coordinator::requests! {
         DeleteShareOffsets(DeleteShareOffsets) -> Result<Partitions, GroupError>;
         /// The last step of a change in the share coordinator.
         ShareStateChanged(StateChanged) -> Result<(), GroupError>;
+        /// StreamsGroupHeartbeat.
+        StreamsHeartbeat(Box<StreamsHeartbeat>) -> Result<StreamsHeartbeatAnswer, Refusal>;
+        /// StreamsGroupDescribe.
+        StreamsDescribe(DescribeStreamsGroup) -> Result<StreamsGroupDescription, GroupError>;
+        /// StreamsGroupTopologyDescriptionUpdate.
+        UpdateTopologyDescription(UpdateTopologyDescription) -> Result<(), Refusal>;
+        /// The outcome of the creation of internal topics.
+        TopicsNotCreated(TopicsNotCreated) -> ();
         /// A rebalance that a test asks for.
         Rebalance(RebalanceGroup) -> Result<(), GroupError>;
+    }
+}
+
+impl GroupReply {
+    /// Whether it is a job that the caller has to run before its request is answered.
+    pub fn is_job(&self) -> bool {
+        matches!(self, Self::Assign(_) | Self::AssignTasks(_))
+    }
+
+    /// Runs the job, which may take long; returns the id of its group, and the request with the result.
+    ///
+    /// # Panics
+    /// If it is no job.
+    pub fn run_job(self) -> (String, GroupRequest) {
+        match self {
+            Self::Assign(job) => (job.group_id().to_owned(), GroupRequest::Assigned(Box::new(job.run()))),
+            Self::AssignTasks(job) => {
+                let assigned = Box::new(job.run());
+                (assigned.group_id().to_owned(), GroupRequest::TasksAssigned(assigned))
+            }
+            other => unreachable!("{other:?} is no job"),
+        }
     }
 }
 
@@ -135,6 +173,6 @@ pub struct ListedGroup {
     pub protocol_type: String,
     /// `Stable`, `Empty`, …
     pub state: &'static str,
-    /// `classic` or `consumer`, as Kafka writes them.
+    /// `classic`, `consumer`, `share` or `streams`, as Kafka writes them.
     pub group_type: &'static str,
 }

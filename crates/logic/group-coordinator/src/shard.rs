@@ -13,6 +13,7 @@ use crate::groups::{AnyGroup, GroupStep, Groups};
 use crate::offsets::{DeletionBudget, Expired, Offsets};
 use crate::records::RecordType;
 use crate::share::{DescribeShareGroup, InitializedPartitions};
+use crate::streams::DescribeStreamsGroup;
 use crate::timers::{Alarm, TimerKey};
 use crate::{
     DeleteGroup, DescribeConsumerGroup, DescribeGroup, GroupActivity, GroupError, GroupEvent, GroupReply,
@@ -72,7 +73,7 @@ impl GroupShard {
     /// What a group is doing and waits for, including changes that are not committed yet.
     ///
     /// # Errors
-    /// `GroupIdNotFound` if there is no group with this id, or a streams group.
+    /// `GroupIdNotFound` if there is no group with this id.
     pub fn why(&self, group_id: &str, now: Now) -> Result<GroupWhy, GroupError> {
         let last_commit = |partition: &TopicPartition| {
             let committed = self.offsets.get(group_id, partition)?;
@@ -82,7 +83,7 @@ impl GroupShard {
         let why = self
             .groups
             .group(group_id)
-            .and_then(|group| group.why(self.groups.topics.cluster(), now, &last_commit));
+            .map(|group| group.why(self.groups.topics.cluster(), now, &last_commit));
         why.ok_or(GroupError::GroupIdNotFound)
     }
 
@@ -166,7 +167,7 @@ impl Shard for GroupShard {
     fn epoch_raised(&mut self, _: LeaderEpoch) {}
 
     fn is_answer(reply: &GroupReply) -> bool {
-        !matches!(reply, GroupReply::Assign(_))
+        !reply.is_job()
     }
 
     fn handle(&mut self, token: Token, request: GroupRequest, now: Now) -> Step<GroupReply> {
@@ -218,6 +219,23 @@ impl Shard for GroupShard {
             }
             GroupRequest::ShareStateChanged(changed) => {
                 GroupReply::ShareStateChanged(self.groups.share_state_changed(&changed, now, &mut step))
+            }
+            GroupRequest::StreamsHeartbeat(request) => self
+                .groups
+                .streams_heartbeat(token, *request, now, &mut step)
+                .unwrap_or_else(|refusal| GroupReply::StreamsHeartbeat(Err(refusal))),
+            GroupRequest::TasksAssigned(assigned) => {
+                GroupReply::StreamsHeartbeat(self.groups.tasks_assigned(*assigned, now, &mut step))
+            }
+            GroupRequest::StreamsDescribe(DescribeStreamsGroup(group_id)) => {
+                GroupReply::StreamsDescribe(self.groups.streams_describe(self.groups.get(&group_id)))
+            }
+            GroupRequest::UpdateTopologyDescription(request) => GroupReply::UpdateTopologyDescription(
+                self.groups.update_topology_description(&request, now, &mut step),
+            ),
+            GroupRequest::TopicsNotCreated(failed) => {
+                self.groups.topics_not_created(failed);
+                GroupReply::TopicsNotCreated(())
             }
             GroupRequest::Heartbeat(request) => {
                 GroupReply::Heartbeat(self.groups.heartbeat(&request, now, &mut step))
@@ -278,6 +296,11 @@ impl Shard for GroupShard {
             GroupRequest::ShareDescribe(DescribeShareGroup(group_id)) => Some(GroupReply::ShareDescribe(
                 self.groups.share_describe(self.groups.get_committed(group_id).as_deref()),
             )),
+            GroupRequest::StreamsDescribe(DescribeStreamsGroup(group_id)) => {
+                Some(GroupReply::StreamsDescribe(
+                    self.groups.streams_describe(self.groups.get_committed(group_id).as_deref()),
+                ))
+            }
             GroupRequest::List(filter) => {
                 Some(GroupReply::List(list::list(self.groups.iter_committed(), filter)))
             }
@@ -292,6 +315,7 @@ impl Shard for GroupShard {
             GroupRequest::Describe(_)
             | GroupRequest::ConsumerDescribe(_)
             | GroupRequest::ShareDescribe(_)
+            | GroupRequest::StreamsDescribe(_)
             | GroupRequest::List(_) => true,
             _ => false,
         }

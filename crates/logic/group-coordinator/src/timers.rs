@@ -20,7 +20,7 @@ pub(crate) enum TimerKey {
     Sync(GroupId),
     /// A member was silent for its session timeout, or did not join with the id that it was given.
     Session(GroupId, MemberId),
-    /// A member of a consumer group did not revoke partitions in time.
+    /// A member did not revoke partitions or tasks in time.
     Rebalance(GroupId, MemberId),
     /// A member of a consumer group with the classic protocol did not join again in time.
     MemberJoin(GroupId, MemberId),
@@ -48,6 +48,11 @@ impl Alarm {
     /// When it expires, in `uptime_ms`.
     pub(crate) fn rings_ms(&self) -> Option<i64> {
         self.rings_ms
+    }
+
+    /// Milliseconds until it expires.
+    pub(crate) fn left_ms(&self, uptime_ms: i64) -> Option<i64> {
+        self.rings_ms.map(|at_ms| (at_ms - uptime_ms).max(0))
     }
 }
 

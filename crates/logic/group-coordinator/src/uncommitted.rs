@@ -10,7 +10,7 @@ use coordinator::{CoordinatorRecord, Now};
 use types::Offset;
 
 use crate::groups::{AnyGroup, GroupStep, Groups};
-use crate::records::{ConsumerRecord, RecordType, group_of};
+use crate::records::{ConsumerRecord, RecordType, StreamsRecord, group_of};
 use crate::share::ShareGroup;
 use crate::timers::GroupId;
 
@@ -21,6 +21,8 @@ pub(crate) enum Previous {
     Group(GroupId, Option<AnyGroup>),
     /// The earlier value of a record of a consumer group.
     Record(GroupId, ConsumerRecord),
+    /// The same for a streams group.
+    Streams(GroupId, Box<StreamsRecord>),
 }
 
 impl Previous {
@@ -31,7 +33,7 @@ impl Previous {
 
     fn group_id(&self) -> &GroupId {
         match self {
-            Self::Group(id, _) | Self::Record(id, _) => id,
+            Self::Group(id, _) | Self::Record(id, _) | Self::Streams(id, _) => id,
         }
     }
 
@@ -39,6 +41,11 @@ impl Previous {
     fn restore(self, group: &mut Option<AnyGroup>) {
         match self {
             Self::Group(_, before) => *group = before,
+            Self::Streams(_, record) => {
+                if let Some(AnyGroup::Streams(group)) = group {
+                    group.apply(*record);
+                }
+            }
             Self::Record(_, record) => {
                 if let Some(AnyGroup::Consumer(group)) = group {
                     group.restore(&record);

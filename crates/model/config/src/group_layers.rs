@@ -39,16 +39,22 @@ pub struct GroupConfig {
     pub share_record_lock_duration_ms: i32,
     pub share_renew_acknowledge_enable: bool,
     pub share_session_timeout_ms: i32,
+    pub streams_acceptable_recovery_lag: i64,
     pub streams_assignment_interval_ms: i32,
     pub streams_heartbeat_interval_ms: i32,
     pub streams_initial_rebalance_delay_ms: i32,
     pub streams_num_standby_replicas: i32,
+    /// `None` unless the group or a broker sets it.
+    pub streams_num_warmup_replicas: Option<i32>,
+    pub streams_rack_aware_assignment_tags: Vec<String>,
     pub streams_session_timeout_ms: i32,
+    pub streams_task_offset_interval_ms: i32,
     // The keys below are the broker's.
     pub errors_deadletterqueue_auto_create_topics_enable: bool,
     pub errors_deadletterqueue_topic_name_prefix: String,
     pub group_share_initialize_retry_interval_ms: i32,
     pub group_share_max_size: i32,
+    pub group_streams_max_size: i32,
     pub message_max_bytes: i32,
 }
 
@@ -81,6 +87,7 @@ impl GroupLayers<'_> {
             }
             other => panic!("{name} is a number, not {other:?}"),
         };
+        let is_set = |name: &&str| self.group_entry(known(name), overrides).source != ConfigSource::Default;
         let text = |name: &str| shown(&value(name));
         let of_broker = |name: &str| {
             NodeKey::find(name).and_then(|key| self.broker_value(key)).expect("the key has a default")
@@ -103,11 +110,20 @@ impl GroupLayers<'_> {
             share_record_lock_duration_ms: int("share.record.lock.duration.ms"),
             share_renew_acknowledge_enable: value("share.renew.acknowledge.enable") == Value::Boolean(true),
             share_session_timeout_ms: int("share.session.timeout.ms"),
+            streams_acceptable_recovery_lag: text("streams.acceptable.recovery.lag")
+                .parse()
+                .expect("the key is a long"),
             streams_assignment_interval_ms: int("streams.assignment.interval.ms"),
             streams_heartbeat_interval_ms: int("streams.heartbeat.interval.ms"),
             streams_initial_rebalance_delay_ms: int("streams.initial.rebalance.delay.ms"),
             streams_num_standby_replicas: int("streams.num.standby.replicas"),
+            streams_num_warmup_replicas: Some("streams.num.warmup.replicas").filter(is_set).map(int),
+            streams_rack_aware_assignment_tags: match value("streams.rack.aware.assignment.tags") {
+                Value::List(tags) => tags,
+                _ => Vec::new(),
+            },
             streams_session_timeout_ms: int("streams.session.timeout.ms"),
+            streams_task_offset_interval_ms: int("streams.task.offset.interval.ms"),
             errors_deadletterqueue_auto_create_topics_enable: of_broker(
                 "errors.deadletterqueue.auto.create.topics.enable",
             ) == Value::Boolean(true),
@@ -118,6 +134,7 @@ impl GroupLayers<'_> {
                 "group.share.initialize.retry.interval.ms",
             ),
             group_share_max_size: int_of_broker("group.share.max.size"),
+            group_streams_max_size: int_of_broker("group.streams.max.size"),
             message_max_bytes: int_of_broker("message.max.bytes"),
         }
     }

@@ -250,6 +250,8 @@ pub struct GroupCoordinatorConfig {
     pub offsets_topic_segment_bytes: i32,
     /// Groups of the consumer protocol.
     pub consumer: ConsumerGroupsConfig,
+    /// `group.coordinator.rebalance.protocols` contains `streams`.
+    pub has_streams_protocol: bool,
 }
 
 impl NodeConfig {
@@ -625,5 +627,9 @@ fn groups(values: &NodeValues) -> Result<GroupCoordinatorConfig, ConfigError> {
             .expect("a SHORT key was checked for 16 bits"),
         offsets_topic_segment_bytes: values.int("offsets.topic.segment.bytes"),
         consumer: consumer_groups(values)?,
+        has_streams_protocol: values
+            .list("group.coordinator.rebalance.protocols")
+            .iter()
+            .any(|it| it == "streams"),
     })
 }

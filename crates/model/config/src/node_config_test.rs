@@ -179,12 +179,15 @@ fn what_asks_for_nothing_is_let_through() {
 #[test]
 fn keys_that_do_nothing_are_warned_of() {
     let mut properties = NodeConfig::embedded_defaults();
-    for key in ["log.retention.hour", "num.io.threads", "group.streams.max.size"] {
+    for key in ["log.retention.hour", "num.io.threads", "delegation.token.expiry.time.ms"] {
         properties.set(key, "9");
     }
     let (_, warnings) = resolve(properties).expect("resolves");
     let expected = [
-        ConfigWarning::NotYet { key: "group.streams.max.size".to_owned(), part: "streams groups" },
+        ConfigWarning::NotYet {
+            key: "delegation.token.expiry.time.ms".to_owned(),
+            part: "delegation tokens",
+        },
         ConfigWarning::Unknown { key: "log.retention.hour".to_owned(), nearest: Some("log.retention.hours") },
         ConfigWarning::NoEffect {
             key: "num.io.threads".to_owned(),

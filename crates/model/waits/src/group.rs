@@ -5,7 +5,7 @@ use std::fmt;
 use types::measures::lag;
 use types::{Offset, ProducerId, TopicPartition};
 
-use super::{Explanation, UnopenedLog, UnreadLog};
+use super::{Explanation, StreamsWait, UnopenedLog, UnreadLog};
 
 /// A member of a group, with the data that helps to find its process.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -169,6 +169,8 @@ pub enum GroupWait {
         /// Milliseconds until this is considered lost, and the next heartbeat starts it again.
         left_ms: i64,
     },
+    /// A cause that only streams groups have.
+    Streams(StreamsWait),
     /// The patterns of a consumer group are being resolved.
     PatternsAreResolved {
         /// For how long.
@@ -234,6 +236,9 @@ impl GroupWait {
             Self::OffsetsInTransaction { partitions, others } => {
                 hide(partitions, others, |it| may_see(&it.0.topic));
             }
+            Self::Streams(StreamsWait::Topics(unfit)) => {
+                hide(&mut unfit.topics, &mut unfit.others, |it| may_see(&it.0));
+            }
             Self::CommittedBeyondEnd { partitions, others } => {
                 hide(partitions, others, |it| may_see(&it.0.topic));
             }
@@ -268,6 +273,7 @@ impl From<&GroupWait> for Explanation {
                 "the coordinator, when it has read its log",
                 None,
             ),
+            GroupWait::Streams(wait) => wait.into(),
             GroupWait::LogNotOpened(log) => log.explain("group.log-not-opened"),
             GroupWait::LogNotRead(log) => log.explain("group.log-not-read"),
             GroupWait::OffsetsInTransaction { partitions, others } => {

@@ -94,6 +94,8 @@ pub struct BrokerSettings {
     pub groups: GroupSettings,
     /// `group.coordinator.rebalance.protocols` contains the consumer protocol.
     pub serves_consumer_groups: bool,
+    /// `group.coordinator.rebalance.protocols` contains `streams`.
+    pub serves_streams_groups: bool,
     /// The shards of `__consumer_offsets`.
     pub group_coordinator: CoordinatorSettings,
     /// How `__consumer_offsets` is created.

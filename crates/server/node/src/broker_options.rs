@@ -129,6 +129,7 @@ pub(crate) fn broker_settings(config: &NodeConfig) -> BrokerSettings {
         has_rack_aware_selector: config.replication.has_rack_aware_selector,
         groups: group_settings(&config.groups),
         serves_consumer_groups: config.groups.consumer.is_enabled,
+        serves_streams_groups: config.groups.has_streams_protocol,
         group_coordinator: CoordinatorSettings {
             write_timeout_ms: config.groups.offsets_commit_timeout_ms.into(),
             compression: offsets_compression(config.groups.offsets_topic_compression_codec),

@@ -22,6 +22,7 @@ mod policy;
 mod record_rows;
 mod row;
 mod share_rows;
+mod streams_rows;
 mod topic_rows;
 mod transaction_rows;
 mod versions;
@@ -53,6 +54,7 @@ fn rows() -> Vec<Row> {
         group_rows::rows(),
         older_rows::rows(),
         share_rows::rows(),
+        streams_rows::rows(),
         transaction_rows::rows(),
     ];
     rows.into_iter().flatten().collect()

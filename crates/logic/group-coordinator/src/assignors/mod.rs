@@ -26,7 +26,7 @@ mod balancer;
 mod draft;
 mod heterogeneous;
 mod homogeneous;
-mod java_order;
+pub(crate) mod java_order;
 mod range;
 mod spec;
 

@@ -33,8 +33,8 @@ impl Group for ClassicGroup {
         self.is_empty()
     }
 
-    fn why(&self, _: &ClusterView, now: Now, last_commit: LastCommits<'_>) -> Option<GroupWhy> {
-        Some(self.why(now, last_commit))
+    fn why(&self, _: &ClusterView, now: Now, last_commit: LastCommits<'_>) -> GroupWhy {
+        self.why(now, last_commit)
     }
 
     fn loaded(&mut self, context: &mut EventContext<'_>) {

@@ -5,6 +5,7 @@ use coordinator::{CoordinatorRecord, Now, Step, Token, Uncommitted, fit_into_bat
 use super::{Joined, Synced};
 use crate::consumer::{ConsumerGroupSettings, KnownTopics};
 use crate::share::ShareGroupSettings;
+use crate::streams::StreamsGroupSettings;
 use crate::timers::Timers;
 use crate::uncommitted::Previous;
 use crate::{GroupActivity, GroupError, GroupEvent, GroupReply, GroupSettings};
@@ -51,6 +52,10 @@ impl EventContext<'_> {
 
     pub(crate) fn share_settings(&self, group_id: &str) -> ShareGroupSettings {
         self.topics.cluster().share_group_settings(group_id)
+    }
+
+    pub(crate) fn streams_settings(&self, group_id: &str) -> StreamsGroupSettings {
+        self.topics.cluster().streams_group_settings(group_id)
     }
 
     /// The time `timeout_ms` from now, in `uptime_ms`.

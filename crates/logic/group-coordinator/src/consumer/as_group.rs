@@ -27,8 +27,8 @@ impl Group for ConsumerGroup {
         self.member_count()
     }
 
-    fn why(&self, cluster: &ClusterView, now: Now, last_commit: LastCommits<'_>) -> Option<GroupWhy> {
-        Some(self.why(cluster, now, last_commit))
+    fn why(&self, cluster: &ClusterView, now: Now, last_commit: LastCommits<'_>) -> GroupWhy {
+        self.why(cluster, now, last_commit)
     }
 
     fn loaded(&mut self, context: &mut EventContext<'_>) {

@@ -47,6 +47,11 @@ impl TargetEpoch {
         Ok(Self { epoch, made_at_ms })
     }
 
+    /// Milliseconds since it was computed, if that is known.
+    pub(crate) fn age_ms(self, clock_ms: i64) -> Option<i64> {
+        (self.made_at_ms > 0).then(|| clock_ms.saturating_sub(self.made_at_ms).max(0))
+    }
+
     /// Milliseconds until the next one may be computed; 0: now. One from the future, created before the clock was set
     /// back, causes no delay.
     pub(crate) fn next_in_ms(self, interval_ms: i32, clock_ms: i64) -> i64 {

@@ -68,6 +68,7 @@ pub(crate) use known_topics::KnownTopics;
 pub(crate) use leave::GroupAfterLeave;
 pub(crate) use member::{ClassicProtocolMetadata, CurrentAssignment, MemberMetadata, MemberState, Owned};
 pub(crate) use subscriptions::ResolvedRegex;
+pub(crate) use why::first_partitions;
 
 pub use group::ConsumerGroup;
 

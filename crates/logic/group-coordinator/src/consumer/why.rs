@@ -44,9 +44,7 @@ impl ConsumerGroup {
             parked_syncs: 0,
             waits: self.waits(cluster, now),
             // An estimate: current assignments are not older than the target assignment.
-            state_for_ms: Some(self.target_epoch.made_at_ms)
-                .filter(|made_at_ms| *made_at_ms > 0)
-                .map(|made_at_ms| now.clock_ms.saturating_sub(made_at_ms).max(0)),
+            state_for_ms: self.target_epoch.age_ms(now.clock_ms),
             assigned: self.members.values().filter(|_| is_stable).map(|entry| assigned(entry)).collect(),
         }
     }
@@ -93,7 +91,7 @@ impl ConsumerGroup {
         }
         match current.state {
             MemberState::UnrevokedPartitions => {
-                let (partitions, others) = first(named(&current.revoking, cluster));
+                let (partitions, others) = first_partitions(named(&current.revoking, cluster));
                 // For a member with the classic protocol, the join timeout applies.
                 let alarms = [&entry.rebalance, &entry.join];
                 let left_ms = alarms.into_iter().filter_map(|alarm| alarm.rings_ms()).min();
@@ -109,7 +107,7 @@ impl ConsumerGroup {
                 });
                 let mut others_have: Vec<_> = others_have.collect();
                 others_have.sort();
-                let (partitions, others) = first(others_have);
+                let (partitions, others) = first_partitions(others_have);
                 Some(GroupWait::MemberWaitsForPartitions { member, partitions, others })
             }
             MemberState::Stable | MemberState::Unknown => {
@@ -143,7 +141,7 @@ fn waiting_member(entry: &MemberEntry, now: Now) -> WaitingMember {
         group_instance_id: metadata.group_instance_id.as_deref().map(str::to_owned),
         client_id: metadata.client_id.clone(),
         client_host: metadata.client_host.clone(),
-        session_left_ms: entry.session.rings_ms().map(|at_ms| (at_ms - now.uptime_ms).max(0)),
+        session_left_ms: entry.session.left_ms(now.uptime_ms),
     }
 }
 
@@ -160,7 +158,7 @@ fn named(owned: &Owned, cluster: &ClusterView) -> Vec<TopicPartition> {
 }
 
 /// The first elements, and the number of the others.
-fn first<T>(mut all: Vec<T>) -> (Vec<T>, usize) {
+pub(crate) fn first_partitions<T>(mut all: Vec<T>) -> (Vec<T>, usize) {
     let others = all.len().saturating_sub(PARTITIONS_TOLD_MAX);
     all.truncate(PARTITIONS_TOLD_MAX);
     (all, others)

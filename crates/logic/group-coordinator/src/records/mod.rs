@@ -1,4 +1,4 @@
-//! Records of `__consumer_offsets`: their types and formats. Those of streams groups are only checked.
+//! Records of `__consumer_offsets`: their types and formats.
 //!
 //! A key begins with its type, which Kafka calls the key's version; a value begins with its own version.
 
@@ -18,9 +18,9 @@ pub(crate) use group_metadata::{
 pub(crate) use offset_commit::{
     offset_commit_record, offset_commit_tombstone, read_offset_commit_key, read_offset_commit_value,
 };
-pub(crate) use record_type::{RecordType, StreamsPart, group_of};
+pub(crate) use record_type::{RecordType, group_of};
 pub(crate) use share_record::ShareRecord;
-pub(crate) use streams_record::check_streams;
+pub(crate) use streams_record::StreamsRecord;
 
 use bytes::Bytes;
 use coordinator::MalformedRecord;

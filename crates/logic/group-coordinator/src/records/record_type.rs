@@ -17,20 +17,9 @@ pub(crate) enum RecordType {
     /// A record of a share group (10–15).
     Share,
     /// A record of a streams group (17, 19–23).
-    Streams(StreamsPart),
+    Streams,
     /// A type that Kafka 4.4 does not know.
     Unknown,
-}
-
-/// The subject of a record of a streams group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum StreamsPart {
-    /// The group itself: it exists only with this record.
-    Group,
-    /// A member's metadata.
-    Member,
-    /// Anything else.
-    Other,
 }
 
 impl RecordType {
@@ -47,9 +36,7 @@ impl RecordType {
             2 => Self::ClassicGroup,
             3..=8 | 16 => Self::Consumer,
             10..=15 => Self::Share,
-            17 => Self::Streams(StreamsPart::Group),
-            19 => Self::Streams(StreamsPart::Member),
-            20..=23 => Self::Streams(StreamsPart::Other),
+            17 | 19..=23 => Self::Streams,
             _ => Self::Unknown,
         })
     }

@@ -27,13 +27,13 @@ impl Group for ShareGroup {
         self.members.len()
     }
 
-    fn why(&self, cluster: &ClusterView, now: Now, _: LastCommits<'_>) -> Option<GroupWhy> {
+    fn why(&self, cluster: &ClusterView, now: Now, _: LastCommits<'_>) -> GroupWhy {
         let members = self.members.iter().map(|(id, member)| WaitingMember {
             member_id: id.to_string(),
             group_instance_id: None,
             client_id: member.metadata.client_id.clone(),
             client_host: member.metadata.client_host.clone(),
-            session_left_ms: member.session.rings_ms().map(|at_ms| (at_ms - now.uptime_ms).max(0)),
+            session_left_ms: member.session.left_ms(now.uptime_ms),
         });
         let (group_epoch, assignment_epoch) = (self.epoch.epoch, self.target_epoch.epoch);
         let mut waits = Vec::new();
@@ -47,7 +47,7 @@ impl Group for ShareGroup {
                 Some(self.target_epoch.next_in_ms(interval_ms, now.clock_ms)).filter(|left_ms| *left_ms > 0);
             waits.push(GroupWait::TargetIsDue { group_epoch, assignment_epoch, left_ms });
         }
-        Some(GroupWhy {
+        GroupWhy {
             state: self.state_name(),
             generation: group_epoch,
             assignment_epoch: Some(assignment_epoch),
@@ -58,7 +58,7 @@ impl Group for ShareGroup {
             waits,
             state_for_ms: None,
             assigned: Vec::new(),
-        })
+        }
     }
 
     fn loaded(&mut self, context: &mut EventContext<'_>) {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use group_coordinator::consumer::ConsumerGroupSettings;
+use group_coordinator::streams::StreamsGroupSettings;
 use group_coordinator::{Cluster, ClusterView, GroupRequest, Topic};
 use types::{PartitionIndex, TopicName, Uuid};
 
@@ -17,12 +18,20 @@ pub struct Topics {
     /// Names of deleted topics, with a tilde at the end.
     gone: BTreeMap<Uuid, TopicName>,
     pub settings: ConsumerGroupSettings,
+    pub streams: StreamsGroupSettings,
 }
 
 impl Default for Topics {
     fn default() -> Self {
         let settings = ConsumerGroupSettings::DEFAULT;
-        Self { version: -1, topics: BTreeMap::new(), last_id: 0, gone: BTreeMap::new(), settings }
+        Self {
+            version: -1,
+            topics: BTreeMap::new(),
+            last_id: 0,
+            gone: BTreeMap::new(),
+            settings,
+            streams: StreamsGroupSettings::DEFAULT,
+        }
     }
 }
 
@@ -87,5 +96,9 @@ impl Cluster for Topics {
 
     fn consumer_group_settings(&self, _: &str) -> ConsumerGroupSettings {
         self.settings
+    }
+
+    fn streams_group_settings(&self, _: &str) -> StreamsGroupSettings {
+        self.streams.clone()
     }
 }

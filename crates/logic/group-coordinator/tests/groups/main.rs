@@ -10,4 +10,5 @@ mod random;
 mod scenario;
 mod scenario_consumer;
 mod scenarios;
+mod streams;
 mod words;

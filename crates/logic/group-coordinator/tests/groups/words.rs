@@ -25,6 +25,8 @@ pub fn error_name(error: GroupError) -> &'static str {
         GroupError::GroupSubscribedToTopic => "GROUP_SUBSCRIBED_TO_TOPIC",
         GroupError::OffsetMetadataTooLarge => "OFFSET_METADATA_TOO_LARGE",
         GroupError::UnstableOffsetCommit => "UNSTABLE_OFFSET_COMMIT",
+        GroupError::InvalidTopology => "STREAMS_INVALID_TOPOLOGY",
+        GroupError::DescriptionNotStored => "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED",
         GroupError::StaleMemberEpoch => "STALE_MEMBER_EPOCH",
         GroupError::FencedMemberEpoch => "FENCED_MEMBER_EPOCH",
         GroupError::UnreleasedInstanceId => "UNRELEASED_INSTANCE_ID",

@@ -3,10 +3,9 @@
 use crate::node_key::KeyType::*;
 use crate::node_key::Mark::*;
 use crate::node_key::Valid::*;
-use crate::node_key::{NodeKey, implemented, no_effect, not_yet, refused};
+use crate::node_key::{NodeKey, implemented, no_effect, only, refused};
 
 const PLUG_IN: &str = "a plug-in class";
-const STREAMS: &str = "streams groups";
 pub(crate) const ALWAYS_OFFLOADED: &str = "assignments are always computed in the background";
 pub(crate) const IN_LINE: &str = "the assignment of a share group is computed during a heartbeat";
 const AT_ONCE: &str = "a coordinator appends each write at once";
@@ -66,28 +65,28 @@ pub(super) const KEYS: &[NodeKey] = &[
     refused("group.share.persister.class.name", Text, Some("org.apache.kafka.server.share.persister.DefaultStatePersister"), Any, PLUG_IN).with(&[Internal]),
     implemented("group.share.record.lock.duration.ms", Int, Some("30000"), Between(1000, 3_600_000)),
     implemented("group.share.session.timeout.ms", Int, Some("45000"), AtLeast(1)),
-    not_yet("group.streams.acceptable.recovery.lag", Long, Some("10000"), AtLeast(0), STREAMS).with(&[Internal]),
-    not_yet("group.streams.assignment.interval.ms", Int, Some("1000"), AtLeast(0), STREAMS).with(&[Dynamic]),
-    not_yet("group.streams.assignor.offload.enable", Boolean, Some("true"), Any, STREAMS).with(&[Dynamic, Internal]),
-    not_yet("group.streams.assignors", List, Some("sticky"), DistinctNotEmpty, STREAMS),
-    not_yet("group.streams.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1), STREAMS),
-    not_yet("group.streams.initial.rebalance.delay.ms", Int, Some("3000"), AtLeast(0), STREAMS),
-    not_yet("group.streams.max.assignment.interval.ms", Int, Some("15000"), AtLeast(0), STREAMS),
-    not_yet("group.streams.max.heartbeat.interval.ms", Int, Some("15000"), AtLeast(1), STREAMS),
-    not_yet("group.streams.max.session.timeout.ms", Int, Some("60000"), AtLeast(1), STREAMS),
-    not_yet("group.streams.max.size", Int, Some("2147483647"), AtLeast(1), STREAMS),
-    not_yet("group.streams.max.standby.replicas", Int, Some("2"), AtLeast(0), STREAMS),
-    not_yet("group.streams.max.warmup.replicas", Int, Some("20"), AtLeast(0), STREAMS).with(&[Internal]),
-    not_yet("group.streams.min.assignment.interval.ms", Int, Some("0"), AtLeast(0), STREAMS),
-    not_yet("group.streams.min.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1), STREAMS),
-    not_yet("group.streams.min.session.timeout.ms", Int, Some("45000"), AtLeast(1), STREAMS),
-    not_yet("group.streams.min.task.offset.interval.ms", Int, Some("15000"), AtLeast(1), STREAMS).with(&[Internal]),
-    not_yet("group.streams.num.standby.replicas", Int, Some("0"), AtLeast(0), STREAMS),
-    not_yet("group.streams.num.warmup.replicas", Int, Some("2"), AtLeast(0), STREAMS).with(&[Internal]),
-    not_yet("group.streams.rack.aware.assignment.tags", List, Some(""), Unique, STREAMS),
-    not_yet("group.streams.session.timeout.ms", Int, Some("45000"), AtLeast(1), STREAMS),
-    not_yet("group.streams.task.offset.interval.ms", Int, Some("60000"), AtLeast(1), STREAMS).with(&[Internal]),
-    refused("group.streams.topology.description.plugin.class", Class, None, Any, PLUG_IN),
+    implemented("group.streams.acceptable.recovery.lag", Long, Some("10000"), AtLeast(0)).with(&[Internal]),
+    implemented("group.streams.assignment.interval.ms", Int, Some("1000"), AtLeast(0)).with(&[Dynamic]),
+    no_effect("group.streams.assignor.offload.enable", Boolean, Some("true"), Any, ALWAYS_OFFLOADED).with(&[Dynamic, Internal]),
+    implemented("group.streams.assignors", List, Some("sticky"), DistinctNotEmpty),
+    implemented("group.streams.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1)),
+    implemented("group.streams.initial.rebalance.delay.ms", Int, Some("3000"), AtLeast(0)),
+    implemented("group.streams.max.assignment.interval.ms", Int, Some("15000"), AtLeast(0)),
+    implemented("group.streams.max.heartbeat.interval.ms", Int, Some("15000"), AtLeast(1)),
+    implemented("group.streams.max.session.timeout.ms", Int, Some("60000"), AtLeast(1)),
+    implemented("group.streams.max.size", Int, Some("2147483647"), AtLeast(1)),
+    implemented("group.streams.max.standby.replicas", Int, Some("2"), AtLeast(0)),
+    implemented("group.streams.max.warmup.replicas", Int, Some("20"), AtLeast(0)).with(&[Internal]),
+    implemented("group.streams.min.assignment.interval.ms", Int, Some("0"), AtLeast(0)),
+    implemented("group.streams.min.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1)),
+    implemented("group.streams.min.session.timeout.ms", Int, Some("45000"), AtLeast(1)),
+    implemented("group.streams.min.task.offset.interval.ms", Int, Some("15000"), AtLeast(1)).with(&[Internal]),
+    implemented("group.streams.num.standby.replicas", Int, Some("0"), AtLeast(0)),
+    implemented("group.streams.num.warmup.replicas", Int, Some("2"), AtLeast(0)).with(&[Internal]),
+    implemented("group.streams.rack.aware.assignment.tags", List, Some(""), Unique),
+    implemented("group.streams.session.timeout.ms", Int, Some("45000"), AtLeast(1)),
+    implemented("group.streams.task.offset.interval.ms", Int, Some("60000"), AtLeast(1)).with(&[Internal]),
+    only("group.streams.topology.description.plugin.class", Class, None, Any, &["org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin"]),
     implemented("offset.metadata.max.bytes", Int, Some("4096"), Any),
     implemented("offsets.commit.timeout.ms", Int, Some("5000"), AtLeast(1)),
     implemented("offsets.load.buffer.size", Int, Some("5242880"), AtLeast(1)),

@@ -11,6 +11,8 @@ items! {
     CLASSIC_REBALANCE_RATE = gauge("kafka_server_group_coordinator_metrics_group_completed_rebalance_rate", &[], PerSecond, "the same, for each second");
     CONSUMER_REBALANCES = counter("kafka_server_group_coordinator_metrics_consumer_group_rebalance_count", &[], Count, "rebalances of groups with the consumer protocol, without those because a member left");
     CONSUMER_REBALANCE_RATE = gauge("kafka_server_group_coordinator_metrics_consumer_group_rebalance_rate", &[], PerSecond, "the same, for each second");
+    STREAMS_REBALANCES = counter("kafka_server_group_coordinator_metrics_streams_group_rebalance_count", &[], Count, "rebalances of streams groups, without those because a member left");
+    STREAMS_REBALANCE_RATE = gauge("kafka_server_group_coordinator_metrics_streams_group_rebalance_rate", &[], PerSecond, "the same, for each second");
     SHARE_REBALANCES = counter("kafka_server_group_coordinator_metrics_share_group_rebalance_count", &[], Count, "rebalances of share groups, without those because a member left");
     SHARE_REBALANCE_RATE = gauge("kafka_server_group_coordinator_metrics_share_group_rebalance_rate", &[], PerSecond, "the same, for each second");
     SHARE_SESSIONS = gauge("kafka_server_sharesessioncache_sharesessionscount", &[], Count, "sessions of members of share groups");

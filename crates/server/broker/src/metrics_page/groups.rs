@@ -53,6 +53,7 @@ pub(super) fn write_activity(coordinator: &GroupCoordinator, page: &mut Page) {
             GroupEvent::ClassicRebalance => (&groups::CLASSIC_REBALANCES, &groups::CLASSIC_REBALANCE_RATE),
             GroupEvent::ConsumerRebalance => (&groups::CONSUMER_REBALANCES, &groups::CONSUMER_REBALANCE_RATE),
             GroupEvent::ShareRebalance => (&groups::SHARE_REBALANCES, &groups::SHARE_REBALANCE_RATE),
+            GroupEvent::StreamsRebalance => (&groups::STREAMS_REBALANCES, &groups::STREAMS_REBALANCE_RATE),
             GroupEvent::OffsetCommit => (&groups::OFFSET_COMMITS, &groups::OFFSET_COMMIT_RATE),
             GroupEvent::OffsetExpiration => (&groups::OFFSET_EXPIRATIONS, &groups::OFFSET_EXPIRATION_RATE),
             GroupEvent::OffsetDeletion => (&groups::OFFSET_DELETIONS, &groups::OFFSET_DELETION_RATE),

@@ -47,6 +47,9 @@ pub(crate) mod share_acknowledge;
 pub(crate) mod share_fetch;
 pub(crate) mod share_group_describe;
 pub(crate) mod share_group_heartbeat;
+pub(crate) mod streams_group_describe;
+pub(crate) mod streams_group_heartbeat;
+pub(crate) mod streams_group_topology_description_update;
 pub(crate) mod sync_group;
 pub(crate) mod txn_offset_commit;
 pub(crate) mod why;
@@ -210,6 +213,13 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         ),
         api::CONSUMER_GROUP_HEARTBEAT => consumer_group_heartbeat::handle(groups, authorizer, request),
         api::CONSUMER_GROUP_DESCRIBE => consumer_group_describe::handle(groups, authorizer, request),
+        api::STREAMS_GROUP_HEARTBEAT => {
+            streams_group_heartbeat::handle(groups, broker.topic_creation(), authorizer, request)
+        }
+        api::STREAMS_GROUP_DESCRIBE => streams_group_describe::handle(groups, authorizer, request),
+        api::STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE => {
+            streams_group_topology_description_update::handle(groups, authorizer, request)
+        }
         api::SHARE_GROUP_HEARTBEAT => share_group_heartbeat::handle(share_groups, authorizer, request),
         api::SHARE_GROUP_DESCRIBE => share_group_describe::handle(groups, share_groups, authorizer, request),
         api::SHARE_FETCH => share_fetch::handle(share_call, broker.client_quotas()),

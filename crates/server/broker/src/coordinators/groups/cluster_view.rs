@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use config::{BrokerLayers, GroupConfig, Properties};
 use group_coordinator::consumer::ConsumerGroupSettings;
 use group_coordinator::share::ShareGroupSettings;
+use group_coordinator::streams::StreamsGroupSettings;
 use group_coordinator::{Cluster, Topic};
 use metadata::{ConfigResource, ConfigResourceType, MetadataImage, TopicChange};
 use types::{NodeId, PartitionIndex, TopicName, Uuid};
@@ -104,6 +105,22 @@ impl Cluster for BrokerCluster {
             assignment_interval_ms: config.share_assignment_interval_ms,
             members_max: config.group_share_max_size.unsigned_abs() as usize,
             initialize_retry_ms: config.group_share_initialize_retry_interval_ms,
+        }
+    }
+
+    fn streams_group_settings(&self, group_id: &str) -> StreamsGroupSettings {
+        let config = self.config(group_id);
+        StreamsGroupSettings {
+            session_timeout_ms: config.streams_session_timeout_ms,
+            heartbeat_interval_ms: config.streams_heartbeat_interval_ms,
+            assignment_interval_ms: config.streams_assignment_interval_ms,
+            initial_rebalance_delay_ms: config.streams_initial_rebalance_delay_ms,
+            task_offset_interval_ms: config.streams_task_offset_interval_ms,
+            acceptable_recovery_lag: config.streams_acceptable_recovery_lag,
+            standby_replicas: config.streams_num_standby_replicas.unsigned_abs() as usize,
+            warmup_replicas: config.streams_num_warmup_replicas.unwrap_or(0).unsigned_abs() as usize,
+            rack_tags: config.streams_rack_aware_assignment_tags.clone(),
+            members_max: config.group_streams_max_size.unsigned_abs() as usize,
         }
     }
 

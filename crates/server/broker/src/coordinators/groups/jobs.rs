@@ -1,11 +1,11 @@
-//! Work that the shards leave to their callers, because it grows with the cluster: the assignment of a consumer group, and the
+//! Work that the shards leave to their callers, because it grows with the cluster: the assignment of a group, and the
 //! topics that match a pattern. It runs on the pool for blocking work, and continues if its caller stops waiting.
 
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::Arc;
 
-use group_coordinator::consumer::{AssignmentJob, ResolveTopics};
+use group_coordinator::consumer::ResolveTopics;
 use group_coordinator::topic_pattern::matching_topics;
 use group_coordinator::{GroupReply, GroupRequest, GroupShard};
 use types::TopicName;
@@ -16,13 +16,12 @@ use crate::coordinators::{Ask, Asked, ShardReply};
 impl GroupCoordinator {
     /// Asks the shard that a group belongs to.
     pub fn ask<R: Ask<GroupShard>>(self: &Arc<Self>, group_id: &str, request: R) -> Asked<R::Answer> {
-        match self.call(group_id, request.request()) {
-            called @ (ShardCall::Replied(Ok(GroupReply::Assign(_))) | ShardCall::Pending(_)) => {
-                let reply = self.complete(called);
-                Asked::Later(Box::pin(async move { reply.await.map(R::answer) }))
-            }
-            called => called.typed::<R>(),
+        let called = self.call(group_id, request.request());
+        if matches!(&called, ShardCall::Replied(reply) if !reply.as_ref().is_ok_and(GroupReply::is_job)) {
+            return called.typed::<R>();
         }
+        let reply = self.complete(called);
+        Asked::Later(Box::pin(async move { reply.await.map(R::answer) }))
     }
 
     /// Waits for the reply to a request, and does the jobs that the shard returns before it.
@@ -33,14 +32,14 @@ impl GroupCoordinator {
         let groups = self.clone();
         // A job that was returned already starts now: the caller may disappear before the reply is awaited.
         let begun = match called {
-            ShardCall::Replied(Ok(GroupReply::Assign(job))) => Err(tokio::spawn(groups.clone().assign(job))),
+            ShardCall::Replied(Ok(job)) if job.is_job() => Err(tokio::spawn(groups.clone().assign(job))),
             other => Ok(other),
         };
         async move {
             let assigning = match begun {
                 Err(assigning) => assigning,
                 Ok(called) => match called.reply().await {
-                    Ok(GroupReply::Assign(job)) => tokio::spawn(groups.assign(job)),
+                    Ok(job) if job.is_job() => tokio::spawn(groups.assign(job)),
                     reply => return reply,
                 },
             };
@@ -52,13 +51,11 @@ impl GroupCoordinator {
     }
 
     /// Does a job and returns its result to the shard, which replies to the original request or returns another job.
-    async fn assign(self: Arc<Self>, job: Box<AssignmentJob>) -> ShardReply<GroupShard> {
-        let mut job = job;
+    async fn assign(self: Arc<Self>, mut job: GroupReply) -> ShardReply<GroupShard> {
         loop {
-            let group_id = job.group_id().to_owned();
-            let assigned = self.ports.blocking.run(move || job.run()).await;
-            match self.call(&group_id, GroupRequest::Assigned(Box::new(assigned))).reply().await {
-                Ok(GroupReply::Assign(next)) => job = next,
+            let (group_id, result) = self.ports.blocking.run(move || job.run_job()).await;
+            match self.call(&group_id, result).reply().await {
+                Ok(next) if next.is_job() => job = next,
                 reply => return reply,
             }
         }

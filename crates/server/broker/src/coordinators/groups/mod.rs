@@ -44,6 +44,8 @@ pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 /// The feature that enables the consumer protocol (KIP-848).
 const GROUP_VERSION: &str = "group.version";
+/// The feature that enables streams groups (KIP-1071).
+const STREAMS_VERSION: &str = "streams.version";
 
 /// How `__consumer_offsets` is created, when the first client looks for its coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,6 +110,8 @@ pub struct GroupCoordinator {
     settings: GroupSettings,
     /// `group.coordinator.rebalance.protocols` contains the consumer protocol.
     has_consumer_protocol: bool,
+    /// The same for the protocol of Kafka Streams.
+    has_streams_protocol: bool,
     ports: Ports,
 }
 
@@ -127,6 +131,7 @@ impl GroupCoordinator {
             activity,
             settings: settings.groups,
             has_consumer_protocol: settings.serves_consumer_groups,
+            has_streams_protocol: settings.serves_streams_groups,
             ports,
         }
     }
@@ -149,6 +154,11 @@ impl GroupCoordinator {
     /// Whether groups may use the consumer protocol: `group.version` is at least 1, and the settings include the protocol.
     pub fn serves_consumer_groups(&self) -> bool {
         self.has_consumer_protocol && self.metadata.image().features.level(GROUP_VERSION) >= 1
+    }
+
+    /// Whether there may be streams groups: `streams.version` is at least 1, and the settings include the protocol.
+    pub fn serves_streams_groups(&self) -> bool {
+        self.has_streams_protocol && self.metadata.image().features.level(STREAMS_VERSION) >= 1
     }
 
     /// How many events of a kind there were since the start of this broker, and how many for each second of the last minute.

@@ -133,6 +133,8 @@ pub(crate) fn group_error(error: &GroupError) -> ErrorCode {
         GroupError::TooLarge => ErrorCode::UnknownServerError,
         GroupError::NotFinished => ErrorCode::CoordinatorLoadInProgress,
         GroupError::UnstableOffsetCommit => ErrorCode::UnstableOffsetCommit,
+        GroupError::InvalidTopology => ErrorCode::StreamsInvalidTopology,
+        GroupError::DescriptionNotStored => ErrorCode::StreamsTopologyDescriptionUpdateFailed,
         GroupError::StaleMemberEpoch => ErrorCode::StaleMemberEpoch,
         GroupError::FencedMemberEpoch => ErrorCode::FencedMemberEpoch,
         GroupError::UnreleasedInstanceId => ErrorCode::UnreleasedInstanceId,

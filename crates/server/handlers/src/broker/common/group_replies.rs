@@ -2,6 +2,7 @@
 
 use broker::coordinators::Unavailable;
 use group_coordinator::GroupError;
+use group_coordinator::streams::Refusal;
 use types::ErrorCode;
 
 use crate::broker::common::errors;
@@ -13,6 +14,15 @@ pub(crate) type Reply<T> = Result<Result<T, GroupError>, Unavailable>;
 /// The answer, or Kafka's code for its absence.
 pub(crate) fn group_reply<T>(reply: Reply<T>) -> Result<T, ErrorCode> {
     reply.map_err(|error| errors::unavailable(&error))?.map_err(|error| errors::group_error(&error))
+}
+
+/// The answer of a streams group, or Kafka's code with the reason.
+pub(crate) fn streams_reply<T>(
+    reply: Result<Result<T, Refusal>, Unavailable>,
+) -> Result<T, (ErrorCode, Option<String>)> {
+    reply
+        .map_err(|error| (errors::unavailable(&error), None))?
+        .map_err(|it| (errors::group_error(&it.error), Some(it.reason)))
 }
 
 /// The error code, for responses without other fields.

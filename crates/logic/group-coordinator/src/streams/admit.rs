@@ -1,0 +1,116 @@
+//! The checks of a heartbeat. They change nothing, so a refused heartbeat leaves no trace.
+
+use std::sync::Arc;
+
+use super::layout::Layout;
+use super::{Refusal, StreamsGroup, StreamsHeartbeat, TaskState, Topology};
+use crate::GroupError;
+use crate::classic::EventContext;
+use crate::consumer::LEAVE_STATIC_EPOCH;
+use crate::records::StreamsRecord;
+use crate::timers::MemberId;
+
+/// What the checks have found.
+pub(super) struct Admitted {
+    /// The static member whose place the sender takes.
+    pub(super) replaces: Option<MemberId>,
+    pub(super) topology: Arc<Topology>,
+    pub(super) layout: Arc<Layout>,
+}
+
+impl StreamsGroup {
+    /// # Errors
+    /// `GroupMaxSizeReached`, `UnreleasedInstanceId`, `UnknownMemberId`, `FencedInstanceId`, `FencedMemberEpoch`, `InvalidTopology`,
+    /// `TooLarge`; `InvalidRequest` for another topology than the group's, and for tasks that it does not have.
+    pub(super) fn admit(
+        &self,
+        request: &StreamsHeartbeat,
+        context: &EventContext<'_>,
+    ) -> Result<Admitted, Refusal> {
+        let replaces = if request.member_epoch == 0 {
+            self.validate_join(request, context.streams_settings(&self.id).members_max)?
+        } else {
+            self.validate_epoch(self.sender(request)?, request)?;
+            None
+        };
+        let topology = self.topology_for(request, context)?;
+        let layout = match &self.layout {
+            Some(layout) => layout.clone(),
+            None => Arc::new(Layout::of(&topology, context.topics.cluster())?),
+        };
+        // A topic may have been created again with fewer partitions: a member can still report the tasks that it was given.
+        let is_unknown = |task| layout.part_of(task).is_none() && self.holders_of(task).next().is_none();
+        if layout.is_ready()
+            && let Some((_, task)) = request.owned.iter().flatten().find(|(_, task)| is_unknown(task))
+        {
+            let reason = format!("the topology has no task {}_{}", task.subtopology, task.partition);
+            return Err(Refusal::new(GroupError::InvalidRequest, reason));
+        }
+        Ok(Admitted { replaces, topology, layout })
+    }
+
+    /// The member that has sent a heartbeat after its first.
+    pub(super) fn sender(&self, request: &StreamsHeartbeat) -> Result<&MemberId, GroupError> {
+        let found = match &request.instance_id {
+            Some(instance_id) => self.static_member(instance_id, &request.member_id),
+            None => self.members.get_key_value(&*request.member_id).map(|(id, _)| id),
+        };
+        let id = found.ok_or(GroupError::UnknownMemberId)?;
+        if **id == *request.member_id { Ok(id) } else { Err(GroupError::FencedInstanceId) }
+    }
+
+    /// Returns the static member that is replaced.
+    fn validate_join(
+        &self,
+        request: &StreamsHeartbeat,
+        members_max: usize,
+    ) -> Result<Option<MemberId>, GroupError> {
+        let id = &*request.member_id;
+        match request.instance_id.as_ref().and_then(|instance_id| self.static_member(instance_id, id)) {
+            Some(away) if self.assignment_of(away).epoch == LEAVE_STATIC_EPOCH => Ok(Some(away.clone())),
+            Some(other) if **other != *id => Err(GroupError::UnreleasedInstanceId),
+            _ if self.members.len() >= members_max && !self.members.contains_key(id) => {
+                Err(GroupError::GroupMaxSizeReached)
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// The previous epoch is allowed if the member has only missed a response that gave it more.
+    fn validate_epoch(&self, id: &str, request: &StreamsHeartbeat) -> Result<(), GroupError> {
+        let (current, owned) = (self.assignment_of(id), request.owned.as_ref());
+        let has_missed_a_response = request.member_epoch < current.epoch
+            && request.member_epoch == current.previous_epoch
+            && owned.is_some_and(|owned| owned.iter().all(|it| current.assigned.contains_key(it)));
+        let can_continue = current.state != TaskState::Unknown || owned.is_some_and(|owned| owned.is_empty());
+        if can_continue && (request.member_epoch == current.epoch || has_missed_a_response) {
+            Ok(())
+        } else {
+            Err(GroupError::FencedMemberEpoch)
+        }
+    }
+
+    fn topology_for(
+        &self,
+        request: &StreamsHeartbeat,
+        context: &EventContext<'_>,
+    ) -> Result<Arc<Topology>, Refusal> {
+        match (&self.topology, &request.topology) {
+            (Some(own), Some(sent))
+                if sent.epoch > own.epoch || (sent.epoch == own.epoch && sent.by_id() != own.by_id()) =>
+            {
+                let reason = "the group has another topology, which cannot be changed: delete the group, or use another application.id";
+                Err(Refusal::new(GroupError::InvalidRequest, reason))
+            }
+            (Some(own), _) => Ok(own.clone()),
+            (None, Some(sent))
+                if context.has_space_for(&StreamsRecord::Topology(Some(sent.clone())).encode(&self.id)) =>
+            {
+                Ok(sent.clone())
+            }
+            (None, Some(_)) => Err(GroupError::TooLarge.into()),
+            // The log has lost the topology, and the member brings it when it joins again.
+            (None, None) => Err(GroupError::FencedMemberEpoch.into()),
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! An assignment in progress: what each member has, and how much more it may keep.
+
+use std::collections::BTreeMap;
+
+use super::queue::Queue;
+use super::{Candidate, Item};
+use crate::assignors::java_order::{HashOrder, hash_of_text};
+use crate::streams::{Role, Tasks};
+
+pub(super) struct Draft {
+    pub(super) targets: Vec<Tasks>,
+    pub(super) processes: Vec<Process>,
+    /// The process of each member.
+    pub(super) process_of: Vec<usize>,
+    active: Share,
+    total: Share,
+}
+
+pub(super) struct Process {
+    pub(super) members: Vec<usize>,
+    tasks: usize,
+    /// Its members, until one gets a task in another way.
+    queue: Option<Queue>,
+}
+
+/// The tasks for the members that are not full yet. Only as many members get the rounded-up share as the remainder allows.
+struct Share {
+    tasks: usize,
+    members: usize,
+}
+
+impl Share {
+    fn each(&self) -> usize {
+        if self.members == 0 { 0 } else { self.tasks.div_ceil(self.members) }
+    }
+
+    fn note(&mut self, tasks_of_member: usize) {
+        if tasks_of_member == self.each() {
+            *self = Self { tasks: self.tasks - tasks_of_member, members: self.members - 1 };
+        }
+    }
+}
+
+impl Draft {
+    pub(super) fn new(members: &[Candidate], order: &[usize], active: usize, standbys: usize) -> Self {
+        let processes = processes(members, order);
+        let mut process_of = vec![0; members.len()];
+        for (at, process) in processes.iter().enumerate() {
+            process.members.iter().for_each(|member| process_of[*member] = at);
+        }
+        let share = |tasks| Share { tasks, members: members.len() };
+        let targets = vec![Tasks::new(); members.len()];
+        Self { targets, processes, process_of, active: share(active), total: share(active + standbys) }
+    }
+
+    pub(super) fn has_room(&self, member: usize, role: Role) -> bool {
+        self.targets[member].len() < if role == Role::Active { self.active.each() } else { self.total.each() }
+    }
+
+    /// The member with the best copy of the state, unless another has less to do, and its process too.
+    pub(super) fn best_copy(&self, item: &Item, is_allowed: impl Fn(&usize) -> bool) -> Option<usize> {
+        item.copies.iter().map(|(_, member)| *member).filter(is_allowed).reduce(|best, other| {
+            let is_lighter = self.load(self.process_of[other]) < self.load(self.process_of[best])
+                && self.targets[other].len() < self.targets[best].len();
+            if is_lighter { other } else { best }
+        })
+    }
+
+    pub(super) fn give(&mut self, member: usize, role: Role, item: &mut Item) {
+        let process = &mut self.processes[self.process_of[member]];
+        (process.tasks, process.queue) = (process.tasks + 1, None);
+        item.placed.push(self.process_of[member]);
+        self.targets[member].insert((role, item.task.clone()));
+        if role == Role::Active {
+            self.active.note(self.targets[member].len());
+        }
+        self.total.note(self.targets[member].len());
+    }
+
+    pub(super) fn by_load(&self, processes: impl Iterator<Item = usize>) -> Queue {
+        Queue::of(processes.map(|process| (self.load(process), process)))
+    }
+
+    /// Gives the task to the first of these processes that does not have it.
+    pub(super) fn give_to_least_loaded(&mut self, processes: &mut Queue, role: Role, item: &mut Item) {
+        let mut taken = Vec::new();
+        while let Some(process) = processes.pop() {
+            taken.push(process);
+            if !item.placed.contains(&process) {
+                self.give_to_process(process, role, item);
+                break;
+            }
+        }
+        taken.into_iter().rev().for_each(|process| processes.push(self.load(process), process));
+    }
+
+    fn give_to_process(&mut self, process: usize, role: Role, item: &mut Item) {
+        let Process { members, queue, .. } = &mut self.processes[process];
+        let loads = members.iter().map(|member| (self.targets[*member].len() as f64, *member));
+        let mut queue = queue.take().unwrap_or_else(|| Queue::of(loads));
+        let member = queue.pop().expect("a process has members");
+        self.give(member, role, item);
+        queue.push(self.targets[member].len() as f64, member);
+        self.processes[process].queue = Some(queue);
+    }
+
+    /// Tasks for each member.
+    fn load(&self, process: usize) -> f64 {
+        self.processes[process].tasks as f64 / self.processes[process].members.len() as f64
+    }
+}
+
+/// The processes and their members, in the order of Kafka's maps. That of processes grows before an insertion, and has the newest
+/// key of a place first.
+fn processes(members: &[Candidate], order: &[usize]) -> Vec<Process> {
+    let (mut table, mut by_id) = (HashOrder::with_capacity(members.len()), BTreeMap::new());
+    for (age, &member) in order.iter().enumerate() {
+        table.grow_to(by_id.len());
+        by_id.entry(&members[member].member.process_id).or_insert((age, Vec::new())).1.push(member);
+    }
+    let mut found: Vec<_> = by_id.into_iter().collect();
+    found.sort_by_cached_key(|(id, (age, _))| (table.place(hash_of_text(id)), std::cmp::Reverse(*age)));
+    let process = |(_, (_, mut own)): (_, (_, Vec<usize>))| {
+        let table = HashOrder::of_map_grown_to(own.len());
+        own.sort_by_cached_key(|member| table.place(hash_of_text(&members[*member].id)));
+        Process { members: own, tasks: 0, queue: None }
+    };
+    found.into_iter().map(process).collect()
+}

@@ -1,0 +1,100 @@
+//! Standby tasks: each in a process that has no other copy, and in a rack that has as little in common with theirs as possible.
+//!
+//! A *rack* is the set of processes with the same values of `streams.rack.aware.assignment.tags`. Without tags, there is one.
+
+use std::collections::BTreeMap;
+
+use super::draft::Draft;
+use super::{Candidate, Item};
+use crate::streams::{Role, StreamsGroupSettings};
+
+/// Tasks are visited backwards: those that members had to give up as active come first, and can stay as standbys.
+pub(super) fn place(
+    draft: &mut Draft,
+    items: &mut [Item],
+    across: &[usize],
+    members: &[Candidate],
+    settings: &StreamsGroupSettings,
+) {
+    let racks = Racks::new(draft, members, &settings.rack_tags);
+    let copies = draft.processes.len().min(1 + settings.standby_replicas);
+    let needs_more = |item: &Item| item.is_stateful && item.placed.len() < copies;
+    for &at in across.iter().rev() {
+        while needs_more(&items[at])
+            && let Some(member) = keeper(draft, &racks, &items[at])
+        {
+            draft.give(member, Role::Standby, &mut items[at]);
+        }
+    }
+    let mut queues: Vec<_> =
+        racks.all.iter().map(|rack| draft.by_load(rack.processes.iter().copied())).collect();
+    for item in items.iter_mut().rev() {
+        while needs_more(item) {
+            let ranked =
+                racks.open_to(item).map(|rack| (racks.overlap(rack, item), queues[rack].lowest_load(), rack));
+            let (.., rack) = ranked
+                .reduce(|best, other| if other < best { other } else { best })
+                .expect("a process lacks the task");
+            draft.give_to_least_loaded(&mut queues[rack], Role::Standby, item);
+        }
+    }
+}
+
+/// A member that has the state of the task already, and may keep it.
+fn keeper(draft: &Draft, racks: &Racks, item: &Item) -> Option<usize> {
+    let is_allowed = |member: &usize| {
+        let process = draft.process_of[*member];
+        let overlap = racks.overlap(racks.of_process[process], item);
+        !item.placed.contains(&process)
+            && (overlap == 0 || racks.open_to(item).all(|rack| racks.overlap(rack, item) >= overlap))
+    };
+    let has_room = |member: &usize| draft.has_room(*member, Role::Standby);
+    item.owner
+        .filter(is_allowed)
+        .filter(has_room)
+        .or_else(|| draft.best_copy(item, is_allowed).filter(has_room))
+}
+
+struct Racks {
+    all: Vec<Rack>,
+    of_process: Vec<usize>,
+}
+
+struct Rack {
+    /// A number for its value of each tag. A missing tag is a value like any other.
+    values: Vec<usize>,
+    processes: Vec<usize>,
+}
+
+impl Racks {
+    fn new(draft: &Draft, members: &[Candidate], tags: &[String]) -> Self {
+        let (mut numbers, mut by_values) = (BTreeMap::new(), BTreeMap::<Vec<usize>, Vec<usize>>::new());
+        for (at, process) in draft.processes.iter().enumerate() {
+            let own = &members[process.members[0]].member.client_tags;
+            let values = tags.iter().map(|tag| *numbers.entry((tag, own.get(tag))).or_insert(at));
+            by_values.entry(values.collect()).or_default().push(at);
+        }
+        let mut of_process = vec![0; draft.processes.len()];
+        for (rack, processes) in by_values.values().enumerate() {
+            processes.iter().for_each(|process| of_process[*process] = rack);
+        }
+        Self {
+            all: by_values.into_iter().map(|(values, processes)| Rack { values, processes }).collect(),
+            of_process,
+        }
+    }
+
+    /// The racks with a process that does not have the task.
+    fn open_to(&self, item: &Item) -> impl Iterator<Item = usize> {
+        (0..self.all.len())
+            .filter(|rack| self.all[*rack].processes.iter().any(|process| !item.placed.contains(process)))
+    }
+
+    /// How many values of tags the rack shares with the processes that have the task.
+    fn overlap(&self, rack: usize, item: &Item) -> usize {
+        let pairs = item.placed.iter().flat_map(|process| {
+            self.all[self.of_process[*process]].values.iter().zip(&self.all[rack].values)
+        });
+        pairs.filter(|(theirs, own)| theirs == own).count()
+    }
+}

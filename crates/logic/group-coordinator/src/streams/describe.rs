@@ -1,0 +1,92 @@
+//! StreamsGroupDescribe.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use super::layout::Layout;
+use super::{StreamsGroup, StreamsMember, TaskOffsets, Tasks, Topology};
+use crate::cluster::ClusterView;
+use crate::group::Group;
+
+/// StreamsGroupDescribe, for the group with this id.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DescribeStreamsGroup(pub String);
+
+/// A streams group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamsGroupDescription {
+    /// `Empty`, `NotReady`, `Assigning`, `Reconciling` or `Stable`.
+    pub state: &'static str,
+    /// Rises with each change that needs a new assignment.
+    pub group_epoch: i32,
+    /// The group epoch of the target assignment.
+    pub assignment_epoch: i32,
+    /// With the partitions of internal topics, once all topics are right.
+    pub topology: Option<Topology>,
+    /// What a member has sent to this coordinator as the description of the topology.
+    pub topology_description: Option<Bytes>,
+    /// By id.
+    pub members: Vec<StreamsMemberDescription>,
+}
+
+/// A member of a streams group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamsMemberDescription {
+    /// Its id.
+    pub member_id: String,
+    /// Its epoch; −2 while a static member is away.
+    pub member_epoch: i32,
+    /// What it says about itself.
+    pub member: Arc<StreamsMember>,
+    /// How far its copies of state have come.
+    pub offsets: Arc<TaskOffsets>,
+    /// Where their changelogs end.
+    pub end_offsets: Arc<TaskOffsets>,
+    /// Its tasks.
+    pub assignment: Tasks,
+    /// The tasks that it will have.
+    pub target: Arc<Tasks>,
+}
+
+impl StreamsGroup {
+    pub(super) fn describe(&self, cluster: &ClusterView) -> StreamsGroupDescription {
+        let mut topology = self.topology.as_deref().cloned();
+        if let Some((topology, layout)) =
+            topology.as_mut().zip(self.layout_in(cluster).filter(|it| it.is_ready()))
+        {
+            let parts = topology.subtopologies.iter_mut();
+            for topic in
+                parts.flat_map(|it| it.repartition_source_topics.iter_mut().chain(&mut it.changelog_topics))
+            {
+                topic.partitions = layout.partitions.get(&topic.name).copied().unwrap_or(topic.partitions);
+            }
+        }
+        let members = self.members.iter().map(|(id, member)| {
+            let (current, session) =
+                (self.assignment_of(id), self.sessions.get(id).cloned().unwrap_or_default());
+            StreamsMemberDescription {
+                member_id: id.to_string(),
+                member_epoch: current.epoch,
+                member: member.clone(),
+                offsets: session.offsets,
+                end_offsets: session.end_offsets,
+                assignment: current.assigned.keys().cloned().collect(),
+                target: self.target_of(id),
+            }
+        });
+        StreamsGroupDescription {
+            state: self.state_name(),
+            group_epoch: self.epoch.epoch,
+            assignment_epoch: self.target_epoch.epoch,
+            topology,
+            topology_description: self.description.stored.clone(),
+            members: members.collect(),
+        }
+    }
+
+    /// The layout that the next heartbeat would use.
+    pub(super) fn layout_in(&self, cluster: &ClusterView) -> Option<Arc<Layout>> {
+        self.layout.clone().or_else(|| Layout::of(self.topology.as_ref()?, cluster).ok().map(Arc::new))
+    }
+}

@@ -1,0 +1,222 @@
+//! A topology in a cluster: how many partitions its internal topics need, and how many tasks it has.
+//!
+//! 1. A repartition topic has the number that the application gives it, or that of the widest input of its writer.
+//! 2. Topics that are joined get equal numbers. Those of the user cannot be changed, so they decide.
+//! 3. A subtopology has a task for each partition of its widest input, and its changelogs have a partition for each task.
+//!
+//! The result depends on the order in which subtopologies are visited. It has to be Kafka's, because a coordinator that expects other
+//! numbers than the one that created the topics assigns nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use types::TopicName;
+use waits::TopicsFault;
+
+use super::request::Refusal;
+use super::task::Task;
+use super::topology::{InternalTopic, Subtopology, Topology};
+use crate::GroupError;
+use crate::assignors::java_order::{HashOrder, hash_of_text};
+use crate::cluster::ClusterView;
+
+/// The input partitions of all subtopologies together. It bounds the work for an assignment, and the list of endpoints.
+const INPUTS_MAX: i64 = 1_000_000;
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Layout {
+    /// Empty if the numbers cannot be decided.
+    pub(super) parts: BTreeMap<Arc<str>, Part>,
+    /// The partitions of each internal topic.
+    pub(super) partitions: BTreeMap<TopicName, i32>,
+    /// The internal topics to create.
+    pub(super) missing: Vec<InternalTopic>,
+    /// Why no tasks can be assigned, and the topics concerned, each with a remark.
+    pub(super) fault: Option<(TopicsFault, BTreeMap<TopicName, String>)>,
+}
+
+/// The layout of a subtopology.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Part {
+    pub(super) tasks: i32,
+    pub(super) is_stateful: bool,
+    /// The partitions of each topic that it reads.
+    pub(super) inputs: BTreeMap<TopicName, i32>,
+}
+
+enum Undecided {
+    Invalid(String),
+    Fault(TopicsFault, BTreeMap<TopicName, String>),
+}
+
+impl Layout {
+    /// # Errors
+    /// `InvalidTopology`.
+    pub(super) fn of(topology: &Topology, cluster: &ClusterView) -> Result<Self, Refusal> {
+        let all = &topology.subtopologies;
+        let order =
+            HashOrder::of_map_grown_to(all.len()).order_by_hash(all.iter().map(|it| hash_of_text(&it.id)));
+        let all: Vec<_> = order.into_iter().map(|at| &all[at]).collect();
+        match (Counts { cluster, decided: BTreeMap::new() }).lay_out(&all) {
+            Ok(layout) => Ok(layout),
+            Err(Undecided::Fault(fault, topics)) => {
+                Ok(Self { fault: Some((fault, topics)), ..Self::default() })
+            }
+            Err(Undecided::Invalid(reason)) => Err(Refusal::new(GroupError::InvalidTopology, reason)),
+        }
+    }
+
+    pub(super) fn is_ready(&self) -> bool {
+        self.fault.is_none()
+    }
+
+    /// The subtopology of a task, if the task exists.
+    pub(super) fn part_of(&self, task: &Task) -> Option<&Part> {
+        self.parts.get(&task.subtopology).filter(|part| (0..part.tasks).contains(&task.partition))
+    }
+
+    /// The topics of which a task reads its partition.
+    pub(super) fn inputs_of(&self, task: &Task) -> impl Iterator<Item = &TopicName> {
+        let inputs = self.part_of(task).into_iter().flat_map(|part| &part.inputs);
+        inputs.filter(|(_, partitions)| task.partition < **partitions).map(|(topic, _)| topic)
+    }
+}
+
+/// Numbers of partitions: those that exist, and those that internal topics should have.
+struct Counts<'a> {
+    cluster: &'a ClusterView,
+    decided: BTreeMap<TopicName, i32>,
+}
+
+impl Counts<'_> {
+    fn lay_out(mut self, all: &[&Subtopology]) -> Result<Layout, Undecided> {
+        let sources = all.iter().flat_map(|it| &it.source_topics);
+        let absent = unremarked(sources.filter(|topic| self.existing(topic).is_none()));
+        if !absent.is_empty() {
+            return Err(Undecided::Fault(TopicsFault::SourcesMissing, absent));
+        }
+        if let Some(idle) = all.iter().find(|it| it.inputs().next().is_none()) {
+            return Err(Undecided::Invalid(format!("subtopology {} reads no topic", idle.id)));
+        }
+        self.follow_writers(all)?;
+        self.copartition(all)?;
+        let parts: BTreeMap<_, _> = all.iter().map(|it| (it.id.clone(), self.part(it))).collect();
+        let inputs = parts.values().map(|part| i64::from(part.tasks) * part.inputs.len() as i64);
+        if inputs.sum::<i64>() > INPUTS_MAX {
+            return Err(Undecided::Invalid(format!("the topology reads more than {INPUTS_MAX} partitions")));
+        }
+        for it in all {
+            self.decided
+                .extend(it.changelog_topics.iter().map(|topic| (topic.name.clone(), parts[&it.id].tasks)));
+        }
+        let (mut partitions, mut missing) = (BTreeMap::new(), BTreeMap::new());
+        for topic in all.iter().flat_map(|it| it.internal_topics()) {
+            let needed = if topic.partitions == 0 { self.decided[&topic.name] } else { topic.partitions };
+            partitions.insert(topic.name.clone(), needed);
+            match self.existing(&topic.name) {
+                None => {
+                    drop(missing.insert(&topic.name, InternalTopic { partitions: needed, ..topic.clone() }))
+                }
+                Some(found) if found == needed => {}
+                Some(found) => {
+                    let remark = (topic.name.clone(), format!("partitions: {found}, needed: {needed}"));
+                    return Err(Undecided::Fault(TopicsFault::PartitionsDiffer, [remark].into()));
+                }
+            }
+        }
+        let fault = (!missing.is_empty())
+            .then(|| (TopicsFault::InternalMissing, unremarked(missing.keys().copied())));
+        Ok(Layout { parts, partitions, missing: missing.into_values().collect(), fault })
+    }
+
+    /// Step 1. Subtopologies are visited in rounds, and each decides at its first visit with a known input.
+    fn follow_writers(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
+        let mut readers = BTreeMap::<_, Vec<_>>::new();
+        for (at, subtopology) in all.iter().enumerate() {
+            for topic in &subtopology.repartition_source_topics {
+                readers.entry(&topic.name).or_default().push(at);
+                self.decided.extend((topic.partitions != 0).then(|| (topic.name.clone(), topic.partitions)));
+            }
+        }
+        let mut visits: BTreeSet<(usize, usize)> = (0..all.len()).map(|at| (0, at)).collect();
+        let mut has_decided = vec![false; all.len()];
+        while let Some((round, at)) = visits.pop_first() {
+            if has_decided[at] {
+                continue;
+            }
+            let internal =
+                all[at].repartition_source_topics.iter().filter_map(|it| self.decided.get(&it.name).copied());
+            let Some(widest) = internal.chain(all[at].source_topics.iter().map(|it| self.of(it))).max()
+            else {
+                continue;
+            };
+            has_decided[at] = true;
+            for sink in &all[at].repartition_sink_topics {
+                self.decided.entry(sink.clone()).or_insert(widest);
+                let waiting = readers.remove(sink).into_iter().flatten();
+                visits.extend(waiting.map(|reader| (round + usize::from(reader <= at), reader)));
+            }
+        }
+        match readers.keys().find(|topic| !self.decided.contains_key(**topic)) {
+            Some(topic) => {
+                Err(Undecided::Invalid(format!("no source topic leads to the repartition topic {topic}")))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Step 2. As in Kafka, repartition topics that are joined only with each other follow the fixed ones of the whole topology.
+    fn copartition(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
+        let internal = || all.iter().flat_map(|it| &it.repartition_source_topics);
+        let repartitions: BTreeSet<_> = internal().map(|it| &it.name).collect();
+        let fixed: BTreeSet<_> = internal().filter(|it| it.partitions != 0).map(|it| &it.name).collect();
+        let mut of_fixed = None;
+        for group in
+            all.iter().flat_map(|it| it.copartition_groups.iter().filter_map(|group| it.copartitioned(group)))
+        {
+            let Some(widest) = group.iter().map(|topic| self.of(topic)).max() else { continue };
+            let count = if group.is_subset(&repartitions) {
+                if of_fixed.is_none() {
+                    of_fixed = self.common(&fixed)?;
+                }
+                of_fixed
+            } else {
+                let is_given = |topic: &&TopicName| !repartitions.contains(topic) || fixed.contains(topic);
+                self.common(&group.iter().copied().filter(is_given).collect())?
+            };
+            self.decided
+                .extend(group.intersection(&repartitions).map(|it| ((*it).clone(), count.unwrap_or(widest))));
+        }
+        Ok(())
+    }
+
+    /// The number that all these topics have; `None` without topics.
+    fn common(&self, topics: &BTreeSet<&TopicName>) -> Result<Option<i32>, Undecided> {
+        let first = topics.first().map(|topic| self.of(topic));
+        if topics.iter().all(|topic| Some(self.of(topic)) == first) {
+            return Ok(first);
+        }
+        let remarks =
+            topics.iter().map(|topic| ((*topic).clone(), format!("partitions: {}", self.of(topic))));
+        Err(Undecided::Fault(TopicsFault::PartitionsDiffer, remarks.collect()))
+    }
+
+    fn part(&self, subtopology: &Subtopology) -> Part {
+        let inputs: BTreeMap<_, _> =
+            subtopology.inputs().map(|topic| (topic.clone(), self.of(topic))).collect();
+        let tasks = inputs.values().copied().fold(0, i32::max);
+        Part { tasks, is_stateful: !subtopology.changelog_topics.is_empty(), inputs }
+    }
+
+    fn existing(&self, topic: &str) -> Option<i32> {
+        self.cluster.topic(topic).map(|topic| topic.partitions)
+    }
+
+    fn of(&self, topic: &str) -> i32 {
+        self.existing(topic).or_else(|| self.decided.get(topic).copied()).unwrap_or(0)
+    }
+}
+
+fn unremarked<'a>(topics: impl Iterator<Item = &'a TopicName>) -> BTreeMap<TopicName, String> {
+    topics.map(|topic| (topic.clone(), String::new())).collect()
+}

@@ -1,0 +1,93 @@
+//! How a member ends: it leaves, its session expires, or it does not revoke tasks in time.
+
+use std::sync::Arc;
+
+use super::member::Session;
+use super::{HeldTasks, StreamsGroup, StreamsHeartbeat, StreamsHeartbeatAnswer, TaskAssignment};
+use crate::GroupError;
+use crate::classic::EventContext;
+use crate::consumer::{LEAVE_STATIC_EPOCH, TargetEpoch};
+use crate::records::StreamsRecord;
+use crate::timers::{MemberId, TimerKey};
+
+impl StreamsGroup {
+    /// # Errors
+    /// `UnknownMemberId`, `FencedInstanceId`. A request to stop the application counts nevertheless.
+    pub(super) fn hear_leave(
+        &mut self,
+        request: &StreamsHeartbeat,
+        context: &mut EventContext<'_>,
+    ) -> Result<StreamsHeartbeatAnswer, GroupError> {
+        self.note_shutdown(request);
+        let id = self.sender(request)?.clone();
+        if request.member_epoch == LEAVE_STATIC_EPOCH {
+            let before = self.assignment_of(&id);
+            // Its successor may commit for these tasks in any epoch.
+            let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).collect();
+            let away =
+                TaskAssignment { epoch: LEAVE_STATIC_EPOCH, assigned, revoking: HeldTasks::new(), ..*before };
+            self.write(StreamsRecord::Current(id.clone(), Some(Arc::new(away))), context);
+            self.sessions.entry(id.clone()).or_default().request = None;
+            self.set_rebalance_alarm(&id, context);
+        } else {
+            self.fence(&id, context);
+        }
+        Ok(StreamsHeartbeatAnswer { member_epoch: request.member_epoch, ..Default::default() })
+    }
+
+    /// Removes a member, and raises the epoch.
+    pub(super) fn fence(&mut self, id: &MemberId, context: &mut EventContext<'_>) {
+        self.remove(id, context);
+        self.write(StreamsRecord::Group(Some(self.epoch.clone().raised())), context);
+        if self.members.is_empty() {
+            // Nothing is left to assign. Without a time, the next member does not wait for the interval.
+            let target = TargetEpoch { epoch: self.epoch.epoch, made_at_ms: 0 };
+            self.write(StreamsRecord::TargetEpoch(Some(target)), context);
+        }
+    }
+
+    pub(super) fn remove(&mut self, id: &MemberId, context: &mut EventContext<'_>) {
+        if let Some(mut session) = self.sessions.remove(id) {
+            context.timers.cancel(&mut session.silence);
+            context.timers.cancel(&mut session.rebalance);
+        }
+        self.write(StreamsRecord::Current(id.clone(), None), context);
+        self.write(StreamsRecord::Target(id.clone(), None), context);
+        self.write(StreamsRecord::Member(id.clone(), None), context);
+    }
+
+    pub(super) fn restart_session(&mut self, id: &MemberId, context: &mut EventContext<'_>) -> &mut Session {
+        let at_ms = context.after_ms(context.streams_settings(&self.id).session_timeout_ms);
+        let session = self.sessions.entry(id.clone()).or_default();
+        context.timers.set(&mut session.silence, at_ms, || TimerKey::Session(self.id.clone(), id.clone()));
+        session
+    }
+
+    /// Starts the rebalance timeout if the member has to revoke tasks, and ends it otherwise.
+    pub(super) fn set_rebalance_alarm(&mut self, id: &MemberId, context: &mut EventContext<'_>) {
+        let revoking = self.members.get(id).filter(|_| !self.assignment_of(id).revoking.is_empty());
+        let at_ms = revoking.map(|member| context.after_ms(member.rebalance_timeout_ms));
+        let alarm = &mut self.sessions.entry(id.clone()).or_default().rebalance;
+        match at_ms {
+            Some(at_ms) => {
+                context.timers.set(alarm, at_ms, || TimerKey::Rebalance(self.id.clone(), id.clone()))
+            }
+            None => context.timers.cancel(alarm),
+        }
+    }
+
+    /// Gives each member the alarms that its records call for. Those that are running keep their times.
+    pub(super) fn restore_alarms(&mut self, context: &mut EventContext<'_>) {
+        self.sessions.retain(|id, _| self.members.contains_key(id));
+        for id in self.members.keys().cloned().collect::<Vec<_>>() {
+            if !self.sessions.contains_key(&id) {
+                self.restart_session(&id, context);
+            }
+            if self.sessions[&id].rebalance.rings_ms().is_none()
+                || self.assignment_of(&id).revoking.is_empty()
+            {
+                self.set_rebalance_alarm(&id, context);
+            }
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! The settings of a streams group.
+
+use std::collections::BTreeMap;
+
+/// The group's own settings, or the broker's `group.streams.*`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamsGroupSettings {
+    /// `streams.session.timeout.ms`.
+    pub session_timeout_ms: i32,
+    /// `streams.heartbeat.interval.ms`.
+    pub heartbeat_interval_ms: i32,
+    /// `streams.assignment.interval.ms`.
+    pub assignment_interval_ms: i32,
+    /// `streams.initial.rebalance.delay.ms`.
+    pub initial_rebalance_delay_ms: i32,
+    /// `streams.task.offset.interval.ms`.
+    pub task_offset_interval_ms: i32,
+    /// `streams.acceptable.recovery.lag`, in records.
+    pub acceptable_recovery_lag: i64,
+    /// `streams.num.standby.replicas`.
+    pub standby_replicas: usize,
+    /// `streams.num.warmup.replicas`; with 0, tasks move at once.
+    pub warmup_replicas: usize,
+    /// `streams.rack.aware.assignment.tags`.
+    pub rack_tags: Vec<String>,
+    /// `group.streams.max.size`.
+    pub members_max: usize,
+}
+
+impl StreamsGroupSettings {
+    /// If nothing is set.
+    pub const DEFAULT: Self = Self {
+        session_timeout_ms: 45_000,
+        heartbeat_interval_ms: 5_000,
+        assignment_interval_ms: 1_000,
+        initial_rebalance_delay_ms: 3_000,
+        task_offset_interval_ms: 60_000,
+        acceptable_recovery_lag: 10_000,
+        standby_replicas: 0,
+        warmup_replicas: 0,
+        rack_tags: Vec::new(),
+        members_max: i32::MAX as usize,
+    };
+
+    /// The input of the assignor, as the log has it.
+    pub(super) fn assignment_configs(&self) -> BTreeMap<String, String> {
+        let standbys = ("num.standby.replicas".to_owned(), self.standby_replicas.to_string());
+        let tags = (!self.rack_tags.is_empty())
+            .then(|| ("rack.aware.assignment.tags".to_owned(), self.rack_tags.join(",")));
+        [standbys].into_iter().chain(tags).collect()
+    }
+}

@@ -1,0 +1,123 @@
+//! The target assignment: when it is computed, and how the result is applied. The heartbeat that finds it outdated pauses for a job
+//! outside the coordinator's loop, as in consumer groups; other members get the old target meanwhile.
+
+use std::sync::Arc;
+
+use coordinator::Now;
+
+use super::answer::Heard;
+use super::assignor::{self, Candidate};
+use super::{Refusal, StreamsGroup, StreamsGroupSettings, StreamsHeartbeatAnswer, StreamsMember, Tasks};
+use crate::GroupError;
+use crate::classic::EventContext;
+use crate::consumer::{JOB_TIMEOUT_MS, TargetEpoch};
+use crate::records::StreamsRecord;
+use crate::timers::MemberId;
+
+/// The computation of a target assignment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TaskJob {
+    heard: Heard,
+    group_epoch: i32,
+    settings: StreamsGroupSettings,
+    members: Vec<Candidate>,
+}
+
+/// The result of a [`TaskJob`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TasksAssigned {
+    job: TaskJob,
+    /// In the order of the job's members.
+    targets: Vec<Tasks>,
+}
+
+impl TaskJob {
+    /// Computes the assignment; this may take long.
+    pub fn run(self) -> TasksAssigned {
+        TasksAssigned {
+            targets: assignor::assign(&self.members, &self.heard.layout, &self.settings),
+            job: self,
+        }
+    }
+}
+
+impl TasksAssigned {
+    /// The group.
+    pub fn group_id(&self) -> &str {
+        &self.job.heard.request.group_id
+    }
+}
+
+impl StreamsGroup {
+    pub(super) fn is_assignment_due(&self, context: &EventContext<'_>) -> bool {
+        self.target_epoch.epoch < self.epoch.epoch
+            && self.next_assignment_in_ms(&context.streams_settings(&self.id), context.now) == 0
+            && self.assigning_for_ms(context.now).is_none()
+    }
+
+    pub(super) fn next_assignment_in_ms(&self, settings: &StreamsGroupSettings, now: Now) -> i64 {
+        self.target_epoch
+            .next_in_ms(settings.assignment_interval_ms, now.clock_ms)
+            .max(self.delayed_until_ms - now.uptime_ms)
+    }
+
+    /// For how long a job has been running, unless it is considered lost.
+    pub(super) fn assigning_for_ms(&self, now: Now) -> Option<i64> {
+        self.assigning.map(|(_, since_ms)| now.uptime_ms - since_ms).filter(|for_ms| *for_ms < JOB_TIMEOUT_MS)
+    }
+
+    pub(super) fn begin_job(&mut self, heard: Heard, context: &mut EventContext<'_>) -> TaskJob {
+        // The log may end after this step, and Kafka cannot serve a member without an assignment.
+        if !self.assignments.contains_key(&heard.id) {
+            let empty = Arc::new(self.assignment_of(&heard.id).clone());
+            self.write(StreamsRecord::Current(heard.id.clone(), Some(empty)), context);
+        }
+        self.assigning = Some((heard.token, context.now.uptime_ms));
+        let candidate = |(id, member): (&MemberId, &Arc<StreamsMember>)| Candidate {
+            id: id.clone(),
+            member: member.clone(),
+            current: self.assignments.get(id).cloned(),
+            offsets: self.sessions.get(id).map(|session| session.offsets.clone()).unwrap_or_default(),
+        };
+        let members = self.members.iter().map(candidate).collect();
+        TaskJob {
+            heard,
+            group_epoch: self.epoch.epoch,
+            settings: context.streams_settings(&self.id),
+            members,
+        }
+    }
+
+    /// Applies the result of the latest job, and answers its heartbeat. Members that have come or gone since it began have raised the
+    /// group epoch, except static ones that returned.
+    ///
+    /// # Errors
+    /// `NotFinished` if the member has sent another heartbeat or has gone: what this one reports is outdated.
+    pub(super) fn end_job(
+        &mut self,
+        assigned: TasksAssigned,
+        context: &mut EventContext<'_>,
+    ) -> Result<StreamsHeartbeatAnswer, Refusal> {
+        let TasksAssigned { job: TaskJob { heard, group_epoch, members, .. }, targets } = assigned;
+        let is_latest = self.assigning.take_if(|(token, _)| *token == heard.token).is_some();
+        if is_latest && group_epoch > self.target_epoch.epoch {
+            for (Candidate { id, member, .. }, target) in members.into_iter().zip(targets) {
+                let successor = || self.static_member(member.instance_id.as_ref()?, &id);
+                let id = self.members.contains_key(&id).then_some(&id).or_else(successor).cloned();
+                if let Some(id) = id.filter(|id| self.targets.get(id).is_none_or(|before| **before != target))
+                {
+                    self.write(StreamsRecord::Target(id, Some(Arc::new(target))), context);
+                }
+            }
+            let target = TargetEpoch { epoch: group_epoch, made_at_ms: context.now.clock_ms };
+            self.write(StreamsRecord::TargetEpoch(Some(target)), context);
+        }
+        if self.sessions.get(&heard.id).is_none_or(|session| session.request != Some(heard.token)) {
+            return Err(Refusal::new(
+                GroupError::NotFinished,
+                "the member has changed during this heartbeat",
+            ));
+        }
+        Ok(self.answer(&heard, context))
+    }
+}

@@ -1,0 +1,56 @@
+//! Tasks, and the roles in which members have them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// The work on one partition of each input topic of a subtopology.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Task {
+    /// The id of the subtopology.
+    pub subtopology: Arc<str>,
+    /// The index of the partitions.
+    pub partition: i32,
+}
+
+/// What a member does with a task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Role {
+    /// It processes the records.
+    Active,
+    /// It keeps a copy of the state, in case the active member fails.
+    Standby,
+    /// It copies the state, to take the task over.
+    Warmup,
+}
+
+impl Role {
+    /// In the order of the lists in requests and records.
+    pub const ALL: [Self; 3] = [Self::Active, Self::Standby, Self::Warmup];
+}
+
+/// The tasks of a member.
+pub type Tasks = BTreeSet<(Role, Task)>;
+
+/// For each task, the sum of offsets in its changelog topics.
+pub type TaskOffsets = BTreeMap<Task, i64>;
+
+/// The tasks with this role, as lists of partitions for each subtopology. `tasks` are sorted.
+pub fn by_subtopology<'a>(
+    tasks: impl IntoIterator<Item = &'a (Role, Task)>,
+    role: Role,
+) -> impl Iterator<Item = (String, Vec<i32>)> {
+    let mut lists: Vec<(String, Vec<i32>)> = Vec::new();
+    for (_, task) in tasks.into_iter().filter(|it| it.0 == role) {
+        match lists.last_mut() {
+            Some((id, partitions)) if **id == *task.subtopology => partitions.push(task.partition),
+            _ => lists.push((task.subtopology.to_string(), vec![task.partition])),
+        }
+    }
+    lists.into_iter()
+}
+
+/// The tasks in one list of [`by_subtopology`].
+pub fn tasks_of(role: Role, subtopology: String, partitions: Vec<i32>) -> impl Iterator<Item = (Role, Task)> {
+    let subtopology = Arc::<str>::from(subtopology);
+    partitions.into_iter().map(move |partition| (role, Task { subtopology: subtopology.clone(), partition }))
+}

@@ -1,0 +1,73 @@
+//! The processors and stores of an application, for people to look at (KIP-1331).
+//!
+//! Descriptions are only in memory. A coordinator that lacks one asks a member for it, with growing pauses.
+
+use bytes::Bytes;
+
+use super::{Refusal, StreamsGroup};
+use crate::GroupError;
+
+/// The size of one description.
+const BYTES_MAX: usize = 1 << 20;
+/// The size of all descriptions of a shard.
+const SHARD_BYTES_MAX: usize = 4 << 20;
+const PAUSE_MS_MIN: i64 = 30_000;
+const PAUSE_MS_MAX: i64 = 3_600_000;
+
+/// StreamsGroupTopologyDescriptionUpdate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UpdateTopologyDescription {
+    /// The group.
+    pub group_id: String,
+    /// The sender.
+    pub member_id: String,
+    /// The epoch of the topology that is described.
+    pub topology_epoch: i32,
+    /// The description, in any form: the coordinator only keeps it.
+    pub description: Bytes,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct TopologyDescription {
+    pub(super) stored: Option<Bytes>,
+    ask_at_ms: i64,
+    pause_ms: i64,
+}
+
+impl TopologyDescription {
+    /// Whether a member is asked for it now.
+    pub(super) fn ask(&mut self, now_ms: i64) -> bool {
+        let asks = self.stored.is_none() && now_ms >= self.ask_at_ms;
+        if asks {
+            self.pause_ms = (2 * self.pause_ms).clamp(PAUSE_MS_MIN, PAUSE_MS_MAX);
+            self.ask_at_ms = now_ms + self.pause_ms;
+        }
+        asks
+    }
+}
+
+impl StreamsGroup {
+    /// `others_bytes` is the size of the other descriptions of the shard.
+    ///
+    /// # Errors
+    /// `UnknownMemberId`, `InvalidRequest`, `DescriptionNotStored`.
+    pub(super) fn store_description(
+        &mut self,
+        request: &UpdateTopologyDescription,
+        others_bytes: usize,
+    ) -> Result<(), Refusal> {
+        self.members.get(&*request.member_id).ok_or(GroupError::UnknownMemberId)?;
+        if Some(request.topology_epoch) != self.topology_epoch() {
+            return Err(Refusal::new(GroupError::InvalidRequest, "the group has another topology epoch"));
+        }
+        let (bytes, room) =
+            (request.description.len(), BYTES_MAX.min(SHARD_BYTES_MAX.saturating_sub(others_bytes)));
+        if bytes > room {
+            let reason =
+                format!("the description has {bytes} bytes, and the coordinator has room for {room}");
+            return Err(Refusal::new(GroupError::DescriptionNotStored, reason));
+        }
+        self.description.stored = Some(Bytes::copy_from_slice(&request.description));
+        Ok(())
+    }
+}

@@ -1,0 +1,122 @@
+//! Entry points of the requests to streams groups, for all groups of a shard.
+
+use coordinator::{Now, Token};
+
+use super::{
+    Refusal, StreamsGroup, StreamsGroupDescription, StreamsHeartbeat, StreamsHeartbeatAnswer, TasksAssigned,
+    TopicsNotCreated, UpdateTopologyDescription,
+};
+use crate::classic::EventContext;
+use crate::groups::{AnyGroup, GroupStep, Groups};
+use crate::timers::GroupId;
+use crate::{GroupError, GroupReply};
+
+impl Groups {
+    /// StreamsGroupHeartbeat: returns its answer, or the job that it waits for.
+    pub(crate) fn streams_heartbeat(
+        &mut self,
+        token: Token,
+        request: StreamsHeartbeat,
+        now: Now,
+        step: &mut GroupStep,
+    ) -> Result<GroupReply, Refusal> {
+        if request.member_epoch == 0 {
+            self.create_streams_group(&request, now, step)?;
+        }
+        let (group, mut context) = self.streams_group(&request.group_id, now, step)?;
+        if request.member_epoch < 0 {
+            return Ok(GroupReply::StreamsHeartbeat(Ok(group.hear_leave(&request, &mut context)?)));
+        }
+        let admitted = group.admit(&request, &context)?;
+        let heard = group.hear(token, request, admitted, &mut context);
+        Ok(if group.is_assignment_due(&context) {
+            GroupReply::AssignTasks(Box::new(group.begin_job(heard, &mut context)))
+        } else {
+            GroupReply::StreamsHeartbeat(Ok(group.answer(&heard, &mut context)))
+        })
+    }
+
+    /// The result of an assignment job.
+    pub(crate) fn tasks_assigned(
+        &mut self,
+        assigned: TasksAssigned,
+        now: Now,
+        step: &mut GroupStep,
+    ) -> Result<StreamsHeartbeatAnswer, Refusal> {
+        // If the group is gone, the member joins again.
+        let (group, mut context) =
+            self.streams_group(assigned.group_id(), now, step).or(Err(GroupError::UnknownMemberId))?;
+        group.end_job(assigned, &mut context)
+    }
+
+    pub(crate) fn topics_not_created(&mut self, failed: TopicsNotCreated) {
+        if let Some(AnyGroup::Streams(group)) = self.by_id.get_mut(&*failed.group_id) {
+            group.not_created = failed.reasons;
+        }
+    }
+
+    /// StreamsGroupTopologyDescriptionUpdate.
+    pub(crate) fn update_topology_description(
+        &mut self,
+        request: &UpdateTopologyDescription,
+        now: Now,
+        step: &mut GroupStep,
+    ) -> Result<(), Refusal> {
+        let others = self.iter().filter_map(|(id, group)| match group {
+            AnyGroup::Streams(group) if id != request.group_id => group.description.stored.as_ref(),
+            _ => None,
+        });
+        let others_bytes = others.map(|stored| stored.len()).sum();
+        self.streams_group(&request.group_id, now, step)?.0.store_description(request, others_bytes)
+    }
+
+    /// StreamsGroupDescribe, for one group: as committed, or with uncommitted changes.
+    pub(crate) fn streams_describe(
+        &self,
+        group: Option<&AnyGroup>,
+    ) -> Result<StreamsGroupDescription, GroupError> {
+        match group {
+            Some(AnyGroup::Streams(group)) => Ok(group.describe(self.topics.cluster())),
+            _ => Err(GroupError::GroupIdNotFound),
+        }
+    }
+
+    /// Creates the group if the name is free, or belongs to an empty classic group, whose offsets stay.
+    fn create_streams_group(
+        &mut self,
+        request: &StreamsHeartbeat,
+        now: Now,
+        step: &mut GroupStep,
+    ) -> Result<(), Refusal> {
+        if self
+            .get(&request.group_id)
+            .is_none_or(|it| matches!(it, AnyGroup::Classic(group) if group.is_empty()))
+        {
+            let id = GroupId::from(&*request.group_id);
+            let group = Box::new(StreamsGroup::new(id.clone()));
+            group.admit(request, &self.split(now, step).1)?;
+            self.end_if_empty(&id, now, step);
+            self.set(id, Some(AnyGroup::Streams(group)));
+        }
+        Ok(())
+    }
+
+    fn streams_group<'a>(
+        &'a mut self,
+        group_id: &str,
+        now: Now,
+        step: &'a mut GroupStep,
+    ) -> Result<(&'a mut StreamsGroup, EventContext<'a>), Refusal> {
+        let (groups, context) = self.split(now, step);
+        match groups.get_mut(group_id).ok_or(GroupError::GroupIdNotFound)? {
+            AnyGroup::Streams(group) => Ok((group, context)),
+            other => {
+                let kind = other.as_group().type_name();
+                let reason = format!(
+                    "{group_id} is a {kind} group; only an empty classic group can become a streams group"
+                );
+                Err(Refusal::new(GroupError::GroupIdNotFound, reason))
+            }
+        }
+    }
+}

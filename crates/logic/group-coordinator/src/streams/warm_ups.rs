@@ -1,0 +1,140 @@
+//! Tasks with state that stay with their owners until their next owners have copied the state.
+//!
+//! The target assignment says where tasks end up. A member's *goal* is its target, corrected by the moves that are held back. Moves
+//! are not in the log: the next coordinator finds them by comparing the target with what members have. When a goal changes in a stable
+//! group, both epochs rise without a new target, so that all members reconcile again.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::layout::Layout;
+use super::{Role, StreamsGroup, StreamsGroupSettings, Task, Tasks};
+use crate::GroupEvent;
+use crate::classic::EventContext;
+use crate::consumer::{LEAVE_STATIC_EPOCH, TargetEpoch};
+use crate::group::Group;
+use crate::records::StreamsRecord;
+use crate::timers::MemberId;
+
+/// The tasks with state whose target is in another process than their owner.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Moves {
+    pub(super) by_task: BTreeMap<Task, Move>,
+    /// No member and no target has changed since they were found.
+    pub(super) is_current: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Move {
+    pub(super) from: MemberId,
+    pub(super) to: MemberId,
+    pub(super) phase: Phase,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Phase {
+    /// As many other tasks are warming up as may.
+    Queued,
+    WarmingUp {
+        since_ms: i64,
+    },
+    /// No longer held back.
+    Warm,
+}
+
+impl StreamsGroup {
+    /// Lets the moves advance, and returns the goal of a member.
+    pub(super) fn next_goal(
+        &mut self,
+        id: &MemberId,
+        layout: &Layout,
+        settings: &StreamsGroupSettings,
+        context: &mut EventContext<'_>,
+    ) -> Arc<Tasks> {
+        if settings.warmup_replicas == 0 {
+            self.moves = Moves::default();
+        } else {
+            if !self.moves.is_current {
+                self.moves = self.find_moves(layout, context.now.uptime_ms);
+            }
+            self.advance_moves(settings, context.now.uptime_ms);
+        }
+        let goal = self.goal_of(id);
+        if !goal.iter().eq(self.assignment_of(id).assigned.keys()) && self.state_name() == "Stable" {
+            self.write(StreamsRecord::Group(Some(self.epoch.clone().raised())), context);
+            let target = TargetEpoch { epoch: self.epoch.epoch, ..self.target_epoch };
+            self.write(StreamsRecord::TargetEpoch(Some(target)), context);
+            context.note(GroupEvent::StreamsRebalance);
+        }
+        goal
+    }
+
+    pub(super) fn goal_of(&self, id: &MemberId) -> Arc<Tasks> {
+        let mut goal = self.target_of(id);
+        for (task, held) in self.moves.by_task.iter().filter(|(_, it)| it.phase != Phase::Warm) {
+            let (removed, added) = if held.to == *id {
+                (Role::Active, (held.phase != Phase::Queued).then_some(Role::Warmup))
+            } else if held.from == *id {
+                (Role::Standby, Some(Role::Active))
+            } else if goal.contains(&(Role::Standby, task.clone())) && self.share_a_process(id, &held.from) {
+                (Role::Standby, None)
+            } else {
+                continue;
+            };
+            let goal = Arc::make_mut(&mut goal);
+            goal.remove(&(removed, task.clone()));
+            goal.extend(added.map(|role| (role, task.clone())));
+        }
+        goal
+    }
+
+    fn find_moves(&self, layout: &Layout, now_ms: i64) -> Moves {
+        let find = |to: &MemberId, task: &Task| {
+            layout.part_of(task).filter(|part| part.is_stateful)?;
+            let (_, from) = self.holders_of(task).find(|(role, _)| *role == Role::Active)?;
+            let owner = self.assignment_of(from);
+            if !owner.has(Role::Active, task)
+                || owner.epoch == LEAVE_STATIC_EPOCH
+                || self.share_a_process(from, to)
+            {
+                return None;
+            }
+            // A copy that exists needs no place in the queue.
+            let has_copy = self.holders_of(task).any(|(_, holder)| self.share_a_process(holder, to));
+            let first = if has_copy { Phase::WarmingUp { since_ms: now_ms } } else { Phase::Queued };
+            let phase = self
+                .moves
+                .by_task
+                .get(task)
+                .filter(|known| known.to == *to)
+                .map_or(first, |known| known.phase);
+            Some((task.clone(), Move { from: from.clone(), to: to.clone(), phase }))
+        };
+        let targets = self
+            .targets
+            .iter()
+            .flat_map(|(to, target)| target.iter().map(move |(role, task)| (to, *role, task)));
+        let by_task =
+            targets.filter(|it| it.1 == Role::Active).filter_map(|(to, _, task)| find(to, task)).collect();
+        Moves { by_task, is_current: true }
+    }
+
+    /// A member that misses two reports gets its task anyway: clients before Kafka 4.4 send none.
+    fn advance_moves(&mut self, settings: &StreamsGroupSettings, now_ms: i64) {
+        let mut places = settings.warmup_replicas;
+        for (task, it) in &mut self.moves.by_task {
+            let Phase::WarmingUp { since_ms } = it.phase else { continue };
+            let is_warm = match self.sessions.get(&it.to).and_then(|session| session.lag(task)) {
+                Some(lag) => lag <= settings.acceptable_recovery_lag,
+                None => now_ms - since_ms >= 2 * i64::from(settings.task_offset_interval_ms),
+            };
+            if is_warm {
+                it.phase = Phase::Warm;
+            } else {
+                places = places.saturating_sub(1);
+            }
+        }
+        let queued = self.moves.by_task.values_mut().filter(|it| it.phase == Phase::Queued);
+        queued.take(places).for_each(|it| it.phase = Phase::WarmingUp { since_ms: now_ms });
+    }
+}
