@@ -1,8 +1,8 @@
 //! Tasks with state that stay with their owners until their next owners have copied the state.
 //!
 //! The target assignment says where tasks end up. A member's *goal* is its target, corrected by the moves that are held back. Moves
-//! are not in the log: the next coordinator finds them by comparing the target with what members have. When a goal changes in a stable
-//! group, both epochs rise without a new target, so that all members reconcile again.
+//! are not in the log: the next coordinator finds them by comparing the target with what members have. When a goal changes after
+//! its member has reached it, both epochs rise without a new target, so that all members reconcile again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,7 +12,6 @@ use super::{Role, StreamsGroup, StreamsGroupSettings, Task, Tasks};
 use crate::GroupEvent;
 use crate::classic::EventContext;
 use crate::consumer::{LEAVE_STATIC_EPOCH, TargetEpoch};
-use crate::group::Group;
 use crate::records::StreamsRecord;
 use crate::timers::MemberId;
 
@@ -60,7 +59,8 @@ impl StreamsGroup {
             self.advance_moves(settings, context.now.uptime_ms);
         }
         let goal = self.goal_of(id);
-        if !goal.iter().eq(self.assignment_of(id).assigned.keys()) && self.state_name() == "Stable" {
+        let current = self.assignment_of(id);
+        if current.has_reached(self.epoch.epoch) && !goal.iter().eq(current.assigned.keys()) {
             self.write(StreamsRecord::Group(Some(self.epoch.clone().raised())), context);
             let target = TargetEpoch { epoch: self.epoch.epoch, ..self.target_epoch };
             self.write(StreamsRecord::TargetEpoch(Some(target)), context);

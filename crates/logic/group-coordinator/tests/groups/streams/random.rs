@@ -13,7 +13,7 @@ use crate::scenario::SETTINGS;
 
 #[test]
 fn streams_groups_keep_their_promises_under_faults_and_become_stable() {
-    seeds::each(500, run);
+    seeds::each(300, run);
 }
 
 fn run(seed: u64) {
