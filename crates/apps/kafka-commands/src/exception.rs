@@ -201,7 +201,7 @@ impl Stop {
     }
 }
 
-const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
+pub(crate) const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
 pub(crate) const NUMBER_FORMAT: &str = "java.lang.NumberFormatException";
 pub(crate) const OPTION: &str = "joptsimple.OptionException";
 pub(crate) const OPTION_VALUE: &str = "joptsimple.OptionArgumentConversionException";

@@ -57,7 +57,10 @@ pub(crate) async fn commit(admin: &Admin, group: &str, offsets: &Offsets) -> Out
         "Failed altering group offsets for the following partitions: [{}]",
         joined(refused.keys(), ", ")
     );
-    all(refused).map(drop).map_err(|stop| stop.worded(ErrorCode::GroupAuthorizationFailed, message))
+    all(refused).map(drop).map_err(|stop| {
+        stop.worded(ErrorCode::GroupAuthorizationFailed, &message)
+            .worded(ErrorCode::UnknownMemberId, &message)
+    })
 }
 
 /// Milliseconds since 1970 of `2026-11-21T15:04:05.000`, in UTC unless a zone follows.

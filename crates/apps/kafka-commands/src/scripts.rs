@@ -96,7 +96,7 @@ pub const SCRIPTS: [Script; 44] = [
     client("kafka-share-groups", "ShareGroupCommand", tools::consumer_groups::share::run),
     script("kafka-storage", "StorageTool", Served::Storage),
     client("kafka-streams-application-reset", "StreamsResetter", tools::streams_application_reset::run),
-    script("kafka-streams-groups", "StreamsGroupCommand", Served::No("there are no streams groups yet")),
+    client("kafka-streams-groups", "StreamsGroupCommand", tools::consumer_groups::streams::run),
     client("kafka-topics", "TopicCommand", tools::topics::run),
     client("kafka-transactions", "TransactionsCommand", tools::transactions::run),
     client("kafka-verifiable-consumer", "VerifiableConsumer", tools::verifiable::consumer::run),

@@ -45,7 +45,7 @@ const TARGETS: [&str; 7] =
     ["to-offset", "to-datetime", "by-duration", "to-earliest", "to-latest", "from-file", "shift-by"];
 
 /// The names that Kafka Streams gives its internal topics.
-const INTERNAL: &str = r".*-(changelog|repartition|subscription-(registration|response)-topic)|.+-KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic";
+pub(super) const INTERNAL: &str = r".*-(changelog|repartition|subscription-(registration|response)-topic)|.+-KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic";
 
 /// The application, in its cluster.
 struct Application<'a> {

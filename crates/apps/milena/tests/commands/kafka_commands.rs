@@ -67,7 +67,7 @@ fn what_is_not_there_is_refused_by_its_name() {
     let consumer = "kafka-console-consumer --bootstrap-server localhost:1 --topic a";
     let refusals = [
         ("connect-distributed.sh worker.properties", "kafka.apache.org/downloads"),
-        ("kafka-streams-groups --list", "there are no streams groups"),
+        ("kafka-delegation-tokens --describe", "there are no delegation tokens"),
         ("kafka-run-class com.example.Tool", "com.example.Tool"),
         ("kafka-topics --zookeeper localhost:2181 --list", "--bootstrap-server"),
         ("kafka-server-stop --node-id 1", "--node-id is not expected"),

@@ -1,6 +1,6 @@
 //! `kafka-consumer-groups --delete` and `--delete-offsets`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::Admin;
 use types::{ErrorCode, TopicPartition};
@@ -12,22 +12,23 @@ use crate::print::{aligned, joined, or, row};
 use crate::syntax::Options;
 use crate::{connect, say};
 
+/// The result for each group.
+pub(super) type Deletions = BTreeMap<String, Result<(), Exception>>;
+
 pub(super) async fn groups(admin: &Admin, options: &Options) -> Outcome {
     let groups = chosen(admin, options).await?;
     connect::reach(admin, "deleteConsumerGroups(api=FIND_COORDINATOR)").await?;
-    let outcomes = admin.delete_groups(&groups).await?;
-    print(
-        "consumer",
-        &outcomes
-            .into_iter()
-            .map(|(group, it)| (group, it.map_err(|error| Exception::from(&error))))
-            .collect(),
-    );
+    print("consumer", &deleted(admin, &groups).await?, "");
     Ok(())
 }
 
-/// Prints the results for groups of this kind.
-pub(super) fn print(kind: &str, outcomes: &BTreeMap<String, Result<(), Exception>>) {
+pub(super) async fn deleted(admin: &Admin, groups: &[String]) -> Outcome<Deletions> {
+    let outcomes = admin.delete_groups(groups).await?.into_iter();
+    Ok(outcomes.map(|(group, it)| (group, it.map_err(|error| Exception::from(&error)))).collect())
+}
+
+/// Prints the results for groups of this kind. `ending` follows the deleted groups if others have failed.
+pub(super) fn print(kind: &str, outcomes: &Deletions, ending: &str) {
     let deleted = outcomes.iter().filter(|(_, outcome)| outcome.is_ok());
     let deleted = joined(deleted.map(|(group, _)| format!("'{group}'")), ", ");
     if outcomes.values().all(Result::is_ok) {
@@ -41,17 +42,27 @@ pub(super) fn print(kind: &str, outcomes: &BTreeMap<String, Result<(), Exception
         say!("* Group '{group}' could not be deleted due to: {error}");
     }
     if !deleted.is_empty() {
-        say!("\nThese {kind} groups were deleted successfully: {deleted}");
+        say!("\nThese {kind} groups were deleted successfully: {deleted}{ending}");
     }
 }
 
 pub(super) async fn offsets(admin: &Admin, options: &Options) -> Outcome {
     let group = options.text("group")?;
-    let (mut partitions, topics) = named_partitions(options)?;
+    let (partitions, topics) = named_partitions(options)?;
+    offsets_in(admin, group, partitions, &topics).await
+}
+
+/// Deletes the offsets in some partitions and in whole topics.
+pub(super) async fn offsets_in(
+    admin: &Admin,
+    group: &str,
+    mut partitions: BTreeSet<TopicPartition>,
+    topics: &[String],
+) -> Outcome {
     connect::reach(admin, "describeTopics").await?;
     // By topic and partition; a topic that cannot be described has none.
     let mut errors: BTreeMap<(String, Option<i32>), Option<Exception>> = BTreeMap::new();
-    let described = if topics.is_empty() { BTreeMap::new() } else { admin.describe_topics(&topics).await? };
+    let described = if topics.is_empty() { BTreeMap::new() } else { admin.describe_topics(topics).await? };
     for (name, topic) in described {
         match topic {
             Ok(topic) => partitions

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::{Admin, GroupDescription, GroupMember, OffsetSpec};
 use client::consumer::IsolationLevel;
-use types::{Offset, PartitionIndex, TopicPartition};
+use types::{NodeId, Offset, PartitionIndex, TopicPartition};
 
 use super::chosen;
 use crate::exception::{Outcome, Stop, all};
@@ -181,8 +181,11 @@ pub(super) fn assignment(assignment: &Assignment) -> String {
 }
 
 pub(super) fn coordinator(admin: &Admin, group: &GroupDescription) -> String {
-    let address = or(admin.client().metadata().nodes.get(&group.coordinator), NONE).replace(['[', ']'], "");
-    format!("{address}  ({})", group.coordinator)
+    format!("{}  ({})", address(admin, group.coordinator), group.coordinator)
+}
+
+pub(super) fn address(admin: &Admin, node: NodeId) -> String {
+    or(admin.client().metadata().nodes.get(&node), NONE).replace(['[', ']'], "")
 }
 
 fn state(admin: &Admin, group: &GroupDescription, is_verbose: bool) -> Vec<String> {

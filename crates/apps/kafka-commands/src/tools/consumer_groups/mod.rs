@@ -2,9 +2,12 @@
 
 mod delete;
 mod describe;
+mod flags;
+mod group_type;
 mod list;
 mod reset;
 pub(crate) mod share;
+pub(crate) mod streams;
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -12,10 +15,11 @@ use std::fmt::Display;
 use client::admin::Admin;
 use types::TopicPartition;
 
+use self::flags::Demands;
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
-use crate::exception::{Outcome, Stop, illegal};
+use crate::exception::{Exception, Outcome, Stop, illegal};
 use crate::syntax::plain::Syntax;
-use crate::syntax::{Options, bracketed, switch, value, wrong};
+use crate::syntax::{Options, switch, value, wrong};
 use crate::{complain, java, say};
 
 const SYNTAX: Syntax = Syntax {
@@ -24,39 +28,34 @@ const SYNTAX: Syntax = Syntax {
     flags: &[
         SERVER,
         COMMAND_CONFIG,
-        value("timeout", "MS", "How long a request may take; the default is 30000."),
+        flags::TIMEOUT,
         switch("list", "Print the names of groups."),
         switch("describe", "Print the offsets and the lag of groups."),
-        switch("delete", "Delete groups that have no members."),
+        flags::DELETE,
         switch("reset-offsets", "Change the offsets of groups that have no members."),
-        switch("delete-offsets", "Delete the offsets of a group in topics."),
+        flags::DELETE_OFFSETS,
         value("validate-regex", "PATTERN", "Check a regular expression for subscriptions."),
-        value("group", "ID", "A group; may be repeated."),
+        flags::GROUP,
         switch("all-groups", "All consumer groups."),
         value("topic", "NAME[:0,1,...]", "A topic, or some of its partitions; may be repeated."),
         switch("all-topics", "All partitions in which the group has offsets."),
-        switch("offsets", "With --describe: a line for each partition. This is the default."),
-        switch("members", "With --describe: a line for each member."),
-        value("state", "STATES", "Print the states of groups; with --list, only the groups in these.")
-            .optional_value(),
+        flags::OFFSETS,
+        flags::MEMBERS,
+        flags::STATE,
         value("type", "TYPES", "With --list: print the types of groups, or only the groups of these.")
             .optional_value(),
         switch("verbose", "With --describe: also print epochs and assignments."),
-        switch("to-earliest", "Reset to the first record."),
-        switch("to-latest", "Reset to the end."),
-        switch("to-current", "Reset to the committed offset, or else to the end."),
-        value("to-offset", "OFFSET", "Reset to this offset."),
-        value("shift-by", "COUNT", "Move the committed offset forward, or back with a negative number."),
-        value(
-            "to-datetime",
-            "TIME",
-            "Reset to the first record since a time such as 2026-11-21T15:04:05.000.",
-        ),
-        value("by-duration", "DURATION", "Reset to the first record within a duration such as PT1H."),
-        value("from-file", "FILE", "Reset to the offsets in a file that --export has printed."),
+        flags::TO_EARLIEST,
+        flags::TO_LATEST,
+        flags::TO_CURRENT,
+        flags::TO_OFFSET,
+        flags::SHIFT_BY,
+        flags::TO_DATETIME,
+        flags::BY_DURATION,
+        flags::FROM_FILE,
         switch("dry-run", "Only print the new offsets. This is the default."),
         switch("execute", "Commit the new offsets."),
-        switch("export", "Print the new offsets as CSV."),
+        flags::EXPORT,
     ],
 };
 
@@ -97,22 +96,24 @@ pub(crate) fn run(words: &[String]) -> Outcome {
 
 /// Does an action on groups of this kind, and prints its failure.
 fn perform(options: &Options, kind: &str, action: impl AsyncFnOnce(&Admin) -> Outcome) -> Outcome {
-    let done = connect::run(async {
+    connected(options, action).map_err(|stop| {
+        stop.caught(|exception| {
+            if exception.is_illegal_argument() && !exception.is_of_parser() {
+                return options.usage(exception.message);
+            }
+            print_failure(&format!("Executing {kind} group command"), &exception);
+            Stop::Exit(0)
+        })
+    })
+}
+
+fn connected(options: &Options, action: impl AsyncFnOnce(&Admin) -> Outcome) -> Outcome {
+    connect::run(async {
         let mut properties =
             connect::load_properties(options.one(COMMAND_CONFIG.name)?).map_err(Stop::unchecked)?;
         properties
             .set("default.api.timeout.ms", options.number::<u32>("timeout")?.unwrap_or(30_000).to_string());
         action(&connect::admin_with(options, properties)?).await
-    });
-    done.map_err(|stop| {
-        stop.caught(|exception| {
-            if exception.is_illegal_argument() && !exception.is_of_parser() {
-                return options.usage(exception.message);
-            }
-            print_error(format!("Executing {kind} group command failed due to {}", exception.message));
-            complain!("{exception}");
-            Stop::Exit(0)
-        })
     })
 }
 
@@ -123,6 +124,7 @@ fn check_available(options: &Options) -> Outcome {
         ("verbose", "describe"),
         ("offsets", "describe"),
         ("state", "describe"),
+        ("topology", "describe"),
         ("type", "list"),
     ];
     let is_available =
@@ -144,46 +146,27 @@ fn check(options: &Options) -> Outcome {
     if !options.has("validate-regex") {
         options.require(&[SERVER.name])?;
     }
-    let refuse_if = |action: &str, is_wrong: bool, what: &str| match options.has(action) && is_wrong {
-        true => Err(options.usage(format!("Option [{action}] {what}"))),
-        false => Ok(()),
-    };
-    let needs_groups = |action| {
-        refuse_if(
-            action,
-            options.count(&["group", "all-groups"]) == 0,
-            "takes one of these options: [group], [all-groups]",
-        )
-    };
-    let views = ["members", "offsets", "state"];
-    needs_groups("describe")?;
-    refuse_if(
-        "describe",
-        options.count(&views) > 1,
-        &format!("takes at most one of these options: {}", bracketed(&views)),
-    )?;
-    refuse_if("describe", !options.all("state").is_empty(), "does not take a value for [state]")?;
-    needs_groups("delete")?;
+    let groups = ["group", "all-groups"];
+    Demands(options, "describe").one_of(&groups)?.single_view(&["members", "offsets", "state"])?;
+    Demands(options, "delete").one_of(&groups)?;
     if options.has("delete") && options.has("topic") {
         return Err(options
             .usage("The consumer does not support topic-specific offset deletion from a consumer group."));
     }
-    refuse_if(
-        "delete-offsets",
-        options.count(&["group", "topic"]) < 2,
-        "takes the following options: [group], [topic]",
-    )?;
-    let modes = options.count(&["dry-run", "execute"]);
-    refuse_if("reset-offsets", modes == 2, "only accepts one of [execute] and [dry-run]")?;
+    Demands(options, "delete-offsets")
+        .that(options.count(&["group", "topic"]) == 2, "takes the following options: [group], [topic]")?;
     if options.has("reset-offsets") {
-        if modes == 0 {
+        let reset = Demands(options, "reset-offsets");
+        if options.count(&["dry-run", "execute"]) > 0 {
+            reset.single_mode()?;
+        } else {
             complain!(
                 "WARN: No action will be performed as the --execute option is missing. In version 5.0, this command will require \
                  either --dry-run or --execute to be specified. You should add the --dry-run option explicitly if you are \
                  scripting this command and want to keep the current default behavior without prompting."
             );
         }
-        needs_groups("reset-offsets")?;
+        reset.one_of(&groups)?;
         TARGETS.iter().try_for_each(|target| options.exclude(target, &TARGETS))?;
     }
     options.exclude("group", &["all-groups", "list"])?;
@@ -208,6 +191,16 @@ fn validate(pattern: &str) {
 
 fn print_error(message: impl Display) {
     say!("\nError: {message}");
+}
+
+fn print_failure(action: &str, exception: &Exception) {
+    print_error(format!("{action} failed due to {}", exception.message));
+    complain!("{exception}");
+}
+
+/// The failure of a call, as Kafka's commands pass it on.
+fn cause(stop: impl Into<Stop>) -> Stop {
+    stop.into().caught(|exception| exception.unwrapped().clone().into())
 }
 
 /// The groups of `--group` or `--all-groups`, sorted.

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use client::admin::{Admin, OffsetSpec};
 use types::{ErrorCode, TopicPartition};
 
-use super::{TARGETS, chosen, named_partitions, print_error};
+use super::{TARGETS, cause, chosen, named_partitions, print_error};
 use crate::exception::{Exception, Outcome, Stop, failed, illegal};
 use crate::offsets::{Offsets, commit, listed, partitions_of, time_ms, time_ms_before};
 use crate::print::Column::{Fitted, Fixed};
-use crate::print::{aligned, joined, length, row};
+use crate::print::{Column, aligned, joined, length, row};
 use crate::syntax::{Options, bracketed};
 use crate::{connect, say};
 
@@ -21,17 +21,12 @@ pub(super) async fn reset(admin: &Admin, options: &Options) -> Outcome {
     let mut rows = Vec::new();
     for (group, described) in admin.describe_groups(&groups).await? {
         match described {
-            Ok(found) if found.state != "Empty" => print_error(format!(
-                "Assignments can only be reset if the group '{group}' is inactive, but the current state is {}.",
-                found.state
-            )),
+            Ok(found) if found.state != "Empty" => print_active(&group, &found.state),
             Err(error) if error.code() != Some(ErrorCode::GroupIdNotFound) => {
                 return Err(Stop::from(error).unchecked());
             }
             _ => {
-                let offsets = of_group(admin, options, &group).await;
-                let offsets =
-                    offsets.map_err(|stop| stop.caught(|exception| exception.unwrapped().clone().into()))?;
+                let offsets = of_group(admin, options, &group).await.map_err(cause)?;
                 rows.extend(offsets.iter().map(|(it, offset)| row![group, it.topic, it.partition, offset]));
             }
         }
@@ -40,8 +35,25 @@ pub(super) async fn reset(admin: &Admin, options: &Options) -> Outcome {
     Ok(())
 }
 
+pub(super) fn print_active(group: &str, state: &str) {
+    print_error(format!(
+        "Assignments can only be reset if the group '{group}' is inactive, but the current state is {state}."
+    ));
+}
+
 /// Prints rows of group, topic, partition and new offset.
 pub(super) fn print(options: &Options, groups: &[String], rows: &[Vec<String>]) {
+    let columns = [
+        Fitted("GROUP", groups.iter().map(|group| length(group)).fold(15, usize::max)),
+        Fitted("TOPIC", 15),
+        Fixed("PARTITION", 10),
+        Fixed("NEW-OFFSET", 0),
+    ];
+    print_in(&columns, options, groups, rows);
+}
+
+/// Same as [`print()`], with other columns.
+pub(super) fn print_in(columns: &[Column], options: &Options, groups: &[String], rows: &[Vec<String>]) {
     if options.has("export") {
         let first = usize::from(options.all("group").len() == 1);
         say!(
@@ -54,13 +66,7 @@ pub(super) fn print(options: &Options, groups: &[String], rows: &[Vec<String>]) 
     } else if groups.is_empty() {
         say!("");
     } else {
-        let columns = [
-            Fitted("GROUP", groups.iter().map(|group| length(group)).fold(15, usize::max)),
-            Fitted("TOPIC", 15),
-            Fixed("PARTITION", 10),
-            Fixed("NEW-OFFSET", 0),
-        ];
-        say!("\n{}", aligned(&columns, rows, " ").join("\n"));
+        say!("\n{}", aligned(columns, rows, " ").join("\n"));
     }
 }
 
@@ -74,8 +80,7 @@ fn csv_cell(text: &str) -> String {
 
 /// The new offsets of a group; they are committed with `--execute`.
 async fn of_group(admin: &Admin, options: &Options, group: &str) -> Outcome<Offsets> {
-    let committed = admin.list_group_offsets(group).await.map_err(|error| Stop::from(error).unchecked())?;
-    let committed: Offsets = committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).collect();
+    let committed = committed(admin, group).await?;
     let partitions = if options.has("all-topics") {
         committed.keys().cloned().collect()
     } else if options.has("topic") || options.has("from-file") {
@@ -91,6 +96,11 @@ async fn of_group(admin: &Admin, options: &Options, group: &str) -> Outcome<Offs
         commit(admin, group, &offsets).await?;
     }
     Ok(offsets)
+}
+
+pub(super) async fn committed(admin: &Admin, group: &str) -> Outcome<Offsets> {
+    let committed = admin.list_group_offsets(group).await.map_err(|error| Stop::from(error).unchecked())?;
+    Ok(committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).collect())
 }
 
 pub(super) async fn check_partitions(admin: &Admin, partitions: &Partitions) -> Outcome {

@@ -1,11 +1,12 @@
-//! `kafka-share-groups --list`, `--delete`, `--delete-offsets` and `--reset-offsets`.
+//! `kafka-share-groups --delete`, `--delete-offsets` and `--reset-offsets`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use client::admin::{Admin, GroupListing, GroupsFilter};
+use client::admin::Admin;
 use types::{ErrorCode, Offset};
 
-use super::super::{delete, list, named_partitions, print_error, reset};
+use super::super::{cause, delete, named_partitions, print_error, reset};
+use super::SHARE;
 use crate::exception::{Exception, Outcome, Stop, all};
 use crate::offsets::partitions_of;
 use crate::print::Column::{Fitted, Fixed};
@@ -13,53 +14,8 @@ use crate::print::{aligned, or, row};
 use crate::syntax::Options;
 use crate::{complain, connect, say};
 
-pub(super) async fn list(admin: &Admin, options: &Options) -> Outcome {
-    if !options.has("state") {
-        listed(admin, Vec::new()).await?.iter().for_each(|it| say!("{}", it.group));
-        return Ok(());
-    }
-    let states = list::among(options.text("state")?, &["Stable", "Dead", "Empty"], "state", "states")?;
-    let rows: Vec<_> = listed(admin, states).await?.into_iter().map(|it| row![it.group, it.state]).collect();
-    aligned(&[Fitted("GROUP", 15), Fixed("STATE", 0)], &rows, " ").iter().for_each(|line| say!("{line}"));
-    Ok(())
-}
-
-async fn listed(admin: &Admin, states: Vec<String>) -> Outcome<Vec<GroupListing>> {
-    connect::reach(admin, connect::LIST_GROUPS).await.map_err(cause)?;
-    admin.list_groups_matching(&GroupsFilter { states, types: vec!["Share".to_owned()] }).await.map_err(cause)
-}
-
-/// The groups of `--group` or `--all-groups`, sorted.
-pub(super) async fn chosen(admin: &Admin, options: &Options) -> Outcome<Vec<String>> {
-    if options.has("all-groups") {
-        return Ok(listed(admin, Vec::new()).await?.into_iter().map(|it| it.group).collect());
-    }
-    Ok(BTreeSet::from_iter(options.all("group")).into_iter().map(str::to_owned).collect())
-}
-
 pub(super) async fn delete(admin: &Admin, options: &Options) -> Outcome {
-    let (known, mut results, mut empty) = (listed(admin, Vec::new()).await?, BTreeMap::new(), Vec::new());
-    for group in chosen(admin, options).await? {
-        let (code, message) = match known.iter().find(|it| it.group == group) {
-            None => (ErrorCode::GroupIdNotFound, format!("Group '{group}' is not a share group.")),
-            Some(it) if it.state != "Empty" => {
-                (ErrorCode::NonEmptyGroup, format!("Share group '{group}' is not EMPTY."))
-            }
-            Some(_) => {
-                empty.push(group);
-                continue;
-            }
-        };
-        results.insert(group, Err(Exception::of_code(code, Some(message))));
-    }
-    results.extend(
-        admin
-            .delete_groups(&empty)
-            .await?
-            .into_iter()
-            .map(|(group, it)| (group, it.map_err(|error| Exception::from(&error)))),
-    );
-    delete::print("share", &results);
+    delete::print("share", &SHARE.doomed(admin, options).await?.delete(admin).await?, "");
     Ok(())
 }
 
@@ -127,9 +83,4 @@ async fn new_offsets(admin: &Admin, options: &Options, group: &str) -> Outcome<V
         all(admin.alter_share_group_offsets(group, &starts).await?)?;
     }
     Ok(offsets.iter().map(|(it, offset)| row![group, it.topic, it.partition, offset]).collect())
-}
-
-/// The failure of a call, as Kafka's command passes it on.
-pub(super) fn cause(stop: impl Into<Stop>) -> Stop {
-    stop.into().caught(|exception| exception.unwrapped().clone().into())
 }

@@ -2,8 +2,9 @@
 
 use client::admin::{Admin, GroupDescription, GroupMember};
 
+use super::super::cause;
 use super::super::describe::{NONE, assignment, coordinator, partitions};
-use super::actions::{cause, chosen};
+use super::SHARE;
 use crate::exception::{Outcome, all};
 use crate::print::Column::{Fitted, Fixed};
 use crate::print::{aligned, only, or};
@@ -11,7 +12,7 @@ use crate::syntax::Options;
 use crate::{complain, connect, say};
 
 pub(super) async fn describe(admin: &Admin, options: &Options) -> Outcome {
-    let (groups, is_verbose) = (chosen(admin, options).await?, options.has("verbose"));
+    let (groups, is_verbose) = (SHARE.chosen(admin, options).await?, options.has("verbose"));
     connect::reach(admin, "describeShareGroups(api=FIND_COORDINATOR)").await?;
     for (name, mut group) in all(admin.describe_share_groups(&groups).await?)? {
         let is_of_offsets = options.count(&["members", "state"]) == 0;
