@@ -73,6 +73,7 @@ SUITES = [
     "client_library",
     "clients",
     "clients_secured",
+    "share_clients",
     "groups_tools",
     "transactions_tools",
     "verifiable",

@@ -25,6 +25,7 @@ from feed import feed
 from library import error_fields, member_settings
 from librdkafka import connection
 from pipeline import pipeline
+from share import share
 from speech import asked_to_leave, orders, parameters, records_of, report, report_record
 from transactions import copy, transact
 
@@ -291,5 +292,5 @@ STEPS = {
 
 
 if __name__ == "__main__":
-    verbs = (produce, consume, member, admin, transact, copy, pipeline, feed)
+    verbs = (produce, consume, member, admin, transact, copy, pipeline, feed, share)
     {verb.__name__: verb for verb in verbs}[sys.argv[1]](parameters())

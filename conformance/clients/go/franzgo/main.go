@@ -18,7 +18,7 @@ var background = context.Background()
 func main() {
 	verbs := map[string]func(speech.Told){
 		"produce": produce, "consume": consume, "member": member, "fleet": fleet, "admin": admin,
-		"transact": transact, "copy": copyTopic,
+		"transact": transact, "copy": copyTopic, "share": share,
 	}
 	verbs[os.Args[1]](speech.Parameters())
 }
