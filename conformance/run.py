@@ -103,6 +103,7 @@ SUITES = [
     "cluster_power",
     "cluster_faults",
     "streams",
+    "cluster_streams_groups",
     "spring",
 ]
 # What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it

@@ -10,6 +10,8 @@ A line that begins with `#` is the title of the calls below it. Every other line
     samples                                      writes the files of harness/sample_files.py to $F/samples
     down                                         kills the second broker; it is back when the table ends
 
+The command `word-count DIRECTORY [KEY=VALUE...] ID` is the application of harness/streams.py, with its state in the directory.
+
 `$S` is the address of a broker and `$Q` that of the controller; `$B` and `$C` are the options with them. `$D` is a directory, and
 `$ID` the first id in the last output that had one. `$N` is the data directory of the first node, and `$F` a directory for files
 that both programs read: the ids in the outputs of such a call have to be equal, too.

@@ -50,6 +50,7 @@ TOOLS = {
     "kafka-metadata-shell": "org.apache.kafka.shell.MetadataShell",
     "kafka-consumer-perf-test": "org.apache.kafka.tools.ConsumerPerformance",
     "kafka-e2e-latency": "org.apache.kafka.tools.EndToEndLatency",
+    "kafka-streams-groups": "org.apache.kafka.tools.streams.StreamsGroupCommand",
     "kafka-streams-application-reset": "org.apache.kafka.tools.StreamsResetter",
     "kafka-producer-perf-test": "org.apache.kafka.tools.ProducerPerformance",
     "kafka-log-dirs": "org.apache.kafka.tools.LogDirsCommand",

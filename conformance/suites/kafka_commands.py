@@ -13,7 +13,7 @@ import tempfile
 from collections.abc import Callable
 from typing import NamedTuple
 
-from harness import brokers, command_table, kafka, processes, sample_files
+from harness import brokers, command_table, kafka, processes, sample_files, streams
 from harness.checks import Mismatch, case, equal, titled, true
 from harness.clusters import Cluster
 from harness.command_table import Line, Result
@@ -42,7 +42,7 @@ def run(world) -> None:
     tables = named.split(",") if named else sorted(file.stem for file in command_table.TABLES.glob("*.txt"))
     for kind in dict.fromkeys((world.target, "oracle")):
         with titled(f"with a cluster of {kind}"), case("the cluster starts, and all was tried"):
-            with Cluster((kind, kind), controllers=(), overrides=SETTINGS) as cluster:
+            with streams.StreamsCluster((kind, kind), controllers=(), overrides=SETTINGS) as cluster:
                 play(cluster, tables)
 
 
@@ -122,6 +122,8 @@ class Pair:
 
     def command(self, words: list[str]) -> list[str]:
         name, *arguments = words
+        if name == "word-count":
+            return streams.word_count(self.cluster, pathlib.Path(arguments[0]), *arguments[1:])
         programs = {"milena": brokers.Milena.binary(), "sh": "sh"}
         return [programs.get(name) or str(self.links / f"{name}.sh"), *arguments]
 

@@ -1,18 +1,19 @@
 """Kafka Streams: its own smoke tests judge what their applications made of the records of their drivers.
 
 StreamsSmokeTest aggregates, joins, suppresses and repartitions; RelationalSmokeTest joins tables by foreign keys. While
-the driver produces, the application is stopped or killed and another one goes on, or the node is killed.
+the driver produces, the application is stopped or killed and another one goes on, or the node is killed. All tests
+run with a classic group and with a streams group.
 """
 
 import os
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import maven, processes, wire
-from harness.checks import case, true
+from harness import kafka, processes, wire
+from harness.checks import case, equal, true
 from harness.programs import Program
+from harness.streams import PROJECT, TIMES
 
-PROJECT = maven.Project("streams")
 TOPICS = (
     "data",
     "echo",
@@ -32,6 +33,8 @@ TOPICS = (
 RELATIONAL_TOPICS = {"in-article": 3, "in-comment": 5, "out-augmented-article": 3, "out-augmented-comment": 5}
 ONCE, AT_LEAST = "exactly_once_v2", "at_least_once"
 OVERRIDES = {
+    **TIMES,
+    "group.streams.session.timeout.ms": 10_000,
     "group.initial.rebalance.delay.ms": 0,
     "offsets.topic.num.partitions": 10,
     "transaction.state.log.num.partitions": 10,
@@ -47,16 +50,18 @@ def run(world):
     with case("the smoke tests are built"):
         PROJECT.build()
     with ThreadPoolExecutor(SIDE_BY_SIDE) as side_by_side:
-        tests = [side_by_side.submit(relational_test, world)]
-        tests += [side_by_side.submit(smoke_test, world, *test) for test in DISTURBANCES[: 2 if world.quick else None]]
+        tests = []
+        for protocol, quick in QUICK.items():
+            tests.append(side_by_side.submit(relational_test, world, protocol))
+            tests += [side_by_side.submit(smoke_test, world, protocol, *test) for test in world.amount(DISTURBANCES, quick)]
         for test in tests:
             test.result()
 
 
-def smoke_test(world, guarantee, title, disturb):
+def smoke_test(world, protocol, guarantee, title, disturb):
     """The driver's own verdict on an application that was disturbed while the driver produced."""
     keys, records, seconds = world.amount((20, 1000, 90), (10, 200, 8))
-    with case(f"StreamsSmokeTest, {guarantee}: {title}"), Scene(world, guarantee) as scene:
+    with case(f"StreamsSmokeTest, {protocol}, {guarantee}: {title}"), Scene(world, protocol, guarantee) as scene:
         scene.topics(dict.fromkeys(TOPICS, 5))
         scene.start_smoke_application()
         driver = scene.started("SmokeTests", scene.node.bootstrap, keys, records, seconds, guarantee, verb="drive")
@@ -65,6 +70,7 @@ def smoke_test(world, guarantee, title, disturb):
         disturb(scene)
         true(not said(driver, "Result Verification"), "the driver was still at work")
         driver.finish(SECONDS)
+        scene.check_protocol()
         scene.stop()
         verdict = [report["noise"].strip() for report in driver.reports]
         true("ALL-RECORDS-DELIVERED" in verdict and "SUCCESS" in verdict, f"the verdict: {driver.last_words()}")
@@ -72,10 +78,13 @@ def smoke_test(world, guarantee, title, disturb):
             true("PROCESSED-MORE-THAN-GENERATED" not in verdict, f"no record counts twice: {driver.last_words()}")
 
 
-def relational_test(world):
+def relational_test(world, protocol):
     """The driver's own verdict on an application that is killed and goes on with the state that it had."""
     articles, comments, seconds = world.amount((1000, 10_000, 60), (100, 1000, 15))
-    with case(f"RelationalSmokeTest, {ONCE}: the application is killed and started again"), Scene(world, ONCE) as scene:
+    with (
+        case(f"RelationalSmokeTest, {protocol}, {ONCE}: the application is killed and started again"),
+        Scene(world, protocol, ONCE) as scene,
+    ):
         scene.topics(RELATIONAL_TOPICS)
         scene.start_relational_application()
         driver = scene.started("SmokeTests", scene.node.bootstrap, articles, comments, seconds, verb="drive-relational")
@@ -85,14 +94,15 @@ def relational_test(world):
         scene.application.kill()
         scene.start_relational_application()
         driver.finish(SECONDS)
+        scene.check_protocol()
         true(said(driver, "PASSED"), f"the verdict: {driver.last_words()}")
 
 
 class Scene:
-    """A node, and the application that works there with a guarantee."""
+    """A node, and the application that works there with a group protocol and a guarantee."""
 
-    def __init__(self, world, guarantee):
-        self.world, self.guarantee = world, guarantee
+    def __init__(self, world, protocol, guarantee):
+        self.world, self.protocol, self.guarantee = world, protocol, guarantee
         self.node = world.Node(overrides=OVERRIDES)
         self.state = tempfile.TemporaryDirectory(prefix="milena-streams-", dir=IN_MEMORY, ignore_cleanup_errors=True)
         self.programs = []
@@ -123,8 +133,8 @@ class Scene:
             "bootstrap.servers": self.node.bootstrap,
             "processing.guarantee": self.guarantee,
             "commit.interval.ms": 200,
-            "session.timeout.ms": 6000,
-            "heartbeat.interval.ms": 1000,
+            "group.protocol": self.protocol,
+            **({"session.timeout.ms": 6000, "heartbeat.interval.ms": 1000} if self.protocol == "classic" else {}),
             "dsl.store.suppliers.class": STORES,
         }
         file = self.node.scratch / "streams.properties"
@@ -135,8 +145,15 @@ class Scene:
     def start_relational_application(self):
         """An application with the state that its predecessor left, in RocksDB."""
         state = f"{self.state.name}/relational"
-        self.application = self.started("SmokeTests", self.node.bootstrap, self.guarantee, state, verb="run-relational")
+        self.application = self.started(
+            "SmokeTests", self.node.bootstrap, self.guarantee, self.protocol, state, verb="run-relational"
+        )
         hears(self.application, "REBALANCING -> RUNNING")
+
+    def check_protocol(self) -> None:
+        """The application has used the protocol that it was told."""
+        listed = kafka.tool("kafka-streams-groups", "--bootstrap-server", self.node.bootstrap, "--list").split()
+        equal(len(listed), int(self.protocol == "streams"), "the number of streams groups")
 
     def stop(self):
         """Stops the application of the smoke test, which then says whether all went well."""
@@ -157,7 +174,6 @@ class Scene:
         self.node.start()
 
 
-# The first two are the quick amount.
 DISTURBANCES = [
     (ONCE, "the application is killed and another one goes on", Scene.replace_killed),
     (AT_LEAST, "the application is stopped and another one goes on", Scene.replace_stopped),
@@ -166,6 +182,7 @@ DISTURBANCES = [
     (AT_LEAST, "the application is killed and another one goes on", Scene.replace_killed),
     (AT_LEAST, "the node is killed and started again", Scene.restart_node),
 ]
+QUICK = {"classic": DISTURBANCES[:2], "streams": [DISTURBANCES[0], DISTURBANCES[3]]}
 
 
 def said(program, words):

@@ -20,7 +20,7 @@ public class SmokeTests {
         switch (words[words.length - 1]) {
             case "drive" -> drive(words[0], number(words[1]), number(words[2]), number(words[3]), words[4]);
             case "drive-relational" -> driveRelational(words[0], number(words[1]), number(words[2]), number(words[3]));
-            case "run-relational" -> runRelational(words[0], words[1], words[2]);
+            case "run-relational" -> runRelational(words[0], words[1], words[2], words[3]);
             default -> throw new IllegalArgumentException(words[words.length - 1]);
         }
     }
@@ -73,10 +73,12 @@ public class SmokeTests {
     }
 
     /** The application of the relational test; its members are missed sooner than with Kafka's own door to it. */
-    static void runRelational(String bootstrap, String guarantee, String directory) {
-        var settings = RelationalSmokeTest.App.getConfig(bootstrap, "relational", "member", guarantee, "classic", directory);
-        settings.put("session.timeout.ms", 6000);
-        settings.put("heartbeat.interval.ms", 1000);
+    static void runRelational(String bootstrap, String guarantee, String protocol, String directory) {
+        var settings = RelationalSmokeTest.App.getConfig(bootstrap, "relational", "member", guarantee, protocol, directory);
+        if (protocol.equals("classic")) {
+            settings.put("session.timeout.ms", 6000);
+            settings.put("heartbeat.interval.ms", 1000);
+        }
         var streams = new KafkaStreams(RelationalSmokeTest.App.getTopology(), settings);
         streams.setStateListener((state, before) -> System.out.println(before + " -> " + state));
         streams.start();
