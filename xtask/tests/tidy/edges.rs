@@ -23,7 +23,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("raft", 2, &["types", "protocol"]),
     ("coordinator", 2, &["types", "record"]),
     ("group-coordinator", 2, &["types", "waits", "protocol", "coordinator"]),
-    ("share-coordinator", 2, &["types", "protocol", "coordinator"]),
+    ("share-coordinator", 2, &["types", "waits", "protocol", "coordinator"]),
     ("transaction-coordinator", 2, &["types", "waits", "protocol", "coordinator"]),
     ("metadata", 2, &["types", "protocol", "security"]),
     ("controller", 2, &["types", "protocol", "config", "security", "metadata"]),

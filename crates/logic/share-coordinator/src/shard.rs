@@ -1,5 +1,7 @@
 //! One partition of `__share_group_state`, as a state machine.
 
+mod progress;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use coordinator::{

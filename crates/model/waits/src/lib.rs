@@ -7,6 +7,7 @@
 mod group;
 mod not_reached;
 mod partition;
+mod queue;
 mod streams;
 mod tier;
 mod together;
@@ -20,6 +21,7 @@ use std::fmt;
 pub use group::{GroupWait, LaggingPartition, LastCommit, WaitingMember};
 pub use not_reached::Needed;
 pub use partition::{OpenTransaction, PartitionWait, WaitingClient, WaitingFetch};
+pub use queue::{FlightState, QueueReport, QueueWait, RecordsInFlight};
 pub use streams::{StreamsWait, TopicsFault, UnfitTopics};
 pub use tier::{TierWait, TierWork};
 pub use transaction::TransactionWait;

@@ -80,7 +80,7 @@ pub use broker::{Broker, BrokerParts, BrokerSettings};
 pub use client_quotas::{ClientQuotas, FetchDecision};
 pub use client_telemetry::{ClientTelemetry, ReportError};
 pub use dynamic_config::DynamicConfig;
-pub use metrics_page::{PageContent, RemoteOffsets};
+pub use metrics_page::{GroupPositions, PageContent};
 pub use partitions::{
     DescribedLogDir, DescribedReplica, LogWhy, LookupError, NodeWhy, PartitionWhy, PartitionWhyError,
     Partitions,

@@ -108,7 +108,10 @@ pub fn rows() -> Vec<Row> {
             .allowed(&["Delete group g", "Delete group h"], "g GROUP_ID_NOT_FOUND, h GROUP_ID_NOT_FOUND")
             .denied(&["Delete group g"], "g GROUP_AUTHORIZATION_FAILED, h GROUP_ID_NOT_FOUND")
             .denied(&["Delete group h"], "g GROUP_ID_NOT_FOUND, h GROUP_AUTHORIZATION_FAILED"),
-        why()
+        why(4, "of the deliveries of a share group")
+            .allowed(&["Describe group g"], "NONE")
+            .denied(&["Describe group g"], "GROUP_AUTHORIZATION_FAILED"),
+        why(0, "of a group")
             .allowed(&["Describe group g"], "GROUP_ID_NOT_FOUND")
             .denied(&["Describe group g"], "GROUP_AUTHORIZATION_FAILED"),
     ];
@@ -298,9 +301,9 @@ fn delete_groups() -> Row {
     })
 }
 
-fn why() -> Row {
-    let request = |_: &TestNode| WhyRequest { name: "g".to_owned(), ..Default::default() };
-    Row::new(api::private::WHY, 0, "of a group", request, |_, answer: WhyResponse| {
+fn why(subject_type: i8, title: &'static str) -> Row {
+    let request = move |_: &TestNode| WhyRequest { subject_type, name: "g".to_owned(), ..Default::default() };
+    Row::new(api::private::WHY, 0, title, request, |_, answer: WhyResponse| {
         vec![name(answer.error_code).to_owned()]
     })
 }

@@ -4,10 +4,11 @@
 use protocol::private_messages::why_request::WhyRequest;
 use protocol::private_messages::why_response::{Fact, Wait, WhyResponse};
 use types::{ErrorCode, NodeId, TopicPartition};
-use waits::{self, Explanation, FactValue, Needed, Report};
+use waits::{self, Explanation, FactValue, FlightState, Needed, QueueReport, RecordsInFlight, Report};
 
-use crate::admin::Admin;
+use crate::admin::concurrently::concurrently;
 use crate::admin::coordinator::CoordinatorKey;
+use crate::admin::{Admin, Outcomes};
 use crate::error::{ClientError, error_code};
 use crate::network_client::{AutoCreate, NetworkClient};
 
@@ -19,6 +20,8 @@ const PARTITION: i8 = 1;
 const TRANSACTIONAL_ID: i8 = 2;
 /// `SubjectType` for the node that receives the request.
 const NODE: i8 = 3;
+/// `SubjectType` for a share group in the partitions that the node leads.
+const QUEUE: i8 = 4;
 
 impl Admin {
     /// Returns the state of a group and what it is waiting for, as its coordinator reports it. If the
@@ -39,6 +42,27 @@ impl Admin {
                 or_silence(told, Needed::GroupCoordinator, coordinator)
             })
             .await
+    }
+
+    /// Returns what each broker knows about a share group in the partitions that it leads: the records in flight,
+    /// and what holds deliveries back. A broker knows this only while members of the group fetch from it.
+    ///
+    /// # Errors
+    /// If no broker answers. For a broker: [`ClientError::NotMilena`] if it does not support the request;
+    /// GROUP_AUTHORIZATION_FAILED; it is not reached.
+    pub async fn why_share_group(
+        &self,
+        group_id: &str,
+    ) -> Result<Outcomes<NodeId, QueueReport>, ClientError> {
+        let (client, subject) = (self.client(), format!("group {group_id}"));
+        let request = WhyRequest { subject_type: QUEUE, name: group_id.to_owned(), ..WhyRequest::default() };
+        self.retry_timer().retry(async || client.refresh(&[], AutoCreate::Forbidden).await).await?;
+        let nodes: Vec<NodeId> =
+            client.snapshot().nodes.keys().filter(|node| !self.excluded.contains(node)).copied().collect();
+        let calls = nodes
+            .into_iter()
+            .map(async |node| (node, call(client, node, &request, &subject).await.map(queue_report)));
+        Ok(concurrently(calls).await.into_iter().collect())
     }
 
     /// Returns the state of a transactional id and what its transaction is waiting for, as its coordinator
@@ -166,6 +190,15 @@ async fn ask(
     request: &WhyRequest,
     subject: &str,
 ) -> Result<Report, ClientError> {
+    report(call(client, node, request, subject).await?)
+}
+
+async fn call(
+    client: &NetworkClient,
+    node: NodeId,
+    request: &WhyRequest,
+    subject: &str,
+) -> Result<WhyResponse, ClientError> {
     let connection = client.node(node).await?;
     let answer = match connection.call_private(request).await {
         // A node that does not know a request closes the connection. If it accepts a new connection, it is
@@ -177,7 +210,7 @@ async fn ask(
         answer => answer?,
     };
     match error_code(answer.error_code) {
-        ErrorCode::None => report(answer),
+        ErrorCode::None => Ok(answer),
         code => Err(refused(subject, code, answer.error_message)),
     }
 }
@@ -189,6 +222,24 @@ fn refused(subject: &str, code: ErrorCode, message: Option<String>) -> ClientErr
 fn report(answer: WhyResponse) -> Result<Report, ClientError> {
     let facts = answer.facts.into_iter().map(fact).collect::<Result<_, _>>()?;
     Ok(Report { facts, waits: answer.waits.into_iter().map(wait).collect() })
+}
+
+fn queue_report(answer: WhyResponse) -> QueueReport {
+    let in_flight = answer.in_flight.into_iter().map(|records| RecordsInFlight {
+        partition: TopicPartition::new(records.topic, records.partition),
+        offsets: records.first_offset..records.end_offset,
+        delivery_count: records.delivery_count,
+        state: match records.member_id {
+            Some(member_id) => FlightState::Locked { member_id, left_ms: records.lock_left_ms },
+            None if records.is_given_up => FlightState::GivenUp,
+            None => FlightState::Released,
+        },
+    });
+    QueueReport {
+        in_flight: in_flight.collect(),
+        unlisted_records: answer.unlisted_records,
+        waits: answer.waits.into_iter().map(wait).collect(),
+    }
 }
 
 fn fact(fact: Fact) -> Result<waits::Fact, ClientError> {

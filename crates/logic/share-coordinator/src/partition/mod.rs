@@ -12,6 +12,7 @@
 
 mod acknowledge;
 mod acquire;
+mod in_flight;
 #[cfg(test)]
 mod partition_test;
 mod runs;

@@ -1,5 +1,5 @@
 //! The metrics of kafka_exporter, which asks a cluster from outside. Here, each series comes from one node: the leader of the partition,
-//! or the coordinator of the group. Sums over all nodes have the same values as with kafka_exporter.
+//! or the coordinator of the group. Sums over all nodes have the same values as with kafka_exporter, which lacks share groups.
 
 use crate::Unit::{Count, Flag, Information, Offset, Seconds};
 
@@ -20,7 +20,7 @@ items! {
     UNDER_REPLICATED = gauge("kafka_topic_partition_under_replicated_partition", PARTITION, Flag, "replicas are missing or not in sync");
     LEADER_IS_PREFERRED = gauge("kafka_topic_partition_leader_is_preferred", PARTITION, Flag, "the first replica leads");
     GROUP_MEMBERS = gauge("kafka_ConsumerGroup_members", GROUP, Count, "members of a group");
-    GROUP_OFFSET = gauge("kafka_ConsumerGroup_current_offset", GROUP_PARTITION, Offset, "offset that a group has committed");
-    GROUP_LAG = gauge("kafka_ConsumerGroup_lag", GROUP_PARTITION, Count, "records that a group has not processed yet, according to its committed offset");
+    GROUP_OFFSET = gauge("kafka_ConsumerGroup_current_offset", GROUP_PARTITION, Offset, "offset that a group has committed; of a share group, that of its first open record");
+    GROUP_LAG = gauge("kafka_ConsumerGroup_lag", GROUP_PARTITION, Count, "records that a group has not processed yet, according to its committed offset; of a share group, its open records");
     GROUP_LAG_SECONDS = gauge("kafka_ConsumerGroup_lag_seconds", GROUP_PARTITION, Seconds, "age of the first record that a group has not processed yet; 0 if there is none");
 }

@@ -29,6 +29,7 @@ pub mod listeners;
 pub mod logs;
 pub mod process;
 pub mod purgatories;
+pub mod queues;
 pub mod quotas;
 pub mod replicas;
 pub mod requests;
@@ -45,6 +46,7 @@ pub const SOURCES: &[(&str, &[&Metric])] = &[
     ("Tiered storage", tiering::ALL),
     ("Consumer groups and topics, as kafka_exporter names them", exported_topics::ALL),
     ("Coordinator of groups", groups::ALL),
+    ("Share groups", queues::ALL),
     ("Requests", requests::ALL),
     ("Listeners and connections", listeners::ALL),
     ("Waits", purgatories::ALL),

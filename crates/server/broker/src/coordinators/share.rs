@@ -3,7 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use share_coordinator::{Maintain, Maintained, OfPartition, SharePartitionKey, ShareSettings, ShareShard};
+use share_coordinator::{
+    Maintain, Maintained, OfPartition, SharePartitionKey, ShareSettings, ShareShard, ShareState,
+};
 use types::{NodeId, PartitionIndex, TopicIdPartition};
 
 use super::{Ask, Asked, Coordinator, CoordinatorParts, CoordinatorSettings};
@@ -92,6 +94,12 @@ impl ShareCoordinator {
             .by_name(SHARE_STATE_TOPIC)?
             .partition(self.shards.partition_of(&image, &key.to_string()))?
             .leader
+    }
+
+    /// How far the groups are in the share partitions of all loaded shards.
+    pub(crate) fn progress(&self) -> Vec<(SharePartitionKey, ShareState)> {
+        let of_shard = |index| self.shards.view(index, |shard, _| shard.progress()).ok();
+        self.shards.active().into_iter().filter_map(of_shard).flat_map(|view| view.seen).collect()
     }
 
     /// Prunes the logs of the shards, until it is dropped.

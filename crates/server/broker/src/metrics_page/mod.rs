@@ -7,7 +7,9 @@
 //! | `topics` | what clients write and read |
 //! | `tiering` | remote storage |
 //! | `directories` | data directories |
-//! | `groups` | groups, their offsets and lag |
+//! | `groups` | groups and their members |
+//! | `positions` | their offsets and lag |
+//! | `queues` | records in flight, and dead letters |
 //! | `remote_offsets` | the ends of partitions that other brokers lead |
 //! | `clients` | clients with quotas |
 //! | `waits` | requests that wait, and the causes that `milena why` names |
@@ -15,6 +17,8 @@
 mod clients;
 mod directories;
 mod groups;
+mod positions;
+mod queues;
 mod remote_offsets;
 mod replicas;
 mod tiering;
@@ -24,8 +28,7 @@ mod waits;
 use ::metrics::Page;
 
 use crate::Broker;
-use crate::coordinators::groups::KnownGroups;
-pub use remote_offsets::RemoteOffsets;
+pub use positions::GroupPositions;
 
 /// What the page contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,14 +38,9 @@ pub struct PageContent {
 }
 
 impl Broker {
-    /// Writes the numbers of all services. May wait for a disk. `remote` has what other brokers know of the partitions of `known`
-    /// groups. The logs are looked at after the groups: otherwise new commits could be after their ends.
-    pub fn write_metrics(
-        &self,
-        content: PageContent,
-        (known, remote): (&KnownGroups, &RemoteOffsets),
-        page: &mut Page,
-    ) {
+    /// Writes the numbers of all services. May wait for a disk. The logs are looked at after the `positions` of groups:
+    /// otherwise new commits could be after their ends.
+    pub fn write_metrics(&self, content: PageContent, positions: &GroupPositions, page: &mut Page) {
         let image = self.metadata().image();
         let partitions = self.partitions();
         replicas::write(partitions, &image, content, page);
@@ -51,10 +49,15 @@ impl Broker {
             tiering::write(tier, partitions, content, page);
         }
         directories::write(partitions, page);
-        groups::write(known, partitions, &image, content, remote, page);
+        groups::write(&positions.known, page);
+        if content.partitions {
+            positions.write(partitions, &image, page);
+        }
         groups::write_activity(self.groups(), page);
         groups::write_share_sessions(self.share_groups(), page);
         clients::write(self.client_quotas(), page);
-        waits::write(self, known, page);
+        queues::write_dead_letters(partitions, &image, page);
+        let held_back = queues::write_in_flight(self.share_groups(), content, page);
+        waits::write(self, &positions.known, &held_back, page);
     }
 }

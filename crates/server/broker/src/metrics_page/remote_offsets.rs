@@ -10,7 +10,6 @@ use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsets
 use protocol::messages::list_offsets_response::ListOffsetsPartitionResponse;
 use types::{NodeId, Offset, PartitionIndex, TopicPartition};
 
-use crate::coordinators::groups::KnownGroups;
 use crate::{Broker, Peers, record_times};
 
 /// How long another broker may take for each of its two answers. Partitions without an answer have no lag on the page.
@@ -24,24 +23,28 @@ type Committed = BTreeMap<TopicPartition, BTreeSet<Offset>>;
 
 /// What the leaders of partitions say.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RemoteOffsets {
+pub(super) struct RemoteOffsets {
     high_watermarks: BTreeMap<TopicPartition, Offset>,
     /// When the first record at or after an offset was written.
     written_ms: BTreeMap<(TopicPartition, Offset), i64>,
 }
 
 impl RemoteOffsets {
-    /// Asks the leaders of all partitions for which `known` groups have committed offsets, and which have no replica here.
-    pub async fn ask(broker: &Broker, peers: &Arc<Peers>, known: &KnownGroups) -> Self {
+    /// Asks the leaders of those partitions with `offsets` of groups that have no replica here.
+    pub(super) async fn ask(
+        broker: &Broker,
+        peers: &Arc<Peers>,
+        offsets: Vec<(&TopicPartition, Offset)>,
+    ) -> Self {
         let image = broker.metadata().image();
         let mut asked: BTreeMap<NodeId, Committed> = BTreeMap::new();
-        for (partition, offset) in known.groups.iter().flat_map(|group| &group.committed) {
+        for (partition, offset) in offsets {
             let topic = image.topics.by_name(&partition.topic);
             let state = topic.and_then(|topic| topic.partition(partition.partition));
             let leader = state.and_then(|state| state.leader);
             let is_here = state.is_some_and(|state| state.replicas.contains(&broker.identity().node_id));
             if let Some(leader) = leader.filter(|_| !is_here) {
-                asked.entry(leader).or_default().entry(partition.clone()).or_default().insert(*offset);
+                asked.entry(leader).or_default().entry(partition.clone()).or_default().insert(offset);
             }
         }
         // All at the same time: one that does not answer must not hold up the others.

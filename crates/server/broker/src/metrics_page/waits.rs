@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use ::metrics::Page;
 use ::metrics::items::purgatories;
-use waits::Explanation;
+use waits::{Explanation, QueueWait};
 
 use crate::Broker;
 use crate::coordinators::groups::KnownGroups;
 
-pub(super) fn write(broker: &Broker, known: &KnownGroups, page: &mut Page) {
+pub(super) fn write(broker: &Broker, known: &KnownGroups, held_back: &[QueueWait], page: &mut Page) {
     let (produces, fetches) = (broker.produce().delayed(), broker.fetch().delayed());
     for (operation, watches, waits) in
         [("Produce", produces.watches(), produces.len()), ("Fetch", fetches.watches(), fetches.len())]
@@ -29,6 +29,7 @@ pub(super) fn write(broker: &Broker, known: &KnownGroups, page: &mut Page) {
             count(Explanation::from(&wait));
         }
     }
+    held_back.iter().map(Explanation::from).for_each(count);
     for (code, count) in by_code {
         page.add(&purgatories::WAITS, &[&code], count);
     }

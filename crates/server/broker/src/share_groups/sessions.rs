@@ -2,6 +2,8 @@
 //!
 //! A share partition stays while a member of its group has a session on this broker, and until all its changes are written.
 
+mod in_flight;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;

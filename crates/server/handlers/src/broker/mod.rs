@@ -253,7 +253,9 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
             let blocking = partitions.blocking();
             Box::pin(push_telemetry::handle(broker.client_telemetry(), blocking, request)).await
         }
-        api::private::WHY => why::handle(controller, partitions, groups, transactions, authorizer, request),
+        api::private::WHY => {
+            why::handle(controller, partitions, groups, share_groups, transactions, authorizer, request)
+        }
         key if Api::by_key(key).is_some_and(|api| api.forwarded) => {
             Box::pin(common::forwarding::pass_on(controller, metadata, request)).await
         }

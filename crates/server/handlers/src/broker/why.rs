@@ -1,24 +1,25 @@
 //! Why (key 22000, our own), version 0: what a group, a partition or a transactional id waits for, for `milena why`; and what is wrong with the
-//! partitions that a node leads, and where it looks for controllers, for `milena doctor`.
+//! partitions that a node leads, and where it looks for controllers, for `milena doctor`; and the records that a share group has in flight there.
 //!
 //! Never advertised; a node without it closes the connection, as Apache Kafka does
 //! (`docs/decisions/0013-a-private-api-for-why.md`). Broker listeners. Needs DESCRIBE on the group, topic, transactional id or
-//! cluster, and on the topics in a transaction for those to be included. Errors, each with a message: GROUP_AUTHORIZATION_FAILED,
+//! cluster, and on the topics of a transaction or a share group for those to be included. Errors, each with a message: GROUP_AUTHORIZATION_FAILED,
 //! GROUP_ID_NOT_FOUND, NOT_COORDINATOR; TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER;
 //! TRANSACTIONAL_ID_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_NOT_FOUND; INVALID_REQUEST (no such kind of subject).
 
 use broker::coordinators::groups::{GroupCoordinator, GroupWhyError};
 use broker::coordinators::transactions::{TransactionCoordinator, TransactionWhyError};
 use broker::partition::TierSummary;
+use broker::share_groups::ShareGroups;
 use broker::{LogWhy, NodeWhy, PartitionWhy, PartitionWhyError, Partitions};
 use controller_channel::ControllerChannel;
 use group_coordinator::classic::GroupWhy;
 use net::Request;
 use protocol::private_messages::why_request::WhyRequest;
-use protocol::private_messages::why_response::{Fact, Wait, WhyResponse};
+use protocol::private_messages::why_response::{Fact, RecordsInFlight, Wait, WhyResponse};
 use transaction_coordinator::TransactionWhy;
 use types::{ErrorCode, NodeId, PartitionIndex};
-use waits::{Explanation, FactValue, Report, TransactionWait};
+use waits::{Explanation, FactValue, FlightState, QueueReport, Report, TransactionWait};
 
 use crate::authorizer::{Authorizer, CLUSTER_DENIED, Operation, Resource};
 use crate::exchange::{self, Handled};
@@ -32,6 +33,8 @@ const TRANSACTIONAL_ID: i8 = 2;
 
 /// `SubjectType` of the node that receives the request; the name is ignored.
 const NODE: i8 = 3;
+/// `SubjectType` of a share group in the partitions that this node leads.
+const QUEUE: i8 = 4;
 
 /// A report, or an error with its message.
 type ReportResult = Result<Report, (ErrorCode, String)>;
@@ -41,6 +44,7 @@ pub(crate) fn handle(
     controller: &ControllerChannel,
     partitions: &Partitions,
     groups: &GroupCoordinator,
+    share_groups: &ShareGroups,
     transactions: &TransactionCoordinator,
     authorizer: &Authorizer,
     request: &Request,
@@ -52,11 +56,14 @@ pub(crate) fn handle(
         authorizer.would_allow(&request.connection, Operation::Describe, Resource::Topic(topic))
     };
     let report = match body.subject_type {
-        GROUP if !may_describe(Resource::Group(&body.name)) => {
+        GROUP | QUEUE if !may_describe(Resource::Group(&body.name)) => {
             let message = "describing this group is not allowed".to_owned();
             Err((ErrorCode::GroupAuthorizationFailed, message))
         }
         GROUP => group(groups, &body.name, may_see),
+        QUEUE => {
+            return exchange::answer(&request.header, &queue_response(share_groups.why(&body.name, may_see)));
+        }
         // As with Metadata, clients that may not describe a topic do not learn whether it exists.
         PARTITION if !may_describe(Resource::Topic(&body.name)) => {
             let message = "describing this topic is not allowed".to_owned();
@@ -270,6 +277,32 @@ fn response(report: ReportResult) -> WhyResponse {
         Err((error, message)) => {
             WhyResponse { error_code: error.code(), error_message: Some(message), ..Default::default() }
         }
+    }
+}
+
+fn queue_response(report: QueueReport) -> WhyResponse {
+    let in_flight = report.in_flight.into_iter().map(|records| {
+        let released = RecordsInFlight {
+            topic: records.partition.topic.to_string(),
+            partition: records.partition.partition.0,
+            first_offset: records.offsets.start,
+            end_offset: records.offsets.end,
+            delivery_count: records.delivery_count,
+            ..Default::default()
+        };
+        match records.state {
+            FlightState::Locked { member_id, left_ms } => {
+                RecordsInFlight { member_id: Some(member_id), lock_left_ms: left_ms, ..released }
+            }
+            FlightState::Released => released,
+            FlightState::GivenUp => RecordsInFlight { is_given_up: true, ..released },
+        }
+    });
+    WhyResponse {
+        in_flight: in_flight.collect(),
+        unlisted_records: report.unlisted_records,
+        waits: report.waits.into_iter().map(wait).collect(),
+        ..Default::default()
     }
 }
 

@@ -3,8 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use broker::coordinators::groups::KnownGroups;
-use broker::{Broker, PageContent, Peers, RemoteOffsets};
+use broker::{Broker, GroupPositions, PageContent, Peers};
 use bytes::Bytes;
 use config::{MetricNames, MonitoringConfig};
 use controller_node::ControllerHandle;
@@ -69,12 +68,8 @@ impl Sources {
     pub(super) async fn page(self: Arc<Self>) -> Answer {
         let turn = self.turns.clone().acquire_owned().await.expect("the semaphore is never closed");
         let turn = Arc::new(turn);
-        let (known, remote) = match self.broker.get() {
-            Some((broker, peers)) => {
-                let known = broker.groups().known();
-                let remote = RemoteOffsets::ask(broker, peers, &known).await;
-                (known, remote)
-            }
+        let positions = match self.broker.get() {
+            Some((broker, peers)) => GroupPositions::take(broker, peers).await,
             None => Default::default(),
         };
         let unclean_elections = match self.controller.get() {
@@ -85,7 +80,7 @@ impl Sources {
         };
         // May wait for a disk, and the other pages must not.
         let write = move || {
-            let mut page = self.write(&known, &remote);
+            let mut page = self.write(&positions);
             if let Some(count) = unclean_elections {
                 page.add(&items::controller::UNCLEAN_ELECTIONS, &[], count);
             }
@@ -110,7 +105,7 @@ impl Sources {
     }
 
     /// Lets each part write its numbers. A new source needs a line here.
-    fn write(&self, known: &KnownGroups, remote: &RemoteOffsets) -> Page {
+    fn write(&self, positions: &GroupPositions) -> Page {
         let mut page = self.page_of_process(self.names);
         if let Some(controller) = self.controller.get() {
             let is_active = controller.is_active();
@@ -127,7 +122,7 @@ impl Sources {
             if self.controller.get().is_none() {
                 cluster::write_quorum(&broker.controller().quorum(), &mut page);
             }
-            broker.write_metrics(self.content, (known, remote), &mut page);
+            broker.write_metrics(self.content, positions, &mut page);
             broker.client_telemetry().write_metrics(&mut page);
         }
         page

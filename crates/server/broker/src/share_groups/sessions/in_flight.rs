@@ -1,0 +1,111 @@
+//! The records in flight of the share partitions in memory, and what holds them back: for `milena why` and the metrics.
+
+use std::sync::Arc;
+
+use config::GroupConfig;
+use metadata::{ConfigResource, MetadataImage};
+use types::TopicPartition;
+use waits::{Explanation, FlightState, QueueReport, QueueWait, RecordsInFlight};
+
+use crate::share_groups::ShareGroups;
+
+/// The ranges of records in a report at most, beyond one for each partition.
+const LISTED_MAX: usize = 5_000;
+
+/// A share partition at one moment.
+#[derive(Debug)]
+pub(crate) struct Deliveries {
+    pub(crate) partition: TopicPartition,
+    /// The numbers of records that are locked, released and given up.
+    pub(crate) records: [i64; 3],
+    /// The first of them.
+    listed: Vec<RecordsInFlight>,
+    pub(crate) waits: Vec<QueueWait>,
+}
+
+impl ShareGroups {
+    /// A group in those partitions led here whose topics the client may see. It is empty while no member has a session here.
+    pub fn why(&self, group_id: &str, may_see: impl Fn(&str) -> bool) -> QueueReport {
+        let (mut report, mut waits) = (QueueReport::default(), Vec::new());
+        for it in self.deliveries(group_id, LISTED_MAX).filter(|it| may_see(&it.partition.topic)) {
+            let listed: i64 =
+                it.listed.iter().map(|records| records.offsets.end - records.offsets.start).sum();
+            report.unlisted_records += it.records.iter().sum::<i64>() - listed;
+            report.in_flight.extend(it.listed);
+            waits.extend(it.waits.iter().map(|wait| (it.partition.clone(), Explanation::from(wait))));
+        }
+        QueueReport { waits: Explanation::together(waits), ..report }
+    }
+
+    /// The groups with share partitions in memory.
+    pub(crate) fn served_groups(&self) -> Vec<Arc<str>> {
+        self.registry().led.keys().cloned().collect()
+    }
+
+    /// The share partitions of a group, which list about `listed_max` ranges together.
+    pub(crate) fn deliveries(&self, group_id: &str, listed_max: usize) -> impl Iterator<Item = Deliveries> {
+        let all: Vec<_> =
+            self.registry().led.get(group_id).into_iter().flat_map(|it| it.values().cloned()).collect();
+        let listed_max = listed_max.div_ceil(all.len().max(1));
+        let (config, now_ms) = (self.parts.groups.config(group_id), self.parts.ports.uptime_ms());
+        let limits = self.limits_of(&config);
+        let dropped = self.obstacle_to_letters(&config).map(|reason| QueueWait::LettersAreDropped { reason });
+        all.into_iter().filter(|led| self.is_current(led)).filter_map(move |led| {
+            let source = self.parts.leaders.partitions.get(&led.key.partition)?;
+            let (partition, end) = (source.name().clone(), source.log().high_watermark());
+            let mut seen = Deliveries {
+                partition,
+                records: [0; 3],
+                listed: Vec::new(),
+                waits: Vec::from_iter(dropped.clone()),
+            };
+            let Some(state) = &*led.state() else {
+                seen.waits.push(QueueWait::ShareCoordinator);
+                return Some(seen);
+            };
+            seen.waits.extend(state.waits(&limits, end, now_ms));
+            for (offsets, delivery_count, state) in state.in_flight(now_ms) {
+                let [locked, released, given_up] = &mut seen.records;
+                let count = match state {
+                    FlightState::Locked { .. } => locked,
+                    FlightState::Released => released,
+                    FlightState::GivenUp => given_up,
+                };
+                *count += offsets.end - offsets.start;
+                if seen.listed.len() < listed_max {
+                    seen.listed.push(RecordsInFlight {
+                        partition: seen.partition.clone(),
+                        offsets,
+                        delivery_count,
+                        state,
+                    });
+                }
+            }
+            Some(seen)
+        })
+    }
+
+    /// Whether share groups may write to a topic.
+    pub(crate) fn takes_letters(image: &MetadataImage, topic: &str) -> bool {
+        let own = image.configs.of(&ConfigResource::topic(topic));
+        own.get("errors.deadletterqueue.group.enable")
+            .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+    }
+
+    /// Why a group that names a topic for dead letters gets none. The text does not name the topic, which the client may not see.
+    fn obstacle_to_letters(&self, config: &GroupConfig) -> Option<&'static str> {
+        let (name, image) =
+            (&config.errors_deadletterqueue_topic_name, self.parts.leaders.partitions.metadata().image());
+        match image.topics.by_name(name) {
+            _ if name.is_empty() => None,
+            _ if self.version() < 2 => Some("share.version is below 2"),
+            _ if !name.starts_with(&config.errors_deadletterqueue_topic_name_prefix) => {
+                Some("that name does not begin with errors.deadletterqueue.topic.name.prefix")
+            }
+            None => (!config.errors_deadletterqueue_auto_create_topics_enable)
+                .then_some("that topic does not exist"),
+            Some(_) => (!Self::takes_letters(&image, name))
+                .then_some("that topic does not have errors.deadletterqueue.group.enable=true"),
+        }
+    }
+}
