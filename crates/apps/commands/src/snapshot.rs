@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use types::measures::ReplicaCounts;
 use types::{NodeId, TopicPartition};
 
-use crate::any_group::SHARE;
+use crate::any_group::GroupType;
 use crate::reached::{self, Reached};
 use crate::replicas;
 
@@ -92,6 +92,8 @@ impl PartitionSnapshot {
 pub struct GroupSnapshot {
     /// Such as `Stable`.
     pub state: String,
+    /// `classic`, `consumer`, `share` or `streams`; empty if the broker does not say.
+    pub group_type: String,
     /// Its offsets. Those of a share group are the ends of the logs, less its lags.
     pub committed: BTreeMap<TopicPartition, i64>,
 }
@@ -214,7 +216,8 @@ impl Positions {
                 let mut listed: Vec<GroupListing> = listed.into_values().flatten().flatten().collect();
                 this.group_count = listed.len();
                 listed.truncate(groups_max);
-                share_groups.extend(listed.extract_if(.., |group| group.group_type == SHARE));
+                share_groups
+                    .extend(listed.extract_if(.., |group| group.group_type == GroupType::Share.name()));
                 this.add_groups(admin, listed).await;
             }
             Err(error) => (this.problem, this.lacks_groups) = (Some(error), true),
@@ -245,6 +248,7 @@ impl Positions {
             });
             let snapshot = GroupSnapshot {
                 state: states.remove(&group).unwrap_or_default(),
+                group_type: GroupType::Share.name().to_owned(),
                 committed: committed.collect(),
             };
             self.groups.insert(group, snapshot);
@@ -261,7 +265,10 @@ impl Positions {
                 committed.as_ref().is_none_or(|it| it.as_ref().is_err_and(ClientError::is_retriable));
             let committed = committed.and_then(Result::ok).unwrap_or_default();
             let committed = committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).collect();
-            self.groups.insert(listed.group, GroupSnapshot { state: listed.state, committed });
+            self.groups.insert(
+                listed.group,
+                GroupSnapshot { state: listed.state, group_type: listed.group_type, committed },
+            );
         }
     }
 }

@@ -1,19 +1,27 @@
-//! Checks of consumer groups: which of them wait for something, as `milena why` explains it.
+//! Checks of groups: which of them wait for something, as `milena why` explains it.
 
 use client::ClientError;
 use client::admin::{Admin, GroupListing, GroupsFilter, NodeDescription};
 use terminal::output::words;
 use types::NodeId;
-use waits::Explanation;
+use waits::{Explanation, Report};
 
 use super::finding::{Finding, State};
+use crate::any_group::{self, GroupType};
 
 /// States in which a group works, or has no members. Most waits are normal then.
 const SETTLED: &[&str] = &["Stable", "Empty", "Dead"];
 
 /// Waits that are a problem in these states, too.
-const BLOCKED_WHEN_SETTLED: &[&str] =
-    &["group.committed-beyond-end", "group.log-not-opened", "group.log-not-read"];
+const BLOCKED_WHEN_SETTLED: &[&str] = &[
+    "group.committed-beyond-end",
+    "group.log-not-opened",
+    "group.log-not-read",
+    "group.share-state-is-missing",
+    "group.dead-letters-not-written",
+    "group.dead-letters-are-dropped",
+    "group.application-shuts-down",
+];
 
 /// The number of groups that are checked, those in other states first.
 const ASKED_MAX: usize = 50;
@@ -32,7 +40,7 @@ pub(super) async fn check(admin: &Admin, asked: &[NodeDescription]) -> Result<Ve
     let moving = listed.iter().filter(|group| !is_settled(group));
     let asked = moving.chain(listed.iter().filter(|group| is_settled(group))).take(ASKED_MAX);
     for group in asked {
-        match admin.why_group(&group.group).await {
+        match why(admin, group).await {
             Ok(answer) => {
                 let is_problem =
                     |wait: &&Explanation| !is_settled(group) || BLOCKED_WHEN_SETTLED.contains(&&*wait.code);
@@ -65,6 +73,14 @@ pub(super) async fn check(admin: &Admin, asked: &[NodeDescription]) -> Result<Ve
         findings.push(Finding::new("groups", State::Fine, text));
     }
     Ok(findings)
+}
+
+async fn why(admin: &Admin, group: &GroupListing) -> Result<Report, ClientError> {
+    let mut report = admin.why_group(&group.group).await?;
+    if group.group_type == GroupType::Share.name() {
+        any_group::add_waits_of_leaders(admin, &group.group, &mut report).await?;
+    }
+    Ok(report)
 }
 
 fn waiting(group: &str, state: &str, wait: &Explanation) -> Finding {

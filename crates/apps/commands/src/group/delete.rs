@@ -2,11 +2,12 @@
 
 use clap::Args;
 use client::ClientError;
-use client::admin::{GroupDescription, Outcomes};
+use client::admin::Outcomes;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 use types::ErrorCode;
 
+use crate::any_group::Described;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::{any_group, completion, missing};
@@ -39,8 +40,8 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
 }
 
 /// DeleteGroups has no validation mode. For `--dry-run`, a group can be deleted if it has no members.
-fn deletable(described: Outcomes<String, GroupDescription>) -> Outcomes<String, ()> {
-    let verdict = |name: &str, group: GroupDescription| match group.members.len() {
+fn deletable(described: Outcomes<String, Described>) -> Outcomes<String, ()> {
+    let verdict = |name: &str, group: Described| match group.common.members.len() {
         0 => Ok(()),
         members => Err(ClientError::Topic {
             subject: format!("group {name}"),

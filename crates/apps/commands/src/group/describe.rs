@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use client::admin::{Admin, GroupDescription, GroupMember, OffsetSpec};
+use client::admin::{Admin, GroupMember, OffsetSpec};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
+use types::TopicPartition;
 use types::measures::lag;
-use types::{Offset, TopicPartition};
 
-use crate::any_group::{self, SHARE};
+use super::tasks;
+use crate::any_group::{self, Described, Group, GroupType, Position};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::connect::impatient;
@@ -22,6 +23,7 @@ const FACTS: &[Column] = &[
     column("coordinator", "coordinator"),
     column("assignor", "protocol"),
     column("lag", "lag"),
+    wide("type", "type"),
     wide("epoch", "epoch"),
     wide("assigned in", "assignment_epoch"),
 ];
@@ -68,37 +70,27 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
         }
         Ok((items, failures))
     })?;
-    let view = View::Pages { facts: FACTS, tables: &[("offsets", OFFSETS), ("members", MEMBERS)] };
+    let view = View::Pages {
+        facts: FACTS,
+        tables: &[
+            ("offsets", OFFSETS),
+            ("members", MEMBERS),
+            ("tasks", tasks::TASKS),
+            ("subtopologies", tasks::SUBTOPOLOGIES),
+        ],
+    };
     caller.show(&arguments.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
 
-/// The offset of a group in each partition, and the lag of a share group, which does not follow from it.
-async fn positions(
-    admin: &Admin,
-    group: &GroupDescription,
-) -> Result<BTreeMap<TopicPartition, (Option<Offset>, Option<i64>)>, Failure> {
-    if group.protocol_type == SHARE {
-        let offsets = admin.list_share_group_offsets(&group.group).await?.into_iter();
-        return Ok(offsets
-            .map(|(partition, it)| (partition, it.map_or((None, None), |it| (it.start_offset, it.lag))))
-            .collect());
-    }
-    Ok(admin
-        .list_group_offsets(&group.group)
-        .await?
-        .into_iter()
-        .map(|(partition, it)| (partition, (Some(it.offset), None)))
-        .collect())
-}
-
-async fn item(admin: &Admin, group: GroupDescription) -> Result<Value, Failure> {
-    let (committed, is_share) = (positions(admin, &group).await?, group.protocol_type == SHARE);
+async fn item(admin: &Admin, Described { common: group, streams }: Described) -> Result<Value, Failure> {
+    let committed = Group::new(admin, &group.group, Some(group.clone())).positions().await?;
+    let group_type = GroupType::of(&group);
     // The partitions of a share group belong to no single member.
     let readers: BTreeMap<TopicPartition, &GroupMember> = group
         .members
         .iter()
-        .filter(|_| !is_share)
+        .filter(|_| group_type != GroupType::Share)
         .flat_map(|member| {
             member.assignment.iter().flat_map(move |(topic, partitions)| {
                 partitions.iter().map(move |index| (TopicPartition::new(topic.as_str(), *index), member))
@@ -112,7 +104,8 @@ async fn item(admin: &Admin, group: GroupDescription) -> Result<Value, Failure> 
     for partition in queries.keys() {
         // A deleted topic has no end offset, and its committed offsets have no lag.
         let end = ends.get(partition).and_then(|outcome| outcome.as_ref().ok()?.offset);
-        let (committed, known_lag) = committed.get(partition).copied().unwrap_or_default();
+        let Position { offset: committed, lag: known_lag } =
+            committed.get(partition).and_then(|it| it.clone().ok()).unwrap_or_default();
         let lag = known_lag.or_else(|| lag(committed?, end?));
         // A deleted topic has no records to read.
         total = if end.is_none() { total } else { total.zip(lag).map(|(total, lag)| total + lag) };
@@ -135,21 +128,24 @@ async fn item(admin: &Admin, group: GroupDescription) -> Result<Value, Failure> 
         ("protocol_type", group.protocol_type.as_str().into()),
         ("protocol", group.protocol.as_str().into()),
         ("lag", total.into()),
-        ("type", if is_share { SHARE } else { group.epochs.map_or("classic", |_| "consumer") }.into()),
+        ("type", group_type.name().into()),
         ("epoch", group.epochs.map(|epochs| epochs.group).into()),
         ("assignment_epoch", group.epochs.map(|epochs| epochs.assignment).into()),
         ("offsets", Value::List(offsets)),
-        ("members", Value::List(group.members.iter().map(member).collect())),
+        ("members", Value::List(group.members.iter().map(|it| member(it, group_type)).collect())),
+        ("topology_epoch", streams.as_ref().and_then(|it| Some(it.topology.as_ref()?.epoch)).into()),
+        ("tasks", streams.as_ref().map(tasks::tasks).into()),
+        ("subtopologies", streams.as_ref().map(tasks::subtopologies).into()),
     ]))
 }
 
-fn member(member: &GroupMember) -> Value {
+fn member(member: &GroupMember, group_type: GroupType) -> Value {
     let partitions = |(topic, partitions): &(String, Vec<types::PartitionIndex>)| {
         (topic.clone(), Value::list(partitions.iter().map(|index| index.0)))
     };
     let protocol = match member.target.as_ref().map(|target| target.is_classic) {
         None | Some(Some(true)) => Some("classic"),
-        Some(Some(false)) => Some("consumer"),
+        Some(Some(false)) => Some(group_type.name()),
         Some(None) => None,
     };
     Value::object([

@@ -1,10 +1,13 @@
-//! `milena group`: consumer groups and share groups, and their offsets.
+//! `milena group`: classic, consumer, share and streams groups, their offsets, and dead letters.
 
+mod dead_letters;
 mod delete;
 mod delete_offsets;
 mod describe;
+mod in_flight;
 mod list;
 mod reset;
+mod tasks;
 
 use clap::Subcommand;
 use terminal::failure::Failure;
@@ -17,7 +20,7 @@ pub enum GroupVerb {
     /// List groups
     #[command(visible_alias = "ls")]
     List(list::ListArguments),
-    /// Show the committed offsets, the lag and the members of groups
+    /// Show the committed offsets, the lag and the members of groups, and the tasks of streams groups
     #[command(alias = "get")]
     Describe(describe::DescribeArguments),
     /// Change the committed offsets of groups without members
@@ -27,6 +30,12 @@ pub enum GroupVerb {
     Delete(delete::DeleteArguments),
     /// Delete the offsets that a group has committed for topics
     DeleteOffsets(delete_offsets::DeleteOffsetsArguments),
+    /// Show which records of a share group are locked or wait for another delivery
+    InFlight(in_flight::InFlightArguments),
+    /// List the records that a share group has given up
+    DeadLetters(dead_letters::list::DeadLettersArguments),
+    /// Write the records that a share group has given up to their partitions again
+    SendBack(dead_letters::send_back::SendBackArguments),
 }
 
 /// Runs the command.
@@ -37,5 +46,8 @@ pub fn perform(verb: &GroupVerb, caller: &Caller<'_>) -> Result<(), Failure> {
         GroupVerb::Reset(arguments) => reset::reset(arguments, caller),
         GroupVerb::Delete(arguments) => delete::delete(arguments, caller),
         GroupVerb::DeleteOffsets(arguments) => delete_offsets::delete_offsets(arguments, caller),
+        GroupVerb::InFlight(arguments) => in_flight::in_flight(arguments, caller),
+        GroupVerb::DeadLetters(arguments) => dead_letters::list::list(arguments, caller),
+        GroupVerb::SendBack(arguments) => dead_letters::send_back::send_back(arguments, caller),
     }
 }

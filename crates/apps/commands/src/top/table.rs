@@ -325,6 +325,7 @@ pub(super) mod tests {
         };
         let group = |committed| GroupSnapshot {
             state: "Stable".to_owned(),
+            group_type: "consumer".to_owned(),
             committed: [(TopicPartition::new("orders", 0), committed)].into(),
         };
         let now = Instant::now();

@@ -14,7 +14,7 @@ use crate::caller::Caller;
 /// The subjects.
 #[derive(Clone, Debug, Subcommand)]
 pub enum WhyVerb {
-    /// Show the state of a consumer group, and what it waits for
+    /// Show the state of a group, and what it waits for
     Group(group::GroupArguments),
     /// Show the state of a partition, what holds its offsets back, and which requests wait there
     Partition(partition::PartitionArguments),

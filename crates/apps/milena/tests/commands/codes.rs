@@ -11,6 +11,7 @@ use crate::node::{Node, milena, run};
 const ELSEWHERE: &[(&str, &[&str])] = &[
     ("moves.rs", &["move-ended"]),
     ("pipes.rs", &["output"]),
+    ("queues/dead_letters.rs", &["dead-letters", "not-sent-back"]),
     ("records.rs", &["interrupted", "no-offsets"]),
     ("terminal/src/cluster_failure.rs", &["cluster", "not-milena", "unanswered", "unsupported"]),
     ("nowhere: a test cannot keep them from a process alone", &["randomness", "signal", "threads"]),

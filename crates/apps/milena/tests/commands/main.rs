@@ -20,6 +20,7 @@ mod memory;
 mod moves;
 mod node;
 mod pipes;
+mod queues;
 mod records;
 mod settings;
 mod several_controllers;

@@ -14,6 +14,8 @@ pub(crate) struct Node {
     pub(crate) bootstrap: String,
     /// The link to its console, if it has one.
     pub(crate) console: Option<String>,
+    /// host:port of its page of metrics, if it has one.
+    pub(crate) metrics: Option<String>,
 }
 
 /// The result of a command.
@@ -106,19 +108,22 @@ impl Node {
         let stderr = BufReader::new(child.stderr.take().expect("it is piped"));
         let (announced, address) = std::sync::mpsc::channel();
         std::thread::spawn(move || {
-            let (mut bootstrap, mut console) = (String::new(), None);
+            let (mut bootstrap, mut console, mut metrics) = (String::new(), None, None);
             for line in stderr.lines().map_while(Result::ok) {
                 match line.trim_start().split_once("  ") {
                     Some(("clients" | "brokers", address)) => bootstrap = address.to_owned(),
                     Some(("console", link)) => console = Some(link.to_owned()),
+                    Some(("metrics", link)) => metrics = link.split('/').nth(2).map(str::to_owned),
                     // The last line of the announcement. The receiver may be gone.
-                    Some(("cluster", _)) => drop(announced.send((bootstrap.clone(), console.take()))),
+                    Some(("cluster", _)) => {
+                        drop(announced.send((bootstrap.clone(), console.take(), metrics.take())))
+                    }
                     _ => {}
                 }
             }
         });
-        let (bootstrap, console) = address.recv().expect("the node starts");
-        Self { child, directory, bootstrap, console }
+        let (bootstrap, console, metrics) = address.recv().expect("the node starts");
+        Self { child, directory, bootstrap, console, metrics }
     }
 
     /// Stops it cleanly.

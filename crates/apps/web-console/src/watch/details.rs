@@ -74,7 +74,8 @@ async fn add_members(figures: &mut Figures, admin: &Admin) {
     let active: Vec<_> = active.map(|(name, _)| name.clone()).collect();
     let described = commands::any_group::describe(admin, &active).await.unwrap_or_default();
     for (name, group) in &mut figures.groups {
-        let members = described.get(name).and_then(|described| Some(described.as_ref().ok()?.members.len()));
+        let members =
+            described.get(name).and_then(|described| Some(described.as_ref().ok()?.common.members.len()));
         group.members = if group.state == "Empty" { Some(0) } else { members };
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::AddAssign;
 use std::sync::Arc;
 
-use commands::snapshot::{PartitionSnapshot, Snapshot};
+use commands::snapshot::{GroupSnapshot, PartitionSnapshot, Snapshot};
 use types::measures::lag;
 use types::{Offset, TopicName, TopicPartition};
 
@@ -54,6 +54,7 @@ pub(crate) struct TopicFigures {
 #[derive(Debug, Default)]
 pub(crate) struct GroupFigures {
     pub(crate) state: String,
+    pub(crate) group_type: String,
     pub(crate) members: Option<usize>,
     /// Its records are those that it commits.
     pub(crate) flow: Flow,
@@ -114,7 +115,7 @@ impl Figures {
                 *of_topics.entry(&partition.topic).or_default() += Flow { records, lag, ..Flow::default() };
             }
             let trend = before.and_then(|before| Some(lag_of(after, name)?.cmp(&lag_of(before, name)?)));
-            figures.add_group(name, &group.state, trend, &of_topics);
+            figures.add_group(name, group, trend, &of_topics);
         }
         figures.is_partial =
             after.lacks_groups || after.partitions.values().any(|partition| partition.end.is_none());
@@ -130,11 +131,16 @@ impl Figures {
     fn add_group(
         &mut self,
         name: &str,
-        state: &str,
+        snapshot: &GroupSnapshot,
         trend: Option<Ordering>,
         of_topics: &BTreeMap<&TopicName, Flow>,
     ) {
-        let mut group = GroupFigures { state: state.to_owned(), trend, ..GroupFigures::default() };
+        let mut group = GroupFigures {
+            state: snapshot.state.clone(),
+            group_type: snapshot.group_type.clone(),
+            trend,
+            ..GroupFigures::default()
+        };
         for (name, flow) in of_topics {
             group.flow += *flow;
             group.topics.push(((*name).clone(), flow.lag));
@@ -200,7 +206,7 @@ mod tests {
             cluster_id: String::new(),
             nodes: [(1, NodeSnapshot::default())].into(),
             partitions: (0..).zip(partitions).map(partition).collect(),
-            groups: [("g".to_owned(), GroupSnapshot { state: String::new(), committed })].into(),
+            groups: [("g".to_owned(), GroupSnapshot { committed, ..GroupSnapshot::default() })].into(),
             group_count: 1,
             lacks_groups: false,
             problem: None,

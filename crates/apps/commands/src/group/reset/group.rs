@@ -48,7 +48,10 @@ impl Reset<'_> {
     /// # Errors
     /// If there is no plan, or the group has members and the plan should be executed.
     pub(super) async fn move_group(&self, group: &str, outcome: &mut Outcome) -> Result<(), Failure> {
-        let found = Group::find(self.admin, group).await?;
+        let mut found = Group::find(self.admin, group).await?;
+        if self.arguments.share {
+            found.create_as_share_group();
+        }
         let is_active = found.description.as_ref().is_some_and(|group| !group.members.is_empty());
         if self.arguments.execute && is_active {
             // The coordinator would refuse each partition, because the request has no member id.

@@ -24,6 +24,7 @@ use types::{ErrorCode, PartitionIndex, TopicPartition};
 
 use self::group::{Move, Outcome, Reset};
 use self::target::Target;
+use crate::any_group::Group;
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::{completion, datetime, duration};
@@ -47,9 +48,13 @@ pub struct ResetArguments {
     #[arg(value_name = "GROUP", add = completion::groups(), required_unless_present = "all_groups")]
     pub groups: Vec<String>,
 
-    /// All consumer groups; with --from-file, all groups in the file.
+    /// All groups that read topics, of any type; with --from-file, all groups in the file.
     #[arg(long, conflicts_with = "groups")]
     pub all_groups: bool,
+
+    /// Create missing groups as share groups.
+    #[arg(long)]
+    pub share: bool,
 
     /// This topic, or with :0,2 only these partitions; may be repeated [default: all partitions with
     /// committed offsets].
@@ -91,7 +96,7 @@ pub struct ResetArguments {
     #[arg(long)]
     pub to_current: bool,
 
-    /// To the offsets that this other group has committed.
+    /// To the offsets that this other group has committed; for a share group, to its first open records.
     #[arg(long, value_name = "GROUP", conflicts_with = "all_groups", add = completion::groups())]
     pub to_group: Option<String>,
 
@@ -170,10 +175,10 @@ async fn offsets_of(
     arguments: &ResetArguments,
     admin: &Admin,
 ) -> Result<Target, Failure> {
-    let committed = admin.list_group_offsets(other).await?.into_iter();
+    let committed = Group::find(admin, other).await?.offsets().await?.into_iter();
     let wanted = committed.filter(|(partition, _)| named.is_empty() || named.contains(partition));
     let offsets: BTreeMap<_, _> =
-        wanted.map(|(partition, committed)| (partition, committed.offset.0)).collect();
+        wanted.filter_map(|(partition, offset)| Some((partition, offset?.0))).collect();
     if offsets.is_empty() {
         return Err(Failure::usage("no-offsets", format!("the group {other} has no such committed offsets")));
     }

@@ -23,10 +23,11 @@ pub(super) async fn groups(
         return Ok(plan.keys().cloned().collect());
     }
     let listed = admin.list_groups().await?;
-    // As in Kafka's tool: groups of Connect, streams and shares have other ways to be reset. A group that only commits has no
-    // type.
-    let of_consumers = listed.into_iter().filter(|it| ["", "consumer"].contains(&it.protocol_type.as_str()));
-    Ok(of_consumers.map(|it| it.group).collect())
+    // Groups such as those of Connect's workers read no topics. A group that only commits has no protocol type.
+    let reading = listed
+        .into_iter()
+        .filter(|it| ["", "consumer", "share", "streams"].contains(&it.protocol_type.as_str()));
+    Ok(reading.map(|it| it.group).collect())
 }
 
 /// The partitions of `--topic`; none without this option.

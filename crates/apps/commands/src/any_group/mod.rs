@@ -1,39 +1,25 @@
 //! Groups of any type: share groups have their own requests, and a start offset where others have a committed one.
 
+mod deliveries;
+mod description;
+
 use std::collections::BTreeMap;
 
 use client::ClientError;
 use client::admin::{Admin, GroupDescription, OffsetToCommit, Outcomes};
 use types::{ErrorCode, Offset, TopicPartition};
 
-/// The type and the protocol type of share groups.
-pub(crate) const SHARE: &str = "share";
+pub(crate) use deliveries::add_waits_of_leaders;
+pub(crate) use description::GroupType;
+pub use description::{Described, describe};
 
-/// Describes groups of any type.
-///
-/// # Errors
-/// If no broker answers.
-pub async fn describe(
-    admin: &Admin,
-    groups: &[String],
-) -> Result<Outcomes<String, GroupDescription>, ClientError> {
-    let mut described = admin.describe_groups(groups).await?;
-    let is_absent = |error: &ClientError| error.code() == Some(ErrorCode::GroupIdNotFound);
-    let absent = described.iter().filter(|(_, group)| group.as_ref().is_err_and(is_absent));
-    let absent: Vec<String> = absent.map(|(name, _)| name.clone()).collect();
-    let has_none = |error: &ClientError| {
-        matches!(error, ClientError::UnsupportedApi { .. })
-            || error.code() == Some(ErrorCode::UnsupportedVersion)
-    };
-    match admin.describe_share_groups(&absent).await {
-        Err(error) if has_none(&error) => {}
-        found => described.extend(
-            found?
-                .into_iter()
-                .filter(|(_, group)| !group.as_ref().is_err_and(|error| is_absent(error) || has_none(error))),
-        ),
-    }
-    Ok(described)
+/// Where a group is in a partition.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Position {
+    /// Where it goes on; `None` if a share group has not begun.
+    pub(crate) offset: Option<Offset>,
+    /// That of a share group, which does not follow from the offset.
+    pub(crate) lag: Option<i64>,
 }
 
 /// A group whose type is known.
@@ -51,27 +37,46 @@ impl<'a> Group<'a> {
             Some(Err(error)) if error.code() != Some(ErrorCode::GroupIdNotFound) => return Err(error),
             described => described.and_then(Result::ok),
         };
-        Ok(Self {
-            admin,
-            name,
-            is_share: description.as_ref().is_some_and(|it| it.protocol_type == SHARE),
-            description,
-        })
+        Ok(Self::new(admin, name, description.map(|it| it.common)))
     }
 
-    /// Its partitions, and where it goes on in each; `None` in a partition in which a share group has not begun.
-    pub(crate) async fn offsets(&self) -> Result<BTreeMap<TopicPartition, Option<Offset>>, ClientError> {
+    pub(crate) fn new(admin: &'a Admin, name: &'a str, description: Option<GroupDescription>) -> Self {
+        Self {
+            admin,
+            name,
+            is_share: description.as_ref().map(GroupType::of) == Some(GroupType::Share),
+            description,
+        }
+    }
+
+    /// If it does not exist, its first offsets create a share group.
+    pub(crate) fn create_as_share_group(&mut self) {
+        self.is_share |= self.description.is_none();
+    }
+
+    /// Its partitions. Those of a share group can fail one by one.
+    pub(crate) async fn positions(&self) -> Result<Outcomes<TopicPartition, Position>, ClientError> {
         if self.is_share {
             let offsets = self.admin.list_share_group_offsets(self.name).await?.into_iter();
-            return offsets.map(|(partition, offset)| Ok((partition, offset?.start_offset))).collect();
+            return Ok(offsets
+                .map(|(partition, it)| {
+                    (partition, it.map(|it| Position { offset: it.start_offset, lag: it.lag }))
+                })
+                .collect());
         }
-        Ok(self
-            .admin
-            .list_group_offsets(self.name)
+        let offsets = self.admin.list_group_offsets(self.name).await?.into_iter();
+        Ok(offsets
+            .map(|(partition, it)| (partition, Ok(Position { offset: Some(it.offset), lag: None })))
+            .collect())
+    }
+
+    /// The offsets of its positions, if all are known.
+    pub(crate) async fn offsets(&self) -> Result<BTreeMap<TopicPartition, Option<Offset>>, ClientError> {
+        self.positions()
             .await?
             .into_iter()
-            .map(|(partition, it)| (partition, Some(it.offset)))
-            .collect())
+            .map(|(partition, position)| Ok((partition, position?.offset)))
+            .collect()
     }
 
     pub(crate) async fn alter_offsets(

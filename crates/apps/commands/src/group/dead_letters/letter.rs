@@ -1,0 +1,67 @@
+//! A dead letter: a record whose headers name the one that a group has given up. Any producer may have written it.
+
+use types::TopicPartition;
+
+use super::letter_set::LetterRange;
+use super::log::Record;
+
+/// The length of the longest name of a topic.
+pub(super) const TOPIC_LENGTH_MAX: usize = 249;
+
+#[derive(Clone, Debug)]
+pub(super) struct Letter {
+    /// In the topic of dead letters.
+    pub(super) partition: i32,
+    pub(super) record: Record,
+}
+
+impl Letter {
+    pub(super) fn name(&self) -> LetterRange {
+        LetterRange { partition: self.partition, first: self.record.offset, last: self.record.offset }
+    }
+
+    /// The last header `__dlq.errors.NAME`, if it is text. Kafka may leave out `delivery.count` and `message`.
+    pub(super) fn header(&self, name: &str) -> Option<&str> {
+        let is_named = |key: &[u8]| key.strip_prefix(b"__dlq.errors.") == Some(name.as_bytes());
+        let (_, value) = self.record.headers.iter().rfind(|(key, _)| is_named(key))?;
+        str::from_utf8(value.as_deref()?).ok()
+    }
+
+    /// The partition and the offset of the original; `None` if the letter is malformed.
+    pub(super) fn origin(&self) -> Option<(TopicPartition, i64)> {
+        let is_name = |name: &&str| {
+            (1..=TOPIC_LENGTH_MAX).contains(&name.len())
+                && name.bytes().all(|it| it.is_ascii_alphanumeric() || b"._-".contains(&it))
+        };
+        let index: i32 = self.header("partition")?.parse().ok().filter(|index| *index >= 0)?;
+        let offset = self.header("offset")?.parse().ok().filter(|offset| *offset >= 0)?;
+        Some((TopicPartition::new(self.header("topic").filter(is_name)?, index), offset))
+    }
+
+    /// Whether it has the key and the value of the original. It never has its headers.
+    pub(super) fn has_copy(&self) -> bool {
+        self.record.key.is_some() || self.record.value.is_some()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn origin(values: &[&[u8]]) -> Option<(TopicPartition, i64)> {
+        let names = ["topic", "partition", "offset"].map(|name| format!("__dlq.errors.{name}").into_bytes());
+        let headers = names.into_iter().zip(values.iter().map(|value| Some(value.to_vec()))).collect();
+        Letter { partition: 0, record: Record { headers, ..Record::default() } }.origin()
+    }
+
+    #[test]
+    fn only_a_topic_a_partition_and_an_offset_name_a_record() {
+        assert_eq!(origin(&[b"jobs", b"1", b"7"]), Some((TopicPartition::new("jobs", 1), 7)));
+        assert_eq!(origin(&[b"jobs", b"1"]), None);
+        assert_eq!(origin(&[b"jobs", b"-1", b"7"]), None);
+        assert_eq!(origin(&[b"jobs", b"1", b"-1"]), None);
+        for topic in [&b""[..], b"\xff", b"\x1b[2J", &[b'a'; 250]] {
+            assert_eq!(origin(&[topic, b"1", b"7"]), None);
+        }
+    }
+}

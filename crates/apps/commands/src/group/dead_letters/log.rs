@@ -1,0 +1,235 @@
+//! Reads committed records by their offsets, and writes records as they were read.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::{ControlFlow, Range};
+use std::time::Duration;
+
+use client::admin::{Admin, OffsetSpec, TopicDescription};
+use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
+use client::producer::{Codec, Compression, Delivery, HeaderRef, Producer, ProducerConfig, ProducerRecord};
+use client::{AutoCreate, ClientError};
+use terminal::failure::{Failure, FailureClass};
+use types::{ErrorCode, Offset, PartitionIndex, TopicPartition};
+
+/// The memory for records that are read ahead: a small batch may be huge after decompression.
+pub(super) const KEPT_BYTES_MAX: usize = 16 << 20;
+
+/// A record with its own bytes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Record {
+    pub(super) offset: i64,
+    pub(super) timestamp_ms: i64,
+    pub(super) key: Option<Vec<u8>>,
+    pub(super) value: Option<Vec<u8>>,
+    pub(super) headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+    /// That of its batch. Without it, the record may be too large for its topic.
+    pub(super) codec: Option<Codec>,
+}
+
+impl Record {
+    pub(super) fn memory_bytes(&self) -> usize {
+        let length = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::len);
+        let headers: usize = self.headers.iter().map(|it| size_of_val(it) + it.0.len() + length(&it.1)).sum();
+        size_of::<Self>() + length(&self.key) + length(&self.value) + headers
+    }
+}
+
+/// A topic as it is now, if it exists. The client learns it, too: that of the console may know an earlier one with this name.
+pub(super) async fn find_topic(admin: &Admin, name: &str) -> Result<Option<TopicDescription>, ClientError> {
+    let is_absent =
+        |code| matches!(code, ErrorCode::UnknownTopicOrPartition | ErrorCode::InvalidTopicException);
+    let found = match admin.describe_topics(&[name.to_owned()]).await?.into_values().next().transpose() {
+        Err(error) if error.code().is_some_and(is_absent) => return Ok(None),
+        found => found?,
+    };
+    admin.client().refresh(&[name.into()], AutoCreate::Forbidden).await?;
+    Ok(found)
+}
+
+/// The offset after the last record of a partition.
+pub(super) async fn end_of(
+    admin: &Admin,
+    partition: &TopicPartition,
+    level: IsolationLevel,
+) -> Result<i64, ClientError> {
+    offset(admin, partition, OffsetSpec::Latest, level).await
+}
+
+/// The offsets that a [`Reader`] can read now.
+pub(super) async fn extent(admin: &Admin, partition: &TopicPartition) -> Result<Range<i64>, ClientError> {
+    let level = IsolationLevel::ReadCommitted;
+    Ok(offset(admin, partition, OffsetSpec::Earliest, level).await?..end_of(admin, partition, level).await?)
+}
+
+async fn offset(
+    admin: &Admin,
+    partition: &TopicPartition,
+    spec: OffsetSpec,
+    level: IsolationLevel,
+) -> Result<i64, ClientError> {
+    let listed = admin
+        .list_offsets(&[(partition.clone(), spec)].into(), level)
+        .await?
+        .into_values()
+        .next()
+        .transpose()?;
+    Ok(listed.and_then(|it| it.offset).map_or(0, |offset| offset.0))
+}
+
+/// Keeps the records of its last fetch, so that rising offsets of one partition are cheap.
+pub(super) struct Reader {
+    consumer: Consumer,
+    patience: Duration,
+    /// `records` are all that this partition has in these offsets.
+    covered: Option<(TopicPartition, Range<i64>)>,
+    records: VecDeque<Record>,
+}
+
+impl Reader {
+    pub(super) fn new(admin: &Admin, patience: Duration) -> Self {
+        let config = ConsumerConfig {
+            isolation_level: IsolationLevel::ReadCommitted,
+            // Retention may delete records while they are read.
+            offset_reset: OffsetReset::Earliest,
+            allow_auto_create_topics: false,
+            fetch_max_wait: Duration::from_millis(2),
+            max_poll_records: 1 << 30,
+            ..ConsumerConfig::default()
+        };
+        Self {
+            consumer: Consumer::new(admin.client(), config),
+            patience,
+            covered: None,
+            records: VecDeque::new(),
+        }
+    }
+
+    /// The first record in `offsets`, which are within the [`extent`] of the partition.
+    pub(super) async fn first(
+        &mut self,
+        partition: &TopicPartition,
+        mut offsets: Range<i64>,
+    ) -> Result<Option<Record>, Failure> {
+        while !offsets.is_empty() {
+            match &mut self.covered {
+                Some((of, covered)) if of == partition && covered.contains(&offsets.start) => {
+                    self.records.drain(..self.records.partition_point(|it| it.offset < offsets.start));
+                    covered.start = offsets.start;
+                    if let Some(record) = self.records.front() {
+                        return Ok((record.offset < offsets.end).then(|| record.clone()));
+                    }
+                    offsets.start = covered.end;
+                }
+                _ => {
+                    (self.covered, self.records) = (None, VecDeque::new());
+                    let silent = |_| {
+                        Failure::new(
+                            FailureClass::Unanswered,
+                            "unanswered",
+                            format!("no records came from {partition}"),
+                        )
+                    };
+                    let end = tokio::time::timeout(self.patience, self.fetch(partition, &offsets))
+                        .await
+                        .map_err(silent)??;
+                    self.covered = Some((partition.clone(), offsets.start..end));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns the offset up to which it has read, which is after the start of `offsets`.
+    async fn fetch(&mut self, partition: &TopicPartition, offsets: &Range<i64>) -> Result<i64, ClientError> {
+        self.consumer.assign_at([(partition.clone(), Offset(offsets.start))])?;
+        let only = std::slice::from_ref(partition);
+        self.consumer.resume(only)?;
+        let mut end = offsets.start;
+        while end <= offsets.start {
+            end = tokio::select! {
+                biased;
+                fetched = self.consumer.poll() => keep(&fetched?, &mut self.records)?,
+                // No poll returns markers and aborted records.
+                _ = self.consumer.reached_ends(|_, end| end.0 >= offsets.end) => offsets.end,
+            };
+        }
+        self.consumer.pause(only).map(|()| end)
+    }
+
+    /// Brokers would keep its fetch sessions.
+    pub(super) async fn close(self) {
+        // It has nothing to commit.
+        let _ = self.consumer.close().await;
+    }
+}
+
+/// Replaces the `records`, and returns the offset up to which it has kept all.
+fn keep(fetched: &PartitionRecords, records: &mut VecDeque<Record>) -> Result<i64, ClientError> {
+    let (owned, mut bytes) = (|bytes: Option<&[u8]>| bytes.map(<[u8]>::to_vec), 0);
+    records.clear();
+    let ended = fetched.for_each_with_batch(|batch, record| {
+        if bytes > KEPT_BYTES_MAX {
+            return ControlFlow::Break(record.offset);
+        }
+        let record = Record {
+            offset: record.offset.0,
+            timestamp_ms: record.timestamp,
+            key: owned(record.key),
+            value: owned(record.value),
+            headers: record.headers.iter().map(|it| (it.key.to_vec(), owned(it.value))).collect(),
+            codec: batch.and_then(|batch| batch.attributes.codec().ok()),
+        };
+        bytes += record.memory_bytes();
+        records.push_back(record);
+        ControlFlow::Continue(())
+    })?;
+    Ok(ended.break_value().unwrap_or(fetched.next_position).0)
+}
+
+/// A producer for each codec.
+pub(super) struct Writer<'a> {
+    admin: &'a Admin,
+    patience: Duration,
+    producers: BTreeMap<Codec, Producer>,
+}
+
+impl<'a> Writer<'a> {
+    pub(super) fn new(admin: &'a Admin, patience: Duration) -> Self {
+        Self { admin, patience, producers: BTreeMap::new() }
+    }
+
+    /// The record gets the present time: with its own, retention might delete it at once.
+    pub(super) async fn send(
+        &mut self,
+        topic: &str,
+        partition: Option<PartitionIndex>,
+        record: &Record,
+    ) -> Result<Delivery, Failure> {
+        let codec = record.codec.unwrap_or(Codec::None);
+        if !self.producers.contains_key(&codec) {
+            let defaults = ProducerConfig::default();
+            let config = ProducerConfig {
+                compression: Compression::of(codec),
+                delivery_timeout: self.patience,
+                max_block: self.patience,
+                // The topic decides how large a record may be.
+                max_request_size: defaults.buffer_memory,
+                ..defaults
+            };
+            let (client, entropy) = (self.admin.client().clone(), crate::connect::entropy()?);
+            self.producers.insert(codec, Producer::new(client, config, io::Clock::System, entropy));
+        }
+        let headers: Vec<_> =
+            record.headers.iter().map(|(key, value)| HeaderRef { key, value: value.as_deref() }).collect();
+        let (key, value) = (record.key.as_deref(), record.value.as_deref());
+        Ok(self.producers[&codec]
+            .send(ProducerRecord { topic, partition, timestamp: None, key, value, headers: &headers })
+            .await?)
+    }
+
+    pub(super) async fn close(self) {
+        for producer in self.producers.into_values() {
+            producer.close().await;
+        }
+    }
+}

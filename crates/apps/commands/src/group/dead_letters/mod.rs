@@ -1,0 +1,24 @@
+//! The dead letters of a share group (KIP-1191), and their way back. Only Kafka's requests are used.
+//!
+//! | module | |
+//! |---|---|
+//! | `list`, `send_back` | the verbs |
+//! | `letter` | what the headers of a letter say |
+//! | `letter_set` | sets of letters, as people and receipts name them |
+//! | `letters` | the letters of one group, one after the other |
+//! | `receipts` | the topic that says which were sent back |
+//! | `originals` | looks for the record that a letter names |
+//! | `verdict` | what is sent for a letter, or why nothing is: pure rules |
+//! | `outcomes` | the report of `send_back` |
+//! | `log` | reads records by offset, and writes them |
+
+mod letter;
+mod letter_set;
+mod letters;
+pub(super) mod list;
+mod log;
+mod originals;
+mod outcomes;
+mod receipts;
+pub(super) mod send_back;
+mod verdict;
