@@ -5,14 +5,33 @@ import importlib
 from collections.abc import Iterator
 from typing import Any
 
-from harness import consoles, hanging
+from harness import consoles, hanging, streams
 from harness.browser import Browser, Tab, chromium, expect
 from harness.checks import case, equal, titled
 from harness.clusters import Cluster
 from harness.feeder import ClusterFeeder, Feeder
-from suites.in_console import change_table, changes, faults, hostile, looks, moving, records, stock, tour, witness
+from suites.in_console import (
+    change_table,
+    changes,
+    faults,
+    hostile,
+    looks,
+    moving,
+    queues,
+    records,
+    stock,
+    streams_groups,
+    tour,
+    witness,
+)
 
-SETTINGS = {**consoles.WITH_ACLS, **hanging.OVERRIDES, "auto.leader.rebalance.enable": "false"}
+SETTINGS = {
+    **consoles.WITH_ACLS,
+    **hanging.OVERRIDES,
+    **queues.SETTINGS,
+    **streams.TIMES,
+    "auto.leader.rebalance.enable": "false",
+}
 # Beside those of the tour: pages with long names and wide values.
 WIDE = [f"/topics/{hostile.TOPIC}/records", "/topics/odd/records/0/1", "/topics/odd/records?live=on", "/group?name=followers"]
 
@@ -69,6 +88,8 @@ def play(browser: Browser, console: consoles.Console, cluster: Cluster, moved: s
         confirmed = changes.by_buttons(tab, change_table.all_of(cluster, "button"), with_looks)
         changes.by_shell(tab, cluster)
         changes.refusals(tab, cluster)
+        for kind in (queues, streams_groups):
+            kind.play(tab, cluster, is_milena=cluster.broker(1).kind == "milena")
         tour.is_complete(tab, described(tab, console), confirmed | moved)
     with console.tab(browser, cluster, timezone_id="Asia/Kolkata") as tab:
         records.in_india(tab, cluster)

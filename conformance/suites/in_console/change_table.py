@@ -8,7 +8,7 @@ from typing import NamedTuple
 from harness import hanging, kcat
 from harness.browser import Name, with_query
 from harness.clusters import Cluster
-from suites.in_console import records, stock, witness
+from suites.in_console import queues, records, stock, witness
 
 PASSWORD = "it's a $ecret"
 SCRAM = ["SCRAM-SHA-256", "SCRAM-SHA-512"]
@@ -36,7 +36,8 @@ def all_of(cluster: Cluster, word: str) -> list[Change]:
     odd = f'-{word} it\'s "$HOME" `id`;*'
     topic = f"-{word}"
     topics = [*of_topics(cluster, topic, odd), *of_old_topics(cluster, word)]
-    return [*topics, *of_groups(cluster, odd), *of_access(cluster, odd), *of_brokers(cluster, word)]
+    groups = [*of_groups(cluster, odd), *of_queues(cluster, f"{odd} queue", f"{word}-jobs")]
+    return [*topics, *groups, *of_access(cluster, odd), *of_brokers(cluster, word)]
 
 
 def of_topics(cluster: Cluster, topic: str, odd: str) -> Sequence[Change]:
@@ -127,6 +128,16 @@ def of_groups(cluster: Cluster, group: str) -> Sequence[Change]:
         Change("edit-offsets", (page, MENU, "Edit the offsets"), each, offsets, ([20], [7]), ([11], [3])),
         Change("delete-offsets", (page, "odd", "Delete the offsets"), {}, offsets, ([11], [3]), ([11], [])),
         Change("delete-group", (page, MENU, "Delete the group"), {}, lambda: witness.has_group(cluster, group), True, False),
+    ]
+
+
+def of_queues(cluster: Cluster, group: str, topic: str) -> Sequence[Change]:
+    page, create = with_query("/group/dead-letters", name=group), lambda: queues.with_letters(cluster, group, topic, 3)
+    sent_back = lambda: witness.records(cluster, topic, "%k %h")[3:]
+    second, first, third = (f"order-{at} source=shop" for at in (1, 0, 2))
+    return [
+        Change("send-back", (page, "0:1waiting", "Send back"), {}, sent_back, [], [second], create),
+        Change("send-back", (page, "", "Send all back"), {}, sent_back, [second], [second, first, third]),
     ]
 
 

@@ -27,6 +27,7 @@ FORBIDDEN = {
     "reset-offsets": {"group": "guests", "topics": "public", "to": "latest"},
     "edit-offsets": {"group": "guests", "offsets": "public-0=1"},
     "delete-offsets": {"group": "guests", "topic": "public"},
+    "send-back": {"group": "guests"},
     "delete-group": {"group": "guests"},
     "abort": {"partition": "secret-topic-0", "start": "0"},
     "elect": {},
@@ -83,6 +84,7 @@ def pages(tab: Tab, console: consoles.Console, topic: str, group: str) -> list[s
     """Every page, export and stream, for this topic and this group; not the live tail, which has no end."""
     asked = {"/group": f"?name={group}", "/transaction": "?name=secret-transaction", "/topics": "?internal=on"}
     paths = [path for path in operations(tab, console, "get") if not path.endswith("/tail")]
+    asked |= {path: asked["/group"] for path in paths if path.startswith("/group/")}
     return [path.format(topic=topic, partition=0, offset=0, node=1) + asked.get(path, "") for path in paths]
 
 

@@ -8,8 +8,8 @@ use web::site::Response;
 
 use crate::html::Page;
 use crate::pages::{
-    access, analysis, export, groups, moves, nodes, overview, record, records, tail, topic, topics,
-    transactions,
+    access, analysis, export, groups, moves, nodes, overview, queue, record, records, streams, tail, topic,
+    topics, transactions,
 };
 use crate::query::Query;
 use crate::visit::Visit;
@@ -44,6 +44,7 @@ const fn page(
 }
 
 const FIND: (&str, &str) = ("find", "Only names that contain this text, or match a /pattern/, in any case.");
+const GROUP: (&str, &str) = ("name", "The group.");
 const CATEGORY: (&str, &str) = ("category", "Only the settings of this category.");
 
 const SEARCH: &[(&str, &str)] = &[
@@ -88,7 +89,11 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/topics/{topic}/access", "The ACLs for a topic", MAY, access::of_topic),
     page("/topics/{topic}/analysis", "Sizes, nulls and distinct keys, as far as they are read within a second", &[], analysis::show),
     page("/groups", "The groups with their lag", &[FIND, ("state", "Only those in this state.")], groups::list),
-    page("/group", "The offsets and members of a group, and what it waits for", &[("name", "The group.")], groups::describe),
+    page("/group", "The offsets and members of a group, and what it waits for", &[GROUP], groups::describe),
+    page("/group/in-flight", "The records that a share group has in flight, with their delivery counts", &[GROUP], queue::in_flight),
+    page("/group/dead-letters", "The dead letters of a share group that wait", &[GROUP, ("all", "With any value: also those that were sent back.")], queue::dead_letters),
+    page("/group/tasks", "The active, standby and warm-up tasks of a streams group", &[GROUP], streams::tasks),
+    page("/group/topology", "The topics and the processors of a streams group", &[GROUP], streams::topology),
     page("/transactions", "Hanging transactions, and all transactional ids", &[FIND, ("silent", "How long the producer of a hanging one has been silent; the default is 15m.")], transactions::list),
     page("/transaction", "A transactional id, and what it waits for", &[("name", "The transactional id.")], transactions::describe),
     page("/nodes", "The brokers, the quorum and the features", &[], nodes::list),

@@ -256,6 +256,23 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         then: |_| "/groups".to_owned(),
     },
     Change {
+        name: "send-back",
+        title: "Send dead letters back",
+        place: Place::Groups,
+        loss: "The records are written anew, so every group that reads their topic gets them.",
+        fields: &[
+            GROUP,
+            Field::new("letters", "Letters", Text).hint("Such as 0:17 1:5-9. Empty for all that wait."),
+            Field::new("destination", "To the topic", Text).hint("Empty for the partitions that they came from."),
+        ],
+        work: Commands(|values| {
+            let letters: Vec<_> = values.text("letters").split_whitespace().collect();
+            let send = Command::new("group send-back").argument(values.text("group")).flag_if("all", letters.is_empty());
+            vec![send.arguments(letters).option("to", values.get("destination"))]
+        }),
+        then: |values| format!("/group/dead-letters{}", Query::of("name", values.text("group"))),
+    },
+    Change {
         name: "delete-group",
         title: "Delete the group",
         place: Place::Groups,

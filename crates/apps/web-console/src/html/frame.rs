@@ -8,7 +8,7 @@ use web::site::Response;
 use super::{Page, Place, assets};
 use crate::access::Session;
 use crate::response::{self, HTML};
-use crate::visit::{Visit, cluster_href};
+use crate::visit::{Link, Visit, cluster_href};
 use crate::{Console, lock};
 
 /// For whom a page is made.
@@ -49,7 +49,8 @@ impl Frame<'_> {
     fn document(&self, page: &Page) -> Markup {
         let base = self.console.door.base();
         let here = self.visit.map(|visit| visit.href(&visit.path));
-        let tab = page.tabs.iter().find(|tab| Some(&tab.href) == here.as_ref());
+        let is_here = |tab: &Link| tab.href.split('?').next() == here.as_deref();
+        let tab = page.tabs.iter().find(|tab| is_here(tab));
         html! {
             (DOCTYPE)
             html lang="en" {
@@ -71,7 +72,7 @@ impl Frame<'_> {
                         @if !page.tabs.is_empty() {
                             nav.tabs aria-label="Parts" {
                                 @for tab in &page.tabs {
-                                    a href=(tab.href) aria-current=[(Some(&tab.href) == here.as_ref()).then_some("page")] {
+                                    a href=(tab.href) aria-current=[is_here(tab).then_some("page")] {
                                         (tab.text)
                                     }
                                 }

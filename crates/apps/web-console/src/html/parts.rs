@@ -114,8 +114,8 @@ pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str)
 pub(crate) fn badge(state: &str) -> Markup {
     let tone = match state {
         "healthy" | "in sync" | "in service" | "online" | "voting" | "Stable" | "CompleteCommit" => "good",
-        "Empty" | "Dead" | "Ongoing" | "CompleteAbort" | "unchecked" => "",
-        "offline" | "problem" | "not reached" | "other cluster" | "partly unavailable" => "bad",
+        "Empty" | "Dead" | "Ongoing" | "CompleteAbort" | "unchecked" | "locked" | "sent back" => "",
+        "offline" | "problem" | "not reached" | "other cluster" | "partly unavailable" | "malformed" => "bad",
         _ => "warning",
     };
     html! { span class={ "badge " (tone) } { (state) } }

@@ -17,6 +17,7 @@ use crate::watch::{Figures, Flow, GroupFigures, Measure, Subject};
 pub(super) const COLUMNS: &[Column] = &[
     column("group", "name"),
     column("state", "state"),
+    column("type", "type"),
     column("members", "members"),
     column("topics", "topics"),
     column("records/s", "records_per_second"),
@@ -42,6 +43,15 @@ const OFFSETS: &[Column] = &[
     column("host", "host"),
 ];
 
+/// Those of a share group, whose partitions belong to no single member.
+const START_OFFSETS: &[Column] = &[
+    column("topic", "topic"),
+    column("partition", "partition"),
+    column("first open record", "committed"),
+    column("end", "end"),
+    column("lag", "lag"),
+];
+
 const TOPICS: &[Column] =
     &[column("topic", "topic"), column("partitions", "partitions"), column("lag", "lag")];
 
@@ -52,6 +62,9 @@ const MEMBERS: &[Column] = &[
     column("instance", "instance_id"),
     column("member", "member_id"),
 ];
+
+/// What the state `NotReady` means. Only the members, and `milena why`, are told which cause it is.
+pub(super) const NOT_READY: &str = "It gets no tasks: source topics are missing, topics have the wrong numbers of partitions, or internal topics are not created yet.";
 
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     let mut page = Page::new(Place::Groups, "Groups").live();
@@ -92,6 +105,7 @@ pub(super) fn item(name: &str, group: &GroupFigures) -> Value {
     Value::object([
         ("name", name.into()),
         ("state", group.state.as_str().into()),
+        ("type", group.group_type.as_str().into()),
         ("members", group.members.into()),
         ("topics", group.topics.len().into()),
         ("records_per_second", measured(group.flow.records, rounded)),
@@ -100,11 +114,37 @@ pub(super) fn item(name: &str, group: &GroupFigures) -> Value {
     ])
 }
 
-pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
+/// The visit's group, and a page without content that has the tabs of its type.
+fn page(visit: &Visit) -> Result<(Page, Value), Failure> {
     let name = visit.query.text("name");
-    let mut page = Page::new(Place::Groups, name).live();
     let described = visit.run(&Command::new("group describe").argument(name)).found()?;
-    let Some(group) = described.items().first() else { return Ok(page) };
+    let group = described.items().first().cloned().unwrap_or(Value::Null);
+    let tabs: &[_] = match &*text(&group, "type") {
+        "share" => &[("Overview", ""), ("In flight", "/in-flight"), ("Dead letters", "/dead-letters")],
+        "streams" => &[("Overview", ""), ("Tasks", "/tasks"), ("Topology", "/topology")],
+        _ => &[],
+    };
+    let mut page = Page::new(Place::Groups, name);
+    page.tabs.extend(
+        tabs.iter()
+            .map(|(title, part)| visit.link(*title, format!("/group{part}{}", Query::of("name", name)))),
+    );
+    Ok((page, group))
+}
+
+/// The same, for a page that only groups of one type have.
+pub(super) fn page_of_type(visit: &Visit, wanted: &str) -> Result<(Page, Value), Failure> {
+    let (page, group) = page(visit)?;
+    match text(&group, "type") == wanted {
+        true => Ok((page, group)),
+        false => Err(Failure::not_found("usage", format!("only {wanted} groups have this page"))),
+    }
+}
+
+pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
+    let (page, group) = page(visit)?;
+    let (mut page, group, name) = (page.live(), &group, visit.query.text("name"));
+    let is_share = text(group, "type") == "share";
     let (offsets, members) = (super::list(group, "offsets"), super::list(group, "members"));
     let own = Query::of("group", name);
     page.actions.extend(visit.change("Reset offsets", "reset-offsets", &own));
@@ -116,11 +156,14 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     let flow = Flow { lag: text(group, "lag").parse().ok().or(flow.lag), ..flow };
     let charts = [
         (Measure::Lag, "Lag", flow.lag.map(|lag| lag as f64)),
-        (Measure::Records, "Committed per second", flow.records),
+        (Measure::Records, if is_share { "Done per second" } else { "Committed per second" }, flow.records),
     ];
     chart::add(&mut page, visit, &Subject::Group(name.to_owned()), &charts);
     page.heading("Why it lags, and what it waits for");
-    let reason = reason(flow, written(&figures, name), members.len());
+    let reason = match &*text(group, "state") {
+        "NotReady" => Some(NOT_READY.to_owned()),
+        _ => reason(flow, written(&figures, name), members.len()),
+    };
     page.html(html! { @if let Some(reason) = &reason { p.finding { (reason) } } });
     page.data("reason", reason);
     page.why(&visit.run(&Command::new("why group").argument(name)));
@@ -153,7 +196,9 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     );
     page.table(
         visit,
-        &Table::new("offsets", Named::Nothing, "It has no offsets.").of(OFFSETS, offsets).with(&actions),
+        &Table::new("offsets", Named::Nothing, "It has no offsets.")
+            .of(if is_share { START_OFFSETS } else { OFFSETS }, offsets)
+            .with(&actions),
     );
     page.heading("Members");
     page.table(visit, &Table::new("members", Named::Nothing, "It has no members.").of(MEMBERS, members));

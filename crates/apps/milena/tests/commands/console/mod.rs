@@ -69,6 +69,7 @@ fn every_page_of_the_description_answers_as_html_and_as_json() {
     let (node, visitor) = node_with(&[]);
     node.ask_with_input(&["produce", "t"], b"one\n");
     node.done(&["group", "reset", "g", "--topic=t", "--to-earliest", "--execute"]);
+    node.done(&["group", "reset", "q", "--share", "--topic=t", "--to-earliest", "--execute"]);
     let description = visitor.send("GET", "/api/openapi.json", &[], "").json();
     let paths = description["paths"]
         .as_object()
@@ -79,9 +80,12 @@ fn every_page_of_the_description_answers_as_html_and_as_json() {
     assert!(paths.len() > 15, "{paths:?}");
     for path in paths {
         let parts = [("{topic}", "t"), ("{partition}", "0"), ("{offset}", "0"), ("{node}", "1")];
-        let path = parts.iter().fold(format!("{path}?name=g"), |path, (name, part)| path.replace(name, part));
+        let group = if path.starts_with("/group/") { "q" } else { "g" };
+        let is_missing = ["/transaction", "/group/tasks", "/group/topology"].contains(&path);
+        let path =
+            parts.iter().fold(format!("{path}?name={group}"), |path, (name, part)| path.replace(name, part));
         let (page, data) = (visitor.get(&path), visitor.api(&path));
-        let expected = if path.starts_with("/transaction?") { (404, 1) } else { (200, 0) };
+        let expected = if is_missing { (404, 1) } else { (200, 0) };
         assert_eq!((page.status, data["errors"].as_array().unwrap().len()), expected, "{path}: {data}");
     }
     assert_eq!(visitor.api("/group?name=g")["reason"], "Nobody reads: the group has no members.");

@@ -1,0 +1,108 @@
+//! What only share groups have: records in flight, and dead letters.
+
+use maud::html;
+use terminal::failure::Failure;
+use terminal::output::{Column, Value, column};
+
+use super::{groups, text};
+use crate::command::Command;
+use crate::html::parts::grouped;
+use crate::html::{Named, Page, Table};
+use crate::query::Query;
+use crate::visit::{Link, Visit, topic_path};
+
+/// The dead letters on a page.
+const LETTERS_MAX: usize = 1_000;
+
+const LETTERS: &[Column] = &[
+    column("letter", "name"),
+    column("state", "state"),
+    column("topic", "topic"),
+    column("partition", "partition"),
+    column("offset", "offset"),
+    column("deliveries", "delivery_count"),
+    column("time", "timestamp"),
+    column("cause", "cause"),
+];
+
+pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
+    let mut page = groups::page_of_type(visit, "share")?.0;
+    let mut ran = visit.run(&Command::new("group in-flight").argument(visit.query.text("name")));
+    let is_of_kafka = |failure: &mut Failure| failure.each().iter().all(|(code, _)| *code == "not-milena");
+    page.data("is_partial", ran.failure.is_some());
+    if ran.failure.take_if(is_of_kafka).is_some() {
+        page.html(html! {
+            p.finding {
+                "Brokers of Apache Kafka do not tell which records are locked, by whom, and how often they were delivered. "
+                @if ran.items().is_empty() { "The lag in the overview includes these records." }
+                @else { "The partitions that they lead are missing here." }
+            }
+        });
+    }
+    let empty = "No record is in flight. Delivery counts are known only while the group has members.";
+    let actions = |row: &Value| Vec::from_iter(record(visit, "First record", row));
+    page.ran(visit, &ran, Table::new("totals", Named::Nothing, empty).with(&actions));
+    // Brokers of Kafka close the connection at each such question.
+    Ok(if ran.items().is_empty() && ran.failure.is_none() { page } else { page.live() })
+}
+
+/// It is not live: each look reads the topic.
+pub(crate) fn dead_letters(visit: &Visit) -> Result<Page, Failure> {
+    let (mut page, name, is_all) =
+        (groups::page_of_type(visit, "share")?.0, visit.query.text("name"), visit.query.has("all"));
+    let list = Command::new("group dead-letters").argument(name).flag_if("all", is_all);
+    let ran = visit.run(&list.option("limit", [(LETTERS_MAX + 1).to_string().as_str()]));
+    match &ran.failure {
+        Some(failure) if matches!(failure.each()[..], [("dead-letters", _)]) => {
+            page.html(html! {
+                p.empty { "The group keeps no dead letters: its setting " code { "errors.deadletterqueue.topic.name" } " names no topic." }
+            });
+        }
+        Some(failure) => page.failure(failure),
+        None => letters(&mut page, visit, ran.items()),
+    }
+    Ok(page)
+}
+
+fn letters(page: &mut Page, visit: &Visit, rows: &[Value]) {
+    let (own, is_waiting) =
+        (Query::of("group", visit.query.text("name")), |row: &Value| text(row, "state") == "waiting");
+    if rows.iter().any(is_waiting) {
+        page.actions.extend(visit.change("Send all back", "send-back", &own));
+    }
+    let (other, query, empty) = match visit.query.has("all") {
+        true => (
+            "Hide those that were sent back",
+            visit.query.clone().without("all"),
+            "There are no dead letters.",
+        ),
+        false => (
+            "Also show those that were sent back",
+            visit.query.clone().with("all", "on"),
+            "No dead letter waits.",
+        ),
+    };
+    page.html(html! { p { a href=(visit.here(&query)) { (other) } } });
+    page.data("is_partial", rows.len() > LETTERS_MAX);
+    if rows.len() > LETTERS_MAX {
+        page.html(html! { p.finding { "These are the first " (grouped(LETTERS_MAX)) " letters. “Send all back” also sends the others." } });
+    }
+    let actions = |row: &Value| {
+        let name = text(row, "name");
+        let letter = visit
+            .link("Letter", format!("{}/records/{}", topic_path(&text(row, "from")), name.replace(':', "/")));
+        let send = visit
+            .change("Send back", "send-back", &own.clone().with("letters", name))
+            .filter(|_| is_waiting(row));
+        [Some(letter), record(visit, "Original", row), send].into_iter().flatten().collect()
+    };
+    let shown = &rows[..rows.len().min(LETTERS_MAX)];
+    page.table(visit, &Table::new("letters", Named::Nothing, empty).of(LETTERS, shown).with(&actions));
+}
+
+/// The link to the record that a row names.
+fn record(visit: &Visit, title: &str, row: &Value) -> Option<Link> {
+    let [topic, partition, offset] = ["topic", "partition", "offset"].map(|key| text(row, key));
+    (!topic.is_empty())
+        .then(|| visit.link(title, format!("{}/records/{partition}/{offset}", topic_path(&topic))))
+}
