@@ -12,11 +12,12 @@ import tempfile
 import threading
 import time
 
-from harness import brokers, kafka, processes, prometheus, wire
+from harness import brokers, kafka, processes, prometheus, streams, wire
 from harness.checks import case, equal, true
 from harness.clients import CLIENTS
 from harness.clusters import Cluster
 from suites.full_disk import Small
+from suites.in_console import queues, stock
 
 SERVER = "--bootstrap-server"
 # Writes a record that is an hour old, which only a client can do that sets timestamps.
@@ -43,7 +44,8 @@ def run(world):
         with prometheus.Prometheus(targets) as server:
             cluster.create_topic("orders", [[1, 2, 3], [2, 3, 1], [3, 1, 2]], min_insync_replicas=3)
             cluster.create_topic("single", [[3]], min_insync_replicas=1)
-            with Load(cluster) as load:
+            queues.create(cluster, "workers", "single")
+            with Load(cluster) as load, queues.slow_worker(cluster, "workers", "single"):
                 dashboards(server, load)
                 with case("the recording rules answer the queries of Cruise Control"):
                     missing = lambda: [query for query in prometheus.cruise_control_queries() if not server.series(query)]
@@ -81,6 +83,18 @@ def faults(server, cluster, disks, crowded):
             processes.wait_until(lambda: server.firing() == expected, 30, "silence", pause=0.3)
         except processes.Overdue:
             equal(server.firing(), expected, "alerts that fire")
+    with case("the lag of a share group comes from one node, also without members and without a replica there"):
+        cluster.create_topic("jobs", [[3]] * 12, min_insync_replicas=1)
+        stock.send(cluster, "jobs", stock.orders(60))
+        queues.create(cluster, "idle", "jobs")
+        lags = 'sum(kafka_consumergroup_lag{consumergroup="idle"}) == 60'
+        ages = 'count(kafka_consumergroup_lag_seconds{consumergroup="idle"}) == 12'
+        processes.wait_until(lambda: server.series(f"{lags} and {ages}"), 30, "the lag", pause=0.3)
+    fires("DeadLetters", lambda: queues.reject(cluster, "idle", "jobs", 60))
+    fires("ShareGroupNeedsAttention", lambda: stock.milena(cluster, "topic delete", "dlq.single"))
+    with contextlib.closing(streams.Application(cluster, "counters")) as application:
+        stock.milena(cluster, "topic delete", "words")
+        fires("StreamsGroupNotReady", lambda: application.start("one"))
     third = cluster.brokers[2]
     fires("ScrapeProblem", third.kill)
     for name in ("FencedBrokers", "OfflinePartitions", "UnderReplicatedPartitions", "UnderMinIsrPartitionCount"):

@@ -107,3 +107,33 @@ groups:
           summary: "{{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}"
           description: "The group does not process records as fast as they arrive, or not at all."
           action: milena explain ConsumerGroupLag
+      - alert: DeadLetters
+        expr: 'sum by (job, topic) (increase(milena_dead_letters_total{job=~"milena.*"}[15m])) > 0'
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.topic }} has new dead letters"
+          description: "A share group has given up records in the last 15 minutes."
+          action: milena explain DeadLetters
+      - alert: ShareGroupNeedsAttention
+        expr: 'sum by (job, code) (milena_waits{job=~"milena.*", code=~"group\\.(dead-letters|share-state)-.*"}) > 0'
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Share groups of {{ $labels.job }}: {{ $labels.code }}"
+          description: "milena explain {{ $labels.code }} shows the cause and what helps."
+          action: milena explain ShareGroupNeedsAttention
+      - alert: StreamsGroupNotReady
+        # Kafka Streams ends without its source topics, so the group is Empty between the restarts of the application.
+        expr: |-
+          max by (job) (
+            max_over_time(kafka_server_group_coordinator_metrics_group_count{job=~"milena.*", protocol="streams", state="NotReady"}[6m])
+          ) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Streams groups of {{ $labels.job }} get no tasks"
+          description: "Topics of their applications are missing, or have the wrong numbers of partitions."
+          action: milena explain StreamsGroupNotReady

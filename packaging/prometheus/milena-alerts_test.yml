@@ -162,3 +162,54 @@ tests:
               summary: "bills is 1h 0m 0s behind in orders"
               description: "The group does not process records as fast as they arrive, or not at all."
               action: milena explain ConsumerGroupLag
+  - interval: 1m
+    input_series:
+      # The partition gets another leader, and then a letter.
+      - series: 'milena_dead_letters_total{instance="kafka-1:9404",job="milena",topic="dlq.jobs",partition="0"}'
+        values: 7x4
+      - series: 'milena_dead_letters_total{instance="kafka-2:9404",job="milena",topic="dlq.jobs",partition="0"}'
+        values: _x5 7x4 8x20
+    alert_rule_test:
+      - {alertname: DeadLetters, eval_time: 9m}
+      - alertname: DeadLetters
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "milena", topic: "dlq.jobs"}
+            exp_annotations:
+              summary: "dlq.jobs has new dead letters"
+              description: "A share group has given up records in the last 15 minutes."
+              action: milena explain DeadLetters
+      - {alertname: DeadLetters, eval_time: 26m}
+  - interval: 1m
+    input_series:
+      - series: 'milena_waits{instance="kafka-1:9404",job="milena",code="group.dead-letters-not-written"}'
+        values: 1x30
+      - series: 'milena_waits{instance="kafka-1:9404",job="milena",code="group.window-is-full"}'
+        values: 1x30
+    alert_rule_test:
+      - {alertname: ShareGroupNeedsAttention, eval_time: 14m}
+      - alertname: ShareGroupNeedsAttention
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "milena", code: "group.dead-letters-not-written"}
+            exp_annotations:
+              summary: "Share groups of milena: group.dead-letters-not-written"
+              description: "milena explain group.dead-letters-not-written shows the cause and what helps."
+              action: milena explain ShareGroupNeedsAttention
+  - interval: 1m
+    input_series:
+      - series: 'kafka_server_group_coordinator_metrics_group_count{instance="kafka-1:9404",job="milena",protocol="streams",state="NotReady"}'
+        values: 1 stale _x3 1 stale _x3 1 stale
+      - series: 'kafka_server_group_coordinator_metrics_group_count{instance="kafka-1:9404",job="milena",protocol="streams",state="Stable"}'
+        values: 5x30
+    alert_rule_test:
+      - {alertname: StreamsGroupNotReady, eval_time: 9m}
+      - alertname: StreamsGroupNotReady
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "milena"}
+            exp_annotations:
+              summary: "Streams groups of milena get no tasks"
+              description: "Topics of their applications are missing, or have the wrong numbers of partitions."
+              action: milena explain StreamsGroupNotReady
+      - {alertname: StreamsGroupNotReady, eval_time: 17m}
