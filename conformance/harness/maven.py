@@ -1,7 +1,7 @@
 """Maven projects of this directory, built into the cache with the libraries that they name."""
 
+import fcntl
 import shutil
-import threading
 
 from harness import kafka, processes
 from harness.checks import equal
@@ -16,11 +16,13 @@ class Project:
 
     def __init__(self, name):
         self.sources, self.built = kafka.HERE / name, CACHE / f"{name.replace('/', '-')}-{kafka.VERSION}"
-        self.building = threading.Lock()
 
     def build(self):
         """Builds the project where it changed since the last time."""
-        with self.building:
+        CACHE.mkdir(parents=True, exist_ok=True)
+        # Suites that share a project may run at the same time, each in a process of its own.
+        with open(f"{self.built}.lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
             mark = self.built / "complete"
             newest = max(file.stat().st_mtime for file in self.sources.rglob("*") if file.is_file())
             if not mark.exists() or mark.stat().st_mtime < newest:
