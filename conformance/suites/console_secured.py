@@ -10,7 +10,7 @@ from harness import consoles, kcat, processes, reverse_proxy
 from harness.browser import Browser, Tab, chromium, expect
 from harness.checks import case, equal, titled, true
 from harness.secured_clusters import SecuredCluster
-from suites.in_console import guests, logins, witness
+from suites.in_console import guests, logins, queues, witness
 from suites.in_console.logins import ADMIN, log_in
 
 BASE = "/tools/kafka"
@@ -26,6 +26,7 @@ def run(world: Any) -> None:
                 play(browser, consoles.of_node(cluster.broker(1)), cluster, "node")
             with titled("milena console"), consoles.started(*options(cluster)) as console:
                 play(browser, console, cluster, "apart")
+            queues.with_letters(cluster, "workers", "jobs", 1)
             read_only(browser, cluster)
             for keeps_base in (True, False):
                 with titled(f"behind a proxy that {'keeps' if keeps_base else 'removes'} the base path"):
@@ -55,14 +56,20 @@ def play(browser: Browser, console: consoles.Console, cluster: SecuredCluster, w
     logins.end(browser, console, cluster, word)
 
 
+def pages(tab: Tab, console: consoles.Console) -> dict[str, int]:
+    """Every page with its status. The group is a queue with a dead letter, so it lacks the pages of streams groups."""
+    paths = guests.pages(tab, console, "public", "workers")
+    return {path: 404 if path.startswith(("/group/tasks", "/group/topology")) else 200 for path in paths}
+
+
 def read_only(browser: Browser, cluster: SecuredCluster) -> None:
     with consoles.started(*options(cluster), "--read-only") as console, Tab(browser, console.of(cluster)) as tab:
         with tab.case("--read-only: the administrator sees everything, and no page offers a change"):
             log_in(tab, *ADMIN)
             expect(tab.page.get_by_role("banner")).to_contain_text("read-only")
-            for path in guests.pages(tab, console, "public", "guests"):
+            for path, status in pages(tab, console).items():
                 answer = tab.context.request.get(tab.address(path))
-                equal((answer.status, "/change/" in answer.text()), (200, False), f"status of {path}, and a link to a change")
+                equal((answer.status, "/change/" in answer.text()), (status, False), f"status of {path}, and a link to a change")
         with tab.case("--read-only: every change is refused, even for the administrator"):
             guests.changes_nothing(tab, console, cluster)
 
@@ -82,10 +89,10 @@ def behind_proxy(browser: Browser, cluster: SecuredCluster, keeps_base: bool) ->
             cookies = [(it["secure"], it["httpOnly"], it["path"]) for it in tab.context.cookies()]
             equal(cookies, [(True, True, f"{BASE}/")], "Secure, HttpOnly and Path")
         with tab.case("every address in every page is below the base path"):
-            for path in guests.pages(tab, console, "public", "guests"):
+            for path, status in pages(tab, console).items():
                 answer = tab.context.request.get(tab.address(path))
                 addresses = re.findall(r'(?:href|src|action|data-tail|data-progress)="([^"#][^"]*)"', answer.text())
-                equal((answer.status, [it for it in addresses if not it.startswith(f"{BASE}/")]), (200, []), path)
+                equal((answer.status, [it for it in addresses if not it.startswith(f"{BASE}/")]), (status, []), path)
         with tab.case("a change, the live tail and an export work"):
             tab.follow("Topics", tab.navigation("Cluster"))
             tab.follow("Create a topic")
