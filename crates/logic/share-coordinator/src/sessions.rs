@@ -132,6 +132,11 @@ impl Sessions {
         self.sessions.range(first..).next().is_some_and(|(member, _)| member.group_id == *group_id)
     }
 
+    /// Whether the member's session has the partition.
+    pub fn has_partition(&self, member: &ShareMember, partition: &TopicIdPartition) -> bool {
+        self.sessions.get(member).is_some_and(|session| session.partitions.contains(partition))
+    }
+
     /// The number of sessions, and of the partitions in them.
     pub fn counts(&self) -> (usize, usize) {
         (self.sessions.len(), self.partitions)

@@ -12,6 +12,7 @@
 
 mod acknowledge;
 mod acquire;
+mod checks;
 mod in_flight;
 #[cfg(test)]
 mod partition_test;
@@ -28,6 +29,7 @@ use runs::{Delivery, Runs, State};
 
 pub use acknowledge::{AcknowledgeError, AcknowledgeType, Acknowledgement};
 pub use acquire::{AcquiredRecords, LogBatch, Wanted};
+pub use checks::{Check, Checks};
 
 /// State batches in one write; they take 20 bytes each.
 const WRITE_BATCHES_MAX: usize = 5_000;

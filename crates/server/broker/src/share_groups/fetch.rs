@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use io::FileRegion;
-use share_coordinator::partition::{AcquiredRecords, Limits, LogBatch, Wanted};
+use share_coordinator::partition::{AcquiredRecords, Check, Limits, LogBatch, Wanted};
 use share_coordinator::sessions::ShareMember;
 use storage::{BatchPlace, LogError, Patience, batch_places};
 use tokio::time::Instant;
@@ -68,6 +68,8 @@ struct Fetching {
     request: ShareFetch,
     /// For each partition of the request; `None` if this broker does not lead it.
     led: Vec<Option<Arc<Led>>>,
+    /// For each of them, the check that its deliveries wait for.
+    checks: Vec<Check>,
     limits: Limits,
     isolation: Isolation,
 }
@@ -85,11 +87,20 @@ impl ShareGroups {
         let open = |partition: &Arc<Partition>| {
             Some(self.open(&request.member.group_id, partition.id(), partition.led_epoch()?))
         };
-        let led = request.partitions.iter().map(open).collect();
+        let led: Vec<_> = request.partitions.iter().map(open).collect();
+        let now_ms = self.parts.ports.uptime_ms();
+        let check = |led: &Arc<Led>| {
+            if led.checks().age_ms(now_ms) >= config.share_session_timeout_ms.into() {
+                led.doubt(now_ms);
+            }
+            led.checks().last()
+        };
+        let checks = led.iter().map(|led| led.as_ref().map(check).unwrap_or_default()).collect();
         let fetching = Arc::new(Fetching {
             service: self.clone(),
             request,
             led,
+            checks,
             limits: self.limits_of(&config),
             isolation,
         });
@@ -150,7 +161,13 @@ impl Fetching {
         let is_urgent = |result: &_| {
             matches!(result, Ok(_) | Err(ShareFetchError::Read(PartitionReadError::Leadership(_))))
         };
-        let is_loaded = || self.led.iter().flatten().all(|led| led.state().is_some());
+        let is_loaded = || {
+            let is_ready = |led: &Led, check| led.state().is_some() && led.checks().has_passed(check);
+            self.led
+                .iter()
+                .zip(&self.checks)
+                .all(|(led, check)| led.as_ref().is_none_or(|led| is_ready(led, *check)))
+        };
         (is_last
             || results.iter().any(|(_, result)| is_urgent(result))
             || self.request.min_bytes == 0 && is_loaded())
@@ -163,7 +180,7 @@ impl Fetching {
             || self.available_bytes(patience) >= self.request.min_bytes;
         let (mut wanted, mut bytes_left, mut results) =
             (self.request.wanted.clone(), self.request.max_bytes, Vec::new());
-        for (partition, led) in self.request.partitions.iter().zip(&self.led) {
+        for ((partition, led), check) in self.request.partitions.iter().zip(&self.led).zip(&self.checks) {
             let is_wanted = has_enough && wanted.records_max > 0 && bytes_left > 0;
             let result = match (partition.check_readable(None, ReadFrom::Leader), led) {
                 (Err(error), _) => {
@@ -172,7 +189,7 @@ impl Fetching {
                     Err(PartitionReadError::from(error).into())
                 }
                 (Ok(()), Some(led)) if is_wanted && led.is_current(partition.led_epoch()) => {
-                    self.acquire(partition, led, &wanted, bytes_left, patience)
+                    self.acquire(partition, (led, *check), &wanted, bytes_left, patience)
                 }
                 (Ok(()), _) => Ok(None),
             };
@@ -201,12 +218,15 @@ impl Fetching {
     fn acquire(
         &self,
         partition: &Arc<Partition>,
-        led: &Arc<Led>,
+        (led, check): (&Arc<Led>, Check),
         wanted: &Wanted,
         max_bytes: usize,
         patience: Patience,
     ) -> Result<Option<ShareRead>, ShareFetchError> {
         (*led.written.borrow()).map_err(ShareFetchError::State)?;
+        if !led.checks().has_passed(check) {
+            return Ok(None);
+        }
         let mut tried = None;
         while let Some(from) =
             self.next_offset(partition, led).filter(|from| tried.replace(*from) != Some(*from))

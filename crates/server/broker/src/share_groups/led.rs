@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use share_coordinator::SharePartitionKey;
-use share_coordinator::partition::{SharePartition, Ticket};
+use share_coordinator::partition::{Checks, SharePartition, Ticket};
 use tokio::sync::{Notify, watch};
 use types::{ErrorCode, LeaderEpoch};
 
@@ -18,21 +18,24 @@ pub(super) struct Led {
     led_until: AtomicI32,
     /// `None` while the state is read, and after the end.
     state: Mutex<Option<SharePartition>>,
+    /// Whether the state may have been reset since it was read.
+    checks: Mutex<Checks>,
     /// The changes that are durable, or why the task has ended.
     pub(super) written: watch::Sender<Result<Ticket, ErrorCode>>,
-    /// There may be something to write, or no reason to stay in memory.
+    /// There may be something to write or to check, or no reason to stay in memory.
     pub(super) changed: Notify,
     /// Records were locked.
     pub(super) locked: Notify,
 }
 
 impl Led {
-    pub(super) fn new(key: SharePartitionKey, leader_epoch: LeaderEpoch) -> Self {
+    pub(super) fn new(key: SharePartitionKey, leader_epoch: LeaderEpoch, now_ms: i64) -> Self {
         Self {
             key,
             leader_epoch,
             led_until: AtomicI32::new(leader_epoch.0),
             state: Mutex::default(),
+            checks: Mutex::new(Checks::new(now_ms)),
             written: watch::Sender::new(Ok(Ticket::default())),
             changed: Notify::new(),
             locked: Notify::new(),
@@ -50,6 +53,16 @@ impl Led {
 
     pub(super) fn state(&self) -> MutexGuard<'_, Option<SharePartition>> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn checks(&self) -> MutexGuard<'_, Checks> {
+        self.checks.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Lets the task compare the state with the share coordinator's.
+    pub(super) fn doubt(&self, now_ms: i64) {
+        self.checks().ask(now_ms);
+        self.changed.notify_one();
     }
 
     /// Changes the state, if it is there. Returns the result, and the ticket if something has to be written.

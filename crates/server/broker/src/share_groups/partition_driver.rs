@@ -39,11 +39,12 @@ impl ShareGroups {
     /// Returns why it has ended.
     async fn serve(&self, led: &Led) -> Result<Infallible, ErrorCode> {
         let state = self.load(led).await?;
+        let stored = (state.state_epoch, state.start_offset);
         *led.state() = Some(SharePartition::new(state, led.leader_epoch, &self.limits(&led.key.group_id)));
         self.wake(led);
         tokio::select! {
             biased;
-            ended = self.write_changes(led) => ended,
+            ended = self.write_changes(led, stored) => ended,
             never = self.expire_locks(led) => match never {},
             never = self.write_dead_letters(led) => match never {},
         }
@@ -103,12 +104,15 @@ impl ShareGroups {
         remote.map(|found| found.offset).or(local).or(end)
     }
 
-    async fn write_changes(&self, led: &Led) -> Result<Infallible, ErrorCode> {
+    /// `stored` is the state epoch and the start offset that the share coordinator has.
+    async fn write_changes(&self, led: &Led, mut stored: (i32, Offset)) -> Result<Infallible, ErrorCode> {
         loop {
+            self.check(led, stored).await?;
             let next = led.state().as_ref().and_then(SharePartition::next_write);
             if let Some((change, ticket)) = next {
                 let start_offset = change.start_offset;
                 self.insisting(led, WriteState(change)).await?;
+                stored.1 = start_offset;
                 led.change(|partition| partition.written(start_offset, ticket));
                 led.written.send_modify(|written| *written = Ok(ticket));
                 self.wake(led);
@@ -118,6 +122,18 @@ impl ShareGroups {
                 led.changed.notified().await;
             }
         }
+    }
+
+    /// Makes the check that is due. The epoch alone does not tell: a group that is deleted and made again counts from the beginning.
+    async fn check(&self, led: &Led, stored: (i32, Offset)) -> Result<(), ErrorCode> {
+        let Some(check) = led.checks().due() else { return Ok(()) };
+        let state = self.insisting(led, ReadState(led.leader_epoch)).await?;
+        if (state.state_epoch, state.start_offset) != stored {
+            return Err(ErrorCode::FencedStateEpoch);
+        }
+        led.checks().pass(check);
+        self.wake(led);
+        Ok(())
     }
 
     async fn expire_locks(&self, led: &Led) -> Infallible {

@@ -82,7 +82,13 @@ impl ShareGroups {
         forgotten: &[TopicIdPartition],
     ) -> Result<Vec<TopicIdPartition>, SessionError> {
         let mut registry = self.registry();
+        let is_new =
+            |partition: &_| epoch == OPEN_EPOCH || !registry.sessions.has_partition(member, partition);
+        let new: Vec<_> = added.iter().copied().filter(is_new).collect();
         let partitions = registry.sessions.fetch(member, (epoch, connection.id), added, forgotten)?;
+        for led in new.iter().filter_map(|partition| registry.get(&member.group_id, partition)) {
+            led.doubt(self.parts.ports.uptime_ms());
+        }
         if epoch == OPEN_EPOCH && registry.watched.insert(connection.id) {
             let (service, connection) = (self.clone(), connection.clone());
             self.spawn(async move {
@@ -165,7 +171,11 @@ impl ShareGroups {
         if let Some(led) = registry.get(group_id, &partition).filter(|led| led.is_current(Some(epoch))) {
             return led.clone();
         }
-        let led = Arc::new(Led::new(SharePartitionKey { group_id: group_id.clone(), partition }, epoch));
+        let led = Arc::new(Led::new(
+            SharePartitionKey { group_id: group_id.clone(), partition },
+            epoch,
+            self.parts.ports.uptime_ms(),
+        ));
         if let Some(former) = registry.led.entry(group_id.clone()).or_default().insert(partition, led.clone())
         {
             former.changed.notify_one();
