@@ -8,49 +8,26 @@
 use broker::coordinators::share::ShareCoordinator;
 use net::Request;
 use protocol::messages::write_share_group_state_request::{PartitionData, WriteShareGroupStateRequest};
-use protocol::messages::write_share_group_state_response::{
-    PartitionResult, WriteShareGroupStateResponse, WriteStateResult,
-};
+use protocol::messages::write_share_group_state_response::PartitionResult;
 use share_coordinator::{ShareState, WriteState, state_batches};
 use types::{LeaderEpoch, Offset};
 
 use crate::authorizer::Authorizer;
-use crate::broker::common::share_state::{self, ByTopic, Outcome};
+use crate::broker::common::share_state;
 use crate::exchange::{self, Handled};
 
 /// Asks the shard of each partition.
 pub(crate) fn handle(coordinator: &ShareCoordinator, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: WriteShareGroupStateRequest = exchange::decode(request)?;
-    let topics =
-        body.topics.iter().map(|topic| (topic.topic_id, topic.partitions.iter().map(asked).collect()));
-    share_state::answer((coordinator, authorizer, request), &body.group_id, topics.collect(), to_response)
+    share_state::answer((coordinator, authorizer, request), body, to_change, |()| PartitionResult::default())
 }
 
-fn asked(data: &PartitionData) -> (i32, WriteState) {
-    let change = ShareState {
+fn to_change(data: &PartitionData) -> WriteState {
+    WriteState(ShareState {
         state_epoch: data.state_epoch,
         leader_epoch: LeaderEpoch(data.leader_epoch),
         start_offset: Offset(data.start_offset),
         delivery_complete_count: data.delivery_complete_count,
         batches: state_batches!(data.state_batches),
-    };
-    (data.partition, WriteState(change))
-}
-
-fn to_response(topics: ByTopic<Outcome<()>>) -> WriteShareGroupStateResponse {
-    let results = topics.into_iter().map(|(topic_id, partitions)| WriteStateResult {
-        topic_id,
-        partitions: partitions.into_iter().map(to_result).collect(),
-        ..Default::default()
-    });
-    WriteShareGroupStateResponse { results: results.collect(), ..Default::default() }
-}
-
-fn to_result((partition, outcome): (i32, Outcome<()>)) -> PartitionResult {
-    PartitionResult {
-        partition,
-        error_code: outcome.error_code,
-        error_message: outcome.error_message,
-        ..Default::default()
-    }
+    })
 }
