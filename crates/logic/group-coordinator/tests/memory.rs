@@ -1,8 +1,9 @@
 //! The memory of a committed offset after loading: a shard can have millions.
 
-use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
+use coordinator::{CoordinatorRecord, Now, Shard, Token};
 use group_coordinator::offsets::{CommitOffset, CommitOffsets};
 use group_coordinator::{GroupRequest, GroupSettings, GroupShard};
+use testkit::coordinator::replayed;
 use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 
 const SETTINGS: GroupSettings = GroupSettings {
@@ -70,11 +71,7 @@ fn bytes_per_offset(shape: Shape) -> usize {
     let log = shape.log();
     let mut loaded = None;
     let allocated = allocation_counter::measure(|| {
-        let mut shard = GroupShard::new(SETTINGS);
-        for (offset, record) in log.iter().enumerate() {
-            let written = Written { offset: Offset(offset as i64), transaction: None };
-            shard.replay(written, record).expect("what was written can be read");
-        }
+        let shard = replayed(GroupShard::new(SETTINGS), &log);
         loaded = Some(shard);
     });
     assert_eq!(loaded.expect("it was loaded").offsets().len(), shape.offsets());

@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
+use coordinator::{CoordinatorRecord, Now, Shard, Token};
+pub(crate) use testkit::coordinator::at;
+use testkit::coordinator::replayed;
+use types::{LeaderEpoch, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 use crate::{
     AddPartitions, Decision, Due, DueMarkers, EndTransaction, InitProducerId, MarkersWritten, Producer,
@@ -18,10 +20,6 @@ pub(crate) const SETTINGS: TransactionSettings = TransactionSettings {
     remove_expired_interval_ms: 3_600_000,
     has_two_phase_commit: false,
 };
-
-pub(crate) fn at(uptime_ms: i64) -> Now {
-    Now { clock_ms: 1_700_000_000_000 + uptime_ms, uptime_ms }
-}
 
 pub(crate) fn producer(id: i64, epoch: i16) -> Producer {
     Producer { id: ProducerId(id), epoch: ProducerEpoch(epoch) }
@@ -79,11 +77,7 @@ impl Fixture {
 
     /// A shard that replayed the log.
     pub(crate) fn reloaded(&self) -> TransactionShard {
-        let mut shard = TransactionShard::new(self.settings);
-        for (offset, record) in (0..).zip(&self.log) {
-            let written = Written { offset: Offset(offset), transaction: None };
-            shard.replay(written, record).expect("what was written can be read");
-        }
+        let mut shard = replayed(TransactionShard::new(self.settings), &self.log);
         let step = shard.loaded(LeaderEpoch(7), self.now);
         assert!(step.records.is_empty() && step.replies.is_empty());
         shard

@@ -1,9 +1,9 @@
-//! A coordinator for tests with random faults: its appends can fail, and its broker can crash.
+//! The fixture for the tests of every coordinator: its appends can fail, its broker can crash, and its log can be pruned.
 
 use coordinator::runtime::{Append, AppendFailure, Effect, FailedAppend, Runtime};
-use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
+use coordinator::{Ask, CoordinatorRecord, Now, Shard, Token, Written};
 use io::Entropy;
-use types::Offset;
+use types::{LeaderEpoch, Offset};
 
 /// The wall-clock time at which tests begin, in milliseconds.
 pub const START_MS: i64 = 1_700_000_000_000;
@@ -19,11 +19,28 @@ pub fn at(uptime_ms: i64) -> Now {
     Now { clock_ms: START_MS + uptime_ms, uptime_ms }
 }
 
+/// The shard after every record of a log.
+///
+/// # Panics
+/// If a record cannot be read.
+pub fn replayed<S: Shard>(shard: S, log: &[CoordinatorRecord]) -> S {
+    replayed_from(shard, log, 0)
+}
+
+fn replayed_from<S: Shard>(mut shard: S, log: &[CoordinatorRecord], start: usize) -> S {
+    for (offset, record) in (0..).map(Offset).zip(log).skip(start) {
+        shard.replay(Written { offset, transaction: None }, record).expect("what was written can be read");
+    }
+    shard
+}
+
 /// The runtime of a shard, its log, and the time of both.
 pub struct FaultyCoordinator<S: Shard> {
     /// The runtime. Carry out its effects with [`FaultyCoordinator::next_reply`] after each event.
     pub runtime: Runtime<S>,
     log: Vec<CoordinatorRecord>,
+    /// The records before it are pruned.
+    start: usize,
     /// Ends of the batches that are not committed.
     uncommitted: Vec<usize>,
     committed: usize,
@@ -37,6 +54,7 @@ impl<S: Shard> FaultyCoordinator<S> {
         Self {
             runtime: Runtime::new(WRITE_TIMEOUT_MS),
             log,
+            start: 0,
             uncommitted: Vec::new(),
             committed: 0,
             now_ms: 0,
@@ -49,7 +67,7 @@ impl<S: Shard> FaultyCoordinator<S> {
         self.now_ms
     }
 
-    /// The records of the log.
+    /// The records of the log, including those that are pruned.
     pub fn log(&self) -> &[CoordinatorRecord] {
         &self.log
     }
@@ -65,6 +83,20 @@ impl<S: Shard> FaultyCoordinator<S> {
         let token = Token(self.tokens);
         self.runtime.request(token, request, at(self.now_ms));
         token
+    }
+
+    /// Sends a request while no other one waits, commits what it writes, and returns its answer.
+    ///
+    /// # Panics
+    /// If the shard is not loaded, or the next reply is not that answer.
+    pub fn ask<R: Ask<S>>(&mut self, request: R) -> R::Answer {
+        let (token, no_load) = (self.request(request.request()), || panic!("the shard is loaded"));
+        let at_once = self.next_reply(None, no_load);
+        self.commit();
+        let (replied, reply) =
+            at_once.or_else(|| self.next_reply(None, no_load)).expect("the request is answered");
+        assert_eq!(replied, token, "no other request waits");
+        R::answer(reply.expect("the coordinator is available"))
     }
 
     /// Advances the clock to the next timeout, or to `end_ms` if there is none before. Returns whether there was one.
@@ -96,6 +128,23 @@ impl<S: Shard> FaultyCoordinator<S> {
     pub fn restart(&mut self) {
         self.runtime = Runtime::new(WRITE_TIMEOUT_MS);
         self.runtime.committed(Offset(self.committed as i64));
+    }
+
+    /// [`Self::restart`]; then the broker leads, loads the shard, and commits its whole log.
+    pub fn reload(&mut self, new_shard: impl Fn() -> S) {
+        self.restart();
+        self.runtime.lead(LeaderEpoch(0));
+        while self.next_reply(None, &new_shard).is_some() {}
+        self.commit();
+    }
+
+    /// Later loads lack the records before an offset.
+    ///
+    /// # Panics
+    /// If they are not committed.
+    pub fn prune(&mut self, start: Offset) {
+        assert!(start.0 <= self.committed as i64, "only committed records are pruned");
+        self.start = self.start.max(start.0 as usize);
     }
 
     /// Carries out the effects of the last event up to the next reply; `None` if there is no other one. Some appends fail if there are
@@ -137,12 +186,8 @@ impl<S: Shard> FaultyCoordinator<S> {
     ///
     /// # Panics
     /// If a record cannot be read.
-    pub fn replayed(&self, mut shard: S) -> S {
-        for (offset, record) in self.log.iter().enumerate() {
-            let written = Written { offset: Offset(offset as i64), transaction: None };
-            shard.replay(written, record).expect("what was written can be read");
-        }
-        shard
+    pub fn replayed(&self, shard: S) -> S {
+        replayed_from(shard, &self.log, self.start)
     }
 
     fn end(&self) -> Offset {

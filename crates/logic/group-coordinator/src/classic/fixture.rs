@@ -1,7 +1,8 @@
 //! For tests: a shard, and requests like those of clients.
 
 use bytes::Bytes;
-use coordinator::{Now, Shard, Step, Token};
+use coordinator::{Shard, Step, Token};
+pub(crate) use testkit::coordinator::at;
 use types::Uuid;
 
 use super::{Heartbeat, JoinGroup, Joined, LeaveGroup, LeavingMember, Protocol, SyncGroup};
@@ -17,10 +18,6 @@ pub(crate) const SETTINGS: GroupSettings = GroupSettings {
     offsets_retention_check_interval_ms: 600_000,
     consumer: crate::consumer::ConsumerSettings::DEFAULT,
 };
-
-pub(crate) fn at(uptime_ms: i64) -> Now {
-    Now { clock_ms: 1_700_000_000_000 + uptime_ms, uptime_ms }
-}
 
 /// A shard and its clock.
 pub(crate) struct Fixture {

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use coordinator::{CoordinatorRecord, Now, Shard, Step, Token, Written};
-use types::{LeaderEpoch, Offset, PartitionIndex, TopicName, Uuid};
+use coordinator::{CoordinatorRecord, Now, Shard, Step, Token};
+use testkit::coordinator::replayed;
+use types::{LeaderEpoch, PartitionIndex, TopicName, Uuid};
 
 use super::{
     AssignmentJob, ConsumerGroupSettings, ConsumerHeartbeat, ConsumerHeartbeatReply, ConsumerSettings,
@@ -97,11 +98,7 @@ impl Fixture {
 
     /// Replaces the shard with a new one, loaded from the log.
     pub(crate) fn reload(&mut self) {
-        self.shard = GroupShard::with_cluster(SETTINGS, self.cluster.clone());
-        for record in &self.log {
-            let written = Written { offset: Offset(0), transaction: None };
-            self.shard.replay(written, record).expect("what was written can be read");
-        }
+        self.shard = replayed(GroupShard::with_cluster(SETTINGS, self.cluster.clone()), &self.log);
         let step = self.shard.loaded(LeaderEpoch(0), at(self.now_ms));
         assert_eq!(step, Step::default(), "loading writes nothing");
     }

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
+use coordinator::{CoordinatorRecord, Now, Shard, Token};
+pub(super) use testkit::coordinator::at;
+use testkit::coordinator::replayed;
 use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 
 use super::{CommitOffset, CommitOffsets, CommittedPartition, DeleteOffsets, DeletedPartition, FetchOffsets};
@@ -20,10 +22,6 @@ pub(super) const SETTINGS: GroupSettings = GroupSettings {
     offsets_retention_check_interval_ms: 600_000,
     consumer: crate::consumer::ConsumerSettings::DEFAULT,
 };
-
-pub(super) fn at(uptime_ms: i64) -> Now {
-    Now { clock_ms: 1_700_000_000_000 + uptime_ms, uptime_ms }
-}
 
 /// A shard and its log.
 pub(super) struct LoggedShard {
@@ -64,12 +62,7 @@ impl LoggedShard {
 
     /// The shard that a broker would load now.
     pub(super) fn reloaded(&self) -> GroupShard {
-        let mut shard = GroupShard::new(SETTINGS);
-        for (offset, record) in (0..).zip(&self.log) {
-            let written = Written { offset: Offset(offset), transaction: None };
-            shard.replay(written, record).expect("what a shard writes, it reads");
-        }
-        shard
+        replayed(GroupShard::new(SETTINGS), &self.log)
     }
 
     pub(super) fn commit(&mut self, group: &str, topic: &str, offset: i64, now: Now) -> GroupReply {

@@ -17,7 +17,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use coordinator::{CoordinatorRecord, Shard, Step, Token, Written};
+use coordinator::{CoordinatorRecord, Shard, Step, Token};
 use group_coordinator::Cluster;
 use group_coordinator::classic::{
     Heartbeat, JoinGroup, Joined, LeaveGroup, LeavingMember, MemberLeft, Protocol, SyncGroup, Synced,
@@ -33,7 +33,7 @@ use protocol::records::group_metadata_key::GroupMetadataKey;
 use protocol::records::group_metadata_value::GroupMetadataValue;
 use protocol::records::offset_commit_key::OffsetCommitKey;
 use protocol::records::offset_commit_value::OffsetCommitValue;
-use testkit::coordinator::{START_MS, at};
+use testkit::coordinator::{START_MS, at, replayed};
 use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 
 use crate::cluster::Topics;
@@ -219,11 +219,7 @@ impl Scenario {
     }
 
     fn load(&mut self) {
-        let mut shard = GroupShard::with_cluster(self.settings, self.cluster.view());
-        for (offset, record) in self.log.iter().enumerate() {
-            let written = Written { offset: Offset(offset as i64), transaction: None };
-            shard.replay(written, record).expect("what was written can be read");
-        }
+        let mut shard = replayed(GroupShard::with_cluster(self.settings, self.cluster.view()), &self.log);
         let step = shard.loaded(LeaderEpoch(0), at(self.now_ms));
         assert_eq!(step, Step::default(), "loading writes nothing");
         self.shard = Some(shard);

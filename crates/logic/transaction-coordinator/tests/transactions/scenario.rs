@@ -20,18 +20,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use coordinator::{CoordinatorRecord, Shard, Step, Token, Written};
+use coordinator::{CoordinatorRecord, Shard, Step, Token};
 use protocol::records::transaction_log_key::TransactionLogKey;
 use protocol::records::transaction_log_value::{PartitionsSchema, TransactionLogValue};
 use protocol::{Reader, Writer};
-use testkit::coordinator::{START_MS, at};
+use testkit::coordinator::{START_MS, at, replayed};
 use transaction_coordinator::{
     AbortTimedOut, AddPartitions, Decision, Due, DueMarkers, EndTransaction, IdPattern, InitProducerId,
     ListTransactions, MarkersWritten, Producer, StateFilter, TransactionDescription, TransactionError,
     TransactionReply, TransactionRequest, TransactionSettings, TransactionShard, TransactionState,
     VerifyPartitions,
 };
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
+use types::{LeaderEpoch, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 /// The default settings of brokers.
 pub const SETTINGS: TransactionSettings = TransactionSettings {
@@ -234,11 +234,7 @@ impl Scenario {
     }
 
     fn load(&mut self) {
-        let mut shard = TransactionShard::new(self.settings);
-        for (offset, record) in (0..).zip(&self.log) {
-            let written = Written { offset: Offset(offset), transaction: None };
-            shard.replay(written, record).expect("a record");
-        }
+        let mut shard = replayed(TransactionShard::new(self.settings), &self.log);
         let step = shard.loaded(LeaderEpoch(0), at(self.now_ms));
         assert!(step.records.is_empty());
         self.shard = Some(shard);
