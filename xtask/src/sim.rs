@@ -7,7 +7,7 @@ use crate::command;
 /// The arguments of the simulation.
 #[derive(Args)]
 pub struct Options {
-    /// `[SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered] [--keep-going] [--trace] [--log]`.
+    /// `[SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups] [--keep-going] [--trace] [--log]`.
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<String>,
 }

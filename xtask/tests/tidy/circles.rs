@@ -103,8 +103,6 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
     ),
     ("sim", "cluster::plan", &["cluster::machine"], "a plan says how machines end"),
     ("sim", "cluster::stream", &["cluster::network"], "a stream asks its network for delays"),
-    ("sim", "cluster::transactor", &["cluster::story"], "a story and its actors"),
-    ("sim", "cluster::voters", &["cluster::story"], "a story and its actors"),
     ("sim", "invariants", &["history"], "the invariants of a history"),
     ("sim", "simulation", &["run", "wire"], "a simulation holds the counts and connections of its run"),
     ("sim", "trace", &["run"], "a trace ends with the report of its run"),

@@ -1,4 +1,4 @@
-//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered]`.
+//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups]`.
 
 use std::process::ExitCode;
 
@@ -30,8 +30,11 @@ struct Options {
     /// Runs a cluster with tiered storage, whose store fails.
     #[arg(long, conflicts_with_all = ["long", "cluster", "quorum", "growth"])]
     tiered: bool,
+    /// Runs a cluster with a share group and a streams group.
+    #[arg(long, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered"])]
+    groups: bool,
     /// A scenario of a known failure, such as `last-replica-standing`.
-    #[arg(long, value_parser = Scenario::by_name, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered"])]
+    #[arg(long, value_parser = Scenario::by_name, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered", "groups"])]
     scenario: Option<Scenario>,
     /// Continues after a failure, and shows no traces.
     #[arg(long)]
@@ -61,6 +64,7 @@ fn main() -> ExitCode {
             None if options.quorum => sim::run_quorum(seed),
             None if options.growth => sim::run_growth(seed),
             None if options.tiered => sim::run_tiered(seed),
+            None if options.groups => sim::run_groups(seed),
             None => sim::run(seed, size),
         };
         match run {

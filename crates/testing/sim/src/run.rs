@@ -57,6 +57,12 @@ pub struct Counts {
     pub store_faults: u64,
     pub segments_copied: u64,
     pub remote_segments_deleted: u64,
+    pub deliveries: u64,
+    pub deliveries_confirmed: u64,
+    pub dead_letters: u64,
+    pub records_never_delivered: u64,
+    pub tasks_started: u64,
+    pub streams_members_fenced: u64,
 }
 
 /// A run that broke a promise.
@@ -112,6 +118,12 @@ impl Counts {
         self.topics_made_and_deleted += other.topics_made_and_deleted;
         self.moves_between_brokers += other.moves_between_brokers;
         self.moves_between_directories += other.moves_between_directories;
+        self.deliveries += other.deliveries;
+        self.deliveries_confirmed += other.deliveries_confirmed;
+        self.dead_letters += other.dead_letters;
+        self.records_never_delivered += other.records_never_delivered;
+        self.tasks_started += other.tasks_started;
+        self.streams_members_fenced += other.streams_members_fenced;
         self.simulated_ms += other.simulated_ms;
     }
 }

@@ -9,7 +9,10 @@
 //! (`committed_metadata_stays`, in one of ten seeds); controllers that do not sync what they fetch (`nodes_come_up_again` and
 //! `committed_metadata_stays`, in one of three).
 
-use sim::{Counts, Failure, Report, Scenario, run_cluster, run_growth, run_quorum, run_scenario, run_tiered};
+use sim::{
+    Counts, Failure, Report, Scenario, run_cluster, run_groups, run_growth, run_quorum, run_scenario,
+    run_tiered,
+};
 
 /// Seeds of the test tier: so many in each of the tests below, so that they run in parallel.
 const SEEDS_PER_TEST: u64 = 40;
@@ -63,6 +66,15 @@ fn a_cluster_with_tiered_storage_keeps_every_promise() {
         counts.store_faults > 10 && counts.segments_copied > 100 && counts.remote_segments_deleted > 30,
         "{counts:?}"
     );
+}
+
+#[test]
+fn share_groups_and_streams_groups_keep_every_promise() {
+    let mut counts = Counts::default();
+    (0..1)
+        .for_each(|seed| counts.add(&run_groups(seed).unwrap_or_else(|failure| panic!("{failure}")).counts));
+    assert!(counts.deliveries_confirmed > 1_000 && counts.dead_letters > 20, "{counts:?}");
+    assert!(counts.records_never_delivered > 100 && counts.tasks_started > 5, "{counts:?}");
 }
 
 #[test]

@@ -24,6 +24,12 @@ const PATIENCE: Duration = Duration::from_millis(2_000);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Lost;
 
+impl From<Lost> for String {
+    fn from(_: Lost) -> Self {
+        "no answer".to_owned()
+    }
+}
+
 /// A partition's leader from a client's point of view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Leader {
@@ -38,6 +44,8 @@ pub(super) struct Client {
     pub(super) cluster: Rc<Cluster>,
     pub(super) who: String,
     pub(super) entropy: Entropy,
+    /// The known coordinator of its group or its transactional id.
+    pub(super) coordinator: Option<Place>,
     settings: ApiConnectionSettings,
     connections: BTreeMap<Place, Arc<ApiConnection>>,
     /// The known leaders.
@@ -63,6 +71,7 @@ impl Client {
             cluster: cluster.clone(),
             who,
             entropy: Entropy::from_seed(cluster.entropy.next_u64()),
+            coordinator: None,
             settings,
             connections: BTreeMap::new(),
             leaders: BTreeMap::new(),

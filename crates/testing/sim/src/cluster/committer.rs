@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
@@ -12,6 +11,7 @@ use protocol::messages::offset_fetch_request::{
 };
 use types::ErrorCode;
 
+use super::calls::KeyType;
 use super::client::{Client, Lost, error_code};
 use super::network::Place;
 use crate::invariants::Violation;
@@ -22,7 +22,6 @@ const BACKOFF: Duration = Duration::from_millis(50);
 /// Its own group, without members.
 pub(super) struct Committer {
     client: Client,
-    coordinator: Option<Place>,
     next: i64,
     /// The last offset that was acknowledged.
     acknowledged: Option<i64>,
@@ -35,14 +34,7 @@ pub(super) struct Committer {
 
 impl Committer {
     pub(super) fn new(client: Client) -> Self {
-        Self {
-            client,
-            coordinator: None,
-            next: 0,
-            acknowledged: None,
-            acknowledged_by: None,
-            unanswered: BTreeSet::new(),
-        }
+        Self { client, next: 0, acknowledged: None, acknowledged_by: None, unanswered: BTreeSet::new() }
     }
 
     /// Commits and checks until the run ends; then once more.
@@ -55,26 +47,18 @@ impl Committer {
                 _ => self.commit().await,
             };
             if done.is_err() {
-                self.coordinator = None;
+                self.client.coordinator = None;
                 self.client.pause(BACKOFF).await;
             }
         }
         while self.look().await.is_err() {
-            self.coordinator = None;
+            self.client.coordinator = None;
             self.client.pause(BACKOFF).await;
         }
     }
 
     async fn coordinator(&mut self) -> Result<Place, Lost> {
-        if let Some(known) = self.coordinator {
-            return Ok(known);
-        }
-        let coordinator_keys = vec![self.client.who.clone()];
-        let request = FindCoordinatorRequest { coordinator_keys, ..Default::default() };
-        let response = self.client.call(self.client.draw_node(), &request).await?;
-        let found = response.coordinators.first().filter(|found| found.error_code == 0).ok_or(Lost)?;
-        self.coordinator = Some(found.node_id);
-        Ok(found.node_id)
+        self.client.find_coordinator(KeyType::Group, self.client.who.clone()).await
     }
 
     /// Commits an offset that was never committed before.

@@ -11,7 +11,7 @@ use protocol::messages::alter_replica_log_dirs_request::{
 };
 use protocol::messages::elect_leaders_request::ElectLeadersRequest;
 use tokio::task::spawn_local;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::client::Client;
 use super::machine::{End, fall_and_rise};
@@ -37,6 +37,11 @@ pub(super) async fn befall(cluster: Rc<Cluster>, trouble: PlannedFault) {
     let PlannedFault { lasts, what, .. } = trouble;
     let ways: Vec<(Place, Place)> = match what {
         Fault::Node(id, end) => return fall_and_rise(&cluster, id, end, lasts).await,
+        Fault::Confirmer(end) => {
+            let Ok(Ok(())) = timeout(lasts, cluster.confirmer.subscribe().changed()).await else { return };
+            let id = *cluster.confirmer.borrow();
+            return fall_and_rise(&cluster, id, end, lasts).await;
+        }
         Fault::Connections(one, other) => {
             cluster.trace.line("network", &format!("connections between {one} and {other} break"));
             return cluster.network.break_connections(one, other);

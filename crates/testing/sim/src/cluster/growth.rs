@@ -21,7 +21,7 @@ use super::client::Client;
 use super::machine::End;
 use super::network::Place;
 use super::plan::{NODES, PlannedFault};
-use super::story::until;
+use super::waiting::until;
 use super::{Cluster, faults, whole};
 
 /// The mean pause of the operator.

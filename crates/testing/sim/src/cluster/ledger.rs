@@ -16,8 +16,8 @@ pub(super) type PartitionId = (Uuid, i32);
 pub(super) struct Ledger {
     /// Topics that were created, by name.
     pub(super) topics: BTreeMap<String, (Uuid, i32)>,
-    /// The topics with one partition for transactions only, which are checked separately.
-    pub(super) transacted: BTreeMap<String, Uuid>,
+    /// The topics with one partition for transactions and for the queue, which are checked separately.
+    pub(super) single: BTreeMap<String, Uuid>,
     pub(super) transactions: Transactions,
     partitions: BTreeMap<PartitionId, Partition>,
 }
@@ -52,7 +52,7 @@ impl Ledger {
     /// The name of a topic that was created.
     pub(super) fn name(&self, id: Uuid) -> &str {
         let topics = self.topics.iter().map(|(name, (topic, _))| (name, topic));
-        topics.chain(&self.transacted).find(|(_, topic)| **topic == id).map_or("", |(name, _)| name)
+        topics.chain(&self.single).find(|(_, topic)| **topic == id).map_or("", |(name, _)| name)
     }
 
     /// The readable name of a partition.

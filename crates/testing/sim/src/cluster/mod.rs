@@ -16,18 +16,20 @@
 //! | `scenarios` | known failures of other clusters, by name |
 //! | `growth` | brokers that join, get their share, and are drained |
 //! | `tier` | the object store, its faults, and what must hold for it |
-//! | `client` | the common part of all clients |
+//! | `queue`, `streams` | a share group and a streams group, and what must hold for them |
+//! | `client`, `calls` | the common part of all clients |
 //! | `producer`, `reader`, `committer`, `transactor`, `administrator`, `shedder` | the clients |
 //! | `voters` | the voters of several controllers, how they change, and what must hold for them |
 //! | `metadata` | what must hold for the metadata |
 //! | `ledger` | the promises that they received, and what they read |
+//! | `waiting` | waits for what has to happen after the faults |
 //! | `whole` | whether the cluster has recovered, and its replicas are equal |
 //!
 //! The invariants, in addition to [`crate::invariants`]: `records_are_there_once`, `acknowledged_records_stay`,
 //! `positions_stay`, `readers_miss_nothing`, `ends_never_fall`, `acknowledged_commits_stay` and those of
 //! [`crate::transactions`] for clients; `replicas_are_equal` below the high watermark; `nodes_come_up_again`,
 //! `nodes_stay_up`, `nodes_stop`, `nothing_panics`; `metadata_stays_consistent`, which are the controller's own invariants
-//! ([`controller::invariants`]); and within [`story::RECOVERY_MAX`] after the last fault
+//! ([`controller::invariants`]); and within [`waiting::RECOVERY_MAX`] after the last fault
 //! `partitions_become_whole`, `every_partition_takes_records`, `clients_come_to_an_end`.
 //!
 //! With several controllers also `an_epoch_has_one_leader`, `committed_metadata_stays`, `controllers_agree`,
@@ -35,8 +37,13 @@
 //! shrinks also `new_brokers_get_their_share`, `drains_end` and `moves_keep_the_minimum_in_sync`. With tiered storage also
 //! `local_starts_are_in_order`, `log_starts_never_fall`, `deleted_records_stay_away`, `closed_segments_are_copied` and
 //! `the_store_equals_its_ledger`.
+//!
+//! With a share group also `a_record_has_one_holder`, `accepted_records_stay_away`, `every_record_comes_to_an_end`,
+//! `deliveries_keep_their_limit`, `dead_letters_have_a_reason`, `queues_are_never_blocked` and `resets_take_effect`. With a streams group
+//! also `tasks_have_one_owner`, `heartbeats_are_refused_for_a_reason`, `internal_topics_are_made` and `streams_groups_become_stable`.
 
 mod administrator;
+mod calls;
 mod client;
 mod committer;
 mod faults;
@@ -47,14 +54,17 @@ mod metadata;
 mod network;
 mod plan;
 mod producer;
+mod queue;
 mod reader;
 mod scenarios;
 mod shedder;
 mod story;
 mod stream;
+mod streams;
 mod tier;
 mod transactor;
 mod voters;
+mod waiting;
 mod whole;
 
 use std::cell::{Cell, OnceCell, RefCell};
@@ -64,7 +74,7 @@ use std::time::Duration;
 use io::{Clock, Entropy};
 use remote_storage::SimulatedStore;
 use tokio::runtime::Builder;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 
@@ -93,6 +103,8 @@ struct Cluster {
     violation: RefCell<Option<Violation>>,
     /// Notified when a promise was broken.
     broken: Notify,
+    /// The last broker that has confirmed an acknowledgement of the share group.
+    confirmer: watch::Sender<Place>,
     /// Clients start no new operations.
     is_ending: Cell<bool>,
 }
@@ -116,6 +128,7 @@ impl Cluster {
             counts: RefCell::default(),
             violation: RefCell::default(),
             broken: Notify::new(),
+            confirmer: watch::Sender::default(),
             is_ending: Cell::new(false),
             plan,
         }
@@ -188,6 +201,14 @@ pub fn run_growth(seed: u64) -> Result<Report, Box<Failure>> {
 /// As [`run_cluster`].
 pub fn run_tiered(seed: u64) -> Result<Report, Box<Failure>> {
     run(seed, Plan::of_tiers, " --tiered".to_owned(), async |cluster| faults::happen(cluster).await)
+}
+
+/// As [`run_quorum`], with a share group and a streams group.
+///
+/// # Errors
+/// As [`run_cluster`].
+pub fn run_groups(seed: u64) -> Result<Report, Box<Failure>> {
+    run(seed, Plan::of_groups, " --groups".to_owned(), async |cluster| faults::happen(cluster).await)
 }
 
 /// Runs a scenario of a known failure, with settings and times from the seed.

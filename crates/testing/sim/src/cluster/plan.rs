@@ -16,6 +16,8 @@ pub(super) const NODES: usize = 3;
 const GROWN: Place = 12;
 /// The data directories of their nodes; others have only the first.
 pub(super) const DIRECTORIES: [&str; 2] = ["/data", "/more"];
+/// The only topic that is compacted during a run.
+pub(super) const COMPACTED: &str = "queue-compacted";
 /// The cluster's id.
 pub(super) const CLUSTER_ID: &str = "c2ltdWxhdGVkLWNsdXN0ZQ";
 /// The port of every controller.
@@ -41,6 +43,8 @@ pub(super) struct Plan {
     pub(super) administrators: usize,
     /// The brokers have tiered storage, and the topics of the clients use it.
     pub(super) is_tiered: bool,
+    /// A share group and a streams group are at work.
+    pub(super) has_groups: bool,
     /// Several controllers, not only the first node.
     pub(super) quorum: Option<Quorum>,
     /// Mean pause of a client between two calls.
@@ -73,6 +77,8 @@ pub(super) struct PlannedFault {
 pub(super) enum Fault {
     /// A node ends, and is restarted.
     Node(Place, End),
+    /// The same for the next broker that confirms an acknowledgement, as soon as the member has that.
+    Confirmer(End),
     /// One direction of a link is interrupted.
     OneWay(Place, Place),
     /// The link between these two is interrupted.
@@ -120,6 +126,7 @@ impl Plan {
             transactors: [0, 0, 1, 2][entropy.below(4) as usize],
             administrators: 0,
             is_tiered: false,
+            has_groups: false,
             quorum: None,
             pause: Duration::from_millis(20 + entropy.below(60)),
             delay: Duration::from_micros([200, 1_000, 5_000][entropy.below(3) as usize]),
@@ -201,6 +208,43 @@ impl Plan {
                 ("rsm.config.compression.enabled", either()),
             ]),
         }
+        plan
+    }
+
+    /// As [`Self::of_quorum`], with a share group and a streams group. The log of the share coordinator is pruned all the time.
+    pub(super) fn of_groups(entropy: &Entropy) -> Self {
+        let mut plan = Self::of_quorum(entropy);
+        (plan.has_groups, plan.administrators, plan.transactors, plan.readers) = (true, 0, 2, 0);
+        plan.troubles =
+            (0..6 + entropy.below(12)).map(|_| PlannedFault::in_groups(entropy, plan.machines())).collect();
+        let either = |values: [&'static str; 2]| values[entropy.below(2) as usize];
+        plan.settings.extend([
+            ("log.initial.task.delay.ms", "0"),
+            ("log.retention.check.interval.ms", "200"),
+            ("log.cleaner.backoff.ms", "200"),
+            ("log.cleaner.dedupe.buffer.size", "2097152"),
+            ("offsets.topic.num.partitions", "1"),
+            ("group.share.min.record.lock.duration.ms", "1000"),
+            ("group.share.min.heartbeat.interval.ms", "200"),
+            ("group.share.heartbeat.interval.ms", "200"),
+            ("group.share.min.session.timeout.ms", "1500"),
+            ("group.share.session.timeout.ms", either(["1500", "45000"])),
+            ("group.share.assignment.interval.ms", either(["0", "300"])),
+            ("group.share.initialize.retry.interval.ms", "5000"),
+            ("share.coordinator.state.topic.num.partitions", "2"),
+            ("share.coordinator.state.topic.replication.factor", "3"),
+            ("share.coordinator.state.topic.min.isr", "2"),
+            ("share.coordinator.state.topic.prune.interval.ms", "400"),
+            ("share.coordinator.cold.partition.snapshot.interval.ms", "700"),
+            ("share.coordinator.snapshot.update.records.per.snapshot", either(["5", "500"])),
+            ("group.streams.min.heartbeat.interval.ms", "150"),
+            ("group.streams.heartbeat.interval.ms", "150"),
+            ("group.streams.min.session.timeout.ms", "1500"),
+            ("group.streams.session.timeout.ms", either(["1500", "3000"])),
+            ("group.streams.assignment.interval.ms", either(["0", "300"])),
+            ("group.streams.initial.rebalance.delay.ms", either(["0", "300"])),
+            ("group.streams.num.standby.replicas", "1"),
+        ]);
         plan
     }
 
@@ -383,6 +427,18 @@ impl PlannedFault {
             _ => return Self::in_quorum(entropy, machines),
         };
         Self::at_any_time(entropy, what)
+    }
+
+    /// More leaders change, and the groups have time to work in between.
+    fn in_groups(entropy: &Entropy, machines: Place) -> Self {
+        let planned = Self::in_quorum(entropy, machines);
+        let what = match entropy.below(10) {
+            0 => Fault::Confirmer(End::Death),
+            1 => Fault::Confirmer(End::PowerCut),
+            2 | 3 => Fault::Leaderships,
+            _ => planned.what,
+        };
+        Self { what, after: planned.after * 3 / 2, ..planned }
     }
 
     fn at_any_time(entropy: &Entropy, what: Fault) -> Self {

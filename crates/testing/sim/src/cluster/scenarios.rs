@@ -11,7 +11,8 @@ use super::client::Client;
 use super::machine::{End, fall_and_rise};
 use super::network::{CLIENTS, Place};
 use super::plan::NODES;
-use super::story::{make_topic, recover, until};
+use super::story::{make_topic, recover};
+use super::waiting::until;
 use super::{Cluster, whole};
 
 /// Longer than a broker's session and than `replica.lag.time.max.ms`.

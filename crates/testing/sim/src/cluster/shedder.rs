@@ -3,18 +3,12 @@
 use std::collections::BTreeMap;
 
 use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
-use protocol::messages::delete_records_request::{
-    DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic,
-};
 use protocol::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
-use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
-use record::Compression;
 use types::{ErrorCode, PartitionIndex, Uuid};
 
 use super::client::{Client, Lost, error_code};
 use super::network::Place;
 use super::{tier, whole};
-use crate::actors::batch::build;
 use crate::actors::reading::{fetch_request, records_from};
 use crate::invariants::{Violation, never_falls};
 
@@ -96,24 +90,8 @@ impl Shedder {
     async fn write(&mut self, leader: Place) -> Result<(), Lost> {
         self.number += 1;
         let value = format!("{}-{}", self.number, "x".repeat(150));
-        let records = build(
-            std::slice::from_ref(&value),
-            self.client.cluster.clock().now_ms(),
-            None,
-            Compression::None,
-        );
-        let partition_data = vec![PartitionProduceData { records: Some(records), ..Default::default() }];
-        let topic_data =
-            vec![TopicProduceData { topic_id: self.topic.id, partition_data, ..Default::default() }];
-        let request = ProduceRequest { acks: -1, timeout_ms: TIMEOUT_MS, topic_data, ..Default::default() };
-        let mut told = self
-            .client
-            .call(leader, &request)
-            .await?
-            .responses
-            .into_iter()
-            .flat_map(|it| it.partition_responses);
-        self.topic.acknowledged.insert(told.find(|it| it.error_code == 0).ok_or(Lost)?.base_offset, value);
+        let offset = self.client.append(leader, self.topic.id, std::slice::from_ref(&value)).await?;
+        self.topic.acknowledged.insert(offset, value);
         Ok(())
     }
 
@@ -129,13 +107,7 @@ impl Shedder {
     async fn delete_records(&mut self, leader: Place) -> Result<(), Lost> {
         let offset = self.draw_offset()?;
         self.topic.asked_below = self.topic.asked_below.max(offset);
-        let partitions = vec![DeleteRecordsPartition { offset, ..Default::default() }];
-        let topics = vec![DeleteRecordsTopic { name: TOPIC.to_owned(), partitions, ..Default::default() }];
-        let request = DeleteRecordsRequest { topics, timeout_ms: TIMEOUT_MS, ..Default::default() };
-        let mut told =
-            self.client.call(leader, &request).await?.topics.into_iter().flat_map(|it| it.partitions);
-        told.find(|it| it.error_code == 0).ok_or(Lost)?;
-        self.client.tell(&format!("has deleted the records below {offset}"));
+        self.client.delete_records(leader, TOPIC, offset).await?;
         self.topic.deleted_below = self.topic.deleted_below.max(offset);
         Ok(())
     }

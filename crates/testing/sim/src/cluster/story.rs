@@ -5,26 +5,25 @@ use std::time::Duration;
 
 use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use tokio::task::{JoinHandle, spawn_local};
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 use types::{ErrorCode, Uuid};
 
 use super::administrator::Administrator;
+use super::calls::topic_configs;
 use super::client::{Client, error_code};
 use super::committer::Committer;
 use super::network::Place;
 use super::plan::NODES;
 use super::producer::{Kind, Producer};
+use super::queue::{self, Queue};
 use super::reader::Reader;
 use super::shedder::Shedder;
+use super::streams::Application;
 use super::transactor::{self, Transactor};
+use super::waiting::{RECOVERY_MAX, until};
 use super::{Cluster, metadata, tier, voters, whole};
 use crate::invariants::Violation;
 use crate::transactions::TOPICS;
-
-/// How long the cluster may take to recover from the last fault, in simulated time.
-pub(super) const RECOVERY_MAX: Duration = Duration::from_secs(30);
-/// The interval of the checks in the meantime.
-const LOOK: Duration = Duration::from_millis(20);
 
 /// A run: all nodes start, clients work, faults happen, and finally everything is checked.
 pub(super) async fn tell(cluster: &Rc<Cluster>, trouble: impl AsyncFnOnce(&Rc<Cluster>)) {
@@ -41,9 +40,16 @@ pub(super) async fn tell(cluster: &Rc<Cluster>, trouble: impl AsyncFnOnce(&Rc<Cl
     recover(cluster, "the start").await;
     make_topic(cluster, "t", 1 + cluster.entropy.below(NODES as u64) as Place).await;
     if cluster.plan.transactors > 0 {
-        make_transacted_topics(cluster).await;
+        make_single_topics(cluster, &TOPICS.map(|name| (name, &[][..]))).await;
     }
-    let clients = spawn_clients(cluster);
+    let mut clients = spawn_clients(cluster);
+    let mut groups = None;
+    if cluster.plan.has_groups {
+        make_single_topics(cluster, &queue::TOPICS).await;
+        let (queue, feeder) = Queue::start(cluster).await;
+        clients.push(("f0".to_owned(), feeder));
+        groups = Some((queue, Application::start(cluster)));
+    }
     trouble(cluster).await;
     let healed_at = cluster.now();
     cluster.trace.line("cluster", "the last fault is over");
@@ -72,6 +78,10 @@ pub(super) async fn tell(cluster: &Rc<Cluster>, trouble: impl AsyncFnOnce(&Rc<Cl
     if cluster.plan.transactors > 0 {
         transactor::audit(cluster).await;
     }
+    if let Some((queue, application)) = groups {
+        application.finish(cluster).await;
+        queue.finish(cluster).await;
+    }
     // Followers receive the last high watermark with their next fetch.
     sleep(Duration::from_secs(1)).await;
     cluster.check(whole::replicas_are_equal(cluster));
@@ -89,45 +99,37 @@ pub(super) async fn recover(cluster: &Cluster, from: &str) {
     .await;
 }
 
-/// Waits until nothing is missing, for as long as a recovery may take.
-pub(super) async fn until(cluster: &Cluster, invariant: &'static str, missing: impl Fn() -> Option<String>) {
-    let waiting = async {
-        while missing().is_some() {
-            sleep(LOOK).await;
-        }
-    };
-    if timeout(RECOVERY_MAX, waiting).await.is_err() {
-        let detail = missing().unwrap_or_default();
-        cluster.fail(Violation::new(invariant, format!("{detail}, within {RECOVERY_MAX:?}")));
-        std::future::pending::<()>().await;
-    }
-}
-
 /// Creates a topic for the clients.
 pub(super) async fn make_topic(cluster: &Rc<Cluster>, name: &str, node: Place) {
     let partitions = cluster.plan.partitions;
-    if let Some(id) = create(cluster, name, partitions, node).await {
+    if let Some(id) = create(cluster, name, partitions, &[], node).await {
         cluster.ledger.borrow_mut().topics.insert(name.to_owned(), (id, partitions));
     }
 }
 
-/// Creates the topics for transactions.
-async fn make_transacted_topics(cluster: &Rc<Cluster>) {
-    for name in TOPICS {
-        if let Some(id) = create(cluster, name, 1, 1).await {
-            cluster.ledger.borrow_mut().transacted.insert(name.to_owned(), id);
+/// Creates topics with one partition and these settings.
+async fn make_single_topics(cluster: &Rc<Cluster>, topics: &[(&str, &[(&str, &str)])]) {
+    for (name, settings) in topics {
+        if let Some(id) = create(cluster, name, 1, settings, 1).await {
+            cluster.ledger.borrow_mut().single.insert((*name).to_owned(), id);
         }
     }
 }
 
 /// The id of a new topic; `None` if it was not created, which is a violation.
-async fn create(cluster: &Rc<Cluster>, name: &str, partitions: i32, node: Place) -> Option<Uuid> {
+async fn create(
+    cluster: &Rc<Cluster>,
+    name: &str,
+    partitions: i32,
+    settings: &[(&str, &str)],
+    node: Place,
+) -> Option<Uuid> {
     let mut admin = Client::new(cluster, "admin".to_owned());
     let topic = CreatableTopic {
         name: name.to_owned(),
         num_partitions: partitions,
         replication_factor: -1,
-        configs: if cluster.plan.is_tiered { tier::topic_configs("-1") } else { Vec::new() },
+        configs: if cluster.plan.is_tiered { tier::topic_configs("-1") } else { topic_configs(settings) },
         ..Default::default()
     };
     let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 10_000, ..Default::default() };

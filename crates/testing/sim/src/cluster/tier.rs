@@ -12,7 +12,7 @@ use tiering::{Event, Ledger, SegmentState};
 use tokio::time::{Instant, sleep};
 use types::{Offset, REMOTE_LOG_METADATA_TOPIC};
 
-use super::{Cluster, whole};
+use super::{Cluster, calls, whole};
 use crate::invariants::Violation;
 
 /// The interval of the checks.
@@ -28,12 +28,7 @@ pub(super) fn topic_configs(retention_bytes: &str) -> Vec<CreatableTopicConfig> 
         ("retention.bytes", retention_bytes),
         ("retention.ms", "-1"),
     ];
-    let config = |(name, value): (&str, &str)| CreatableTopicConfig {
-        name: name.to_owned(),
-        value: Some(value.to_owned()),
-        ..Default::default()
-    };
-    configs.map(config).into()
+    calls::topic_configs(&configs)
 }
 
 /// Lets one kind of request, or all, fail for a while.

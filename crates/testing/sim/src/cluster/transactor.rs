@@ -5,18 +5,16 @@ use std::time::Duration;
 
 use protocol::Request;
 use protocol::messages::end_txn_request::EndTxnRequest;
-use protocol::messages::fetch_response::PartitionData;
-use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::messages::init_producer_id_request::InitProducerIdRequest;
 use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use types::ErrorCode;
 
 use super::Cluster;
+use super::calls::KeyType;
 use super::client::{Client, Lost, error_code};
 use super::ledger::PartitionId;
 use super::network::Place;
-use super::story::RECOVERY_MAX;
-use crate::actors::reading::fetch_request;
+use super::waiting::RECOVERY_MAX;
 use crate::actors::transaction_audit::committed;
 use crate::actors::transactional_producer::{Producer, batch};
 use crate::invariants::Violation;
@@ -26,13 +24,10 @@ use crate::transactions::TOPICS;
 const TIMEOUT_MS: i32 = 1_500;
 /// The pause between two attempts.
 const BACKOFF: Duration = Duration::from_millis(40);
-/// FindCoordinator: the key is a transactional id.
-const TRANSACTION: i8 = 1;
 
 /// A producer with a transactional id, which is its name.
 pub(super) struct Transactor {
     client: Client,
-    coordinator: Option<Place>,
     producer: Option<Producer>,
     number: u64,
 }
@@ -48,7 +43,7 @@ enum Failure {
 
 impl Transactor {
     pub(super) fn new(client: Client) -> Self {
-        Self { client, coordinator: None, producer: None, number: 0 }
+        Self { client, producer: None, number: 0 }
     }
 
     /// Writes until the run ends; then ends the last transaction.
@@ -64,16 +59,7 @@ impl Transactor {
     }
 
     async fn coordinator(&mut self) -> Result<Place, Lost> {
-        if let Some(known) = self.coordinator {
-            return Ok(known);
-        }
-        let coordinator_keys = vec![self.client.who.clone()];
-        let request =
-            FindCoordinatorRequest { coordinator_keys, key_type: TRANSACTION, ..Default::default() };
-        let response = self.client.call(self.client.draw_node(), &request).await?;
-        let found = response.coordinators.first().filter(|found| found.error_code == 0).ok_or(Lost)?;
-        self.coordinator = Some(found.node_id);
-        Ok(found.node_id)
+        self.client.find_coordinator(KeyType::Transaction, self.client.who.clone()).await
     }
 
     /// Sends a request to the coordinator, and searches it again next time if it did not respond.
@@ -83,7 +69,7 @@ impl Transactor {
             Err(lost) => Err(lost),
         };
         answer.map_err(|Lost| {
-            self.coordinator = None;
+            self.client.coordinator = None;
             Failure::Passes
         })
     }
@@ -95,7 +81,7 @@ impl Transactor {
             ErrorCode::None => Ok(()),
             // Concurrent transactions, a coordinator that loads, a leader that has changed.
             error if error.is_retriable() => {
-                self.coordinator = None;
+                self.client.coordinator = None;
                 Err(Failure::Passes)
             }
             _ => Err(Failure::IsOver),
@@ -208,7 +194,7 @@ impl Transactor {
 }
 
 fn partition(cluster: &Cluster, topic: usize) -> PartitionId {
-    (cluster.ledger.borrow().transacted[TOPICS[topic]], 0)
+    (cluster.ledger.borrow().single[TOPICS[topic]], 0)
 }
 
 /// After the last fault no transaction stays open, and read_committed consumers see whole transactions: all that were
@@ -217,8 +203,9 @@ pub(super) async fn audit(cluster: &Rc<Cluster>) {
     let mut client = Client::new(cluster, "transaction-audit".to_owned());
     let mut seen = [Vec::new(), Vec::new()];
     for topic in 0..TOPICS.len() {
-        let begun = cluster.now();
-        while !fetch(&mut client, topic, 0).await.is_ok_and(|it| it.last_stable_offset == it.high_watermark) {
+        let (id, begun) = (partition(cluster, topic), cluster.now());
+        while !client.fetch_committed(id, 0).await.is_ok_and(|it| it.last_stable_offset == it.high_watermark)
+        {
             if cluster.now() > begun + RECOVERY_MAX {
                 let detail = format!("{} after {RECOVERY_MAX:?}", TOPICS[topic]);
                 return cluster.fail(Violation::new("last_stable_offsets_move_on", detail));
@@ -227,7 +214,7 @@ pub(super) async fn audit(cluster: &Rc<Cluster>) {
         }
         let mut position = 0;
         while !cluster.is_broken() {
-            let Ok(data) = fetch(&mut client, topic, position).await else { continue };
+            let Ok(data) = client.fetch_committed(id, position).await else { continue };
             match committed(&data, &mut seen[topic]) {
                 Ok(next) if next > position => position = next,
                 Ok(_) => break,
@@ -237,18 +224,4 @@ pub(super) async fn audit(cluster: &Rc<Cluster>) {
     }
     let judged = cluster.ledger.borrow_mut().transactions.seen(&seen);
     cluster.check(judged);
-}
-
-async fn fetch(client: &mut Client, topic: usize, from: i64) -> Result<PartitionData, Lost> {
-    let id = partition(&client.cluster, topic);
-    let leader = client.leader(id).await?;
-    let mut request = fetch_request(id.0, TOPICS[topic], &[(0, from)], 1 << 20);
-    request.isolation_level = 1;
-    let response = client.call(leader.node, &request).await?;
-    let data = response.responses.into_iter().next().and_then(|topic| topic.partitions.into_iter().next());
-    let data = data.filter(|data| error_code(data.error_code) == ErrorCode::None);
-    if data.is_none() {
-        client.doubt_leader(id);
-    }
-    data.ok_or(Lost)
 }

@@ -19,7 +19,7 @@ use super::Cluster;
 use super::client::{Client, error_code};
 use super::network::Place;
 use super::plan::{CLUSTER_ID, CONTROLLER_PORT, host};
-use super::story::RECOVERY_MAX;
+use super::waiting::RECOVERY_MAX;
 use crate::invariants::Violation;
 use crate::simulation::BEGIN_MS;
 

@@ -9,7 +9,9 @@ use storage::{Log, ReadRequest, ReadUpTo};
 use types::{Offset, PartitionIndex, TopicIdPartition};
 
 use super::Cluster;
+use super::ledger::PartitionId;
 use super::network::Place;
+use super::plan::COMPACTED;
 use crate::invariants::Violation;
 
 /// What is missing so that every node is running, and every partition has a leader and all its replicas in sync; `None` if nothing is.
@@ -58,6 +60,18 @@ pub(super) fn leader(cluster: &Cluster, topic: &str, index: i32) -> Option<Place
     partition(cluster, topic, index)?.0
 }
 
+/// The epoch in which a broker leads a partition, according to itself.
+pub(super) fn led_epoch(cluster: &Cluster, node: Place, (topic_id, index): PartitionId) -> Option<i32> {
+    let id = TopicIdPartition { topic_id, partition: PartitionIndex(index) };
+    Some(cluster.machine(node).served()?.handlers?.broker.partitions().get(&id)?.led_epoch()?.0)
+}
+
+/// The same for the first partition of `__consumer_offsets`.
+pub(super) fn coordinator_epoch(cluster: &Cluster, node: Place) -> Option<i32> {
+    let image = cluster.machine(node).served()?.handlers?.broker.partitions().metadata().image();
+    led_epoch(cluster, node, (image.topics.id_of("__consumer_offsets")?, 0))
+}
+
 /// The in-sync replicas of a partition, according to the controller.
 pub(super) fn in_sync(cluster: &Cluster, topic: &str, index: i32) -> Vec<Place> {
     partition(cluster, topic, index).map(|(_, in_sync)| in_sync).unwrap_or_default()
@@ -75,13 +89,19 @@ fn partition(cluster: &Cluster, topic: &str, index: i32) -> Option<(Option<Place
 /// append: the response that makes it truncate its log also contains the high watermark, and is not repeated, as in
 /// Kafka.
 pub(super) fn replicas_are_equal(cluster: &Cluster) -> Result<(), Violation> {
-    for logs in replicas(cluster).values() {
+    for (id, logs) in &replicas(cluster) {
+        // Each replica compacts and deletes at its own times.
+        if cluster.ledger.borrow().name(id.topic_id) == COMPACTED {
+            continue;
+        }
         let end = logs.iter().map(|(_, log)| log.high_watermark()).max().unwrap_or_default();
         let start = logs.iter().map(|(_, log)| log.offsets().local_start).max().unwrap_or_default();
         let mut first: Option<(Place, Vec<u8>)> = None;
         for (node, log) in logs {
             let place = || format!("{} of node {node}", log.path().display());
-            let content = content(log, if log.is_tiered() { start } else { log.log_start_offset() }, end)
+            let from =
+                if log.is_tiered() || cluster.plan.has_groups { start } else { log.log_start_offset() };
+            let content = content(log, from, end)
                 .map_err(|error| Violation::new("replicas_can_be_read", format!("{}: {error}", place())))?;
             let (other, before) = first.get_or_insert_with(|| (*node, content.clone()));
             if *before != content {

@@ -1,0 +1,119 @@
+//! Requests that several kinds of clients send.
+
+use protocol::Request;
+use protocol::messages::create_topics_request::CreatableTopicConfig;
+use protocol::messages::delete_records_request::{
+    DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic,
+};
+use protocol::messages::fetch_response::PartitionData;
+use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
+use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use record::Compression;
+use types::Uuid;
+
+use super::client::{Client, Lost, error_code};
+use super::ledger::PartitionId;
+use super::network::Place;
+use crate::actors::batch::build;
+use crate::actors::reading::fetch_request;
+
+const TIMEOUT_MS: i32 = 1_000;
+
+/// The types of keys in FindCoordinator.
+#[derive(Clone, Copy)]
+pub(super) enum KeyType {
+    Group = 0,
+    Transaction = 1,
+}
+
+impl Client {
+    /// The known coordinator, or the one that a random node names.
+    pub(super) async fn find_coordinator(&mut self, key_type: KeyType, key: String) -> Result<Place, Lost> {
+        if let Some(known) = self.coordinator {
+            return Ok(known);
+        }
+        let request = FindCoordinatorRequest {
+            coordinator_keys: vec![key],
+            key_type: key_type as i8,
+            ..Default::default()
+        };
+        let response = self.call(self.draw_node(), &request).await?;
+        let found = response.coordinators.first().filter(|found| found.error_code == 0).ok_or(Lost)?;
+        Ok(*self.coordinator.insert(found.node_id))
+    }
+
+    /// Asks the coordinator of a group. A retriable error counts as no answer, and the coordinator is searched again.
+    pub(super) async fn ask_group<R: Request>(
+        &mut self,
+        group: &str,
+        request: &R,
+        code_of: fn(&R::Response) -> i16,
+    ) -> Result<R::Response, Lost> {
+        let node = self.find_coordinator(KeyType::Group, group.to_owned()).await?;
+        self.coordinator = None;
+        let response = self.call(node, request).await?;
+        let error = error_code(code_of(&response));
+        if error.code() != 0 {
+            self.tell(&format!("{} to node {node}: {}", R::API, error.name()));
+        }
+        self.coordinator = (!error.is_retriable()).then_some(node);
+        self.coordinator.and(Some(response)).ok_or(Lost)
+    }
+
+    /// Writes one batch to a topic with one partition, with acks=all. Returns its first offset.
+    pub(super) async fn append(
+        &mut self,
+        leader: Place,
+        topic_id: Uuid,
+        values: &[String],
+    ) -> Result<i64, Lost> {
+        let records = build(values, self.cluster.clock().now_ms(), None, Compression::None);
+        let partition_data = vec![PartitionProduceData { records: Some(records), ..Default::default() }];
+        let topic_data = vec![TopicProduceData { topic_id, partition_data, ..Default::default() }];
+        let request = ProduceRequest { acks: -1, timeout_ms: TIMEOUT_MS, topic_data, ..Default::default() };
+        let mut told =
+            self.call(leader, &request).await?.responses.into_iter().flat_map(|it| it.partition_responses);
+        Ok(told.find(|it| it.error_code == 0).ok_or(Lost)?.base_offset)
+    }
+
+    /// Deletes the records below an offset, in a topic with one partition.
+    pub(super) async fn delete_records(
+        &mut self,
+        leader: Place,
+        topic: &str,
+        offset: i64,
+    ) -> Result<(), Lost> {
+        let partitions = vec![DeleteRecordsPartition { offset, ..Default::default() }];
+        let topics = vec![DeleteRecordsTopic { name: topic.to_owned(), partitions, ..Default::default() }];
+        let request = DeleteRecordsRequest { topics, timeout_ms: TIMEOUT_MS, ..Default::default() };
+        let mut told = self.call(leader, &request).await?.topics.into_iter().flat_map(|it| it.partitions);
+        told.find(|it| it.error_code == 0).ok_or(Lost)?;
+        self.tell(&format!("has deleted the records below {offset}"));
+        Ok(())
+    }
+
+    /// One fetch with `read_committed`.
+    pub(super) async fn fetch_committed(
+        &mut self,
+        id: PartitionId,
+        from: i64,
+    ) -> Result<PartitionData, Lost> {
+        let leader = self.leader(id).await?;
+        let mut request =
+            fetch_request(id.0, self.cluster.ledger.borrow().name(id.0), &[(id.1, from)], 1 << 20);
+        request.isolation_level = 1;
+        let mut told =
+            self.call(leader.node, &request).await?.responses.into_iter().flat_map(|it| it.partitions);
+        told.find(|data| data.error_code == 0).ok_or(Lost).inspect_err(|_| self.doubt_leader(id))
+    }
+}
+
+/// Settings as CreateTopics has them.
+pub(super) fn topic_configs(settings: &[(&str, &str)]) -> Vec<CreatableTopicConfig> {
+    let config = |&(name, value): &(&str, &str)| CreatableTopicConfig {
+        name: name.to_owned(),
+        value: Some(value.to_owned()),
+        ..Default::default()
+    };
+    settings.iter().map(config).collect()
+}
