@@ -87,6 +87,7 @@ SUITES = [
     "cluster_tools",
     "cluster_share_groups",
     "share_groups_corners",
+    "share_groups_operations",
     "cluster_moves",
     "cluster_move_corners",
     "cluster_tiered",

@@ -13,6 +13,7 @@ from harness.clusters import Cluster, Member
 SECONDS = 180
 # Each partition of the ballast needs several fetches, and minutes at this throttle.
 BALLAST = [b"%01000d" % number for number in range(4000)]
+SMALL_DISK = "16m"
 SLOWLY = ("--throttle", "20KB")
 
 
@@ -26,6 +27,15 @@ def with_two_disks(cluster: Cluster) -> Cluster:
 def second_disk(node: Member) -> pathlib.Path:
     """The directory that does not have the metadata log."""
     return node.scratch / "more"
+
+
+def on_small_disk(node: Member) -> None:
+    """Keeps the partitions of a node that has not started on a small disk, which only it sees. The metadata log is elsewhere."""
+    small = second_disk(node)
+    node.settings |= {"log.dirs": small, "metadata.log.dir": node.data}
+    # What the formatting has written stays.
+    script = f'cd {small}; mount -t tmpfs -o size={SMALL_DISK} tmpfs {small}; cp -a . {small}; exec "$@"'
+    node.within = ["unshare", "--mount", "sh", "-ec", script, "sh"]
 
 
 def logs_in(directory: pathlib.Path, suffix: str = "") -> list[str]:

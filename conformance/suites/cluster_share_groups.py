@@ -1,6 +1,7 @@
-"""Twenty workers of Java's share consumer on one queue, while brokers are killed and stopped, and leaders and coordinators move.
+"""Twenty workers of Java's share consumer on one queue, while brokers are killed, stopped and paused, and leaders move.
 
-Among Kafka's brokers, data directories also change hands. MILENA_FAULT_MINUTES is how long the faults go on.
+Among Kafka's brokers, data directories also change hands; Milena's cluster grows and shrinks.
+MILENA_FAULT_MINUTES is how long the faults go on.
 """
 
 import collections
@@ -9,7 +10,7 @@ import os
 import time
 from typing import Any
 
-from harness import cluster_faults, clusters, kafka, kcat, processes
+from harness import cluster_faults, clusters, kafka, kcat, moves, processes
 from harness.checks import case, equal, true
 from harness.clusters import Cluster, Member
 from harness.programs import Program
@@ -41,15 +42,20 @@ def play(cluster: Cluster, seconds: float) -> None:
     try:
         with case("the workers get on"):
             progress(workers)
-        faults = [cluster_faults.killed, moved, cluster_faults.stopped, *([changes_hands] if len(kinds) > 1 else [])]
+        faults = [cluster_faults.killed, moved, cluster_faults.stopped, cluster_faults.paused]
+        faults += [changes_hands] if len(kinds) > 1 else []
         end = time.monotonic() + seconds
         for number, fault in enumerate(itertools.cycle(faults)):
             if number >= len(faults) and time.monotonic() > end:
                 break
             node = cluster.brokers[(number // len(faults) + number % len(faults)) % 3]
+            if fault is cluster_faults.paused and not cluster.is_led_without(node):
+                node = cluster.broker(2)
             with case(f"fault {number + 1}: {node.name}: {fault.__name__.replace('_', ' ')}"):
                 fault(cluster, node, lambda: progress(workers))
                 progress(workers)
+        if kinds == {"milena"}:
+            grows_and_shrinks(cluster, workers)
         with case("the queue becomes empty"):
             workers.tell("")
             workers.wait(lambda reports: any("producer" in report for report in reports), SECONDS, "the producer ends")
@@ -101,6 +107,21 @@ def changes_hands(cluster: Cluster, node: Member, _progress: cluster_faults.Prog
             broker.kind = kind
         cluster.await_replicas(SECONDS)
     moved(cluster, node, _progress)
+
+
+def grows_and_shrinks(cluster: Cluster, workers: Program) -> None:
+    with case("a fourth broker joins, and gets its share"):
+        cluster.brokers.append(Member(cluster, "milena", clusters.BROKER, 4))
+        cluster.start()
+        moves.milena(cluster, "balance")
+        true(moves.replicas(cluster)[4] > 0, "it has replicas")
+        progress(workers)
+    with case("the third is drained, and leaves the queue and its state to the others"):
+        moves.milena(cluster, "node", "drain", 3)
+        cluster.broker(3).stop()
+        cluster.brokers.pop(2).close()
+        moves.milena(cluster, "node", "unregister", 3)
+        progress(workers)
 
 
 def share_groups(cluster: Cluster, *words: str) -> str:

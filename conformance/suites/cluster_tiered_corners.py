@@ -19,7 +19,6 @@ from suites import clients
 from suites.cluster_tiered import filled, move
 from suites.cluster_tiered_faults import SETTINGS, await_wait
 
-SMALL_DISK = "16m"
 # It can be written while two of three brokers are down.
 LENIENT_LEDGER = {"rlmm.config.remote.log.metadata.topic.min.isr": 1}
 
@@ -149,14 +148,8 @@ def shrinks(cluster: TieredCluster) -> None:
 
 
 def with_small_disk(store: Bucket) -> TieredCluster:
-    """The metadata log is on another one."""
     cluster = TieredCluster(["milena"], store=store, overrides=SETTINGS)
-    node = cluster.broker(1)
-    small = moves.second_disk(node)
-    node.settings |= {"log.dirs": small, "metadata.log.dir": node.data}
-    # What the formatting has written stays.
-    script = f'cd {small}; mount -t tmpfs -o size={SMALL_DISK} tmpfs {small}; cp -a . {small}; exec "$@"'
-    node.within = ["unshare", "--mount", "sh", "-ec", script, "sh"]
+    moves.on_small_disk(cluster.broker(1))
     return cluster
 
 
