@@ -1,6 +1,8 @@
 //! What the targets have in common: picking a decoder by two bytes, and what must hold of anything it accepts.
 
+pub mod logs;
 pub mod mended;
+pub mod shards;
 
 use bytes::Bytes;
 use protocol::{DecodeError, EncodeError, Message, Reader, Writer};

@@ -1,49 +1,31 @@
 //! A log of `__consumer_offsets`, replayed into the shard of the group coordinator; then the shard is asked about all that
 //! is there, and its deadlines pass.
 //!
-//! An input is a sequence of records: a byte of choices (1: a tombstone, 2: of a transaction, 4: its marker follows, 8: which
-//! commits), the key's length, the value's length in two bytes, key, value.
+//! An input is a log as in [`fuzz::logs`], with more choices (2: of a transaction, 4: its marker follows, 8: which commits).
 #![no_main]
 
-use bytes::Bytes;
-use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
+use coordinator::{Shard, Token, Written};
+use fuzz::shards::{NOW, group_shard, share_group_life, streams_group_life};
 use group_coordinator::assignors::Assignment;
 use group_coordinator::consumer::ConsumerHeartbeat;
 use group_coordinator::offsets::FetchOffsets;
-use group_coordinator::{DescribeConsumerGroup, DescribeGroup, GroupRequest, GroupSettings, GroupShard};
+use group_coordinator::{DescribeConsumerGroup, DescribeGroup, GroupRequest, GroupShard};
 use libfuzzer_sys::fuzz_target;
 use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid};
 
-const SETTINGS: GroupSettings = GroupSettings {
-    session_timeout_ms_min: 6_000,
-    session_timeout_ms_max: 1_800_000,
-    initial_rebalance_delay_ms: 3_000,
-    members_max: 2,
-    offset_metadata_bytes_max: 4_096,
-    offsets_retention_ms: 1_000,
-    offsets_retention_check_interval_ms: 600,
-    consumer: group_coordinator::consumer::ConsumerSettings::DEFAULT,
-};
 const PRODUCER: (ProducerId, ProducerEpoch) = (ProducerId(5), ProducerEpoch(0));
 /// Times that pass.
 const DEADLINES: usize = 20;
 
 fuzz_target!(|input: &[u8]| {
-    let mut shard = GroupShard::new(SETTINGS);
-    let (mut rest, mut offset) = (input, 0);
-    while let [choices, key, high, low, after @ ..] = rest {
-        let value = usize::from(u16::from_be_bytes([*high, *low]));
-        let Some((bytes, next)) = after.split_at_checked(usize::from(*key) + value) else { break };
-        let (key, value) = bytes.split_at(usize::from(*key));
-        let value = (choices & 1 == 0).then(|| Bytes::copy_from_slice(value));
-        let record = CoordinatorRecord { key: Bytes::copy_from_slice(key), value };
+    let mut shard = group_shard();
+    for (offset, choices, record) in fuzz::logs::records(input) {
         let transaction = (choices & 2 != 0).then_some(PRODUCER);
         // A malformed record ends the loading of its shard; here the next one has its turn.
-        let _ = shard.replay(Written { offset: Offset(offset), transaction }, &record);
+        let _ = shard.replay(Written { offset, transaction }, &record);
         if choices & 4 != 0 {
             shard.replay_end_of_transaction(PRODUCER, choices & 8 != 0);
         }
-        (rest, offset) = (next, offset + 1);
     }
     outlive(shard);
 });
@@ -69,7 +51,7 @@ fn joining(group_id: String) -> ConsumerHeartbeat {
 }
 
 fn outlive(mut shard: GroupShard) {
-    let mut now = Now { clock_ms: 1_700_000_100_000, uptime_ms: 0 };
+    let mut now = NOW;
     let _ = shard.loaded(LeaderEpoch(0), now);
     for group_id in shard.groups().ids() {
         let group_id = group_id.to_string();
@@ -78,6 +60,9 @@ fn outlive(mut shard: GroupShard) {
         let describe = GroupRequest::Describe(DescribeGroup(group_id.clone()));
         let describe_consumer = GroupRequest::ConsumerDescribe(DescribeConsumerGroup(group_id.clone()));
         let join = GroupRequest::ConsumerHeartbeat(Box::new(joining(group_id.clone())));
+        for request in share_group_life(&group_id).into_iter().chain(streams_group_life(&group_id)) {
+            assert_eq!(shard.handle(Token(1), request, now).replies.len(), 1);
+        }
         for request in [GroupRequest::FetchOffsets(fetch), describe, describe_consumer, join] {
             let step = shard.handle(Token(1), request, now);
             assert_eq!(step.replies.len(), 1);

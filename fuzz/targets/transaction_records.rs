@@ -1,18 +1,16 @@
 //! A log of `__transaction_state`, replayed into the shard of the transaction coordinator; then all that is there is
 //! described, ended by its producer, its markers are written, and deadlines pass.
 //!
-//! An input is a byte of choices (1: `transaction.version` 2, 2: commits) and a sequence of records: a byte (1: a
-//! tombstone), the key's length, the value's length in two bytes, key, value.
+//! An input is a byte of choices (1: `transaction.version` 2, 2: commits) and a log as in [`fuzz::logs`].
 #![no_main]
 
-use bytes::Bytes;
-use coordinator::{CoordinatorRecord, Now, Shard, Token, Written};
+use coordinator::{Now, Shard, Token, Written};
 use libfuzzer_sys::fuzz_target;
 use transaction_coordinator::{
     Decision, EndTransaction, MarkersWritten, TransactionReply, TransactionRequest, TransactionSettings,
     TransactionShard,
 };
-use types::{LeaderEpoch, Offset, ProducerId, TransactionVersion};
+use types::{LeaderEpoch, ProducerId, TransactionVersion};
 
 const SETTINGS: TransactionSettings = TransactionSettings {
     timeout_ms_max: 900_000,
@@ -25,18 +23,11 @@ const SETTINGS: TransactionSettings = TransactionSettings {
 const DEADLINES: usize = 20;
 
 fuzz_target!(|input: &[u8]| {
-    let Some((choices, mut rest)) = input.split_first() else { return };
+    let Some((choices, log)) = input.split_first() else { return };
     let mut shard = TransactionShard::new(SETTINGS);
-    let mut offset = 0;
-    while let [kind, key, high, low, after @ ..] = rest {
-        let value = usize::from(u16::from_be_bytes([*high, *low]));
-        let Some((bytes, next)) = after.split_at_checked(usize::from(*key) + value) else { break };
-        let (key, value) = bytes.split_at(usize::from(*key));
-        let value = (kind & 1 == 0).then(|| Bytes::copy_from_slice(value));
-        let record = CoordinatorRecord { key: Bytes::copy_from_slice(key), value };
+    for (offset, _, record) in fuzz::logs::records(log) {
         // A malformed record ends the loading of its shard; here the next one has its turn.
-        let _ = shard.replay(Written { offset: Offset(offset), transaction: None }, &record);
-        (rest, offset) = (next, offset + 1);
+        let _ = shard.replay(Written { offset, transaction: None }, &record);
     }
     let version = if choices & 1 != 0 { TransactionVersion::V2 } else { TransactionVersion::V0 };
     let decision = if choices & 2 != 0 { Decision::Commit } else { Decision::Abort };
