@@ -33,6 +33,7 @@ SUITES = [
     "groups",
     "share_groups",
     "streams_groups",
+    "streams_groups_corners",
     "transactions",
     "epochs",
     "sessions",
