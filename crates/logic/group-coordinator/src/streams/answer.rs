@@ -8,6 +8,7 @@ use types::TopicName;
 use waits::{TopicsFault, UnfitTopics};
 
 use super::layout::Layout;
+use super::request::bounded;
 use super::{
     EndpointPartitions, InternalTopic, Role, Status, StatusCode, StreamsGroup, StreamsGroupSettings,
     StreamsHeartbeat, StreamsHeartbeatAnswer, StreamsMember,
@@ -61,7 +62,7 @@ impl StreamsGroup {
 
     fn statuses(&self, heard: &Heard, settings: &StreamsGroupSettings) -> Vec<Status> {
         let mut statuses = Vec::new();
-        let mut add = |code, detail| statuses.push(Status { code, detail });
+        let mut add = |code, detail: String| statuses.push(Status { code, detail: bounded(&detail) });
         let own = heard.member.topology_epoch;
         if let Some(epoch) = self.topology_epoch().filter(|epoch| own < *epoch) {
             add(

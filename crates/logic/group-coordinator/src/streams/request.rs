@@ -135,9 +135,14 @@ pub struct Refusal {
 
 impl Refusal {
     /// A refusal with more to say than its error.
-    pub fn new(error: GroupError, reason: impl Into<String>) -> Self {
-        Self { error, reason: reason.into() }
+    pub fn new(error: GroupError, reason: impl AsRef<str>) -> Self {
+        Self { error, reason: bounded(reason.as_ref()) }
     }
+}
+
+/// A text may quote ids of any length, and has to fit into a string of a response.
+pub(super) fn bounded(text: &str) -> String {
+    text.chars().take(8_000).collect()
 }
 
 impl From<GroupError> for Refusal {

@@ -149,6 +149,16 @@ fn a_topology_with_too_many_tasks_is_refused_without_a_trace() {
 }
 
 #[test]
+fn the_longest_member_id_does_not_make_a_status_too_long_for_a_response() {
+    let mut application = Application::new(1, StreamsGroupSettings::DEFAULT);
+    let longest = i16::MAX as usize;
+    let mut join = Box::new(Thread::new("m".repeat(longest), "a").heartbeat(&application.topology));
+    join.shuts_down = true;
+    let statuses = application.ask(join).expect("it joins").statuses;
+    assert!(statuses.last().is_some_and(|it| it.detail.contains("mmm") && it.detail.len() <= longest));
+}
+
+#[test]
 fn why_names_the_topics_and_the_members_that_a_group_waits_for() {
     let mut application = running(StreamsGroupSettings::DEFAULT);
     let says = |application: &Application, text: &str| {

@@ -65,7 +65,7 @@ impl InternalTopics {
             };
         let refused = outcomes.into_iter().filter_map(|(name, refused)| {
             let (error, words) = refused.filter(|(error, _)| *error != ErrorCode::TopicAlreadyExists)?;
-            // The words may quote a setting of any length, and several of them have to fit into a status.
+            // The words may quote a setting of any length, and the group keeps them.
             Some((name.into(), format!("{:.500}", words.as_deref().unwrap_or(error.name()))))
         });
         refused.collect()
