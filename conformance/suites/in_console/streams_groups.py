@@ -53,8 +53,8 @@ def verbs(cluster: Cluster) -> None:
     offsets = lambda: [it["committed"] for it in described()["offsets"] if it["topic"] == "words"]
     with case("milena group resets a streams group, deletes its offsets, and deletes it"):
         witness.becomes(lambda: described()["state"], "Empty", "its state")
-        plan = json.loads(stock.milena(cluster, "group reset", "--all-groups", "--to-earliest", "-o", "json"))
-        equal({it["group"] for it in plan if it["topic"] == "words"}, {GROUP}, "the plan for all groups")
+        plan = json.loads(stock.milena(cluster, "group reset", GROUP, "--to-earliest", "-o", "json"))
+        equal({it["group"] for it in plan if it["topic"] == "words"}, {GROUP}, "the plan")
         stock.group(cluster, GROUP, "words", 0)
         equal((described()["type"], offsets()), ("streams", [0] * streams.PARTITIONS), "its type and its offsets")
         stock.milena(cluster, "group delete-offsets", GROUP, "words")

@@ -48,11 +48,11 @@ pub struct ResetArguments {
     #[arg(value_name = "GROUP", add = completion::groups(), required_unless_present = "all_groups")]
     pub groups: Vec<String>,
 
-    /// All groups that read topics, of any type; with --from-file, all groups in the file.
+    /// All consumer groups; with --from-file, all groups in the file.
     #[arg(long, conflicts_with = "groups")]
     pub all_groups: bool,
 
-    /// Create missing groups as share groups.
+    /// Create missing groups as share groups; --all-groups then means all share groups.
     #[arg(long)]
     pub share: bool,
 

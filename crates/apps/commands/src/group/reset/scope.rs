@@ -23,11 +23,10 @@ pub(super) async fn groups(
         return Ok(plan.keys().cloned().collect());
     }
     let listed = admin.list_groups().await?;
-    // Groups such as those of Connect's workers read no topics. A group that only commits has no protocol type.
-    let reading = listed
-        .into_iter()
-        .filter(|it| ["", "consumer", "share", "streams"].contains(&it.protocol_type.as_str()));
-    Ok(reading.map(|it| it.group).collect())
+    // Never several types at once: a reset lets a queue deliver accepted records again, and leaves the state of a streams group as it
+    // is. A group that only commits has no protocol type.
+    let types: &[&str] = if arguments.share { &["share"] } else { &["", "consumer"] };
+    Ok(listed.into_iter().filter(|it| types.contains(&&*it.protocol_type)).map(|it| it.group).collect())
 }
 
 /// The partitions of `--topic`; none without this option.

@@ -109,13 +109,14 @@ fn dead_letters_that_cannot_be_written_are_the_cause_of_a_wait() {
 }
 
 #[test]
-fn offsets_are_copied_between_types_of_groups_and_all_are_reset_together() {
+fn offsets_are_copied_between_types_of_groups_and_all_of_one_type_are_reset_together() {
     let node = queue(5);
     done(&node, "group reset workers --to-offset 2 --execute");
     done(&node, "group reset readers --to-group workers --execute");
     done(&node, "group reset helpers --share --to-group readers --execute");
     done(&node, "group reset --all-groups --shift-by 1 --execute");
+    done(&node, "group reset --all-groups --share --shift-by 2 --execute");
     let described = done(&node, "group describe helpers readers workers -o template={type}:{lag}");
-    assert_eq!(described, "share:2\nclassic:2\nshare:2\n");
+    assert_eq!(described, "share:1\nclassic:2\nshare:1\n");
     node.refused(&["group", "in-flight", "readers"], 2, "readers is a classic group");
 }
