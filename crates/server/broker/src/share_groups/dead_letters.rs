@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use config::GroupConfig;
-use metadata::ConfigResource;
+use metadata::{ConfigResource, MetadataImage};
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use record::{AnyHeader, BatchBuilder, BatchOptions, Batches, HEADER_SIZE, HeaderRef, Limits};
 use share_coordinator::partition::{Cause, DeadLetters};
@@ -136,34 +136,58 @@ impl ShareGroups {
         config: &GroupConfig,
         source: PartitionIndex,
     ) -> Result<(TopicIdPartition, usize), Failure> {
-        let (name, prefix) =
-            (&config.errors_deadletterqueue_topic_name, &config.errors_deadletterqueue_topic_name_prefix);
-        let metadata = self.parts.leaders.partitions.metadata();
-        if name.is_empty() || !name.starts_with(prefix) {
-            return Err(Failure::Refused(format!(
-                "errors.deadletterqueue.topic.name does not begin with \"{prefix}\""
-            )));
-        }
-        if metadata.image().topics.by_name(name).is_none()
-            && config.errors_deadletterqueue_auto_create_topics_enable
+        let (name, metadata) =
+            (&config.errors_deadletterqueue_topic_name, self.parts.leaders.partitions.metadata());
+        if Self::obstacle(config, &metadata.image()).is_none()
+            && metadata.image().topics.by_name(name).is_none()
         {
             self.create(name).await?;
         }
         let image = metadata.image();
-        let topic = image
-            .topics
-            .by_name(name)
-            .ok_or_else(|| Failure::Refused(format!("there is no topic {name}")))?;
-        let own = image.configs.of(&ConfigResource::topic(name));
-        if !own.get(ENABLE).is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
-            return Err(Failure::Refused(format!("the topic {name} does not have {ENABLE}=true")));
+        if let Some(obstacle) = Self::obstacle(config, &image) {
+            return Err(Failure::Refused(format!("errors.deadletterqueue.topic.name={name}: {obstacle}")));
         }
+        let topic = image.topics.by_name(name).ok_or("the new topic is not known here yet")?;
+        let own = image.configs.of(&ConfigResource::topic(name));
         let bytes_max = own
             .get("max.message.bytes")
             .and_then(|bytes| bytes.trim().parse().ok())
             .unwrap_or(config.message_max_bytes);
         let partition = PartitionIndex(source.0 % i32::try_from(topic.partitions.len().max(1))?);
         Ok((TopicIdPartition { topic_id: topic.id, partition }, bytes_max.unsigned_abs() as usize))
+    }
+
+    /// Whether share groups may write to a topic.
+    pub(crate) fn takes_letters(image: &MetadataImage, topic: &str) -> bool {
+        image
+            .configs
+            .of(&ConfigResource::topic(topic))
+            .get(ENABLE)
+            .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+    }
+
+    /// Why a group that names a topic for dead letters gets none.
+    pub(super) fn why_no_letters(&self, config: &GroupConfig) -> Option<&'static str> {
+        if config.errors_deadletterqueue_topic_name.is_empty() {
+            None
+        } else if self.version() < 2 {
+            Some("share.version is below 2")
+        } else {
+            Self::obstacle(config, &self.parts.leaders.partitions.metadata().image())
+        }
+    }
+
+    /// Why the topic that a group names cannot be used. The text does not name the topic, which a client may not see.
+    fn obstacle(config: &GroupConfig, image: &MetadataImage) -> Option<&'static str> {
+        let name = &config.errors_deadletterqueue_topic_name;
+        if name.is_empty() || !name.starts_with(&config.errors_deadletterqueue_topic_name_prefix) {
+            Some("that name does not begin with errors.deadletterqueue.topic.name.prefix")
+        } else if image.topics.by_name(name).is_none() {
+            (!config.errors_deadletterqueue_auto_create_topics_enable).then_some("that topic does not exist")
+        } else {
+            (!Self::takes_letters(image, name))
+                .then_some("that topic does not have errors.deadletterqueue.group.enable=true")
+        }
     }
 
     async fn create(&self, name: &str) -> Result<(), Failure> {

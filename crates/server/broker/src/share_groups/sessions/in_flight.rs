@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use config::GroupConfig;
-use metadata::{ConfigResource, MetadataImage};
 use types::TopicPartition;
 use waits::{Explanation, FlightState, QueueReport, QueueWait, RecordsInFlight};
 
@@ -49,7 +47,7 @@ impl ShareGroups {
         let listed_max = listed_max.div_ceil(all.len().max(1));
         let (config, now_ms) = (self.parts.groups.config(group_id), self.parts.ports.uptime_ms());
         let limits = self.limits_of(&config);
-        let dropped = self.obstacle_to_letters(&config).map(|reason| QueueWait::LettersAreDropped { reason });
+        let dropped = self.why_no_letters(&config).map(|reason| QueueWait::LettersAreDropped { reason });
         all.into_iter().filter(|led| self.is_current(led)).filter_map(move |led| {
             let source = self.parts.leaders.partitions.get(&led.key.partition)?;
             let (partition, end) = (source.name().clone(), source.log().high_watermark());
@@ -83,29 +81,5 @@ impl ShareGroups {
             }
             Some(seen)
         })
-    }
-
-    /// Whether share groups may write to a topic.
-    pub(crate) fn takes_letters(image: &MetadataImage, topic: &str) -> bool {
-        let own = image.configs.of(&ConfigResource::topic(topic));
-        own.get("errors.deadletterqueue.group.enable")
-            .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
-    }
-
-    /// Why a group that names a topic for dead letters gets none. The text does not name the topic, which the client may not see.
-    fn obstacle_to_letters(&self, config: &GroupConfig) -> Option<&'static str> {
-        let (name, image) =
-            (&config.errors_deadletterqueue_topic_name, self.parts.leaders.partitions.metadata().image());
-        match image.topics.by_name(name) {
-            _ if name.is_empty() => None,
-            _ if self.version() < 2 => Some("share.version is below 2"),
-            _ if !name.starts_with(&config.errors_deadletterqueue_topic_name_prefix) => {
-                Some("that name does not begin with errors.deadletterqueue.topic.name.prefix")
-            }
-            None => (!config.errors_deadletterqueue_auto_create_topics_enable)
-                .then_some("that topic does not exist"),
-            Some(_) => (!Self::takes_letters(&image, name))
-                .then_some("that topic does not have errors.deadletterqueue.group.enable=true"),
-        }
     }
 }
