@@ -368,7 +368,7 @@ async fn a_partition_at_rest_tells_how_it_stands_and_that_nothing_waits() {
     let of_node = why(&node, WhyRequest { subject_type: 3, ..Default::default() }).await;
     assert_eq!((codes(&of_node), number(&of_node, "partitions led")), (vec![], 1));
     assert!(text(&of_node, "controllers").starts_with("1 "), "{of_node:?}");
-    let refused = why(&node, WhyRequest { subject_type: 4, ..Default::default() }).await;
+    let refused = why(&node, WhyRequest { subject_type: i8::MAX, ..Default::default() }).await;
     assert_eq!(refused.error_code, ErrorCode::InvalidRequest.code());
 }
 
