@@ -1,12 +1,13 @@
 """Streams groups by raw requests: cases, random topologies and random lives of members, and the records that they leave.
 
-The Java program wire.Streams asks both brokers the same; the answers are compared as those of the suite `wire`. The rules are
-those of Kafka 4.4: 4.3 has no static members, and another assignor.
+The Java program wire.Streams asks both brokers the same; the answers are compared as those of the suite `wire`. The oracle is
+always the newest: Kafka 4.3 has no static members, and another assignor.
 """
 
 from typing import Any
 
 from harness import kafka, processes
+from harness.clusters import Cluster
 from suites import wire
 
 SETTINGS = {
@@ -24,13 +25,15 @@ TASKS = ("activeTasks", "standbyTasks", "warmupTasks")
 
 def run(world: Any) -> None:
     seeds = world.amount(200, 30)
-    wire.judge("streams groups", answers(world.Node, seeds), answers(world.Oracle, seeds), DIFFERENCES)
+    wire.judge("streams groups", answers(world.target, seeds), answers("oracle", seeds), DIFFERENCES)
 
 
-def answers(Kind: Any, seeds: int) -> dict:
+def answers(kind: str, seeds: int) -> dict:
     """What a fresh broker answers."""
-    with Kind(overrides=SETTINGS) as node:
-        command = kafka.java("wire.Streams", "127.0.0.1", node.port, seeds, classes=kafka.compiled("wire"))
+    cluster = Cluster([kind], (), overrides=SETTINGS)
+    cluster.kafka_version = kafka.NEWEST
+    with cluster:
+        command = kafka.java("wire.Streams", "127.0.0.1", cluster.broker(1).port, seeds, classes=kafka.compiled("wire"))
         return wire.parsed(processes.run(command, seconds=900).decode())
 
 

@@ -40,8 +40,7 @@ final class Exchange {
     /** Whether the answers are compared with the version of Kafka that these classes are from, or with the one before. */
     static final boolean IS_ORACLE_NEWEST = AppInfoParser.getVersion().equals(System.getProperty("oracle.version"));
     private static final Map<ApiKeys, Integer> OF_EARLIER_ORACLE =
-        Map.of(ApiKeys.API_VERSIONS, 4, ApiKeys.TXN_OFFSET_COMMIT, 5, ApiKeys.DELETE_GROUPS, 2, ApiKeys.UNREGISTER_CONTROLLER, -1,
-            ApiKeys.STREAMS_GROUP_HEARTBEAT, 0, ApiKeys.STREAMS_GROUP_DESCRIBE, 0);
+        Map.of(ApiKeys.API_VERSIONS, 4, ApiKeys.TXN_OFFSET_COMMIT, 5, ApiKeys.DELETE_GROUPS, 2, ApiKeys.UNREGISTER_CONTROLLER, -1);
 
     final Normal normal;
     final String host;

@@ -124,7 +124,7 @@ public final class Streams {
     }
 
     static StreamsGroupHeartbeatRequestData join(String group, String member, Subtopology... parts) {
-        return withoutTasks(heartbeat(group, member, 0)).setRebalanceTimeoutMs(60_000).setProcessId(member)
+        return withoutTasks(heartbeat(group, member, 0)).setRebalanceTimeoutMs(3_600_000).setProcessId(member)
             .setEndpointInformationEpoch(-1).setTopology(new Topology().setSubtopologies(List.of(parts)));
     }
 

@@ -35,11 +35,9 @@ final class StreamsCases {
         topics();
         statuses();
         otherKinds();
-        if (Exchange.IS_ORACLE_NEWEST) {
-            staticMembers();
-            tags();
-            descriptions();
-        }
+        staticMembers();
+        tags();
+        descriptions();
     }
 
     private void refusedRequests() throws IOException {
