@@ -160,8 +160,12 @@ def afterwards(cluster: Cluster) -> None:
     with case("the log of the share coordinator is pruned, and kafka-dump-log reads it"):
         starts = lambda: kafka.tool("kafka-get-offsets", "--bootstrap-server", cluster.bootstrap, "--topic", STATE, "--time", -2)
         processes.wait_until(lambda: any(not line.endswith(":0") for line in starts().split()), 60, "a later start", pause=1)
-        logs = ",".join(map(str, cluster.broker(1).data.glob(f"{STATE}-*/*.log")))
-        java_tools.clean(java_tools.dump("--share-group-state-decoder", "--files", logs))
+        logs = ",".join(map(str, cluster.broker(1).data.glob(f"{STATE}-?/*.log")))
+        # In a process of its own: the shared one keeps the whole output in its small heap.
+        dump = kafka.java(kafka.TOOLS["kafka-dump-log"], "--share-group-state-decoder", "--files", logs)
+        done = processes.finish(dump, seconds=SECONDS)
+        equal(done.returncode, 0, "its exit code")
+        java_tools.clean((done.stdout + done.stderr).decode())
     with case("after a reset by kafka-share-groups all jobs are to do again"):
         share_groups(cluster, "--reset-offsets", "--topic", QUEUE, "--to-earliest", "--execute")
         equal(sorted(map(int, lags(cluster))), sorted(cluster.end_offsets(QUEUE, 6)), "the lags")
