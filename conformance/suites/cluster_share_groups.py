@@ -165,7 +165,10 @@ def afterwards(cluster: Cluster) -> None:
         dump = kafka.java(kafka.TOOLS["kafka-dump-log"], "--share-group-state-decoder", "--files", logs)
         done = processes.finish(dump, seconds=SECONDS)
         equal(done.returncode, 0, "its exit code")
-        java_tools.clean((done.stdout + done.stderr).decode())
+        java_tools.clean(done.stdout.decode())
+        # It also reports the first offset of each later segment, as a gap after -1.
+        gaps = [line.split() for line in done.stderr.decode().splitlines() if " is followed by " in line]
+        equal([gap for gap in gaps if gap[0] != "-1"], [], "gaps between offsets")
     with case("after a reset by kafka-share-groups all jobs are to do again"):
         share_groups(cluster, "--reset-offsets", "--topic", QUEUE, "--to-earliest", "--execute")
         equal(sorted(map(int, lags(cluster))), sorted(cluster.end_offsets(QUEUE, 6)), "the lags")
