@@ -8,7 +8,7 @@ of the suite `wire`. The program also fetches as a follower, which only brokers 
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import kafka, listeners, processes
-from suites import wire
+from suites import share_groups, wire
 
 
 def run(world):
@@ -21,7 +21,7 @@ def run(world):
             {question: answer for question, answer in told[listener].items() if question[0] in advertised}
             for told in (found, expected)
         )
-        wire.judge(f"rights of {listener}", ours, theirs, wire.DIFFERENCES)
+        wire.judge(f"rights of {listener}", ours, theirs, [*wire.DIFFERENCES, ("refusals-with-reasons", of_share_groups)])
 
 
 def answers(Kind):
@@ -38,3 +38,7 @@ def strangers(node, port, listener):
     arguments = ("127.0.0.1", node.port, port, listener)
     command = kafka.java("wire.Strangers", *arguments, classes=kafka.compiled("wire"))
     return wire.parsed(processes.run(command, seconds=300).decode())
+
+
+def of_share_groups(question: tuple, found: object, expected: object) -> bool:
+    return question[0].startswith("SHARE_") and share_groups.with_reasons(question, found, expected)
