@@ -77,7 +77,7 @@ impl Rules {
         match content {
             _ if self.is_forced => Ok(content),
             Content::Copy if self.is_redirected => Ok(content),
-            // Else whoever may write letters could read and write any topic with the rights of this user.
+            // Otherwise a writer of letters could read and write any topic with the rights of this user.
             _ if !source.is_read => Err(Obstacle::NotRead),
             _ if self.is_redirected => Ok(content),
             _ if source.is_compacted.ok_or(Obstacle::UnknownPolicy)? => Err(Obstacle::Compacted),
