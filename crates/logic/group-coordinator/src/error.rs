@@ -43,7 +43,7 @@ pub enum GroupError {
     #[error("the metadata of the offset is too large")]
     OffsetMetadataTooLarge,
     /// The records do not fit into a batch of the internal topic. Nothing is written.
-    #[error("the records are larger than a batch may be")]
+    #[error("the records are larger than max.message.bytes of __consumer_offsets")]
     TooLarge,
     /// There is more to delete than fits into a batch of the internal topic; what fits is deleted. Or a heartbeat was
     /// outdated before its end. The request must be repeated.

@@ -53,7 +53,7 @@ pub enum Unavailable {
     #[error("the coordinator cannot write now")]
     NotAvailable,
     /// The records of the request do not fit into a batch of the topic.
-    #[error("the records are larger than the topic allows")]
+    #[error("the coordinator's records are larger than max.message.bytes of its topic")]
     TooLarge,
 }
 

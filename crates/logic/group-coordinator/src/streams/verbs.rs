@@ -2,6 +2,7 @@
 
 use coordinator::{Now, Token};
 
+use super::admit::Admitted;
 use super::{
     Refusal, StreamsGroup, StreamsGroupDescription, StreamsHeartbeat, StreamsHeartbeatAnswer, TasksAssigned,
     TopicsNotCreated, UpdateTopologyDescription,
@@ -20,14 +21,12 @@ impl Groups {
         now: Now,
         step: &mut GroupStep,
     ) -> Result<GroupReply, Refusal> {
-        if request.member_epoch == 0 {
-            self.create_streams_group(&request, now, step)?;
-        }
+        let founder = self.create_streams_group(&request, now, step)?;
         let (group, mut context) = self.streams_group(&request.group_id, now, step)?;
         if request.member_epoch < 0 {
             return Ok(GroupReply::StreamsHeartbeat(Ok(group.hear_leave(&request, &mut context)?)));
         }
-        let admitted = group.admit(&request, &context)?;
+        let admitted = founder.map_or_else(|| group.admit(&request, &context), Ok)?;
         let heard = group.hear(token, request, admitted, &mut context);
         Ok(if group.is_assignment_due(&context) {
             GroupReply::AssignTasks(Box::new(group.begin_job(heard, &mut context)))
@@ -81,24 +80,24 @@ impl Groups {
         }
     }
 
-    /// Creates the group if the name is free, or belongs to an empty classic group, whose offsets stay.
+    /// Creates the group for a member that joins, if the name is free, or belongs to an empty classic group, whose offsets stay.
+    /// Returns what the checks of that member have found.
     fn create_streams_group(
         &mut self,
         request: &StreamsHeartbeat,
         now: Now,
         step: &mut GroupStep,
-    ) -> Result<(), Refusal> {
-        if self
-            .get(&request.group_id)
-            .is_none_or(|it| matches!(it, AnyGroup::Classic(group) if group.is_empty()))
-        {
-            let id = GroupId::from(&*request.group_id);
-            let group = Box::new(StreamsGroup::new(id.clone()));
-            group.admit(request, &self.split(now, step).1)?;
-            self.end_if_empty(&id, now, step);
-            self.set(id, Some(AnyGroup::Streams(group)));
+    ) -> Result<Option<Admitted>, Refusal> {
+        let gives_way = |it: &AnyGroup| matches!(it, AnyGroup::Classic(group) if group.is_empty());
+        if request.member_epoch != 0 || !self.get(&request.group_id).is_none_or(gives_way) {
+            return Ok(None);
         }
-        Ok(())
+        let id = GroupId::from(&*request.group_id);
+        let group = Box::new(StreamsGroup::new(id.clone()));
+        let admitted = group.admit(request, &self.split(now, step).1)?;
+        self.end_if_empty(&id, now, step);
+        self.set(id, Some(AnyGroup::Streams(group)));
+        Ok(Some(admitted))
     }
 
     fn streams_group<'a>(

@@ -21,7 +21,7 @@ pub enum GroupWhyError {
     #[error("the coordinator of this group has not read its log")]
     NotLoaded(Box<GroupWait>),
     /// There is no such group.
-    #[error("there is no classic group of this id")]
+    #[error("there is no group of this id")]
     NotFound,
     /// Another broker coordinates it.
     #[error("another broker coordinates this group")]

@@ -21,7 +21,9 @@ pub(crate) fn streams_reply<T>(
     reply: Result<Result<T, Refusal>, Unavailable>,
 ) -> Result<T, (ErrorCode, Option<String>)> {
     reply
-        .map_err(|error| (errors::unavailable(&error), None))?
+        .map_err(|error| {
+            (errors::unavailable(&error), (error == Unavailable::TooLarge).then(|| error.to_string()))
+        })?
         .map_err(|it| (errors::group_error(&it.error), Some(it.reason)))
 }
 
