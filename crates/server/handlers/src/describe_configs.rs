@@ -4,8 +4,10 @@
 //! DESCRIBE_CONFIGS on the topic or the group, else on the cluster. A node describes its own settings, those of all brokers (by
 //! the empty name), its loggers if it is a broker, and those of any topic, group and subscription to clients' metrics (KIP-714).
 //! Errors per resource: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, TOPIC_AUTHORIZATION_FAILED,
-//! GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST (another node's id, an empty name, or a kind of
-//! resource that has no settings here).
+//! GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST (another node's id, an empty name, a kind of
+//! resource that has no settings here, or too many resources).
+
+use std::collections::BTreeSet;
 
 use config::{ConfigSource, DescribedConfig, KeyType};
 use net::Request;
@@ -20,6 +22,9 @@ use crate::common::described_settings::DescribedSettings;
 use crate::common::topic_names;
 use crate::exchange::{self, Handled};
 
+/// About the memory of one setting in a response, with its synonyms and its documentation.
+const SETTING_BYTES: usize = 600;
+
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 const BROKER_LOGGER: i8 = 8;
@@ -33,8 +38,12 @@ pub(crate) fn handle(
     request: &Request,
 ) -> Handled {
     let body: DescribeConfigsRequest = exchange::decode(request)?;
-    let describe_one = |resource: &DescribeConfigsResource| {
-        let described = describe(settings, authorizer, request, resource);
+    let mut budget = Budget { bytes: request.connection.decoded_bytes_max, topics: BTreeSet::new() };
+    let describe_one = |resource| {
+        let described = budget.spend(resource, || describe(settings, authorizer, request, resource));
+        // An empty list means all settings, like a null list.
+        let keys = resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty());
+        let is_wanted = |entry: &DescribedConfig| keys.is_none_or(|keys| keys.contains(&entry.name));
         let (error, error_message, entries) = match described {
             // Empty, not null: the oracle leaves the field at its default.
             Ok(entries) => (ErrorCode::None, Some(String::new()), entries),
@@ -45,7 +54,7 @@ pub(crate) fn handle(
             error_message,
             resource_type: resource.resource_type,
             resource_name: resource.resource_name.clone(),
-            configs: entries.into_iter().map(|entry| to_result(entry, &body)).collect(),
+            configs: entries.into_iter().filter(is_wanted).map(|entry| to_result(entry, &body)).collect(),
             ..Default::default()
         }
     };
@@ -54,6 +63,32 @@ pub(crate) fn handle(
         ..Default::default()
     };
     exchange::answer(&request.header, &response)
+}
+
+/// What is left for a response. Each topic is described once at no charge: unlike other resources, a request cannot invent it.
+struct Budget<'a> {
+    bytes: usize,
+    topics: BTreeSet<&'a str>,
+}
+
+impl<'a> Budget<'a> {
+    fn spend(
+        &mut self,
+        resource: &'a DescribeConfigsResource,
+        describe: impl FnOnce() -> Result<Vec<DescribedConfig>, Refusal>,
+    ) -> Result<Vec<DescribedConfig>, Refusal> {
+        if resource.resource_type == TOPIC && self.topics.insert(&resource.resource_name) {
+            return describe();
+        }
+        if self.bytes == 0 {
+            let message = Some("too many resources for one request".to_owned());
+            return Err(Refusal { error: ErrorCode::InvalidRequest, message });
+        }
+        let entries = describe()?;
+        let cost = |entry: &DescribedConfig| SETTING_BYTES + entry.value.as_ref().map_or(0, String::len);
+        self.bytes = self.bytes.saturating_sub(entries.iter().map(cost).sum());
+        Ok(entries)
+    }
 }
 
 /// Why a resource is not described.
@@ -101,10 +136,7 @@ fn describe(
         }
         other => return Err(invalid(format!("resources of type {other} have no settings here"))),
     };
-    // An empty list means all settings, like a null list.
-    let keys = resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty());
-    let is_wanted = |entry: &DescribedConfig| keys.is_none_or(|keys| keys.contains(&entry.name));
-    Ok(entries.into_iter().filter(is_wanted).collect())
+    Ok(entries)
 }
 
 fn to_result(entry: DescribedConfig, body: &DescribeConfigsRequest) -> DescribeConfigsResourceResult {

@@ -14,6 +14,7 @@ mod groups;
 mod joining;
 mod kafka_commands;
 mod kubernetes;
+mod large_answers;
 mod lone_controller;
 mod measures;
 mod memory;

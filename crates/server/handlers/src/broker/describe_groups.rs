@@ -18,6 +18,7 @@ use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::group_replies::{self, group_reply};
+use crate::broker::common::mentions;
 use crate::exchange::{self, Handled};
 
 /// First version with authorized operations.
@@ -28,6 +29,7 @@ const NOT_FOUND_SINCE: i16 = 6;
 /// Asks each group.
 pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: DescribeGroupsRequest = exchange::decode(request)?;
+    mentions::check(&body.groups)?;
     let version = request.header.api_version;
     let may_describe =
         |group: &String| authorizer.allows(&request.connection, Operation::Describe, Resource::Group(group));

@@ -15,12 +15,13 @@ use protocol::messages::describe_producers_response::{
 use types::{ErrorCode, PartitionIndex};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
-use crate::broker::common::errors;
+use crate::broker::common::{errors, mentions};
 use crate::exchange::{self, Handled};
 
 /// Answers from the logs' state.
 pub(crate) fn handle(partitions: &Partitions, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: DescribeProducersRequest = exchange::decode(request)?;
+    mentions::check(body.topics.iter().flat_map(|it| mentions::partitions(&it.name, &it.partition_indexes)))?;
     let mut response = DescribeProducersResponse::default();
     for asked in body.topics {
         let refusal = refusal(partitions, authorizer, request, &asked.name);

@@ -26,7 +26,7 @@ use protocol::messages::describe_share_group_offsets_response::{
 use types::{ErrorCode, PartitionIndex, TopicIdPartition, Uuid};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
-use crate::broker::common::{errors, shard_replies};
+use crate::broker::common::{errors, mentions, shard_replies};
 use crate::exchange::{self, Handled};
 
 /// Asks the share coordinator and the leaders of the partitions.
@@ -38,6 +38,9 @@ pub(crate) fn handle(
     request: &Request,
 ) -> Handled {
     let body: DescribeShareGroupOffsetsRequest = exchange::decode(request)?;
+    mentions::check(body.groups.iter().flat_map(|group| {
+        mentions::offsets(&group.group_id, group.topics.as_deref(), |it| (&it.topic_name, &it.partitions))
+    }))?;
     let (groups, share_groups) = (groups.clone(), share_groups.clone());
     let call = Call {
         image: metadata.image(),

@@ -14,6 +14,7 @@ use transaction_coordinator::{TransactionDescription, TransactionRequest};
 use types::ErrorCode;
 
 use crate::authorizer::{Authorizer, Operation, Resource};
+use crate::broker::common::mentions;
 use crate::broker::common::transaction_replies::{self, transaction_reply};
 use crate::exchange::{self, Handled};
 
@@ -24,6 +25,7 @@ pub(crate) fn handle(
     request: &Request,
 ) -> Handled {
     let body: DescribeTransactionsRequest = exchange::decode(request)?;
+    mentions::check(&body.transactional_ids)?;
     let mut called = Vec::new();
     let mut asked = Vec::new();
     for id in body.transactional_ids {

@@ -29,8 +29,8 @@ use protocol::messages::offset_fetch_response::{
 use types::{ErrorCode, TopicPartition, Uuid};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
-use crate::broker::common::errors;
 use crate::broker::common::group_replies::{self, Reply, group_reply};
+use crate::broker::common::{errors, mentions};
 use crate::exchange::{self, Handled};
 
 /// First version with an error of the whole.
@@ -52,9 +52,15 @@ pub(crate) fn handle(
     let body: OffsetFetchRequest = exchange::decode(request)?;
     let version = request.header.api_version;
     let require_stable = body.require_stable;
+    let requested = requested_groups(body, version);
+    mentions::check(requested.iter().flat_map(|group| {
+        mentions::offsets(&group.group_id, group.topics.as_deref(), |it| {
+            ((&it.name, it.topic_id), &it.partition_indexes)
+        })
+    }))?;
     let mut asked = Vec::new();
     let mut called = Vec::new();
-    for group in requested_groups(body, version) {
+    for group in requested {
         let (ask, call) = ask((metadata, groups), authorizer, request, group, require_stable);
         asked.push(ask);
         called.extend(call);
