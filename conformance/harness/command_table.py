@@ -14,7 +14,7 @@ The command `word-count DIRECTORY [KEY=VALUE...] ID` is the application of harne
 
 `$S` is the address of a broker and `$Q` that of the controller; `$B` and `$C` are the options with them. `$D` is a directory, and
 `$ID` the first id in the last output that had one. `$N` is the data directory of the first node, and `$F` a directory for files
-that both programs read: the ids in the outputs of such a call have to be equal, too.
+that both programs read: the ids in the outputs of such a call have to be equal, too. `$X` is an address that refuses connections.
 Both programs use one cluster, so each has names of its own: `@` stands for their beginning, `@@` for itself. In inputs and
 files, `\\n`, `\\r` and `\\t` are what they are in Python.
 

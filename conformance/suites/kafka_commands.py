@@ -8,6 +8,7 @@ import difflib
 import itertools
 import os
 import pathlib
+import socket
 import subprocess
 import tempfile
 from collections.abc import Callable
@@ -47,8 +48,9 @@ def run(world) -> None:
 
 
 def play(cluster: Cluster, tables: list[str]) -> None:
-    with contextlib.closing(kafka.Tools(kafka.NEWEST)) as java:
-        pair = Pair(cluster, java)
+    with contextlib.closing(kafka.Tools(kafka.NEWEST)) as java, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        pair = Pair(cluster, java, closed.getsockname()[1])
         for table in tables:
             with contextlib.ExitStack() as background:
                 for title, lines in command_table.sections(table):
@@ -61,9 +63,9 @@ def play(cluster: Cluster, tables: list[str]) -> None:
 class Pair:
     """Kafka's commands and Milena's, with one cluster."""
 
-    def __init__(self, cluster: Cluster, java: kafka.Tools):
+    def __init__(self, cluster: Cluster, java: kafka.Tools, closed_port: int):
         self.cluster, self.java, self.compared = cluster, java, 0
-        self.last_id = ""
+        self.last_id, self.closed_port = "", closed_port
         self.links = cluster.scratch / "bin"
         processes.run([brokers.Milena.binary(), "kafka", "--link", str(self.links)])
         self.kafka, self.milena = (Side(prefix, cluster.scratch / prefix) for prefix in ("jqxz", "mqxz"))
@@ -107,6 +109,7 @@ class Pair:
         values = {
             "$S": self.cluster.brokers[0].bootstrap,
             "$Q": f"127.0.0.1:{self.cluster.controllers[0].controller_port}",
+            "$X": f"127.0.0.1:{self.closed_port}",
             "$ID": self.last_id,
             "$D": str(side.directory),
             "$N": str(self.cluster.brokers[0].data),
