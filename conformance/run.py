@@ -34,6 +34,7 @@ SUITES = [
     "share_groups",
     "streams_groups",
     "streams_groups_corners",
+    "streams_groups_operations",
     "transactions",
     "epochs",
     "sessions",

@@ -5,12 +5,13 @@ import pathlib
 import re
 from typing import NamedTuple
 
-from harness import kafka, kcat, maven, processes
+from harness import brokers, cluster_faults, kafka, kcat, maven, processes
 from harness.checks import equal
 from harness.clusters import Cluster, Member
 from harness.programs import Program
 
 PROJECT = maven.Project("streams")
+OFFSETS = "__consumer_offsets"
 SECONDS = 180
 PARTITIONS = 3
 WORDS = [f"word-{number}" for number in range(12)]
@@ -48,7 +49,7 @@ class Thread(NamedTuple):
 
 
 class Application:
-    """The instances of WordCount, by name. They count exactly once; only Kafka's commands and kcat look at them."""
+    """The instances of WordCount, by name. They count exactly once; Kafka's commands and kcat check that."""
 
     def __init__(self, cluster: Cluster, group: str):
         self.cluster, self.group, self.rounds = cluster, group, 0
@@ -78,14 +79,30 @@ class Application:
     def configure(self, setting: str) -> None:
         self.tool("kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", self.group, "--add-config", setting)
 
+    def failures(self) -> list[str]:
+        """The exceptions that have ended threads."""
+        return [it["failed"] for each in self.instances.values() for it in each.reports if "failed" in it]
+
     def described(self, *view: str) -> str:
         """The output of kafka-streams-groups, also if it fails. No instance may have failed."""
-        equal([it["failed"] for each in self.instances.values() for it in each.reports if "failed" in it], [], "failures")
+        equal(self.failures(), [], "failures")
         server = ("--bootstrap-server", self.cluster.asked[0].bootstrap)
         return kafka.finish("kafka-streams-groups", *server, "--describe", "--group", self.group, *view, seconds=SECONDS)[0]
 
     def coordinator(self) -> Member:
         return self.cluster.broker(int(re.findall(r" \((\d+)\) ", self.described("--state"))[0]))
+
+    def move_coordinator(self, node: Member) -> None:
+        """For a cluster whose offsets have one partition."""
+        others = [broker.node_id for broker in self.cluster.brokers if broker is not node]
+        plan = [{"topic": OFFSETS, "partition": 0, "replicas": [node.node_id, *others]}]
+        cluster_faults.reassign(self.cluster, plan)
+        cluster_faults.elect(self.cluster, plan)
+
+    def await_why(self, text: str) -> None:
+        """Waits until `milena why group` says this."""
+        command = [str(brokers.Milena.binary()), "why", "group", self.group, "-b", self.cluster.bootstrap]
+        processes.wait_until(lambda: text in processes.finish(command).stdout.decode(), SECONDS, text, pause=0.1)
 
     def threads(self) -> dict[str, Thread]:
         """The member of each instance."""
@@ -101,6 +118,12 @@ class Application:
         every = [(subtopology, partition) for subtopology in (0, 1) for partition in range(PARTITIONS)]
         equal(sorted(task for it in threads.values() for task in it.active), every, "the active tasks")
         return threads
+
+    def await_equal_shares(self) -> None:
+        """Waits until all instances have the same number of active tasks."""
+        shares = [2 * PARTITIONS // len(self.instances)] * len(self.instances)
+        are_equal = lambda: [len(it.active) for it in self.threads().values()] == shares
+        processes.wait_until(are_equal, SECONDS, "equal numbers of active tasks", pause=0.5)
 
     def feed(self) -> None:
         """Writes each word ten times."""

@@ -7,12 +7,12 @@ import contextlib
 import re
 from typing import Any
 
-from harness import cluster_faults, clusters, kafka, processes, wire
+from harness import clusters, kafka, processes, wire
 from harness.checks import case, equal, titled, true
 from harness.clusters import Member
 from harness.streams import PARTITIONS, SECONDS, WORDS, Application, StreamsCluster
 
-GROUP, OFFSETS = "counter", "__consumer_offsets"
+GROUP = "counter"
 CLASSIC = "group.protocol=classic"
 SETTINGS = {"offsets.topic.num.partitions": 1, "auto.leader.rebalance.enable": "false", "group.streams.num.standby.replicas": 1}
 
@@ -31,7 +31,7 @@ def play(application: Application) -> None:
     with case("a classic group with members refuses a member of a streams group"):
         application.start("a", CLASSIC)
         application.counts_on()
-        move_coordinator(application, first)
+        application.move_coordinator(first)
         refuses(application, "group.protocol=streams", "GroupIdNotFoundException")
     with case("the empty classic group becomes a streams group, with its offsets"):
         migrates(application, "Streams")
@@ -53,7 +53,7 @@ def play(application: Application) -> None:
         application.configure("streams.session.timeout.ms=10000")
         # A coordinator that loads the group begins all sessions anew, with this time.
         for node in (third, first):
-            move_coordinator(application, node)
+            application.move_coordinator(node)
         application.feed()
         application.instances.pop("b").kill()
         equal(application.settled()["a"].standby, set(), "the standbys of the only instance")
@@ -61,16 +61,9 @@ def play(application: Application) -> None:
     with case("the empty streams group becomes a classic group, with its offsets"):
         migrates(application, "Classic")
     with case(f"{second.name} reads the records of both changes"):
-        move_coordinator(application, second)
+        application.move_coordinator(second)
         application.counts_on()
         equal(group_types(application), ["Classic"], "the types of groups")
-
-
-def move_coordinator(application: Application, node: Member) -> None:
-    others = [broker.node_id for broker in application.cluster.brokers if broker is not node]
-    plan = [{"topic": OFFSETS, "partition": 0, "replicas": [node.node_id, *others]}]
-    cluster_faults.reassign(application.cluster, plan)
-    cluster_faults.elect(application.cluster, plan)
 
 
 def group_types(application: Application) -> list[str]:
@@ -121,7 +114,7 @@ def await_description(application: Application) -> None:
 def survives_move(application: Application, node: Member) -> None:
     before = application.settled()
     application.feed()
-    move_coordinator(application, node)
+    application.move_coordinator(node)
     application.counts_on()
     equal(application.coordinator().name, node.name, "the coordinator")
     # Kafka expects that its plug-in has one store for all brokers.
@@ -148,7 +141,7 @@ def static_member_returns(application: Application, other: Member) -> None:
     application.stop("b")
     away = {**before, "b": before["b"]._replace(epoch=-2)}
     for node in (other, application.coordinator()):
-        move_coordinator(application, node)
+        application.move_coordinator(node)
         equal(application.threads(), away, f"the members for {node.name}")
     application.start("b", "group.instance.id=b")
     after = application.settled()

@@ -5,7 +5,7 @@ Java's console share consumer reads, and has to get exactly these records.
 
 from typing import Any
 
-from harness import kafka, kcat, processes
+from harness import kafka, kcat, moves, processes
 from harness.checks import case, equal
 from harness.tiers import SECONDS, TieredCluster, await_value, records
 from suites.cluster_tiered import filled
@@ -23,6 +23,9 @@ def run(world: Any) -> None:
         with case("records that are only in the store are delivered"):
             filled(cluster, "tiered", [1])
             drains(cluster, "tiered", records(0, 6))
+        if kafka.VERSION == kafka.NEWEST:
+            with case("a dead letter is sent back from an original that is only in the store"):
+                sends_back(cluster)
         with case("aborted transactions are not delivered, from the store or from the disk, and leave no lag"):
             cluster.tiered_topic("transacted", [[2]], internal_segment_bytes=400)
             cluster.transact("transacted", 12)
@@ -38,6 +41,19 @@ def run(world: Any) -> None:
             cluster.start()
             cluster.write("tiered", 6, 8)
             drains(cluster, "tiered", records(6, 8))
+
+
+def sends_back(cluster: TieredCluster) -> None:
+    filled(cluster, "rejected", [1])
+    cluster.create_topic("dlq.rejected", [[2]], errors_deadletterqueue_group_enable="true")
+    drains(cluster, "rejected", records(0, 6), "errors.deadletterqueue.topic.name=dlq.rejected", "--reject")
+    await_value(lambda: cluster.end_offsets("dlq.rejected", 1), [6], "the number of letters")
+    # They come back in one batch, which is larger than the segments of these tests.
+    server = ("--bootstrap-server", cluster.bootstrap)
+    kafka.tool("kafka-configs", *server, "--alter", "--topic", "rejected", "--add-config", "internal.segment.bytes=100000")
+    kafka.await_changes(server)
+    moves.milena(cluster, "group", "send-back", "rejected", "--all")
+    drains(cluster, "rejected", records(0, 6))
 
 
 def compacted(cluster: TieredCluster) -> None:
@@ -63,14 +79,14 @@ def changing(cluster: TieredCluster) -> None:
     drains(cluster, "changing", [b"new"])
 
 
-def drains(cluster: TieredCluster, name: str, expected: list[bytes], setting: str = "") -> None:
+def drains(cluster: TieredCluster, name: str, expected: list[bytes], setting: str = "", *options: str) -> None:
     """The group with the name of the topic gets these records, and then has no lag."""
     server = ("--bootstrap-server", cluster.bootstrap)
     settings = dict(each.split("=") for each in ("share.auto.offset.reset=earliest", setting) if each)
     added = ",".join(map("=".join, settings.items()))
     kafka.tool("kafka-configs", *server, "--alter", "--entity-type", "groups", "--entity-name", name, "--add-config", added)
     kafka.await_changes(server)
-    reading = ("--topic", name, "--group", name, "--max-messages", len(expected), "--timeout-ms", 60_000)
+    reading = ("--topic", name, "--group", name, "--max-messages", len(expected), "--timeout-ms", 60_000, *options)
     read = processes.run(kafka.java(kafka.TOOLS["kafka-console-share-consumer"], *server, *reading), seconds=SECONDS)
     equal(sorted(read.splitlines()), sorted(expected), "the records")
     described = lambda: kafka.tool("kafka-share-groups", *server, "--describe", "--group", name).splitlines()

@@ -6,9 +6,9 @@ Kafka assigns no warm-up tasks and has no `why`, so the nodes are always Milena'
 import contextlib
 from typing import Any
 
-from harness import brokers, kafka, processes
+from harness import kafka, processes
 from harness.checks import case, equal, true
-from harness.streams import PARTITIONS, SECONDS, Application, StreamsCluster
+from harness.streams import PARTITIONS, Application, StreamsCluster
 
 GROUP = "counter"
 SETTINGS = {
@@ -42,11 +42,6 @@ def acl(application: Application, *words: str) -> None:
     application.tool("kafka-acls", "--force", *words)
 
 
-def await_why(application: Application, text: str) -> None:
-    command = [str(brokers.Milena.binary()), "why", "group", GROUP, "-b", application.cluster.bootstrap]
-    processes.wait_until(lambda: text in processes.finish(command).stdout.decode(), SECONDS, text, pause=0.1)
-
-
 def await_refusal(application: Application, exception: str) -> None:
     words = ("--bootstrap-server", application.cluster.bootstrap, "--describe", "--state", "--group", GROUP)
     processes.wait_until(lambda: exception in kafka.finish("kafka-streams-groups", *words)[1], 30, exception, pause=0.5)
@@ -58,7 +53,7 @@ def needs_the_right(application: Application) -> None:
         acl(application, "--add", "--allow-principal", "User:*", "--operation", "All", *resource)
         acl(application, "--add", *denial, *resource)
     application.start("a", "client.tag.zone=east")
-    await_why(application, f"{GROUP}-sums-changelog (the application is not allowed to CREATE it)")
+    application.await_why(f"{GROUP}-sums-changelog (the application is not allowed to CREATE it)")
     true(GROUP not in application.tool("kafka-topics", "--list"), "no internal topic exists")
     acl(application, "--remove", *denial, *INTERNAL)
     application.counts_on()
@@ -69,22 +64,16 @@ def warms_up(application: Application) -> None:
     application.configure("streams.num.warmup.replicas=1,streams.acceptable.recovery.lag=10")
     application.configure("streams.task.offset.interval.ms=3600000,streams.heartbeat.interval.ms=3000")
     application.start("b", "client.tag.zone=east")
-    await_why(application, "group.task-warms-up")
+    application.await_why("group.task-warms-up")
     application.counts_on()
-    await_equal_shares(application)
+    application.await_equal_shares()
     application.counts_on()
-
-
-def await_equal_shares(application: Application) -> None:
-    share = 2 * PARTITIONS // len(application.instances)
-    are_equal = lambda: [len(it.active) for it in application.threads().values()] == [share] * len(application.instances)
-    processes.wait_until(are_equal, SECONDS, "equal numbers of active tasks", pause=0.5)
 
 
 def spreads(application: Application) -> None:
     application.configure("streams.num.standby.replicas=1,streams.rack.aware.assignment.tags=zone")
     application.start("c", "client.tag.zone=west")
-    await_equal_shares(application)
+    application.await_equal_shares()
     threads = application.settled()
     for zone in ("ab", "c"):
         with_state = sorted(task for name in zone for task in threads[name].active | threads[name].standby if task[0] == 1)
@@ -96,4 +85,4 @@ def outgrows(application: Application) -> None:
     """Members that live would leave when they learn of it."""
     application.close()
     application.tool("kafka-topics", "--alter", "--topic", "words", "--partitions", PARTITIONS + 1)
-    await_why(application, f"{GROUP}-by-word-repartition (partitions: {PARTITIONS}, needed: {PARTITIONS + 1})")
+    application.await_why(f"{GROUP}-by-word-repartition (partitions: {PARTITIONS}, needed: {PARTITIONS + 1})")
