@@ -58,7 +58,7 @@ impl ConsumerMachine {
     /// The partitions whose position is their end in the last Fetch response, with this offset.
     pub(crate) fn reached_ends(&self) -> Vec<(TopicPartition, Offset)> {
         let reached = self.positions.states().filter_map(|(partition, state)| {
-            let end = state.readable_end?;
+            let end = state.ends?.readable;
             (state.position?.offset == end).then(|| (partition.clone(), end))
         });
         reached.collect()

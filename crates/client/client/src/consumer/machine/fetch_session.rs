@@ -7,10 +7,28 @@
 use std::collections::BTreeMap;
 
 use protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic};
-use protocol::messages::fetch_response::FetchResponse;
-use types::{ErrorCode, TopicPartition, Uuid};
+use protocol::messages::fetch_response::{FetchResponse, PartitionData};
+use types::{ErrorCode, Offset, TopicPartition, Uuid};
 
+use crate::consumer::IsolationLevel;
 use crate::error::{ClientError, error_code};
+
+/// Where a partition ends.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Ends {
+    pub(super) high_watermark: Offset,
+    /// For this consumer: with `read_committed`, the last stable offset.
+    pub(super) readable: Offset,
+}
+
+impl Ends {
+    /// `None` if the response has an error for the partition.
+    pub(super) fn of(data: &PartitionData, level: IsolationLevel) -> Option<Self> {
+        let is_stable = level == IsolationLevel::ReadCommitted && data.last_stable_offset >= 0;
+        let readable = Offset(if is_stable { data.last_stable_offset } else { data.high_watermark });
+        (data.error_code == 0).then_some(Self { high_watermark: Offset(data.high_watermark), readable })
+    }
+}
 
 /// The fetch session with one broker.
 #[derive(Debug, Default)]
@@ -21,6 +39,8 @@ pub(super) struct FetchSession {
     epoch: i32,
     /// The partitions that the broker has in the session.
     told: BTreeMap<TopicPartition, (Uuid, FetchPartition)>,
+    /// The broker tells them once, perhaps in a response that a seek or a new assignment has outdated.
+    ends: BTreeMap<TopicPartition, Option<Ends>>,
     /// Whether the request in flight contains only changes.
     is_incremental: bool,
 }
@@ -41,6 +61,9 @@ impl FetchSession {
         }
         self.is_incremental = self.id != 0 && self.epoch != 0;
         (request.session_id, request.session_epoch) = (self.id, self.epoch);
+        if !self.is_incremental {
+            self.ends.clear();
+        }
         let mut known = std::mem::take(&mut self.told);
         for (partition, id, fetch) in wanted {
             let before = known.remove(&partition);
@@ -58,7 +81,8 @@ impl FetchSession {
         }
     }
 
-    fn forget(&self, request: &mut FetchRequest, partition: &TopicPartition, id: Uuid) {
+    fn forget(&mut self, request: &mut FetchRequest, partition: &TopicPartition, id: Uuid) {
+        self.ends.remove(partition);
         if !self.is_incremental {
             return;
         }
@@ -86,6 +110,15 @@ impl FetchSession {
             id => (id, self.epoch.checked_add(1).unwrap_or(1)),
         };
         Ok(answer)
+    }
+
+    pub(super) fn note_ends(&mut self, partition: TopicPartition, ends: Option<Ends>) {
+        self.ends.insert(partition, ends);
+    }
+
+    /// The ends of a partition that the last response omits.
+    pub(super) fn ends(&self, partition: &TopicPartition) -> Option<Ends> {
+        *self.ends.get(partition)?
     }
 
     /// Whether the last response omits partitions without changes.

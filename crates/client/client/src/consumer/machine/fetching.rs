@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use types::{ErrorCode, LeaderEpoch, NodeId, Offset, ProducerId, TopicName, TopicPartition, Uuid};
 
 use super::effect::{Asked, Effect};
-use super::fetch_session::FetchSession;
+use super::fetch_session::{Ends, FetchSession};
 use super::output::Output;
 use super::positions::{Position, Positions, Stage, unanswered};
 use crate::config::ClientConfig;
@@ -242,15 +242,20 @@ impl Fetches {
             for data in topic.partitions {
                 let partition = TopicPartition::new(name.clone(), data.partition_index);
                 let Some(token) = unanswered_yet.remove(&partition) else { continue };
+                let ends = Ends::of(&data, self.config.isolation_level);
+                self.sessions.entry(*node).or_default().note_ends(partition.clone(), ends);
                 if positions.answered(&partition, token).is_some() {
                     self.handle_partition(fetch, partition, data, now, positions, output);
                 }
             }
         }
         for (partition, token) in unanswered_yet {
+            let Some(state) = positions.answered(&partition, token) else { continue };
             // In a fetch session, the response omits partitions without changes.
-            if positions.answered(&partition, token).is_some() && tells_all {
+            if tells_all {
                 positions.failed(&partition, unanswered("Fetch", &partition), now, output);
+            } else {
+                state.ends = self.sessions[node].ends(&partition).or(state.ends);
             }
         }
     }
@@ -292,13 +297,7 @@ impl Fetches {
         }
         state.failures = 0;
         state.not_before = None;
-        state.high_watermark = Some(Offset(data.high_watermark));
-        state.readable_end = match self.config.isolation_level {
-            IsolationLevel::ReadCommitted if data.last_stable_offset >= 0 => {
-                Some(Offset(data.last_stable_offset))
-            }
-            _ => state.high_watermark,
-        };
+        state.ends = Ends::of(&data, self.config.isolation_level);
         let Some(Records::Bytes(batches)) = data.records.filter(|records| !records.is_empty()) else {
             return;
         };

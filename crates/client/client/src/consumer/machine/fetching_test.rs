@@ -358,3 +358,23 @@ async fn records_without_a_complete_batch_are_reported() {
     let reported = play.reported().expect("the consumer cannot continue there");
     assert!(matches!(reported, ClientError::CorruptRecords { offset: 7, .. }), "{reported}");
 }
+
+#[test]
+fn an_end_that_a_session_has_told_once_is_reached_after_a_seek_and_after_a_new_assignment() {
+    let mut play = Play::new(ConsumerConfig::default());
+    let seek =
+        |play: &mut Play| play.machine.seek(&partition(), Position::at(Offset(7))).expect("it is assigned");
+    let ends_without_news = |play: &mut Play| {
+        let fetch = play.fetch();
+        play.answer(fetch, FetchResponse { session_id: 5, ..FetchResponse::default() });
+        play.machine.reached_ends()
+    };
+    let outdated = play.fetch();
+    seek(&mut play);
+    play.partition_is(outdated, PartitionData { high_watermark: 7, ..PartitionData::default() });
+    assert_eq!(ends_without_news(&mut play), [(partition(), Offset(7))]);
+    play.machine.assign(&[]).expect("nothing is subscribed to");
+    play.machine.assign(&[partition()]).expect("nothing is subscribed to");
+    seek(&mut play);
+    assert_eq!(ends_without_news(&mut play), [(partition(), Offset(7))]);
+}

@@ -10,6 +10,7 @@ use types::{LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 
 use super::commits::{OffsetAndMetadata, Offsets};
 use super::effect::Asked;
+use super::fetch_session::Ends;
 use super::output::Output;
 use crate::config::ClientConfig;
 use crate::consumer::{ConsumerConfig, OffsetReset};
@@ -65,9 +66,8 @@ pub(super) struct PartitionState {
     pub(super) is_held: bool,
     /// The epoch of the leader for which the position was last validated.
     leader_epoch: LeaderEpoch,
-    pub(super) high_watermark: Option<Offset>,
-    /// The end for this consumer in the last Fetch response: with `read_committed`, the last stable offset.
-    pub(super) readable_end: Option<Offset>,
+    /// As of the last Fetch response.
+    pub(super) ends: Option<Ends>,
     /// The follower to read from instead of the leader, and until when (KIP-392).
     pub(super) read_replica: Option<(NodeId, Instant)>,
     /// The topic id. If it changes, the topic was deleted and created again.
@@ -89,8 +89,7 @@ impl PartitionState {
             is_revoking: false,
             is_held: false,
             leader_epoch: LeaderEpoch::NONE,
-            high_watermark: None,
-            readable_end: None,
+            ends: None,
             read_replica: None,
             topic_id: Uuid::ZERO,
         }
@@ -359,7 +358,7 @@ impl Positions {
 
     /// The high watermark in the last response.
     pub(super) fn high_watermark(&self, partition: &TopicPartition) -> Option<Offset> {
-        self.partitions.get(partition)?.high_watermark
+        Some(self.partitions.get(partition)?.ends?.high_watermark)
     }
 
     /// Marks all records that the application got as processed.
