@@ -52,6 +52,11 @@ impl Worker {
         }
         self.epoch = -1;
         self.heartbeat().await;
+        // The coordinator has moved, and the session may last longer than the operator waits.
+        while self.client.coordinator.is_none() {
+            self.client.pause(BACKOFF).await;
+            self.heartbeat().await;
+        }
         self
     }
 
