@@ -1,5 +1,6 @@
 """The client programs of conformance/clients: how each is built into the cache, started, and what it cannot do."""
 
+import fcntl
 import shutil
 import sys
 import threading
@@ -22,7 +23,6 @@ class Client:
 
     def __init__(self, name, version, lacks=None, eager="range"):
         self.name, self.version, self.lacks, self.eager = name, version, lacks or {}, eager
-        self.building = threading.Lock()
 
     @property
     def sources(self):
@@ -34,7 +34,10 @@ class Client:
 
     def build(self):
         """Builds the program where its sources or its libraries changed since the last time."""
-        with self.building:
+        CACHE.mkdir(parents=True, exist_ok=True)
+        # Suites that run at the same time are processes of their own.
+        with open(f"{self.built}.lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
             mark = self.built / "complete"
             newest = max(file.stat().st_mtime for file in self.sources.rglob("*") if file.is_file())
             if not mark.exists() or mark.stat().st_mtime < newest:
@@ -161,7 +164,7 @@ class Own(Rust):
                 self.make()
                 self.ready = True
 
-    ready = False
+    building, ready = threading.Lock(), False
 
 
 class Kcat(Client):
