@@ -7,19 +7,19 @@
 
 use std::sync::Arc;
 
-use broker::coordinators::Ask;
 use broker::coordinators::groups::GroupCoordinator;
+use group_coordinator::DescribeConsumerGroup;
 use group_coordinator::consumer::{ConsumerGroupDescription, ConsumerMemberDescription, NamedPartitions};
-use group_coordinator::{DescribeConsumerGroup, GroupError, GroupShard};
 use net::Request;
 use protocol::messages::consumer_group_describe_request::ConsumerGroupDescribeRequest;
 use protocol::messages::consumer_group_describe_response::{
     Assignment, ConsumerGroupDescribeResponse, DescribedGroup, Member, TopicPartitions,
 };
-use types::TopicName;
+use types::ErrorCode;
 
-use crate::authorizer::Authorizer;
-use crate::broker::common::group_descriptions::{self, Description, Wanted};
+use crate::authorizer::{Authorizer, Operation, Resource};
+use crate::broker::common::group_replies::{self, group_reply};
+use crate::broker::common::mentions;
 use crate::exchange::{self, Handled};
 
 const CLASSIC_MEMBER: i8 = 0;
@@ -28,37 +28,65 @@ const CONSUMER_MEMBER: i8 = 1;
 /// Asks each group.
 pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: ConsumerGroupDescribeRequest = exchange::decode(request)?;
-    let wanted = Wanted {
-        group_ids: body.group_ids,
-        with_operations: body.include_authorized_operations,
-        is_served: groups.serves_consumer_groups(),
-    };
-    group_descriptions::answer(groups, authorizer, request, wanted, |entries| {
-        let groups = entries.into_iter().map(|entry| DescribedGroup {
-            group_id: entry.group_id,
-            error_code: entry.error_code,
-            error_message: entry.error_message,
-            authorized_operations: entry.authorized_operations,
-            ..entry.description.map(described).unwrap_or_default()
-        });
-        ConsumerGroupDescribeResponse { groups: groups.collect(), ..Default::default() }
+    mentions::check(&body.group_ids)?;
+    if !groups.serves_consumer_groups() {
+        let groups =
+            body.group_ids.into_iter().map(|group_id| refused(group_id, ErrorCode::UnsupportedVersion));
+        let response = ConsumerGroupDescribeResponse { groups: groups.collect(), ..Default::default() };
+        return exchange::answer(&request.header, &response);
+    }
+    let may_describe =
+        |group: &String| authorizer.allows(&request.connection, Operation::Describe, Resource::Group(group));
+    let (allowed, denied): (Vec<_>, Vec<_>) = body.group_ids.into_iter().partition(may_describe);
+    let (named, nameless): (Vec<_>, Vec<_>) = allowed.into_iter().partition(|group| !group.is_empty());
+    let called: Vec<_> =
+        (named.iter()).map(|group| groups.ask(group, DescribeConsumerGroup(group.clone()))).collect();
+    let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
+    group_replies::answer_all(&request.header, called, move |replies| {
+        let denied = denied.into_iter().map(|group| refused(group, ErrorCode::GroupAuthorizationFailed));
+        let nameless = nameless.into_iter().map(|group| refused(group, ErrorCode::InvalidGroupId));
+        let mut groups: Vec<DescribedGroup> = denied.chain(nameless).collect();
+        for (group_id, reply) in named.into_iter().zip(replies) {
+            let group = match group_reply(reply) {
+                Ok(description) => described(group_id, description),
+                Err(ErrorCode::GroupIdNotFound) => not_found(group_id),
+                Err(error) => refused(group_id, error),
+            };
+            let may_see =
+                |topic: &str| authorizer.allows(&connection, Operation::Describe, Resource::Topic(topic));
+            groups.push(if group.members.iter().flat_map(topics_of).all(may_see) {
+                with_operations(group, body.include_authorized_operations, |group| {
+                    authorizer.allowed_operations(&connection, Resource::Group(group))
+                })
+            } else {
+                hidden(group.group_id)
+            });
+        }
+        ConsumerGroupDescribeResponse { groups, ..Default::default() }
     })
 }
 
-impl Description for ConsumerGroupDescription {
-    const TYPE: &str = "consumer";
-
-    fn question(group_id: String) -> impl Ask<GroupShard, Answer = Result<Self, GroupError>> + 'static {
-        DescribeConsumerGroup(group_id)
-    }
-
-    fn topics(&self) -> impl Iterator<Item = &TopicName> {
-        self.members.iter().flat_map(|it| it.assignment.iter().chain(&it.target)).map(|it| &it.topic_name)
-    }
+fn topics_of(member: &Member) -> impl Iterator<Item = &str> {
+    let both = [&member.assignment, &member.target_assignment];
+    both.into_iter()
+        .flat_map(|assignment| &assignment.topic_partitions)
+        .map(|topic| topic.topic_name.as_str())
 }
 
-fn described(description: ConsumerGroupDescription) -> DescribedGroup {
+fn with_operations(
+    group: DescribedGroup,
+    is_asked: bool,
+    operations: impl FnOnce(&str) -> i32,
+) -> DescribedGroup {
+    if !is_asked || group.error_code != 0 {
+        return group;
+    }
+    DescribedGroup { authorized_operations: operations(&group.group_id), ..group }
+}
+
+fn described(group_id: String, description: ConsumerGroupDescription) -> DescribedGroup {
     DescribedGroup {
+        group_id,
         group_state: description.state.to_owned(),
         group_epoch: description.group_epoch,
         assignment_epoch: description.assignment_epoch,
@@ -93,4 +121,18 @@ fn assignment(topics: Vec<NamedPartitions>) -> Assignment {
         ..Default::default()
     });
     Assignment { topic_partitions: topics.collect(), ..Default::default() }
+}
+
+fn not_found(group_id: String) -> DescribedGroup {
+    let words = format!("there is no consumer group {group_id}");
+    DescribedGroup { error_message: Some(words), ..refused(group_id, ErrorCode::GroupIdNotFound) }
+}
+
+fn hidden(group_id: String) -> DescribedGroup {
+    let words = "not allowed to describe a topic that the group reads".to_owned();
+    DescribedGroup { error_message: Some(words), ..refused(group_id, ErrorCode::TopicAuthorizationFailed) }
+}
+
+fn refused(group_id: String, error: ErrorCode) -> DescribedGroup {
+    DescribedGroup { error_code: error.code(), group_id, ..Default::default() }
 }

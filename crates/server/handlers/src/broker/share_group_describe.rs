@@ -6,20 +6,19 @@
 
 use std::sync::Arc;
 
-use broker::coordinators::Ask;
 use broker::coordinators::groups::GroupCoordinator;
 use broker::share_groups::ShareGroups;
 use group_coordinator::share::{DescribeShareGroup, ShareGroupDescription, ShareMemberDescription};
-use group_coordinator::{GroupError, GroupShard};
 use net::Request;
 use protocol::messages::share_group_describe_request::ShareGroupDescribeRequest;
 use protocol::messages::share_group_describe_response::{
     Assignment, DescribedGroup, Member, ShareGroupDescribeResponse, TopicPartitions,
 };
-use types::TopicName;
+use types::ErrorCode;
 
-use crate::authorizer::Authorizer;
-use crate::broker::common::group_descriptions::{self, Description, Wanted};
+use crate::authorizer::{Authorizer, Operation, Resource};
+use crate::broker::common::group_replies::{self, group_reply};
+use crate::broker::common::mentions;
 use crate::exchange::{self, Handled};
 
 /// The only assignor of share groups.
@@ -33,37 +32,51 @@ pub(crate) fn handle(
     request: &Request,
 ) -> Handled {
     let body: ShareGroupDescribeRequest = exchange::decode(request)?;
-    let wanted = Wanted {
-        group_ids: body.group_ids,
-        with_operations: body.include_authorized_operations,
-        is_served: share_groups.is_enabled(),
-    };
-    group_descriptions::answer(groups, authorizer, request, wanted, |entries| {
-        let groups = entries.into_iter().map(|entry| DescribedGroup {
-            group_id: entry.group_id,
-            error_code: entry.error_code,
-            error_message: entry.error_message,
-            authorized_operations: entry.authorized_operations,
-            ..entry.description.map(described).unwrap_or_default()
-        });
-        ShareGroupDescribeResponse { groups: groups.collect(), ..Default::default() }
+    mentions::check(&body.group_ids)?;
+    let (mut answers, mut named) = (Vec::new(), Vec::new());
+    for group_id in body.group_ids {
+        if !share_groups.is_enabled() {
+            answers.push(refused(group_id, ErrorCode::UnsupportedVersion, None));
+        } else if !authorizer.allows(&request.connection, Operation::Describe, Resource::Group(&group_id)) {
+            answers.push(refused(group_id, ErrorCode::GroupAuthorizationFailed, None));
+        } else if group_id.is_empty() {
+            answers.push(refused(group_id, ErrorCode::InvalidGroupId, None));
+        } else {
+            named.push(group_id);
+        }
+    }
+    let asked = named.iter().map(|group| groups.ask(group, DescribeShareGroup(group.clone()))).collect();
+    let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
+    group_replies::answer_all(&request.header, asked, move |replies| {
+        let is_hidden = |group: &ShareGroupDescription| {
+            let mut topics = group.members.iter().flat_map(|member| &member.assignment);
+            !topics.all(|topic| {
+                authorizer.allows(&connection, Operation::Describe, Resource::Topic(&topic.topic_name))
+            })
+        };
+        answers.extend(named.into_iter().zip(replies).map(|(group_id, reply)| match group_reply(reply) {
+            Ok(group) if is_hidden(&group) => {
+                let words = "not allowed to describe a topic that the group reads".to_owned();
+                refused(group_id, ErrorCode::TopicAuthorizationFailed, Some(words))
+            }
+            Ok(group) if body.include_authorized_operations => DescribedGroup {
+                authorized_operations: authorizer.allowed_operations(&connection, Resource::Group(&group_id)),
+                ..described(group_id, group)
+            },
+            Ok(group) => described(group_id, group),
+            Err(error) => {
+                let words = (error == ErrorCode::GroupIdNotFound)
+                    .then(|| format!("there is no share group {group_id}"));
+                refused(group_id, error, words)
+            }
+        }));
+        ShareGroupDescribeResponse { groups: answers, ..Default::default() }
     })
 }
 
-impl Description for ShareGroupDescription {
-    const TYPE: &str = "share";
-
-    fn question(group_id: String) -> impl Ask<GroupShard, Answer = Result<Self, GroupError>> + 'static {
-        DescribeShareGroup(group_id)
-    }
-
-    fn topics(&self) -> impl Iterator<Item = &TopicName> {
-        self.members.iter().flat_map(|it| &it.assignment).map(|it| &it.topic_name)
-    }
-}
-
-fn described(group: ShareGroupDescription) -> DescribedGroup {
+fn described(group_id: String, group: ShareGroupDescription) -> DescribedGroup {
     DescribedGroup {
+        group_id,
         group_state: group.state.to_owned(),
         group_epoch: group.group_epoch,
         assignment_epoch: group.assignment_epoch,
@@ -90,4 +103,8 @@ fn described_member(member: ShareMemberDescription) -> Member {
         assignment: Assignment { topic_partitions: topics.collect(), ..Default::default() },
         ..Default::default()
     }
+}
+
+fn refused(group_id: String, error: ErrorCode, words: Option<String>) -> DescribedGroup {
+    DescribedGroup { error_code: error.code(), error_message: words, group_id, ..Default::default() }
 }

@@ -8,23 +8,21 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use broker::coordinators::Ask;
 use broker::coordinators::groups::GroupCoordinator;
 use group_coordinator::streams::{
     DescribeStreamsGroup, InternalTopic, Role, StreamsGroupDescription, StreamsMemberDescription,
     TaskOffsets, Tasks, Topology, by_subtopology,
 };
-use group_coordinator::{GroupError, GroupShard};
 use net::Request;
 use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
 use protocol::messages::streams_group_describe_response::{
     self as wire, DescribedGroup, StreamsGroupDescribeResponse,
 };
-use types::TopicName;
+use types::{ErrorCode, TopicName};
 
-use crate::authorizer::Authorizer;
-use crate::broker::common::group_descriptions::{self, Description, Wanted};
-use crate::broker::common::topology_descriptions;
+use crate::authorizer::{Authorizer, Operation, Resource};
+use crate::broker::common::group_replies::{self, group_reply};
+use crate::broker::common::{mentions, topology_descriptions};
 use crate::exchange::{self, Handled};
 
 /// The only assignor of streams groups.
@@ -33,40 +31,48 @@ const ASSIGNOR: &str = "sticky";
 const NOT_STORED: i8 = 1;
 const AVAILABLE: i8 = 3;
 
-/// Asks each group.
+/// Asks each group once, however often it is named: a few bytes of the request can stand for megabytes.
 pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: StreamsGroupDescribeRequest = exchange::decode(request)?;
-    let wanted = Wanted {
-        group_ids: body.group_ids,
-        with_operations: body.include_authorized_operations,
-        is_served: groups.serves_streams_groups(),
-    };
-    group_descriptions::answer(groups, authorizer, request, wanted, move |entries| {
-        let groups = entries.into_iter().map(|entry| DescribedGroup {
-            group_id: entry.group_id,
-            error_code: entry.error_code,
-            error_message: entry.error_message,
-            authorized_operations: entry.authorized_operations,
-            ..entry.description.map(|it| described(it, body.include_topology_description)).unwrap_or_default()
-        });
-        StreamsGroupDescribeResponse { groups: groups.collect(), ..Default::default() }
+    mentions::check(&body.group_ids)?;
+    let (mut answers, mut named, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+    for group_id in body.group_ids.iter().filter(|id| seen.insert(*id)).cloned() {
+        if !groups.serves_streams_groups() {
+            answers.push(refused(group_id, ErrorCode::UnsupportedVersion));
+        } else if !authorizer.allows(&request.connection, Operation::Describe, Resource::Group(&group_id)) {
+            answers.push(refused(group_id, ErrorCode::GroupAuthorizationFailed));
+        } else if group_id.is_empty() {
+            answers.push(refused(group_id, ErrorCode::InvalidGroupId));
+        } else {
+            named.push(group_id);
+        }
+    }
+    let asked = named.iter().map(|group| groups.ask(group, DescribeStreamsGroup(group.clone()))).collect();
+    let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
+    group_replies::answer_all(&request.header, asked, move |replies| {
+        let is_hidden =
+            |topic: &TopicName| !authorizer.allows(&connection, Operation::Describe, Resource::Topic(topic));
+        answers.extend(named.into_iter().zip(replies).map(|(group_id, reply)| match group_reply(reply) {
+            Err(error) => refused(group_id, error),
+            Ok(group) if group.topology.iter().flat_map(Topology::topics).any(is_hidden) => {
+                refused(group_id, ErrorCode::TopicAuthorizationFailed)
+            }
+            Ok(group) => {
+                let mut answer = described(group_id, group, body.include_topology_description);
+                if body.include_authorized_operations {
+                    answer.authorized_operations =
+                        authorizer.allowed_operations(&connection, Resource::Group(&answer.group_id));
+                }
+                answer
+            }
+        }));
+        StreamsGroupDescribeResponse { groups: answers, ..Default::default() }
     })
 }
 
-impl Description for StreamsGroupDescription {
-    const TYPE: &str = "streams";
-
-    fn question(group_id: String) -> impl Ask<GroupShard, Answer = Result<Self, GroupError>> + 'static {
-        DescribeStreamsGroup(group_id)
-    }
-
-    fn topics(&self) -> impl Iterator<Item = &TopicName> {
-        self.topology.iter().flat_map(Topology::topics)
-    }
-}
-
-fn described(group: StreamsGroupDescription, with_description: bool) -> DescribedGroup {
+fn described(group_id: String, group: StreamsGroupDescription, with_description: bool) -> DescribedGroup {
     let mut answer = DescribedGroup {
+        group_id,
         group_state: group.state.to_owned(),
         group_epoch: group.group_epoch,
         assignment_epoch: group.assignment_epoch,
@@ -157,4 +163,15 @@ fn to_offsets(offsets: &TaskOffsets) -> Vec<wire::TaskOffset> {
 
 fn to_pairs(pairs: impl IntoIterator<Item = (String, String)>) -> Vec<wire::KeyValue> {
     pairs.into_iter().map(|(key, value)| wire::KeyValue { key, value, ..Default::default() }).collect()
+}
+
+fn refused(group_id: String, error: ErrorCode) -> DescribedGroup {
+    let error_message = match error {
+        ErrorCode::GroupIdNotFound => Some(format!("there is no streams group {group_id:.300}")),
+        ErrorCode::TopicAuthorizationFailed => {
+            Some("not allowed to describe a topic of the topology".to_owned())
+        }
+        _ => None,
+    };
+    DescribedGroup { error_code: error.code(), error_message, group_id, ..Default::default() }
 }

@@ -6,7 +6,6 @@ pub(crate) mod consumer_quota;
 pub(crate) mod doubled;
 pub(crate) mod errors;
 pub(crate) mod forwarding;
-pub(crate) mod group_descriptions;
 pub(crate) mod group_replies;
 pub(crate) mod mentions;
 pub(crate) mod node_endpoints;
