@@ -1,9 +1,11 @@
 """The client programs of conformance/clients: how each is built into the cache, started, and what it cannot do."""
 
 import fcntl
+import pathlib
 import shutil
 import sys
 import threading
+from collections.abc import Callable
 
 from harness import doors, kafka, processes
 from harness.programs import Program
@@ -11,6 +13,19 @@ from harness.programs import Program
 SOURCES = kafka.HERE / "clients"
 CACHE = kafka.CACHES / "milena-clients"
 SECONDS = 120
+
+
+def build_if_changed(sources: pathlib.Path, built: pathlib.Path, make: Callable[[], None]) -> None:
+    """Calls `make` if a source is newer than the last build. Suites that run at the same time wait for each other."""
+    built.parent.mkdir(parents=True, exist_ok=True)
+    with open(f"{built}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        mark = built / "complete"
+        newest = max(file.stat().st_mtime for file in sources.rglob("*") if file.is_file())
+        if not mark.exists() or mark.stat().st_mtime < newest:
+            built.mkdir(exist_ok=True)
+            make()
+            mark.touch()
 
 
 class Client:
@@ -34,16 +49,7 @@ class Client:
 
     def build(self):
         """Builds the program where its sources or its libraries changed since the last time."""
-        CACHE.mkdir(parents=True, exist_ok=True)
-        # Suites that run at the same time are processes of their own.
-        with open(f"{self.built}.lock", "w") as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            mark = self.built / "complete"
-            newest = max(file.stat().st_mtime for file in self.sources.rglob("*") if file.is_file())
-            if not mark.exists() or mark.stat().st_mtime < newest:
-                self.built.mkdir(parents=True, exist_ok=True)
-                self.make()
-                mark.touch()
+        build_if_changed(self.sources, self.built, self.make)
 
     def make(self):
         raise NotImplementedError
