@@ -1,8 +1,11 @@
 //! A node with a low limit on open files: partitions leave enough descriptors for clients, and partitions that exceed the limit
 //! are refused.
 
+#[path = "commands/ports.rs"]
+mod ports;
+
 use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
@@ -85,9 +88,7 @@ fn crowd(address: &str, count: usize, served: usize) -> Vec<TcpStream> {
 
 #[test]
 fn clients_and_brokers_at_the_controller_leave_each_other_and_the_logs_room() {
-    let controller = TcpListener::bind("127.0.0.1:0").expect("a port is free");
-    let controller_address = controller.local_addr().expect("it is bound").to_string();
-    drop(controller);
+    let controller_address = ports::reserve().to_string();
     let listeners = format!("listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://{controller_address}");
     let (node, bootstrap) = Node::start(&["--override", &listeners]);
 

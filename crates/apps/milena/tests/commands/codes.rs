@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::node::{Node, milena, run};
+use crate::ports;
 
 /// The tests that provoke the other codes.
 const ELSEWHERE: &[(&str, &[&str])] = &[
@@ -44,7 +45,7 @@ fn without_a_node(provoked: &mut BTreeSet<String>) {
     let format = ["storage", "format", "--data-dir", &missing];
     let cases: [(&str, &[&str]); 25] = [
         ("usage", &["topic", "lsit"]),
-        ("unreachable", &["topic", "list", "-b", "127.0.0.1:1", "--timeout", "300ms"]),
+        ("unreachable", &["topic", "list", "-b", &ports::reserve().to_string(), "--timeout", "300ms"]),
         ("bootstrap-server", &["topic", "list", "-b", "localhost:"]),
         ("context", &["topic", "list", "--context", "nowhere"]),
         ("node-id", &["config", "describe", "broker", "one"]),

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::node::{Node, Told, milena, run};
+use crate::ports;
 
 fn of(home: &Path, words: &[&str]) -> Command {
     let mut command = milena();
@@ -72,7 +73,7 @@ fn a_command_asks_the_cluster_that_is_named_nearest() {
     node.done(&["topic", "create", "orders"]);
     let home = tempfile::tempdir().expect("a temporary directory");
     let home = home.path();
-    let nobody = "127.0.0.1:1";
+    let nobody = &ports::reserve().to_string();
     done(home, &["set", "nobody", "-b", nobody], "context nobody set\n");
     done(home, &["set", "here", "-b", &node.bootstrap], "context here set\n");
     let list = ["topic", "list", "-o", "name", "--timeout", "300ms"];

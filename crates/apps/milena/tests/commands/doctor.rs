@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::node::{Node, milena, run};
+use crate::ports;
 
 fn found<'a>(findings: &'a Value, check: &str) -> Vec<&'a Value> {
     let findings = findings.as_array().expect("a list");
@@ -113,7 +114,7 @@ fn another_cluster_at_the_address_of_a_node_is_named() {
 #[test]
 fn a_cluster_that_is_not_there_is_a_class_of_its_own() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let words = ["doctor", "-b", "127.0.0.1:1", "--timeout", "300ms"];
+    let words = ["doctor", "-b", &ports::reserve().to_string(), "--timeout", "300ms"];
     let told = run(milena().args(words).current_dir(directory.path()));
     assert_eq!(told.code, Some(6), "{}", told.err);
     let offline = run(milena().args(["doctor", "--offline"]).current_dir(directory.path()));

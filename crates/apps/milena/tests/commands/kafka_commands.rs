@@ -8,6 +8,7 @@ use std::time::Duration;
 use rustix::process::Signal;
 
 use crate::node::{Node, Told, milena, run, signal};
+use crate::ports;
 
 /// The program by the name of a command, with the other words of the line.
 fn command(line: &str) -> Command {
@@ -106,8 +107,7 @@ fn a_consumer_commits_what_it_has_printed_when_it_is_stopped() {
 #[test]
 fn a_command_waits_for_a_node_that_kafkas_commands_format_and_start() {
     let directory = tempfile::tempdir().unwrap();
-    let free_port = || std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let (address, file) = (free_port(), directory.path().join("server.properties"));
+    let (address, file) = (ports::reserve(), directory.path().join("server.properties"));
     std::fs::write(
         &file,
         format!("log.dirs={}/data\nlisteners=PLAINTEXT://{address}\n", directory.path().display()),
@@ -141,7 +141,7 @@ fn a_command_waits_for_a_node_that_kafkas_commands_format_and_start() {
 #[test]
 fn a_daemon_is_stopped_by_its_id_and_other_nodes_go_on() {
     let (directory, other) = (tempfile::tempdir().unwrap(), Node::start());
-    let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let address = ports::reserve();
     // No other node on the machine has this id.
     let id = 1_000_000_000 + std::process::id();
     let settings = format!("node.id={id}\nlog.dirs=data\nlisteners=PLAINTEXT://{address}\n");

@@ -21,6 +21,7 @@ mod memory;
 mod moves;
 mod node;
 mod pipes;
+mod ports;
 mod queues;
 mod records;
 mod settings;

@@ -8,6 +8,7 @@ use rustix::process::Signal;
 use tokio::time::Instant;
 
 use crate::node::{Node, milena, run};
+use crate::ports;
 
 fn produce(node: &Node, words: &[&str], input: &str) {
     let told = node.ask_with_input(&[&["produce"], words].concat(), input.as_bytes());
@@ -114,7 +115,7 @@ fn who_sends_waits_for_a_cluster_no_longer_than_was_said() {
     std::fs::write(&file, "a\n").expect("written");
     let send = ["produce", "t", file.to_str().expect("text"), "--timeout", "300ms", "--bootstrap-server"];
     let begun = Instant::now();
-    let nobody = run(milena().args(send).arg("127.0.0.1:1"));
+    let nobody = run(milena().args(send).arg(ports::reserve().to_string()));
     node.hang();
     let silent = run(milena().args(send).arg(&node.bootstrap));
     node.go_on();

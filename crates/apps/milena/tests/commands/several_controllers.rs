@@ -1,17 +1,16 @@
 //! Three nodes that are all brokers and controllers, as docs/cluster.md starts them.
 
-use std::net::TcpListener;
 use std::path::Path;
 
 use crate::node::{Node, milena, run};
+use crate::ports;
 
 const IDS: [usize; 3] = [1, 2, 3];
 const CLUSTER: &str = "Ktree-controllers-0001";
 
 /// Ports for the controllers' listeners: the settings of each node name those of all.
-fn free_ports() -> [u16; 3] {
-    let bound = IDS.map(|_| TcpListener::bind("127.0.0.1:0").expect("a port is free"));
-    bound.map(|listener| listener.local_addr().expect("it is bound").port())
+fn controller_ports() -> [u16; 3] {
+    IDS.map(|_| ports::reserve().port())
 }
 
 /// Starts all of them, each with a directory of its own.
@@ -57,7 +56,7 @@ fn outlive_the_leader(mut nodes: Vec<Node>) -> Vec<Node> {
 #[test]
 fn three_nodes_that_name_each_other_outlive_their_leader() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let ports = free_ports();
+    let ports = controller_ports();
     let voters = IDS.map(|id| format!("{id}@127.0.0.1:{}", ports[id - 1])).join(",");
     let quorum = format!("controller.quorum.voters={voters}");
     let mut left = outlive_the_leader(start(directory.path(), ports, &quorum));
@@ -83,7 +82,7 @@ fn three_nodes_that_name_each_other_outlive_their_leader() {
 #[test]
 fn three_nodes_with_voters_in_the_metadata_outlive_their_leader() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let ports = free_ports();
+    let ports = controller_ports();
     let quorum = format_dynamic(directory.path(), ports);
     drop(outlive_the_leader(start(directory.path(), ports, &quorum)));
 }
@@ -155,7 +154,7 @@ fn continue_with_one(directory: &Path, ports: [u16; 3], quorum: &str, alone: &st
 #[test]
 fn one_of_three_controllers_with_voters_in_the_settings_continues_alone() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let ports = free_ports();
+    let ports = controller_ports();
     let voters = IDS.map(|id| format!("{id}@127.0.0.1:{}", ports[id - 1])).join(",");
     let alone = format!("controller.quorum.voters=1@127.0.0.1:{}", ports[0]);
     continue_with_one(directory.path(), ports, &format!("controller.quorum.voters={voters}"), &alone);
@@ -164,7 +163,7 @@ fn one_of_three_controllers_with_voters_in_the_settings_continues_alone() {
 #[test]
 fn one_of_three_controllers_with_voters_in_the_metadata_continues_alone() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let ports = free_ports();
+    let ports = controller_ports();
     let quorum = format_dynamic(directory.path(), ports);
     continue_with_one(directory.path(), ports, &quorum, &quorum);
 }
@@ -173,7 +172,7 @@ fn one_of_three_controllers_with_voters_in_the_metadata_continues_alone() {
 #[test]
 fn a_controller_that_was_left_behind_continues_with_the_metadata_of_a_broker() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let ports = free_ports();
+    let ports = controller_ports();
     let quorum = format_dynamic(directory.path(), ports);
     let mut nodes = start(directory.path(), ports, &quorum);
     let broker = nodes[0].joined_by_another();
@@ -230,7 +229,7 @@ fn copy_a_damaged_log(directory: &Path, ports: [u16; 3], quorum: &str) {
 #[test]
 fn a_controller_of_three_in_the_settings_copies_a_damaged_log_from_the_others() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let ports = free_ports();
+    let ports = controller_ports();
     let voters = IDS.map(|id| format!("{id}@127.0.0.1:{}", ports[id - 1])).join(",");
     copy_a_damaged_log(directory.path(), ports, &format!("controller.quorum.voters={voters}"));
 }
@@ -238,7 +237,7 @@ fn a_controller_of_three_in_the_settings_copies_a_damaged_log_from_the_others() 
 #[test]
 fn a_controller_of_three_in_the_metadata_copies_a_damaged_log_from_the_others() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let ports = free_ports();
+    let ports = controller_ports();
     let quorum = format_dynamic(directory.path(), ports);
     copy_a_damaged_log(directory.path(), ports, &quorum);
 }
@@ -247,7 +246,7 @@ fn a_controller_of_three_in_the_metadata_copies_a_damaged_log_from_the_others() 
 #[test]
 fn a_controller_that_has_lost_its_log_and_the_others_continues_with_what_its_partitions_tell() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let ports = free_ports();
+    let ports = controller_ports();
     let quorum = format_dynamic(directory.path(), ports);
     let nodes = start(directory.path(), ports, &quorum);
     nodes[0].done(&["topic", "create", "flights", "-p", "1", "--replication-factor", "3"]);

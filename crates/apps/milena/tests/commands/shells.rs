@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::node::{Node, milena, run};
+use crate::ports;
 
 /// The completions of bash for the last of these words.
 fn offered(words: &[&str]) -> Vec<String> {
@@ -28,7 +29,7 @@ fn words_topics_and_groups_are_completed() {
     assert_eq!(offered(&topics), ["orders", "other"]);
     let groups = [&["milena", "group", "describe"], &server[..], &["r"]].concat();
     assert_eq!(offered(&groups), ["readers"]);
-    let nobody = ["milena", "topic", "describe", "-b", "127.0.0.1:1", "o"];
+    let nobody = ["milena", "topic", "describe", "-b", &ports::reserve().to_string(), "o"];
     assert_eq!(offered(&nobody), [""; 0], "nobody answers, and nothing is said");
 }
 

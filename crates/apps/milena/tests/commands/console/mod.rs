@@ -11,6 +11,7 @@ use rustix::process::Signal;
 
 use self::visitor::Visitor;
 use crate::node::{Node, milena, run, signal};
+use crate::ports;
 
 const ANY_PORT: &str = "--override=milena.console.listener=127.0.0.1:0";
 
@@ -98,7 +99,7 @@ fn every_page_of_the_description_answers_as_html_and_as_json() {
 fn one_console_shows_several_clusters_below_the_path_of_a_proxy() {
     let nodes = [Node::start(), Node::start()];
     nodes[1].done(&["topic", "create", "second"]);
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let port = ports::reserve();
     let mut command = milena();
     command.args(["console", "-b", &nodes[0].bootstrap, "-b", &nodes[1].bootstrap, "--read-only"]);
     let options = [format!("--listener={port}"), "--url=https://example.com/kafka".to_owned()];
