@@ -83,6 +83,7 @@ final class StreamsCases {
         streams.beat("with another subtopology", withoutTasks(heartbeat("life", "one", 2)).setStandbyTasks(tasks("1", 0)));
         streams.beat("with another topology", join("life", "two", reading("0", "in3")));
         exchange.each(ApiKeys.STREAMS_GROUP_DESCRIBE, "stable", v -> describing("life").setIncludeAuthorizedOperations(true));
+        exchange.last(ApiKeys.STREAMS_GROUP_DESCRIBE, "named twice", describing("life").setGroupIds(List.of("life", "", "life")));
         for (int version : new int[] {8, 9}) {
             streams.commit("of a member", version, "life", "one", 2, "in2", 0);
             streams.commit("of an operator", version, "life", "", -1, "in2", 0);

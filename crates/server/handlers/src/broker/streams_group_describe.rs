@@ -31,12 +31,12 @@ const ASSIGNOR: &str = "sticky";
 const NOT_STORED: i8 = 1;
 const AVAILABLE: i8 = 3;
 
-/// Asks each group once, however often it is named: a few bytes of the request can stand for megabytes.
+/// Groups that are refused at once come first in the response.
 pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: StreamsGroupDescribeRequest = exchange::decode(request)?;
     mentions::check(&body.group_ids)?;
-    let (mut answers, mut named, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
-    for group_id in body.group_ids.iter().filter(|id| seen.insert(*id)).cloned() {
+    let (mut answers, mut named) = (Vec::new(), Vec::new());
+    for group_id in body.group_ids {
         if !groups.serves_streams_groups() {
             answers.push(refused(group_id, ErrorCode::UnsupportedVersion));
         } else if !authorizer.allows(&request.connection, Operation::Describe, Resource::Group(&group_id)) {
