@@ -51,12 +51,12 @@ silent      memory for each of up to 5,000 connections to a listener with TLS an
             after the handshake; and the 99th percentile of another client's waits beside them, divided by the one without them
 quota       the same for a client beside a consumer that asks for much more than its quota of 5 MB/s, whatever it is told
 metrics     the share of metrics in the instructions of Milena's process while kcat produces and consumes 20,000 records of 1 KB
-            (harness/metrics_costs.py; needs valgrind, and a program of `cargo build --profile bench-quick`)
-console     the console of a node (harness/console_costs.py): its memory while nobody looks; the time of its first page and of its
-            list of topics with 10,000 topics and 1,000 groups; the speed of a search for a text; and the 99th percentile of a
-            client's waits while somebody looks, divided by the one while nobody does
+            (harness/costs/metrics_costs.py; needs valgrind, and a program of `cargo build --profile bench-quick`)
+console     the console of a node (harness/costs/console_costs.py): its memory while nobody looks; the time of its first page
+            and of its list of topics with 10,000 topics and 1,000 groups; the speed of a search for a text; and the 99th
+            percentile of a client's waits while somebody looks, divided by the one while nobody does
 clients     Milena's client library beside librdkafka: CPU-seconds (user and system) of a program that produces or consumes,
-            for a gigabyte, and megabytes per second; in a table per broker (harness/client_load.py)
+            for a gigabyte, and megabytes per second; in a table per broker (harness/costs/client_load.py)
 """
 
 import argparse
@@ -71,26 +71,24 @@ import tempfile
 import time
 from collections.abc import Iterator
 
-from harness import (
-    brokers,
+from harness import processes
+from harness.clients import kcat, wire
+from harness.costs import (
     client_load,
     cluster_costs,
     console_costs,
     failovers,
     group_load,
-    kafka,
-    kcat,
     many_partitions,
     metrics_costs,
     move_costs,
-    processes,
     queue_costs,
     rounds,
     security_costs,
     throughput,
     tier_costs,
-    wire,
 )
+from harness.nodes import brokers, kafka
 
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),

@@ -10,7 +10,7 @@ import os
 import signal
 import sys
 
-from harness import brokers, kafka
+from harness.nodes import brokers, kafka
 
 
 def start(data=None):

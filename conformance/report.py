@@ -10,7 +10,8 @@ from target/conformance/milena.json and oracle.json, which run.py writes; withou
 import json
 
 import scenarios
-from harness import kafka, results
+from harness import results
+from harness.nodes import kafka
 
 PAGE = kafka.HERE.parent / "docs/conformance.md"
 README = kafka.HERE.parent / "README.md"

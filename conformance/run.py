@@ -8,7 +8,6 @@ with 0 only when no case did.
 """
 
 import argparse
-import importlib
 import json
 import os
 import pathlib
@@ -19,7 +18,9 @@ import time
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from harness import brokers, checks, processes, results
+import suites
+from harness import checks, processes, results
+from harness.nodes import brokers
 
 SUITES = [
     "dist",
@@ -148,7 +149,7 @@ def run_suite(name: str, world: World, again: Iterable[str] = ()) -> Outcome:
     checks.begin(again)
     started = time.monotonic()
     with checks.case(to_its_end(name)):
-        importlib.import_module(f"suites.{name}").run(world)
+        suites.load(name).run(world)
     return Outcome(list(checks.passed), list(checks.failures), time.monotonic() - started)
 
 
@@ -212,20 +213,20 @@ def main() -> int:
     parser.add_argument("--outcome", type=pathlib.Path, help=argparse.SUPPRESS)
     parser.add_argument("suites", nargs="*", metavar="SUITE", help=f"of: {', '.join(SUITES)} (default: all)")
     options = parser.parse_args()
-    suites = [name.replace("-", "_") for name in options.suites] or (CI_SUITES if options.ci else SUITES)
-    unknown = [name for name in suites if name not in SUITES]
+    names = [name.replace("-", "_") for name in options.suites] or (CI_SUITES if options.ci else SUITES)
+    unknown = [name for name in names if name not in SUITES]
     if unknown:
         parser.error(f"no such suite: {', '.join(unknown)}")
     if options.ci:
         os.environ.setdefault("MILENA_CLIENTS", ",".join(CI_CLIENTS))
         os.environ.setdefault("MILENA_SCENARIOS", ",".join(CI_SCENARIOS))
     world = World(options.target, options.quick or options.ci)
-    outcomes = run_beside(suites, world, options.jobs) if options.jobs > 1 else {}
-    for name in [name for name in suites if name not in outcomes]:
+    outcomes = run_beside(names, world, options.jobs) if options.jobs > 1 else {}
+    for name in [name for name in names if name not in outcomes]:
         print(f"== {name} against {options.target}", flush=True)
         outcomes[name] = run_suite(name, world)
     if options.outcome:
-        options.outcome.write_text(json.dumps([outcomes[suites[0]], results.cells, sorted(results.partial)]))
+        options.outcome.write_text(json.dumps([outcomes[names[0]], results.cells, sorted(results.partial)]))
         return 0
     for name, outcome in outcomes.items():
         if outcome.failed:

@@ -5,8 +5,13 @@ import os
 import sys
 
 import run
-from harness import brokers, checks
-from suites import clients, compaction, crash, exchange, exchange_transactions, groups, groups_tools, groups_under_fire, kcat
+from harness import checks
+from harness.nodes import brokers
+from suites.clients import clients, kcat
+from suites.commands import groups_tools
+from suites.faults import crash, groups_under_fire
+from suites.protocol import groups
+from suites.storage import compaction, exchange, exchange_transactions
 
 
 class Lossy(brokers.Oracle):

@@ -7,7 +7,7 @@ import json
 import os
 import pathlib
 
-from harness import kafka
+from harness.nodes import kafka
 
 DIRECTORY = pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or kafka.HERE.parent / "target") / "conformance"
 PASSED, FAILED, CANNOT = "passed", "failed", "cannot"

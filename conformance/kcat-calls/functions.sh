@@ -1,4 +1,4 @@
-# What the calls in this folder can use (suites/kcat_command.py). $S is a broker, and $CLOSED an address that refuses connections.
+# What the calls in this folder can use (suites/commands/kcat_command.py). $S is a broker, and $CLOSED an address that refuses connections.
 set -o pipefail
 B="-b $S"
 

@@ -1,5 +1,5 @@
 //! Calls what `main` of the released examples `orders` and `bills` of `milena-client` calls, with the broker of the first argument.
-//! harness/released.py puts this file beside them.
+//! harness/clients/released.py puts this file beside them.
 
 #[path = "bills.rs"]
 #[allow(dead_code, reason = "its `main` never ends")]

@@ -4,7 +4,7 @@ import time
 
 from harness import processes
 from harness.checks import equal, true
-from harness.scenario import Lacking, numbered
+from harness.clients.scenario import Lacking, numbered
 
 BASE_TIME = 1_700_000_000_000
 

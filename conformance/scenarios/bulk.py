@@ -3,7 +3,7 @@
 import random
 
 from harness.checks import equal
-from harness.scenario import sha, values_file
+from harness.clients.scenario import sha, values_file
 
 LARGEST = 500_000
 

@@ -2,9 +2,10 @@
 
 import collections
 
-from harness import kcat, processes
+from harness import processes
 from harness.checks import Mismatch, equal, true
-from harness.scenario import SESSION_MS, shared_out
+from harness.clients import kcat
+from harness.clients.scenario import SESSION_MS, shared_out
 
 PARTITIONS = 6
 SESSION = SESSION_MS / 1000

@@ -1,8 +1,8 @@
 """Where reading starts, and what happens at the end."""
 
 from harness.checks import equal, true
-from harness.programs import records
-from harness.scenario import hexed, numbered, sha
+from harness.clients.programs import records
+from harness.clients.scenario import hexed, numbered, sha
 
 BASE_TIME = 1_700_000_000_000
 

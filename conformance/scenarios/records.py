@@ -1,7 +1,7 @@
 """Records as they are sent and as they come back."""
 
 from harness.checks import equal, true
-from harness.scenario import hexed, numbered, sha
+from harness.clients.scenario import hexed, numbered, sha
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 ACKS = ["0", "1", "all"]

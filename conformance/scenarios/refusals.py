@@ -1,7 +1,7 @@
 """What a broker refuses, told by Kafka's error numbers; None where the library refuses before it asks."""
 
 from harness.checks import equal, true
-from harness.scenario import Lacking, numbered
+from harness.clients.scenario import Lacking, numbered
 
 UNKNOWN_TOPIC = 3
 MESSAGE_TOO_LARGE = 10

@@ -4,9 +4,9 @@ import random
 
 from harness import processes
 from harness.checks import equal, true
-from harness.clients import client
-from harness.programs import records
-from harness.scenario import Scene, hexed, numbered, sha
+from harness.clients.libraries import client
+from harness.clients.programs import records
+from harness.clients.scenario import Scene, hexed, numbered, sha
 
 PARTITIONS = 3
 INIT, BEGIN, COMMIT, ABORT = ({"do": word} for word in ("init", "begin", "commit", "abort"))

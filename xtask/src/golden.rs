@@ -88,30 +88,20 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
                 Golden::Transactions => transactions(),
                 Golden::Security => security(),
                 Golden::Telemetry => telemetry(),
-                Golden::NodeKeys => printed("NodeKeys", "crates/model/config/testdata/node-keys.tsv"),
-                Golden::NodeValues => printed("NodeValues", "crates/model/config/testdata/node-values.tsv"),
-                Golden::NodeRules => printed("NodeRules", "crates/model/config/testdata/node-rules.tsv"),
-                Golden::NodeRoles => printed("NodeRoles", "crates/model/config/testdata/node-roles.tsv"),
-                Golden::DynamicValues => {
-                    printed("DynamicValues", "crates/model/config/testdata/dynamic-values.tsv")
-                }
-                Golden::TopicKeys => printed("TopicKeys", "crates/model/config/testdata/topic-keys.tsv"),
-                Golden::GroupKeys => printed("GroupKeys", "crates/model/config/testdata/group-keys.tsv"),
-                Golden::GroupValues => {
-                    printed("GroupValues", "crates/model/config/testdata/group-values.tsv")
-                }
-                Golden::ClientMetricsValues => {
-                    printed("ClientMetricsValues", "crates/model/config/testdata/client-metrics-values.tsv")
-                }
-                Golden::EnvironmentKeys => {
-                    printed("EnvironmentKeys", "crates/model/config/testdata/environment-keys.tsv")
-                }
-                Golden::TopicValues => {
-                    printed("TopicValues", "crates/model/config/testdata/topic-values.tsv")
-                }
-                Golden::Metadata => run_command("python3", ["conformance/golden_metadata.py"]),
-                Golden::Controller => run_command("python3", ["conformance/golden_controller.py"]),
-                Golden::Murmur2 => printed("Murmur2", "crates/client/client/testdata/murmur2.tsv"),
+                Golden::NodeKeys => config("NodeKeys", "node-keys"),
+                Golden::NodeValues => config("NodeValues", "node-values"),
+                Golden::NodeRules => config("NodeRules", "node-rules"),
+                Golden::NodeRoles => config("NodeRoles", "node-roles"),
+                Golden::DynamicValues => config("DynamicValues", "dynamic-values"),
+                Golden::TopicKeys => config("TopicKeys", "topic-keys"),
+                Golden::GroupKeys => config("GroupKeys", "group-keys"),
+                Golden::GroupValues => config("GroupValues", "group-values"),
+                Golden::ClientMetricsValues => config("ClientMetricsValues", "client-metrics-values"),
+                Golden::EnvironmentKeys => config("EnvironmentKeys", "environment-keys"),
+                Golden::TopicValues => config("TopicValues", "topic-values"),
+                Golden::Metadata => python_module("metadata"),
+                Golden::Controller => python_module("controller"),
+                Golden::Murmur2 => printed("client/Murmur2", "crates/client/client/testdata/murmur2.tsv"),
                 Golden::Assignors => assignors(),
             }
             .with_context(|| format!("golden bytes of {golden:?}"))?;
@@ -122,12 +112,12 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
 
 fn messages() -> anyhow::Result<()> {
     // The program writes to a path relative to its own directory.
-    let script = "cd conformance/golden-bytes && mvn --quiet --batch-mode compile exec:java";
+    let script = "cd conformance/golden/messages && mvn --quiet --batch-mode compile exec:java";
     run_command("sh", ["-c", script])
 }
 
 fn records() -> anyhow::Result<()> {
-    let program = "conformance/golden-records/GoldenRecords.java";
+    let program = "conformance/golden/records/GoldenRecords.java";
     let oracle = ["conformance/oracle.py", "run", program];
     run_command("python3", oracle.into_iter().chain(["make", "crates/model/record/testdata"]))?;
     let ours = "cargo run --quiet --package record --example golden_out";
@@ -135,7 +125,7 @@ fn records() -> anyhow::Result<()> {
 }
 
 fn logs() -> anyhow::Result<()> {
-    let program = "conformance/golden-logs/GoldenLogs.java";
+    let program = "conformance/golden/logs/GoldenLogs.java";
     run_command(
         "python3",
         ["conformance/oracle.py", "run", program, "crates/system/storage/testdata/golden_logs.gz"],
@@ -143,7 +133,7 @@ fn logs() -> anyhow::Result<()> {
 }
 
 fn groups() -> anyhow::Result<()> {
-    let program = "python3 conformance/oracle.py run conformance/golden-groups/GroupScenarios.java";
+    let program = "python3 conformance/oracle.py run conformance/golden/groups/GroupScenarios.java";
     let data = "crates/logic/group-coordinator/testdata";
     run_command("sh", ["-c", &format!("{program} {data}/scenarios/*.txt")])?;
     let some = ["one-member", "static-members", "protocols", "loading"];
@@ -164,14 +154,14 @@ fn groups() -> anyhow::Result<()> {
         ("GroupHashes.java", "group-hashes"),
     ];
     for (program, file) in programs {
-        let program = format!("python3 conformance/oracle.py run conformance/golden-groups/{program}");
+        let program = format!("python3 conformance/oracle.py run conformance/golden/groups/{program}");
         run_command("sh", ["-c", &format!("{program} > {data}/{file}.tsv")])?;
     }
-    run_command("python3", ["conformance/golden_offsets.py"])
+    python_module("offsets")
 }
 
 fn transactions() -> anyhow::Result<()> {
-    let program = "python3 conformance/oracle.py run conformance/golden-transactions/Transaction";
+    let program = "python3 conformance/oracle.py run conformance/golden/transactions/Transaction";
     let data = "crates/logic/transaction-coordinator/testdata";
     run_command("sh", ["-c", &format!("{program}Scenarios.java {data}/scenarios/*.txt")])?;
     run_command("sh", ["-c", &format!("{program}Records.java > {data}/transaction-records.tsv")])
@@ -187,7 +177,7 @@ fn security() -> anyhow::Result<()> {
         ("TokenVerdicts.java", "token-verdicts"),
     ];
     for (program, file) in programs {
-        let program = format!("python3 conformance/oracle.py run conformance/golden-security/{program}");
+        let program = format!("python3 conformance/oracle.py run conformance/golden/security/{program}");
         run_command("sh", ["-c", &format!("{program} > crates/logic/security/testdata/{file}.tsv")])?;
     }
     Ok(())
@@ -196,18 +186,28 @@ fn security() -> anyhow::Result<()> {
 fn telemetry() -> anyhow::Result<()> {
     for (program, file) in [("Subscriptions", "subscriptions"), ("Reports", "reports")] {
         let program =
-            format!("python3 conformance/oracle.py run conformance/golden-telemetry/{program}.java");
+            format!("python3 conformance/oracle.py run conformance/golden/telemetry/{program}.java");
         run_command("sh", ["-c", &format!("{program} > crates/logic/telemetry/testdata/{file}.tsv")])?;
     }
     Ok(())
 }
 
 fn assignors() -> anyhow::Result<()> {
-    printed("Assignors", "crates/client/client/testdata/assignors.tsv")?;
-    printed_with("Assignors", &["racks"], "crates/client/client/testdata/assignors-racks.tsv")
+    printed("client/Assignors", "crates/client/client/testdata/assignors.tsv")?;
+    printed_with("client/Assignors", &["racks"], "crates/client/client/testdata/assignors-racks.tsv")
 }
 
-/// A program that prints its file.
+/// A program in `conformance/golden/config` that prints a table for the tests of the crate `config`.
+fn config(program: &str, table: &str) -> anyhow::Result<()> {
+    printed(&format!("config/{program}"), &format!("crates/model/config/testdata/{table}.tsv"))
+}
+
+/// A Python program in `conformance/golden`. It runs as a module, so that it can import the harness.
+fn python_module(name: &str) -> anyhow::Result<()> {
+    run_command("sh", ["-c", &format!("cd conformance && python3 -m golden.{name}")])
+}
+
+/// A Java program that prints its file; `program` is its path in `conformance/golden`, without `.java`.
 fn printed(program: &str, file: &str) -> anyhow::Result<()> {
     printed_with(program, &[], file)
 }
@@ -215,7 +215,7 @@ fn printed(program: &str, file: &str) -> anyhow::Result<()> {
 fn printed_with(program: &str, arguments: &[&str], file: &str) -> anyhow::Result<()> {
     let path = root().join(file);
     let status = Command::new("python3")
-        .args(["conformance/oracle.py", "run", &format!("conformance/golden-bytes/{program}.java")])
+        .args(["conformance/oracle.py", "run", &format!("conformance/golden/{program}.java")])
         .args(arguments)
         .current_dir(root())
         .stdout(Stdio::from(File::create(&path).with_context(|| path.display().to_string())?))

@@ -5,6 +5,7 @@
 mod advertised;
 mod circles;
 mod command_codes;
+mod conformance_folders;
 mod documents;
 mod edges;
 mod folders;

@@ -1,0 +1,1 @@
+"""Calls of command-line tools, and the comparison of their outputs."""

@@ -1,0 +1,1 @@
+"""The measurements of bench.py: CPU time, memory and latency."""

@@ -1,0 +1,1 @@
+"""Certificates, logins and the settings of protected listeners."""

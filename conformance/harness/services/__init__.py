@@ -1,0 +1,1 @@
+"""Other servers that nodes and consoles work with."""

@@ -1,0 +1,1 @@
+"""Suites for client libraries and the frameworks that use them."""

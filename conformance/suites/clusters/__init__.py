@@ -1,0 +1,1 @@
+"""Suites for quorums, roles, moves of replicas, migrations and upgrades."""

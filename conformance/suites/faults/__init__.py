@@ -1,0 +1,1 @@
+"""Suites in which processes, networks and disks fail under load."""

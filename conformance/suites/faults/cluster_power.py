@@ -1,0 +1,72 @@
+"""The power fails for three nodes at once, again and again while clients work: nothing that was acknowledged is lost.
+
+Each node has a disk of its own, which forgets what was not synced. Apache Kafka does not sync before it acknowledges, and is not
+asked. It needs root, and Debian's iproute2 and nftables.
+"""
+
+from harness import processes
+from harness.checks import case, equal
+from harness.clients import kcat
+from harness.faults import apart, replicas
+from harness.faults.cluster_load import COMPACTED, READERS, Load, build
+from harness.faults.networks import JOURNALLED
+from harness.nodes.clusters import compositions
+
+ROUNDS = 20
+SECONDS = 120
+RECORDS = [b"%d" % number for number in range(1000)]
+
+
+def run(world):
+    if world.target != "milena":
+        print("       Apache Kafka does not sync before it acknowledges", flush=True)
+        return
+    made = compositions(world.target)[-1]
+    settings = {"auto.create.topics.enable": "false", "log.cleaner.backoff.ms": 1000}
+    build(READERS)
+    with case("the cluster starts, and all was tried"):
+        with apart.Apart(made.brokers, made.controllers, overrides=settings, journal=JOURNALLED) as cluster:
+            without_its_leader(cluster)
+            under_load(cluster, world.amount(ROUNDS, 3))
+
+
+def without_its_leader(cluster: apart.Apart) -> None:
+    """One node does not come back: the others have everything, and the controller lets one of them lead (KIP-966)."""
+    first, second, last = cluster.brokers
+    cluster.create_topic("left", [[last.node_id, second.node_id, first.node_id]])
+    kcat.produce(cluster, "left", RECORDS, "-X", "acks=all")
+    cluster.cut_power()
+    cluster.start_some([first, second])
+    with case("after a power cut of all nodes, another replica leads if the leader does not come back"):
+        cluster.await_partitions("left", lambda each: each.leader in (first.node_id, second.node_id), SECONDS, "led by another")
+    with case("the other replica has every acknowledged record"):
+        # A new leader knows soon after its election up to where it may serve.
+        told = lambda: cluster.end_offsets("left", 1) == [len(RECORDS)]
+        processes.wait_until(told, SECONDS, "the new leader serves them", pause=0.1)
+        equal(kcat.consume(second, "left"), RECORDS, "records")
+    last.start()
+    cluster.await_replicas(SECONDS)
+
+
+def under_load(cluster: apart.Apart, rounds: int) -> None:
+    """Producers, groups and transactions go on after each power cut; what they were told is compared with what is there."""
+    load = Load(cluster, READERS)
+    try:
+        with case("clients of every kind work"):
+            load.await_start()
+        with case(f"the power fails {rounds} times for all nodes at once, and all replicas are in sync again each time"):
+            for _ in range(rounds):
+                load.progress()
+                cluster.cut_power()
+                cluster.start()
+                cluster.await_replicas(SECONDS)
+        load.finish()
+        load.check()
+    finally:
+        load.close()
+    cluster.await_replicas(SECONDS)
+    judge = replicas.Judge(cluster, [COMPACTED])
+    cluster.stop_brokers()
+    with case("all replicas are the same"):
+        for topic in judge.topics():
+            print(f"       {topic}: {judge.equal(topic)} are the same", flush=True)

@@ -1,0 +1,1 @@
+"""Suites for the metrics of nodes and clients."""

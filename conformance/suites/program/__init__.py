@@ -1,0 +1,1 @@
+"""Suites for the program, its packages, and the instructions in the manual."""

@@ -1,0 +1,77 @@
+"""Part of the suite `released`: the commands still print the fields of the released versions with `-o json`.
+
+released/fields.tsv lists commands, the fields that they printed in the first released version, and those that the second one
+added. A field of an inner object has the name of the outer field before it. Fields that depend on the moment are left out.
+"""
+
+import csv
+import json
+import os
+import subprocess
+
+from harness import processes
+from harness.checks import case, equal, true
+from harness.clients import kcat
+from harness.nodes import brokers, kafka
+
+LIST = kafka.HERE / "released/fields.tsv"
+# ACLs need an authorizer, and this client its rights.
+SETTINGS = {
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:ANONYMOUS",
+}
+
+
+def run(world) -> None:
+    with case("every field of -o json is there"), world.Node(overrides=SETTINGS) as node, open(LIST, newline="") as rows:
+        fill(node)
+        missing = {}
+        for command, *fields in list(csv.reader(rows, delimiter="\t"))[1:]:
+            # Some commands report a state by their exit code, too.
+            printed = ask(node, *command.replace("DATA", str(node.data)).split()).stdout.decode()
+            if lost := set(" ".join(fields).split()) - names(objects(printed)):
+                missing[command] = lost
+        equal(missing, {}, "missing fields by command")
+
+
+def fill(node) -> None:
+    """Gives the node something of each kind to tell about."""
+    tell(node, "ctx", "set", "node", "--bootstrap-server", node.bootstrap)
+    tell(node, "topic", "create", "orders", "bills", "--partitions", "1")
+    tell(node, "config", "set", "topic", "orders", "retention.ms=7000000")
+    kcat.produce(node, "orders", [b"paid"], "-X", "transactional.id=billing")
+    tell(node, "consume", "orders", "--group", "readers", "--exit-at-end")
+    tell(node, "quota", "set", "producer_byte_rate=1000000", "--user", "ann")
+    password = node.scratch / "password"
+    password.write_text("secret\n")
+    tell(node, "user", "set", "ann", "--password-file", str(password))
+    tell(node, "acl", "allow", "ann", "read", "--topic", "orders")
+
+
+def tell(node, *words: str) -> None:
+    """Runs a command that has to succeed."""
+    done = ask(node, *words)
+    true(done.returncode == 0, f"milena {' '.join(words)}: {done.stderr.decode()}")
+
+
+def ask(node, *words: str) -> subprocess.CompletedProcess:
+    """Runs a command, whose cluster is the node by its context."""
+    environment = {**os.environ, "XDG_CONFIG_HOME": str(node.scratch / "settings")}
+    return processes.finish([brokers.Milena.binary(), *words], environment=environment)
+
+
+def objects(printed: str) -> object:
+    """The answer: one value, or for some commands one on each line."""
+    try:
+        return json.loads(printed)
+    except json.JSONDecodeError:
+        return [json.loads(line) for line in printed.splitlines()]
+
+
+def names(value: object, prefix: str = "") -> set[str]:
+    """The names of all fields."""
+    if isinstance(value, list):
+        return {name for item in value for name in names(item, prefix)}
+    if isinstance(value, dict):
+        return {name for key, item in value.items() for name in {prefix + key} | names(item, f"{prefix}{key}.")}
+    return set()

@@ -1,0 +1,1 @@
+"""Suites for TLS, logins and ACLs."""

@@ -1,0 +1,1 @@
+"""Suites for share groups with real consumers."""

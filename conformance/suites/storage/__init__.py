@@ -1,0 +1,1 @@
+"""Suites for data directories, which Milena and Kafka both have to accept."""

@@ -1,0 +1,1 @@
+"""Suites for applications of Kafka Streams."""

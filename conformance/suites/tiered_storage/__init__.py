@@ -1,0 +1,1 @@
+"""Suites for tiered storage and its object stores."""

@@ -1,0 +1,215 @@
+"""Milena's brokers with a server of S3 that goes away, slows down and lies, while they are killed and their leaders move.
+
+MILENA_FAULT_MINUTES is how long that goes on, and MILENA_SEED repeats an order. It needs `weed` (harness/services/seaweed.py).
+"""
+
+import contextlib
+import itertools
+import os
+import random
+import subprocess
+import time
+import urllib.request
+from typing import Any
+
+from harness import processes
+from harness.checks import case, equal, true
+from harness.clients import kcat
+from harness.faults import anomalies, cluster_faults
+from harness.faults.anomalies import Polled
+from harness.faults.cluster_load import recorded, spread
+from harness.faults.store_proxy import FAULTS, StoreProxy
+from harness.nodes import kafka, moves
+from harness.nodes.tiers import SECONDS, Bucket, TieredCluster, await_value, local_segments, records
+from harness.services.seaweed import BUCKET, Seaweed
+from suites.faults.crash import Recorder
+from suites.tiered_storage.cluster_tiered import filled, move
+
+SETTINGS = {
+    "remote.log.manager.task.retry.backoff.ms": 100,
+    "remote.log.manager.task.retry.backoff.max.ms": 2000,
+    "milena.tiering.sweep.interval.ms": 3000,
+    "rsm.config.storage.s3.multipart.upload.part.size": 5 << 20,
+}
+PARTITIONS = 3
+LINE = "%p %o %s\\n"
+FAULT_SECONDS = (2, 5, 20)
+
+
+def run(world: Any) -> None:
+    if world.target != "milena":
+        return
+    minutes = float(os.environ.get("MILENA_FAULT_MINUTES") or world.amount(10, 1))
+    seed = int(os.environ.get("MILENA_SEED") or random.randrange(1_000_000))
+    print(f"       faults for {minutes:g} minutes by MILENA_SEED={seed}", flush=True)
+    with Seaweed({"kafka": ["Read", "Write", "List"]}) as server, StoreProxy(server.ports["s3.port"]) as proxy:
+        made = TieredCluster(["milena"] * 3, ("milena",), Bucket(server, proxy.url), SETTINGS)
+        with case("the cluster starts, and all was tried"), made as cluster:
+            causes(cluster, proxy)
+            interrupted(cluster, proxy)
+            sweeps(cluster)
+            endures(cluster, proxy, random.Random(seed), 60 * minutes)
+
+
+def waits(cluster: TieredCluster, topic: str) -> dict[str, str]:
+    """The evidence by the code of each wait."""
+    (told,) = moves.milena(cluster, "topic", "tier", topic)
+    return {wait["code"]: " ".join(wait["evidence"]) for wait in told["waits"]}
+
+
+def await_wait(cluster: TieredCluster, topic: str, code: str, words: str = "") -> None:
+    def look() -> object:
+        found = waits(cluster, topic)
+        return any(name == f"partition.tier-{code}" and words in seen for name, seen in found.items()) or found
+
+    await_value(look, True, f"{code} with {words!r}")
+
+
+def causes(cluster: TieredCluster, proxy: StoreProxy) -> None:
+    filled(cluster, "t", [1, 2], end := 6)
+    with case("milena topic tier tells what lies where, and no tool shows the secret"):
+        await_value(lambda: moves.milena(cluster, "topic", "tier")[0]["remote_bytes"], 5 * 1070, "the bytes in the store")
+        (told,) = moves.milena(cluster, "topic", "tier")
+        equal(
+            [told["partitions"][0][key] for key in ("earliest", "earliest_local", "latest_tiered", "end")],
+            [0, 5, 4, 6],
+            "offsets",
+        )
+        true(told["monthly_cost"] > 0, f"the cost in {told}")
+        shown = kafka.tool("kafka-configs", "--bootstrap-server", cluster.bootstrap, "--describe", "--broker", 1, "--all")
+        true(cluster.store.server.secret not in shown and not cluster.broker(1).said(cluster.store.server.secret), "it is hidden")
+    for fault, words in (
+        ("away", "not available"),
+        ("slow down", "SlowDown"),
+        ("denied", "AccessDenied"),
+        ("expired", "credentials"),
+        ("skewed", "clock"),
+        ("full", "QuotaExceeded"),
+        ("unanswered", "not available"),
+    ):
+        with case(f"{fault}: records are taken and kept, the cause is named, and copies catch up and leave nothing else"):
+            with proxy.failing(fault):
+                cluster.write("t", end, end := end + 3)
+                await_wait(cluster, "t", "copy-fails", words)
+                equal(local_segments(cluster.broker(1), "t"), list(range(end - 4, end)), "the segments on the disk")
+            cluster.await_offsets("t", 0, end - 1, end - 2, end)
+            await_value(lambda: len(cluster.objects("t")), 3 * (end - 1), "the number of objects")
+    with case("while the store is away, requests are few, records outlive their retention, and milena doctor fails"):
+        cluster.tiered_topic("many", [[1]] * 30, retention_bytes=1)
+        with proxy.failing("away"):
+            for partition in range(30):
+                cluster.write("many", 0, 3, partition)
+            await_wait(cluster, "many", "outlives-retention")
+            before = proxy.counts.total()
+            # The time is what is measured.
+            time.sleep(6)
+            true(proxy.counts.total() - before < 40, f"{proxy.counts.total() - before} requests in 6 s")
+            line, environment = moves.command(cluster, "doctor")
+            done = processes.finish(line, environment=environment)
+            true(done.returncode != 0 and b"partition.tier-copy-fails" in done.stdout, done.stdout.decode())
+        cluster.delete_topic("many")
+        cluster.await_empty("many")
+    for fault in ("cut", "flipped", "away"):
+        with case(f"{fault}: a consumer gets no wrong record, others are not held up, and it goes on afterwards"):
+            filled(cluster, fault, [2])
+            with proxy.failing(fault):
+                # kcat would end at UNKNOWN_SERVER_ERROR, which is what Kafka answers, too.
+                place = ("--bootstrap-server", cluster.bootstrap, "--topic", fault, "--partition", 0, "--offset", 0)
+                command = kafka.java(kafka.TOOLS["kafka-console-consumer"], *place, "--max-messages", 6)
+                reader = processes.start(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+                await_wait(cluster, fault, "read-fails")
+                cluster.is_read(fault, 5, 6, "-o", 5)
+            equal(reader.communicate(timeout=SECONDS)[0].splitlines(), records(0, 6), "the records")
+
+
+def interrupted(cluster: TieredCluster, proxy: StoreProxy) -> None:
+    """Each happens between two parts of an upload."""
+    values = records(0, 13_000)
+
+    def killed(_: str) -> None:
+        cluster.broker(1).kill()
+        cluster.broker(1).start()
+
+    for topic, event in (
+        ("moved", lambda topic: move(cluster, topic, [2, 1])),
+        ("killed", killed),
+        ("deleted", cluster.delete_topic),
+    ):
+        with case(f"in the middle of a copy, the leader or its topic is {topic}: no double, no gap, no orphan"):
+            cluster.tiered_topic(topic, [[1, 2]], internal_segment_bytes=12 << 20)
+            with proxy.holding():
+                kcat.produce(cluster, topic, values)
+                true(proxy.holds.wait(SECONDS), "a copy begins")
+                event(topic)
+            if topic != "deleted":
+                cluster.await_replicas()
+                processes.wait_until(lambda: cluster.offset(topic, -4) > 0, SECONDS, "the segment is moved", pause=0.1)
+                true(kcat.consume(cluster, topic) == values, "the records are the same")
+            await_value(lambda: len(cluster.objects(topic)), 0 if topic == "deleted" else 3, "the number of objects")
+            await_value(lambda: [key for key in cluster.store.keys() if ".uploads" in key], [], "the parts of uploads")
+
+
+def sweeps(cluster: TieredCluster) -> None:
+    def ask(method: str, key: str, content: bytes | None = None) -> None:
+        request = urllib.request.Request(cluster.store.url_of(f"/buckets/{BUCKET}/{key}"), content, method=method)
+        urllib.request.urlopen(request, timeout=60).close()
+
+    with case("objects that the ledger does not know, and those that are missing, are reported; nothing is deleted"):
+        filled(cluster, "swept", [3])
+        first = next(key for key in cluster.objects("swept") if key.endswith(".log"))
+        ask("PUT", stray := f"{first[:-26]}{'B' * 21}A.log", b"stray")
+        ask("DELETE", first)
+        await_wait(cluster, "swept", "stray-objects", "5 bytes")
+        await_wait(cluster, "swept", "objects-missing", "1 segments")
+        true(stray in cluster.objects("swept"), "the unknown object stays")
+        cluster.delete_records("swept", 1)
+        ask("DELETE", stray)
+        await_value(lambda: waits(cluster, "swept"), {}, "the waits")
+        cluster.is_read("swept", 1, 6)
+
+
+def endures(cluster: TieredCluster, proxy: StoreProxy, chance: random.Random, seconds: float) -> None:
+    cluster.tiered_topic("load", spread(PARTITIONS, 3), internal_segment_bytes=100_000, min_insync_replicas=2)
+    producer = Recorder(cluster, "load", True, PARTITIONS, 150)
+    read: set[bytes] = set()
+
+    def progress(seconds: int = 2) -> None:
+        wanted = producer.acknowledged() + 150 * seconds
+        processes.wait_until(lambda: producer.acknowledged() >= wanted, SECONDS, "records are taken", producer.process, 0.2)
+
+    def leaders_move(*_: object) -> None:
+        cluster_faults.leaders_moved(cluster, ["load"])
+
+    events = (cluster_faults.killed, cluster_faults.paused, cluster_faults.stopped, leaders_move)
+    end = time.monotonic() + seconds
+    try:
+        for number in itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(1)):
+            fault, event, node = chance.choice(FAULTS), chance.choice(events), chance.choice(cluster.brokers)
+            with case(f"fault {number}: {fault}, then {node.name}: {event.__name__.replace('_', ' ')}"):
+                first = chance.randrange(max(1, producer.acknowledged() // PARTITIONS // 2))
+                place = ("-p", chance.randrange(PARTITIONS), "-o", first, "-c", 100 + min(first, 5000))
+                options = (*place, "-X", "auto.offset.reset=error")
+                with proxy.failing(fault), open(cluster.scratch / "read", "wb") as file:
+                    words = ("-C", "-q", "-u", "-t", "load", *options, "-f", LINE)
+                    reader = kcat.start(cluster, *words, stdout=file, stderr=subprocess.DEVNULL)
+                    progress(chance.choice(FAULT_SECONDS))
+                    processes.kill(reader)
+                read.update((cluster.scratch / "read").read_bytes().split(b"\n")[:-1])
+                # A replica that is behind its leader's disk needs the store to catch up.
+                with proxy.failing("slow") if chance.random() < 0.5 else contextlib.nullcontext():
+                    event(cluster, node, progress)
+                read.update(kcat.consume(cluster, "load", *options, format=LINE))
+        producer.finish()
+    finally:
+        processes.kill(producer.process)
+    with case("every acknowledged record is where it was acknowledged, and every consumer has seen the same"):
+        lines = kcat.consume(cluster, "load", format=LINE, seconds=600)
+        anomalies.check(recorded(producer), [Polled("kcat", "load", *map(int, line.split())) for line in lines], "kcat")
+        equal(read - set(lines), set(), "records that only the consumers saw")
+        print(f"       {len(lines)} records, {len(cluster.segments('load'))} segments, {dict(proxy.counts)}", flush=True)
+    with case("the bucket has what the ledger has, and nothing when the topic is deleted"):
+        why = lambda index: moves.milena(cluster, "why", "partition", f"load-{index}")["facts"].get("remote_segments", 0)
+        await_value(lambda: len(cluster.objects("load")) - 3 * sum(map(why, range(PARTITIONS))), 0, "objects beyond the ledger's")
+        await_value(lambda: waits(cluster, "load"), {}, "the waits")
+        cluster.delete_topic("load")
+        cluster.await_empty("load")
