@@ -107,7 +107,7 @@ TRANSACTIONS = 5_000
 TRANSACTION_RECORDS, TRANSACTION_PARTITIONS = 10, 2
 LISTED_TOPICS = 100
 # Under valgrind everything takes fifty times as long.
-PATIENCE = {
+LONG_TIMEOUTS = {
     "default.api.timeout.ms": 1_200_000,
     "request.timeout.ms": 600_000,
     "socket.connection.setup.timeout.ms": 600_000,
@@ -396,9 +396,9 @@ def listing(kind, node):
 
 def kafka_topics(kind, node, action):
     """The command kafka-topics of this kind of node."""
-    patience = node.scratch / "patience.properties"
-    patience.write_text("".join(f"{key}={value}\n" for key, value in PATIENCE.items()))
-    options = ["--bootstrap-server", node.bootstrap, "--command-config", str(patience), action]
+    settings_file = node.scratch / "timeouts.properties"
+    settings_file.write_text("".join(f"{key}={value}\n" for key, value in LONG_TIMEOUTS.items()))
+    options = ["--bootstrap-server", node.bootstrap, "--command-config", str(settings_file), action]
     return (
         [node.binary(), "kafka", "topics", *options]
         if kind is brokers.Milena

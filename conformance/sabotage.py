@@ -69,7 +69,7 @@ class Narrow(Odd):
 
 
 class Hasty(Odd):
-    """Has no patience with tombstones."""
+    """Removes tombstones at once."""
 
     settings = {"log.cleaner.delete.retention.ms": 0}
 

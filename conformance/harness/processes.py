@@ -134,5 +134,5 @@ def end_all():
         kill(process)
 
 
-# A harness that is told to end leaves by the same door as one that is done.
+# A harness that is told to end cleans up in the same way as one that is done.
 signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by SIGTERM"))

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Kafka Streams with its own smoke tests, which stand in its test jar, and a door to them. -->
+<!-- Kafka Streams with its own smoke tests, which stand in its test jar, and an entry point for them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>milena.conformance</groupId>

@@ -11,7 +11,7 @@ from harness.clients.scenario import HEARTBEAT_MS, SESSION_MS, sha
 from harness.faults import anomalies
 from harness.faults.anomalies import Polled, Restarted, Sent
 from harness.nodes import brokers
-from harness.security import doors
+from harness.security import client_logins
 
 
 class GroupReader:
@@ -72,7 +72,7 @@ class CommandLineReader(GroupReader):
     def __init__(self, node, topic: str):
         self.name, self.topic = "milena-consume", topic
         self.output = node.scratch / self.name
-        options = doors.with_settings(("--bootstrap-server", node.bootstrap, "--from-beginning"))
+        options = client_logins.with_settings(("--bootstrap-server", node.bootstrap, "--from-beginning"))
         group = ("--group", f"readers-{self.name}")
         command = [brokers.Milena.binary(), "consume", topic, *group, *map(str, options), "--format", "%p %o %s\\n"]
         with open(self.output, "wb") as output, open(self.output.with_suffix(".errors"), "wb") as errors:

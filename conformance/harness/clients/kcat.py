@@ -1,7 +1,7 @@
 """kcat, the command line of librdkafka."""
 
 from harness import processes
-from harness.security import doors
+from harness.security import client_logins
 
 
 def produce(broker, topic, lines, *options, seconds=120):
@@ -27,7 +27,7 @@ def start(broker, *options, **pipes):
 
 def command(broker, options):
     """The command line, with the login that the broker asks for."""
-    door = doors.of(broker.bootstrap)
-    login = {} if door is None else door.of_librdkafka()
-    settings = [word for key, value in login.items() for word in ("-X", f"{key}={value}")]
+    login = client_logins.of(broker.bootstrap)
+    security = {} if login is None else login.of_librdkafka()
+    settings = [word for key, value in security.items() for word in ("-X", f"{key}={value}")]
     return ["kcat", "-b", broker.bootstrap, *settings, *map(str, options)]

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from harness import processes
 from harness.clients.programs import Program
 from harness.nodes import kafka
-from harness.security import doors
+from harness.security import client_logins
 
 SOURCES = kafka.HERE / "clients"
 CACHE = kafka.CACHES / "milena-clients"
@@ -63,8 +63,8 @@ class Client:
 
     def start(self, verb, parameters):
         self.build()
-        door = doors.of(parameters["bootstrap"])
-        security = {} if door is None else {"security": door.security()}
+        login = client_logins.of(parameters["bootstrap"])
+        security = {} if login is None else {"security": login.security()}
         return Program(self.command(), verb, {**security, **parameters}, self.environment)
 
     def run(self, verb, parameters, seconds=SECONDS):

@@ -5,13 +5,13 @@ They judge nothing: what a broker does right or wrong is judged by other people'
 
 import struct
 
-from harness.security import doors
+from harness.security import client_logins
 
 
 def ask(port, key, version, body, seconds=10):
     """One request (header version 1) on a connection of its own; the answer without its header."""
     frame = struct.pack(">hhih", key, version, 1, 5) + b"ready" + body
-    with doors.connect(port, seconds) as connection:
+    with client_logins.connect(port, seconds) as connection:
         connection.sendall(struct.pack(">i", len(frame)) + frame)
         (length,) = struct.unpack(">i", exactly(connection, 4))
         return exactly(connection, length)[4:]

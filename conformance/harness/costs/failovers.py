@@ -22,7 +22,7 @@ DEFAULTS = {
     "replica.lag.time.max.ms": 30_000,
 }
 # Longer than any pause that is expected: a bound, not an expectation.
-PATIENCE = 120
+TIMEOUT_SECONDS = 120
 Figure = tuple[str, float, str]
 
 
@@ -47,7 +47,7 @@ class SteadyProducer:
         """Returns when records are acknowledged that were sent from now on."""
         wanted = time.monotonic() + 0.1
         done = lambda: (times := self.times()) and times[-1] > wanted
-        processes.wait_until(done, PATIENCE, "records are acknowledged", alive=self.process, pause=0.05)
+        processes.wait_until(done, TIMEOUT_SECONDS, "records are acknowledged", alive=self.process, pause=0.05)
 
     def longest_gap(self, since: float) -> float:
         """The longest time without an acknowledgement, in seconds, from a moment on."""
@@ -59,7 +59,7 @@ class SteadyProducer:
     def finish(self) -> None:
         """Ends it after everything was acknowledged."""
         self.process.stdin.close()
-        self.process.wait(timeout=PATIENCE)
+        self.process.wait(timeout=TIMEOUT_SECONDS)
 
 
 def measured(kind: str, count: int) -> Iterator[Figure]:
@@ -96,7 +96,7 @@ def gap(cluster: Cluster, producer: SteadyProducer, end) -> float:
     end(leader)
     producer.await_progress()
     leader.start()
-    cluster.await_replicas(PATIENCE)
+    cluster.await_replicas(TIMEOUT_SECONDS)
     producer.await_progress()
     return producer.longest_gap(begun)
 
@@ -108,13 +108,13 @@ def without_controller(cluster: Cluster, attempt: int) -> float:
     """
     status = lambda: kafka.tool("kafka-metadata-quorum", "--bootstrap-server", cluster.bootstrap, "describe", "--status")
     is_whole = lambda: re.search(r"MaxFollowerLag:\s+0\s", status())
-    processes.wait_until(is_whole, PATIENCE, "all controllers have all records")
+    processes.wait_until(is_whole, TIMEOUT_SECONDS, "all controllers have all records")
     leader = int(re.search(r"LeaderId:\s+(\d+)", status()).group(1))
     controller = next(node for node in cluster.controllers if node.node_id == leader)
     begun = time.monotonic()
     controller.kill()
     created = lambda: is_created(cluster.port, f"without-{attempt}")
-    processes.wait_until(created, PATIENCE, "another controller creates a topic")
+    processes.wait_until(created, TIMEOUT_SECONDS, "another controller creates a topic")
     seconds = time.monotonic() - begun
     controller.start()
     return seconds

@@ -13,7 +13,7 @@ from harness.nodes.clusters import Cluster
 # A request may not create 10,000 at once.
 TOPICS, PARTITIONS_EACH, REPLICAS = 10, 1000, 3
 PARTITIONS = TOPICS * PARTITIONS_EACH
-PATIENCE = 600
+TIMEOUT_SECONDS = 600
 
 
 def measured(kind: str) -> Iterator[Figure]:
@@ -21,8 +21,8 @@ def measured(kind: str) -> Iterator[Figure]:
     with made(kind, DEFAULTS, controllers=3) as cluster:
         begun = time.monotonic()
         for topic in topics():
-            wire.create_topic(cluster.port, topic, PARTITIONS_EACH, {}, seconds=PATIENCE, replicas=REPLICAS)
-        cluster.await_replicas(PATIENCE)
+            wire.create_topic(cluster.port, topic, PARTITIONS_EACH, {}, seconds=TIMEOUT_SECONDS, replicas=REPLICAS)
+        cluster.await_replicas(TIMEOUT_SECONDS)
         await_served(cluster)
         yield f"time until {PARTITIONS:,} new partitions are served", time.monotonic() - begun, "s"
         for topic in topics():
@@ -38,7 +38,7 @@ def measured(kind: str) -> Iterator[Figure]:
                 "s",
             )
             node.start()
-            cluster.await_replicas(PATIENCE)
+            cluster.await_replicas(TIMEOUT_SECONDS)
 
 
 def topics() -> list[str]:
@@ -49,4 +49,4 @@ def topics() -> list[str]:
 def await_served(cluster: Cluster) -> None:
     """Returns when the leader of every partition answers."""
     served = lambda: all(min(cluster.end_offsets(topic, PARTITIONS_EACH)) >= 0 for topic in topics())
-    processes.wait_until(served, PATIENCE, "every partition has a leader that answers", pause=0.02)
+    processes.wait_until(served, TIMEOUT_SECONDS, "every partition has a leader that answers", pause=0.02)

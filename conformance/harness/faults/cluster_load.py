@@ -13,8 +13,8 @@ from harness.checks import case, equal
 from harness.clients import kcat
 from harness.clients.feeder import KEYS, ClusterFeeder
 from harness.clients.group_reader import CommandLineReader, GroupReader
-from harness.clients.lanes import LIBRARIES, Lane
 from harness.clients.libraries import client
+from harness.clients.pipelines import LIBRARIES, Pipeline
 from harness.clients.scenario import sha
 from harness.faults import anomalies, written_again
 from harness.faults.anomalies import Polled, Restarted, Sent
@@ -30,7 +30,7 @@ AUDITOR = "kcat"
 RECORDED, MOVED, FED, COMPACTED = "recorded", "moved", "fed", "compacted"
 # A producer of today's librdkafka waits for ever for a leader whose address it does not know, transactions and all, with Kafka's
 # brokers, too (librdkafka's issue 5430): its pipelines are asked by the suites of one node.
-LANES = [("java", "range"), ("java", "server")]
+PIPELINES = [("java", "range"), ("java", "server")]
 READERS = (("java", "server"), ("confluent-kafka", "range"))
 # Cleaned again and again while the load lasts.
 CLEANED = {"cleanup_policy": "compact", "segment_ms": 3000, "min_cleanable_dirty_ratio": 0, "delete_retention_ms": 0}
@@ -45,7 +45,7 @@ def build(readers: Sequence[tuple[str, str]]) -> None:
     """Builds the programs of a load's clients, for a place from where no package registry is reached."""
     kafka.jars()
     for made in (
-        *(LIBRARIES[library] for library, _ in LANES),
+        *(LIBRARIES[library] for library, _ in PIPELINES),
         *(client(library) for library, _ in readers),
         ClusterFeeder.library,
     ):
@@ -66,7 +66,7 @@ class Load:
     def __init__(self, cluster: Cluster, readers: Sequence[tuple[str, str]] = READERS):
         self.cluster = cluster
         brokers = len(cluster.brokers)
-        for topic in (RECORDED, FED, *(f"output-{library}-{strategy}" for library, strategy in LANES)):
+        for topic in (RECORDED, FED, *(f"output-{library}-{strategy}" for library, strategy in PIPELINES)):
             cluster.create_topic(topic, spread(PARTITIONS, 3, brokers))
         # A partition of two replicas that needs both is served only while both are there: it can wait, and lose nothing.
         cluster.create_topic(MOVED, spread(3, 2, brokers), min_insync_replicas=2)
@@ -75,7 +75,7 @@ class Load:
         self.recorder = Recorder(cluster, RECORDED, True, PARTITIONS, rate)
         self.mover = Recorder(cluster, MOVED, True, 3, rate)
         self.feeder, self.keyed = ClusterFeeder(cluster, FED, rate), ClusterFeeder(cluster, COMPACTED, rate)
-        self.lanes = [Lane(cluster, library, strategy, FED, PARTITIONS) for library, strategy in LANES]
+        self.pipelines = [Pipeline(cluster, library, strategy, FED, PARTITIONS) for library, strategy in PIPELINES]
         self.readers = [GroupReader(cluster, library, RECORDED, strategy) for library, strategy in readers]
         if any(broker.kind == "milena" for broker in cluster.brokers):
             self.readers.append(CommandLineReader(cluster, RECORDED))
@@ -89,10 +89,10 @@ class Load:
 
     def idle(self) -> list[str]:
         """The clients that have done nothing yet."""
-        written = lambda lane: lane.ready() and sum(self.ends(lane.output)) > 0
+        written = lambda pipeline: pipeline.ready() and sum(self.ends(pipeline.output)) > 0
         return [
             *(producer.topic for producer in (self.recorder, self.mover) if not producer.acknowledged()),
-            *(lane.name for lane in self.lanes if not written(lane)),
+            *(pipeline.name for pipeline in self.pipelines if not written(pipeline)),
             *(reader.name for reader in self.readers if not reader.committed()),
         ]
 
@@ -105,7 +105,7 @@ class Load:
     def await_groups(self, seconds: float) -> None:
         """Returns when every group, those of the pipelines included, has committed what is there now; the producers go on."""
         behind = {
-            member: self.ends(topic) for topic, members in ((RECORDED, self.readers), (FED, self.lanes)) for member in members
+            member: self.ends(topic) for topic, members in ((RECORDED, self.readers), (FED, self.pipelines)) for member in members
         }
 
         def is_done() -> bool:
@@ -133,9 +133,9 @@ class Load:
             for reader in self.readers:
                 reader.finish(self.ends(RECORDED), seconds)
         with case("the pipelines read all there is, and end well"):
-            for lane in self.lanes:
-                lane.await_end(self.ends(FED), seconds)
-                lane.leave()
+            for pipeline in self.pipelines:
+                pipeline.await_end(self.ends(FED), seconds)
+                pipeline.leave()
 
     def check(self) -> None:
         """What became of every record and of every committed offset: harness/faults/anomalies.py says what must not."""
@@ -155,10 +155,10 @@ class Load:
                 read.extend(reader.history(lambda report: numbers.get(report["value"], report["value"])))
             anomalies.check(recorded(self.recorder), read, AUDITOR)
         source = [tuple(line.decode().split()) for line in kcat.consume(self.cluster, FED, format="%p %o %s\\n")]
-        for lane in self.lanes:
-            with case(f"{lane.name}: every record is in the output exactly once, and no aborted one is seen"):
-                lane.exactly_once(source)
-                lane.whole()
+        for pipeline in self.pipelines:
+            with case(f"{pipeline.name}: every record is in the output exactly once, and no aborted one is seen"):
+                pipeline.exactly_once(source)
+                pipeline.whole()
 
     def audit(self, topic: str) -> list[Polled | Restarted]:
         """All records of a topic of numbers, from its start to its end."""
@@ -169,7 +169,7 @@ class Load:
         """Ends every client."""
         for producer in (self.recorder, self.mover, self.feeder, self.keyed):
             processes.kill(producer.process)
-        for lane in self.lanes:
-            lane.close()
+        for pipeline in self.pipelines:
+            pipeline.close()
         for reader in self.readers:
             reader.close()

@@ -12,7 +12,7 @@ import threading
 
 from harness import processes
 from harness.clients import wire
-from harness.security import doors
+from harness.security import client_logins
 
 HERE = pathlib.Path(__file__).resolve().parents[2]
 # The versions that the suites know. The variable KAFKA chooses that of Kafka's nodes, commands and clients.
@@ -146,7 +146,7 @@ def finish(name, *arguments, stdin=None, seconds=60):
 
     Those that carry records get a process of their own, for they end by signals and keep threads.
     """
-    arguments = tuple(doors.with_settings(arguments))
+    arguments = tuple(client_logins.with_settings(arguments))
     if name in CLIENTS:
         await_changes(arguments)
         done = processes.finish(java(TOOLS[name], *arguments), stdin=stdin, seconds=seconds)

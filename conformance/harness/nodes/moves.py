@@ -11,7 +11,7 @@ from harness import processes
 from harness.clients import kcat
 from harness.nodes import brokers
 from harness.nodes.clusters import Cluster, Member
-from harness.security import doors
+from harness.security import client_logins
 
 SECONDS = 180
 # Each partition of the ballast needs several fetches, and minutes at this throttle.
@@ -71,7 +71,7 @@ def plan(cluster: Cluster, topic: str, node: int, directory: object) -> tuple[st
 
 def command(cluster: Cluster, *words: object) -> tuple[list[str], dict[str, str]]:
     """A verb for the cluster, and its environment."""
-    line = [brokers.Milena.binary(), *map(str, doors.with_settings((*words, "--bootstrap-server", cluster.bootstrap)))]
+    line = [brokers.Milena.binary(), *map(str, client_logins.with_settings((*words, "--bootstrap-server", cluster.bootstrap)))]
     return line, {**os.environ, "XDG_STATE_HOME": str(cluster.scratch)}
 
 

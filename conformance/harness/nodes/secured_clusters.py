@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 
 from harness.nodes.clusters import BROKER, CONTROLLER, Cluster, Member
-from harness.security import doors, protection
+from harness.security import client_logins, protection
 from harness.security.certificates import Authority
-from harness.security.doors import Door
+from harness.security.client_logins import Login
 
 USERS = {"node": "secret-1", "admin": "secret-2"}
 CLIENTS, CONTROLLERS = "SECURE", "CONTROLLER"
@@ -22,9 +22,9 @@ class SecuredCluster(Cluster):
         self.identity = self.authority.identity("node")
         login = protection.client(self.authority, "PLAIN", "admin", USERS["admin"])
         settings = protection.write(self.scratch / "admin.properties", login)
-        self.administrator = Door(self.authority.certificate, "admin", USERS["admin"], settings)
+        self.administrator = Login(self.authority.certificate, "admin", USERS["admin"], settings)
         self.ports = {port for node in self.nodes for port in (node.port, node.controller_port)}
-        doors.doors.update(dict.fromkeys(self.ports, self.administrator))
+        client_logins.by_port.update(dict.fromkeys(self.ports, self.administrator))
 
     def settings_of(self, node: Member) -> dict[str, object]:
         """The server.properties of a node, as text by key."""
@@ -54,4 +54,4 @@ class SecuredCluster(Cluster):
         """Ends every process and removes what it kept here."""
         super().close()
         for port in self.ports:
-            doors.doors.pop(port, None)
+            client_logins.by_port.pop(port, None)

@@ -12,7 +12,7 @@ from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.clients.feeder import Feeder
 from harness.nodes import kafka
-from harness.security import doors
+from harness.security import client_logins
 
 PARTITIONS = 3
 ROUNDS = 20
@@ -56,9 +56,9 @@ class Recorder:
         self.file.touch()
         self.sent = None
         classes = kafka.compiled("RecordingProducer")
-        door = doors.of(node.bootstrap)
-        login = [] if door is None else [door.settings]
-        arguments = (node.bootstrap, topic, partitions, str(idempotent).lower(), rate, self.file, *login)
+        login = client_logins.of(node.bootstrap)
+        login_file = [] if login is None else [login.settings]
+        arguments = (node.bootstrap, topic, partitions, str(idempotent).lower(), rate, self.file, *login_file)
         command = kafka.java("RecordingProducer", *arguments, classes=classes)
         errors = open(node.scratch / f"{topic}.errors", "wb")
         self.process = processes.start(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors)

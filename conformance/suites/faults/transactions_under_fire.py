@@ -13,14 +13,14 @@ from harness import processes
 from harness.checks import Mismatch, case, equal
 from harness.clients import kcat, wire
 from harness.clients.feeder import Feeder
-from harness.clients.lanes import HEARTBEAT_MS, SESSION_MS, Lane
 from harness.clients.libraries import CLIENTS
+from harness.clients.pipelines import HEARTBEAT_MS, SESSION_MS, Pipeline
 
 SEED = 7
 INPUT = "input"
 PARTITIONS = 3
 INTERNAL = {"__consumer_offsets": 4, "__transaction_state": 4}
-LANES = [("java", "range"), ("java", "server"), ("confluent-kafka", "range"), ("confluent-kafka", "server")]
+PIPELINES = [("java", "range"), ("java", "server"), ("confluent-kafka", "range"), ("confluent-kafka", "server")]
 RECORDS_PER_SECOND = 200
 SECONDS_TO_RECOVER = 30
 OVERRIDES = {
@@ -38,44 +38,44 @@ OVERRIDES = {
 def run(world):
     seconds, between = world.amount((600, (15, 30)), (30, (8, 12)))
     with world.Node(overrides=OVERRIDES) as node:
-        for topic in (INPUT, *(f"output-{library}-{strategy}" for library, strategy in LANES)):
+        for topic in (INPUT, *(f"output-{library}-{strategy}" for library, strategy in PIPELINES)):
             wire.create_topic(node.port, topic, PARTITIONS, {"retention.ms": -1})
-        lanes = [Lane(node, library, strategy, INPUT, PARTITIONS) for library, strategy in LANES]
+        pipelines = [Pipeline(node, library, strategy, INPUT, PARTITIONS) for library, strategy in PIPELINES]
         try:
-            under_fire(node, lanes, seconds, between)
+            under_fire(node, pipelines, seconds, between)
         finally:
-            for lane in lanes:
-                lane.close()
+            for pipeline in pipelines:
+                pipeline.close()
 
 
-def under_fire(node, lanes, seconds, between):
+def under_fire(node, pipelines, seconds, between):
     feeder = Feeder(node, INPUT, RECORDS_PER_SECOND)
-    with case(f"{len(lanes)} pipelines begin to work"):
-        processes.wait_until(lambda: all(lane.ready() for lane in lanes), 60, "every producer has its id")
-        processes.wait_until(lambda: all(ends(node, lane.output) for lane in lanes), 60, "every pipeline has written")
+    with case(f"{len(pipelines)} pipelines begin to work"):
+        processes.wait_until(lambda: all(pipeline.ready() for pipeline in pipelines), 60, "every producer has its id")
+        processes.wait_until(lambda: all(ends(node, pipeline.output) for pipeline in pipelines), 60, "every pipeline has written")
     with case(f"the node is killed every {between[0]} to {between[1]} s for {seconds} s, under load"):
-        kills = fire(node, lanes, seconds, between)
+        kills = fire(node, pipelines, seconds, between)
     began = time.monotonic()
     with case(f"within {SECONDS_TO_RECOVER} s of the last kill all is read, and no last stable offset stands still"):
         feeder.finish()
         try:
-            processes.wait_until(lambda: not behind(node, lanes), SECONDS_TO_RECOVER, "nothing is behind")
+            processes.wait_until(lambda: not behind(node, pipelines), SECONDS_TO_RECOVER, "nothing is behind")
         except processes.Overdue as overdue:
-            words = [lane.program.last_words() for lane in lanes]
-            raise Mismatch("\n       ".join([f"{overdue}: {behind(node, lanes)}", *words])) from None
+            words = [pipeline.program.last_words() for pipeline in pipelines]
+            raise Mismatch("\n       ".join([f"{overdue}: {behind(node, pipelines)}", *words])) from None
         print(f"       {kills} kills; nothing is behind after {time.monotonic() - began:.1f} s", flush=True)
     with case("the pipelines end well"):
-        for lane in lanes:
-            lane.leave()
+        for pipeline in pipelines:
+            pipeline.leave()
     source = [tuple(line.decode().split()) for line in kcat.consume(node, INPUT, format="%p %o %s\\n")]
     with case("every number that was sent is in the input once"):
         equal(sorted(int(number) for _, _, number in source), list(range(feeder.sent)), "numbers")
-    for lane in lanes:
-        with case(f"{lane.name}: every record of the input is in the output exactly once"):
-            lane.exactly_once(source)
-        with case(f"{lane.name}: every transaction is seen whole or not at all"):
-            seen, doomed = lane.whole()
-            errors, producers = lane.troubles()
+    for pipeline in pipelines:
+        with case(f"{pipeline.name}: every record of the input is in the output exactly once"):
+            pipeline.exactly_once(source)
+        with case(f"{pipeline.name}: every transaction is seen whole or not at all"):
+            seen, doomed = pipeline.whole()
+            errors, producers = pipeline.troubles()
             print(
                 f"       {len(source)} records; {seen} transactions seen, {doomed} aborted on purpose; "
                 f"{errors} errors reported, {producers} producers made",
@@ -83,7 +83,7 @@ def under_fire(node, lanes, seconds, between):
             )
 
 
-def fire(node, lanes, seconds, between):
+def fire(node, pipelines, seconds, between):
     """Kills the node again and again, and now and then a pipeline with it; returns how often."""
     chance = random.Random(SEED)
     until, kills = time.monotonic() + seconds, 0
@@ -91,7 +91,7 @@ def fire(node, lanes, seconds, between):
         time.sleep(chance.uniform(*between))
         node.kill()
         if kills % 3 == 1:
-            lanes[kills // 3 % len(lanes)].killed()
+            pipelines[kills // 3 % len(pipelines)].killed()
         node.start()
         kills += 1
     return kills
@@ -102,9 +102,9 @@ def ends(node, topic):
     return sum(wire.end_offsets(node.port, topic, PARTITIONS)) > 0
 
 
-def behind(node, lanes):
+def behind(node, pipelines):
     """Last stable offsets below their high watermarks, and groups that have not committed the end of the input."""
-    topics = {INPUT: PARTITIONS, **{lane.output: PARTITIONS for lane in lanes}, **INTERNAL}
+    topics = {INPUT: PARTITIONS, **{pipeline.output: PARTITIONS for pipeline in pipelines}, **INTERNAL}
     found = {}
     for topic, partitions in topics.items():
         stable = wire.end_offsets(node.port, topic, partitions, committed=True)
@@ -115,7 +115,7 @@ def behind(node, lanes):
         return found
     wanted = [[INPUT, partition, end] for partition, end in enumerate(wire.end_offsets(node.port, INPUT, PARTITIONS))]
     client = next(client for client in CLIENTS if client.name == "confluent-kafka")
-    steps = [{"do": "group_offsets", "group": lane.group} for lane in lanes]
+    steps = [{"do": "group_offsets", "group": pipeline.group} for pipeline in pipelines]
     reports = client.run("admin", {"bootstrap": node.bootstrap, "steps": steps})
     committed = [report.get("answer", report) for report in reports]
-    return {lane.group: f"{offsets}, not {wanted}" for lane, offsets in zip(lanes, committed) if offsets != wanted}
+    return {pipeline.group: f"{offsets}, not {wanted}" for pipeline, offsets in zip(pipelines, committed) if offsets != wanted}

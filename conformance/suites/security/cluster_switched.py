@@ -15,9 +15,9 @@ from harness.faults.cluster_load import spread
 from harness.nodes import kafka
 from harness.nodes.brokers import ROOT
 from harness.nodes.clusters import BROKER, CONTROLLER, Cluster, Member, compositions
-from harness.security import doors, protection
+from harness.security import client_logins, protection
 from harness.security.certificates import Authority
-from harness.security.doors import Door
+from harness.security.client_logins import Login
 from suites.faults.cluster_replicas import told
 from suites.faults.crash import Recorder, in_order, kept
 from suites.security.cluster_secured import PARTITIONS, RATE, progress
@@ -97,14 +97,16 @@ class SwitchedCluster(Cluster):
         """Clients of the new listeners log in as this user from now on."""
         login = protection.client(self.authority, "PLAIN", user, password)
         settings = protection.write(self.scratch / f"{user}.properties", login)
-        door = Door(self.authority.certificate, user, password, settings)
-        doors.doors.update({self.ports[node][name]: door for node in self.nodes for name in ("SECURE", "SECURE_CONTROLLER")})
+        client_login = Login(self.authority.certificate, user, password, settings)
+        client_logins.by_port.update(
+            {self.ports[node][name]: client_login for node in self.nodes for name in ("SECURE", "SECURE_CONTROLLER")}
+        )
 
     def close(self) -> None:
         """Ends every process and removes what it kept here."""
         super().close()
         for port in (port for ports in self.ports.values() for port in ports.values()):
-            doors.doors.pop(port, None)
+            client_logins.by_port.pop(port, None)
 
 
 class Entrance:
@@ -168,7 +170,7 @@ def play(cluster):
         with case("nobody is served at an old listener"):
             open_ports = [ports[name] for ports in cluster.ports.values() for name in ("PLAINTEXT", "CONTROLLER")]
             equal([port for port in open_ports if processes.answers(port)], [], "old ports that answer")
-            true(all(doors.doors[node.port] for node in cluster.nodes), "the harness logs in")
+            true(all(client_logins.by_port[node.port] for node in cluster.nodes), "the harness logs in")
     finally:
         for pair in pairs:
             pair.close()

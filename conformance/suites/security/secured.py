@@ -9,7 +9,7 @@ from types import SimpleNamespace
 from harness import processes
 from harness.checks import case, equal, true
 from harness.nodes import brokers, kafka
-from harness.security import doors
+from harness.security import client_logins
 from suites.commands.admin_tools import SERVER, Pair
 
 MODULES = "org.apache.kafka.common.security"
@@ -45,7 +45,7 @@ def created():
     node.overrides |= {"listeners": listeners, "advertised.listeners": listeners}
     administrator = files / "admin.properties"
     password = re.search(r'password="(\w+)"', administrator.read_text())[1]
-    doors.doors[node.port] = doors.Door(files / "authority.pem", "admin", password, administrator)
+    client_logins.by_port[node.port] = client_logins.Login(files / "authority.pem", "admin", password, administrator)
     with node:
         server = f"localhost:{node.port}"
         place = ("--port", "0", "--data-dir", str(node.scratch / "joined"), "--ready-file", str(node.scratch / "ready"))
@@ -60,7 +60,7 @@ def created():
         read = processes.run([binary, "consume", "both", "--from-beginning", "--count", "1", *reached])
         equal(read, b"one\n", "the record that both brokers have")
         processes.stop(joined, 60)
-    doors.doors.pop(node.port)
+    client_logins.by_port.pop(node.port)
 
 
 def secured(kind):

@@ -67,8 +67,8 @@ def smoke_test(world, protocol, guarantee, title, disturb):
         scene.topics(dict.fromkeys(TOPICS, 5))
         scene.start_smoke_application()
         driver = scene.started("SmokeTests", scene.node.bootstrap, keys, records, seconds, guarantee, verb="drive")
-        hears(driver, f" {keys * records // 300 * 100} records produced")
-        hears(scene.application, "processed")
+        await_output(driver, f" {keys * records // 300 * 100} records produced")
+        await_output(scene.application, "processed")
         disturb(scene)
         true(not said(driver, "Result Verification"), "the driver was still at work")
         driver.finish(SECONDS)
@@ -142,7 +142,7 @@ class Scene:
         file = self.node.scratch / "streams.properties"
         file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         self.application = self.started("org.apache.kafka.streams.tests.StreamsSmokeTest", file, verb="process")
-        hears(self.application, "REBALANCING -> RUNNING")
+        await_output(self.application, "REBALANCING -> RUNNING")
 
     def start_relational_application(self):
         """An application with the state that its predecessor left, in RocksDB."""
@@ -150,7 +150,7 @@ class Scene:
         self.application = self.started(
             "SmokeTests", self.node.bootstrap, self.guarantee, self.protocol, state, verb="run-relational"
         )
-        hears(self.application, "REBALANCING -> RUNNING")
+        await_output(self.application, "REBALANCING -> RUNNING")
 
     def check_protocol(self) -> None:
         """The application has used the protocol that it was told."""
@@ -160,7 +160,7 @@ class Scene:
     def stop(self):
         """Stops the application of the smoke test, which then says whether all went well."""
         processes.stop(self.application.process, 120)
-        hears(self.application, "SMOKE-TEST-CLIENT-CLOSED")
+        await_output(self.application, "SMOKE-TEST-CLIENT-CLOSED")
         true(not said(self.application, "SMOKE-TEST-CLIENT-EXCEPTION"), f"no exception: {self.application.last_words()}")
 
     def replace_stopped(self):
@@ -191,6 +191,6 @@ def said(program, words):
     return any(words in report["noise"] for report in program.reports)
 
 
-def hears(program, words, seconds=90):
+def await_output(program, words, seconds=90):
     """Waits until a program has said these words."""
     program.wait(lambda reports: any(words in report["noise"] for report in reports), seconds, words)

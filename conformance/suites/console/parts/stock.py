@@ -9,7 +9,7 @@ from typing import Any
 from harness import processes
 from harness.clients import kcat
 from harness.nodes import brokers
-from harness.security import doors
+from harness.security import client_logins
 
 # A node or a cluster: whatever has `bootstrap`.
 Brokers = Any
@@ -17,9 +17,9 @@ Brokers = Any
 
 def milena(cluster: Brokers, verb: str, *arguments: object, stdin: bytes | None = None) -> bytes:
     """Runs a command of Milena as the administrator, and returns its output."""
-    door = doors.of(cluster.bootstrap)
-    login = () if door is None else ("--command-config", door.settings)
-    words = (*verb.split(), "-b", cluster.bootstrap, "--timeout", "90s", *login, *arguments)
+    login = client_logins.of(cluster.bootstrap)
+    login_options = () if login is None else ("--command-config", login.settings)
+    words = (*verb.split(), "-b", cluster.bootstrap, "--timeout", "90s", *login_options, *arguments)
     return processes.run([brokers.Milena.binary(), *map(str, words)], stdin=stdin, seconds=180)
 
 

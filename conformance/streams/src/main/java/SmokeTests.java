@@ -11,7 +11,7 @@ import org.apache.kafka.streams.tests.RelationalSmokeTest;
 import org.apache.kafka.streams.tests.SmokeTestDriver;
 
 /**
- * Kafka Streams' smoke tests with amounts of our choice; Kafka's own doors to them know only one amount.
+ * Kafka Streams' smoke tests with amounts of our choice; Kafka's own entry points know only one amount.
  *
  * <p>Data, topologies and verdicts are Kafka's. The arguments end with the verb.
  */
@@ -72,7 +72,7 @@ public class SmokeTests {
         System.out.println(passed ? "PASSED" : "FAILED");
     }
 
-    /** The application of the relational test; its members are missed sooner than with Kafka's own door to it. */
+    /** The application of the relational test; its members are missed sooner than with Kafka's own entry point. */
     static void runRelational(String bootstrap, String guarantee, String protocol, String directory) {
         var settings = RelationalSmokeTest.App.getConfig(bootstrap, "relational", "member", guarantee, protocol, directory);
         if (protocol.equals("classic")) {

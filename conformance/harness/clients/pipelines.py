@@ -22,7 +22,7 @@ RECORDS = 500
 SESSION_MS, HEARTBEAT_MS, TIMEOUT_MS = 10_000, 1000, 15_000
 
 
-class Lane:
+class Pipeline:
     """Some instances of one library in one process: a group that reads the input, and an output of their own."""
 
     def __init__(self, node, library, strategy, source, partitions):

@@ -1,6 +1,6 @@
-"""How the harness, its clients and Kafka's commands enter nodes whose listeners ask for a login over TLS.
+"""The logins of the harness, its clients and Kafka's commands at listeners with SASL_SSL.
 
-A node that asks for one has its ports here. Whoever is given an address with such a port is given the login, too.
+A suite registers the ports of such listeners in `by_port`. A client that gets an address with such a port gets its login, too.
 """
 
 import pathlib
@@ -15,7 +15,7 @@ SASL_HANDSHAKE, SASL_AUTHENTICATE = 17, 36
 SERVERS = ("--bootstrap-server", "--bootstrap-controller")
 
 
-class Door(NamedTuple):
+class Login(NamedTuple):
     """A login with PLAIN at a listener with SASL_SSL, and a file that says the same to Java's clients."""
 
     authority: pathlib.Path
@@ -25,25 +25,25 @@ class Door(NamedTuple):
 
     def security(self) -> dict[str, str]:
         """For a client program (clients/README.md, security)."""
-        login = {"mechanism": "PLAIN", "user": self.user, "password": self.password}
-        return {"protocol": "SASL_SSL", "authority": str(self.authority), **login}
+        sasl = {"mechanism": "PLAIN", "user": self.user, "password": self.password}
+        return {"protocol": "SASL_SSL", "authority": str(self.authority), **sasl}
 
     def of_librdkafka(self) -> dict[str, str]:
         """The settings of kcat."""
-        login = {"sasl.mechanism": "PLAIN", "sasl.username": self.user, "sasl.password": self.password}
-        return {"security.protocol": "sasl_ssl", "ssl.ca.location": str(self.authority), **login}
+        sasl = {"sasl.mechanism": "PLAIN", "sasl.username": self.user, "sasl.password": self.password}
+        return {"security.protocol": "sasl_ssl", "ssl.ca.location": str(self.authority), **sasl}
 
-    def enter(self, connection: socket.socket) -> socket.socket:
+    def log_in(self, connection: socket.socket) -> socket.socket:
         """Encrypts a connection and logs in on it."""
         context = ssl.create_default_context(cafile=str(self.authority))
         encrypted = context.wrap_socket(connection, server_hostname="127.0.0.1")
-        self.say(encrypted, SASL_HANDSHAKE, 1, struct.pack(">h", 5) + b"PLAIN")
+        self.request(encrypted, SASL_HANDSHAKE, 1, struct.pack(">h", 5) + b"PLAIN")
         message = f"\0{self.user}\0{self.password}".encode()
-        self.say(encrypted, SASL_AUTHENTICATE, 1, struct.pack(">i", len(message)) + message)
+        self.request(encrypted, SASL_AUTHENTICATE, 1, struct.pack(">i", len(message)) + message)
         return encrypted
 
     @staticmethod
-    def say(connection: socket.socket, key: int, version: int, body: bytes) -> None:
+    def request(connection: socket.socket, key: int, version: int, body: bytes) -> None:
         """One request of the login; an answer with an error is an exception."""
         frame = struct.pack(">hhih", key, version, 1, 5) + b"ready" + body
         connection.sendall(struct.pack(">i", len(frame)) + frame)
@@ -54,22 +54,22 @@ class Door(NamedTuple):
             raise ConnectionError(f"the login was refused: {answer!r}")
 
 
-doors: dict[int, Door] = {}
+by_port: dict[int, Login] = {}
 
 
-def of(addresses: str) -> Door | None:
+def of(addresses: str) -> Login | None:
     """The login for these addresses; all of them have the same."""
-    return doors.get(int(addresses.split(",")[0].rpartition(":")[2]))
+    return by_port.get(int(addresses.split(",")[0].rpartition(":")[2]))
 
 
 def connect(port: int, seconds: float) -> socket.socket:
     """A connection to a listener of this machine, with a login where it asks for one."""
     connection = socket.create_connection(("127.0.0.1", port), timeout=seconds)
-    door = doors.get(port)
-    if door is None:
+    login = by_port.get(port)
+    if login is None:
         return connection
     try:
-        return door.enter(connection)
+        return login.log_in(connection)
     except BaseException:
         connection.close()
         raise
@@ -87,6 +87,6 @@ def with_settings(arguments: Sequence[object]) -> Iterator[object]:
         if word in SERVERS:
             server = next(words)
             yield server
-            door = None if has_own else of(str(server))
-            if door is not None:
-                yield from ("--command-config", door.settings)
+            login = None if has_own else of(str(server))
+            if login is not None:
+                yield from ("--command-config", login.settings)
