@@ -28,7 +28,7 @@ use crate::topics::create_partitions::PartitionsToAdd;
 use crate::topics::delete::{DeleteAccess, TopicToDelete};
 use crate::{Controller, ControllerSettings, PartitionLimit, bootstrap};
 
-/// Made by `conformance/golden_metadata.py`.
+/// Made by `conformance/golden/metadata.py`.
 const LOG: &[u8] = include_bytes!("../../metadata/testdata/log.gz");
 
 /// A batch of the log.

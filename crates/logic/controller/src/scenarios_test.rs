@@ -1,6 +1,6 @@
 //! Every file in `testdata/scenarios`, run with our controller, and compared with the results of Kafka's.
 //!
-//! `conformance/golden_controller.py` writes the indented lines.
+//! `conformance/golden/controller.py` writes the indented lines.
 
 mod scenario;
 mod texts;

@@ -67,7 +67,7 @@ mod tests {
     use crate::cluster::{Cluster, Topic};
     use crate::consumer::ConsumerGroupSettings;
 
-    /// What `conformance/golden-groups/GroupHashes.java` printed: a topic's hash, its name, its id, and the racks of each
+    /// What `conformance/golden/groups/GroupHashes.java` printed: a topic's hash, its name, its id, and the racks of each
     /// partition; or the hash of a group, and names of the topics above.
     const HASHES: &str = include_str!("../testdata/group-hashes.tsv");
 

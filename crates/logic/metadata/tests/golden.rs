@@ -1,4 +1,4 @@
-//! A metadata log of Apache Kafka 4.4.0 and its snapshots (`conformance/golden_metadata.py`): the log replays to the
+//! A metadata log of Apache Kafka 4.4.0 and its snapshots (`conformance/golden/metadata.py`): the log replays to the
 //! state of each snapshot, and records and snapshots are encoded to the same bytes.
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Scenarios with the answers of Apache Kafka (`conformance/golden-telemetry/Subscriptions.java`).
+//! Scenarios with the answers of Apache Kafka (`conformance/golden/telemetry/Subscriptions.java`).
 
 use std::cell::Cell;
 use std::collections::BTreeMap;

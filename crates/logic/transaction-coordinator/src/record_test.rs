@@ -1,4 +1,4 @@
-//! Records against those that Kafka's classes wrote: `conformance/golden-transactions/TransactionRecords.java`, whose
+//! Records against those that Kafka's classes wrote: `conformance/golden/transactions/TransactionRecords.java`, whose
 //! header explains the columns.
 
 use super::*;

@@ -155,7 +155,7 @@ fn is_match(entry: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// What Apache Kafka says of settings (`conformance/golden-bytes/ClientMetricsValues.java`).
+    /// What Apache Kafka says of settings (`conformance/golden/config/ClientMetricsValues.java`).
     const VERDICTS: &str = include_str!("../testdata/client-metrics-values.tsv");
 
     /// What is refused though Kafka may take it: see the header of [`crate::java_pattern`].

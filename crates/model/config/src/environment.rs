@@ -45,7 +45,7 @@ pub fn key_of_variable(variable: &str) -> Option<String> {
 mod tests {
     use super::*;
 
-    /// What the image's own code makes of them (`conformance/golden-bytes/EnvironmentKeys.java`).
+    /// What the image's own code makes of them (`conformance/golden/config/EnvironmentKeys.java`).
     #[test]
     fn variables_are_read_as_the_official_image_reads_them() {
         for line in include_str!("../testdata/environment-keys.tsv").lines() {

@@ -326,7 +326,7 @@ mod tests {
         assert!(verdict.is_err(), "a heartbeat must be shorter than a session: {verdict:?}");
     }
 
-    /// What Kafka makes of them (`conformance/golden-bytes/GroupValues.java`).
+    /// What Kafka makes of them (`conformance/golden/config/GroupValues.java`).
     #[test]
     fn a_group_takes_the_settings_that_kafka_takes() {
         let mut breaches = Vec::new();

@@ -1,5 +1,5 @@
 //! The catalogue of all keys against the tables that Apache Kafka 4.4.0 prints of itself
-//! (`conformance/golden-bytes/NodeKeys.java`, `TopicKeys.java`, `GroupKeys.java`).
+//! (`conformance/golden/config/NodeKeys.java`, `TopicKeys.java`, `GroupKeys.java`).
 
 use std::collections::{BTreeMap, BTreeSet};
 

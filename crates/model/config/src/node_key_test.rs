@@ -1,4 +1,4 @@
-//! The table of keys against the one that Apache Kafka 4.4.0 prints of itself (`conformance/golden-bytes/NodeKeys.java`).
+//! The table of keys against the one that Apache Kafka 4.4.0 prints of itself (`conformance/golden/config/NodeKeys.java`).
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
 //! Which settings a node takes, against Apache Kafka 4.4.0: each key with many values, at a start
-//! (`conformance/golden-bytes/NodeValues.java`) and while it runs (`DynamicValues.java`), and keys together that have rules
+//! (`conformance/golden/config/NodeValues.java`) and while it runs (`DynamicValues.java`), and keys together that have rules
 //! between them (`NodeRules.java`).
 
 use std::collections::BTreeMap;

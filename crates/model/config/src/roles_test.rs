@@ -1,4 +1,4 @@
-//! Which roles, listeners and quorums go together, against Apache Kafka 4.4.0 (`conformance/golden-bytes/NodeRoles.java`).
+//! Which roles, listeners and quorums go together, against Apache Kafka 4.4.0 (`conformance/golden/config/NodeRoles.java`).
 
 use types::NodeId;
 

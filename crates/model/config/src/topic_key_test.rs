@@ -1,5 +1,5 @@
 //! The table of topic keys against the one that Apache Kafka 4.4.0 prints of itself
-//! (`conformance/golden-bytes/TopicKeys.java`).
+//! (`conformance/golden/config/TopicKeys.java`).
 
 use crate::node_key::{KeyType, Valid};
 use crate::{NodeKey, TopicKey};
@@ -49,7 +49,7 @@ fn every_default_is_a_valid_value_and_every_synonym_a_broker_key() {
     }
 }
 
-/// Which values each key takes (`conformance/golden-bytes/TopicValues.java`).
+/// Which values each key takes (`conformance/golden/config/TopicValues.java`).
 const VERDICTS: &str = include_str!("../testdata/topic-values.tsv");
 
 #[test]

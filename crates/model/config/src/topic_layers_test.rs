@@ -6,7 +6,7 @@ use crate::{
     ConfigEntry, ConfigSource, Properties, TopicConfig, TopicConfigError, TopicLayers, TopicOverrides,
 };
 
-/// What `kafka-configs --describe --all` shows of two topics (`conformance/golden_metadata.py`).
+/// What `kafka-configs --describe --all` shows of two topics (`conformance/golden/metadata.py`).
 const DESCRIBED: &str = include_str!("../testdata/describe-topics.txt");
 
 fn settings(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {

@@ -1,5 +1,5 @@
 //! Writes batches of every codec and kind as text, so that Kafka can read them; see
-//! `conformance/golden-records/GoldenRecords.java`.
+//! `conformance/golden/records/GoldenRecords.java`.
 
 #[path = "../tests/listing/mod.rs"]
 mod listing;

@@ -1,4 +1,4 @@
-//! Bytes from Apache Kafka 4.4.0 (`conformance/golden-records`): they must be read and written like in Kafka, and
+//! Bytes from Apache Kafka 4.4.0 (`conformance/golden/records`): they must be read and written like in Kafka, and
 //! validated like in its LogValidator.
 
 mod listing;

@@ -104,7 +104,7 @@ pub(crate) fn choose(loads: &[(PartitionIndex, Option<usize>)], random: u64) -> 
 mod tests {
     use super::*;
 
-    /// Made by `conformance/golden-bytes/Murmur2.java` with Apache Kafka 4.4.0.
+    /// Made by `conformance/golden/client/Murmur2.java` with Apache Kafka 4.4.0.
     #[test]
     fn keys_hash_as_in_kafkas_clients() {
         let golden = include_str!("../../testdata/murmur2.tsv");

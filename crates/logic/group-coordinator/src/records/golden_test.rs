@@ -1,4 +1,4 @@
-//! Records against those that Kafka's classes wrote, at every version: `conformance/golden-groups/GroupRecords.java`,
+//! Records against those that Kafka's classes wrote, at every version: `conformance/golden/groups/GroupRecords.java`,
 //! whose header explains the columns.
 
 use bytes::Bytes;

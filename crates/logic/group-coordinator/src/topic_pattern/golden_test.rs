@@ -1,4 +1,4 @@
-//! Patterns with the results of Kafka's engine: `conformance/golden-groups/TopicPatterns.java` explains the lines.
+//! Patterns with the results of Kafka's engine: `conformance/golden/groups/TopicPatterns.java` explains the lines.
 
 use coordinator::pattern::PATTERN_BYTES_MAX;
 

@@ -1,5 +1,5 @@
 //! Random groups over some generations, with the assignments of Kafka 4.4.0's assignors:
-//! `conformance/golden-groups/TargetAssignments.java` explains the lines.
+//! `conformance/golden/groups/TargetAssignments.java` explains the lines.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
 //! A log of `__consumer_offsets` that Kafka wrote is loaded, and compared with the output of Kafka's commands
-//! (`conformance/golden_offsets.py`): members with their partitions, offsets with epochs and metadata, and nothing that
+//! (`conformance/golden/offsets.py`): members with their partitions, offsets with epochs and metadata, and nothing that
 //! was deleted or expired.
 
 use std::collections::BTreeSet;

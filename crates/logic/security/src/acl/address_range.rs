@@ -55,7 +55,7 @@ fn decimal(text: &str, digits_max: usize) -> Option<u8> {
 mod tests {
     use super::*;
 
-    /// Created by `conformance/golden-security/AddressRanges.java`.
+    /// Created by `conformance/golden/security/AddressRanges.java`.
     const KAFKA: &str = include_str!("../../testdata/address-ranges.tsv");
 
     #[test]

@@ -1,4 +1,4 @@
-//! Random ACLs, and what Apache Kafka's authorizer decides with them (`conformance/golden-security/AclDecisions.java`).
+//! Random ACLs, and what Apache Kafka's authorizer decides with them (`conformance/golden/security/AclDecisions.java`).
 
 use types::Uuid;
 

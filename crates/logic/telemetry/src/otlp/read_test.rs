@@ -1,4 +1,4 @@
-//! Reports that the classes of Kafka's clients have encoded (`conformance/golden-telemetry/Reports.java`).
+//! Reports that the classes of Kafka's clients have encoded (`conformance/golden/telemetry/Reports.java`).
 
 use super::*;
 

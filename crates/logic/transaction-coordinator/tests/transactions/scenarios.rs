@@ -1,6 +1,6 @@
 //! Every file in `testdata/scenarios`, run on Milena, and compared with the results of Kafka's coordinator.
 //!
-//! The files come from `conformance/golden-transactions/TransactionScenarios.java`, which writes the indented lines.
+//! The files come from `conformance/golden/transactions/TransactionScenarios.java`, which writes the indented lines.
 
 use std::path::Path;
 

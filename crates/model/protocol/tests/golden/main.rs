@@ -1,6 +1,6 @@
 //! Every message at every version compared with bytes and values from Apache Kafka's own classes.
 //!
-//! `testdata/golden.gz` comes from `conformance/golden-bytes`, which explains its lines.
+//! `testdata/golden.gz` comes from `conformance/golden/messages`, which explains its lines.
 
 mod cases;
 mod expected;

@@ -1,4 +1,4 @@
-//! Batches as text, in the format of `conformance/golden-records/GoldenRecords.java`, which explains it.
+//! Batches as text, in the format of `conformance/golden/records/GoldenRecords.java`, which explains it.
 
 use std::fmt::Write;
 

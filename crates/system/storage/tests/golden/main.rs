@@ -1,4 +1,4 @@
-//! Compares our log with Apache Kafka's UnifiedLog: `conformance/golden-logs` writes the test data.
+//! Compares our log with Apache Kafka's UnifiedLog: `conformance/golden/logs` writes the test data.
 
 mod archive;
 mod mutations;

@@ -8,7 +8,7 @@ use types::TopicPartition;
 
 use super::*;
 
-/// Created by `conformance/golden-bytes/Assignors.java` with Apache Kafka 4.4.0.
+/// Created by `conformance/golden/client/Assignors.java` with Apache Kafka 4.4.0.
 const GOLDEN: &str = include_str!("../../../testdata/assignors.tsv");
 
 fn partitions(text: &str) -> Vec<TopicPartition> {
