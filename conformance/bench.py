@@ -62,7 +62,6 @@ clients     Milena's client library beside librdkafka: CPU-seconds (user and sys
 import argparse
 import asyncio
 import pathlib
-import re
 import resource
 import statistics
 import subprocess
@@ -71,7 +70,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 
-from harness import processes
+from harness import checks, processes
 from harness.clients import kcat, wire
 from harness.costs import (
     client_load,
@@ -382,7 +381,7 @@ def command_costs(kind, verb, command_of):
         ]
         processes.run([*counted, *command], seconds=1_800)
         told = (node.scratch / "lackey").read_text()
-        instructions = int(re.search(r"guest instrs:\s+([\d,]+)", told).group(1).replace(",", ""))
+        instructions = int(checks.search(r"guest instrs:\s+([\d,]+)", told).group(1).replace(",", ""))
         yield f"instructions to {verb} {LISTED_TOPICS} topics", instructions / 1e6, "million"
         yield f"CPU time to {verb} {LISTED_TOPICS} topics", seconds * 1000, "ms"
 
@@ -408,7 +407,7 @@ def kafka_topics(kind, node, action):
 
 def clients(name, megabytes):
     """Both client libraries at the same broker."""
-    rows = {}
+    rows: dict[str, tuple[str, dict[str, float]]] = {}
     with brokers.KINDS[name](overrides={"num.partitions": client_load.PARTITIONS}) as node:
         for library, title, figure, unit in client_load.measured(node, megabytes):
             print(f"{name}: {library}: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
@@ -451,7 +450,7 @@ def main():
     names = [options.only] if options.only else ["milena", "oracle"]
     # As Kafka's own scripts start it.
     brokers.Oracle.jvm = ["-Xmx1G", "-Xms1G", "-XX:+UseG1GC"]
-    rows = {}
+    rows: dict[str, tuple[str, dict[str, float]]] = {}
     for measurement in options.measurements or MEASUREMENTS:
         for name in names:
             if measurement == "clients":

@@ -9,6 +9,7 @@ oracle.py jars                prints the directory of Kafka's jars
 import os
 import signal
 import sys
+from collections.abc import Callable
 
 from harness.nodes import brokers, kafka
 
@@ -32,7 +33,7 @@ def jars():
 
 
 if __name__ == "__main__":
-    commands = {"start": start, "run": run, "jars": jars}
+    commands: dict[str, Callable[..., None]] = {"start": start, "run": run, "jars": jars}
     if len(sys.argv) < 2 or sys.argv[1] not in commands:
         sys.exit(__doc__)
     commands[sys.argv[1]](*sys.argv[2:])

@@ -109,7 +109,7 @@ def exercised():
     yield "| scenario | what it does |"
     yield "|---|---|"
     for name, scenario, _ in scenarios.ALL:
-        yield f"| {name} | {' '.join(scenario.__doc__.partition('.')[0].split())} |"
+        yield f"| {name} | {' '.join((scenario.__doc__ or '').partition('.')[0].split())} |"
 
 
 def reasons(found):
@@ -119,7 +119,7 @@ def reasons(found):
     yield "| client | scenarios | not tested, with the reason |"
     yield "|---|---|---|"
     for client in clients_of(found):
-        told = {}
+        told: dict[str, set[str]] = {}
         for target in TARGETS:
             for name, cell in found[target]["clients"].get(client, {}).get("scenarios", {}).items():
                 if cell["reason"]:

@@ -155,7 +155,9 @@ def run_suite(name: str, world: World, again: Iterable[str] = ()) -> Outcome:
 
 def run_beside(names: list[str], world: World, jobs: int) -> dict[str, Outcome]:
     """Runs `jobs` suites at a time, each in a process of its own; what one prints is shown when it has ended."""
-    outcomes, waiting, running = {}, list(names), {}
+    outcomes: dict[str, Outcome] = {}
+    running: dict[str, subprocess.Popen] = {}
+    waiting = list(names)
     with tempfile.TemporaryDirectory() as scratch:
         try:
             while waiting or running:

@@ -50,7 +50,7 @@ class Undecided(brokers.Oracle):
 class Odd(brokers.Oracle):
     """Is configured otherwise than asked."""
 
-    settings = {"num.partitions": 2, "message.max.bytes": 5_000_000}
+    settings: dict[str, object] = {"num.partitions": 2, "message.max.bytes": 5_000_000}
 
     def __init__(self, data=None, overrides=None):
         super().__init__(data, {**(overrides or {}), **self.settings})

@@ -83,7 +83,7 @@ def table(text):
 
 
 def main():
-    members = []
+    members: list[Member] = []
     with contextlib.ExitStack() as at_the_end, brokers.Oracle(overrides=SETTINGS) as node:
         at_the_end.callback(lambda: [member.kill() for member in members])
         work(node, members)

@@ -2,10 +2,12 @@
 
 import contextlib
 import hashlib
+import re
 import threading
 import time
 import traceback
 from collections.abc import Iterable
+from typing import AnyStr
 
 # Titles of the cases that ended since the last `begin`.
 passed: list[str] = []
@@ -75,6 +77,14 @@ def true(condition, what):
     """Fails unless the condition holds."""
     if not condition:
         raise Mismatch(what)
+
+
+def search(pattern: AnyStr, text: AnyStr) -> re.Match[AnyStr]:
+    """The first match of a regular expression; fails if there is none."""
+    found = re.search(pattern, text)
+    if found is None:
+        raise Mismatch(f"no match of {pattern!r} in {text[-1500:]!r}")
+    return found
 
 
 def digest(lines):

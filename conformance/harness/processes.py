@@ -9,7 +9,7 @@ import subprocess
 import sys
 import time
 
-running = []
+running: list[subprocess.Popen] = []
 
 
 class Overdue(Exception):

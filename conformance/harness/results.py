@@ -11,9 +11,9 @@ from harness.nodes import kafka
 
 DIRECTORY = pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or kafka.HERE.parent / "target") / "conformance"
 PASSED, FAILED, CANNOT = "passed", "failed", "cannot"
-cells = {}
+cells: dict[str, dict] = {}
 # Suites of which only some cases were asked for: their figures are not kept.
-partial = set()
+partial: set[str] = set()
 
 
 def cell(client, scenario, outcome, reason=""):

@@ -80,7 +80,8 @@ class CommandLineReader(GroupReader):
 
     def reports(self) -> list[dict]:
         """The records that it has printed. It does not tell when it joins: where it goes back, it must have."""
-        found, last = [], {}
+        found: list[dict] = []
+        last: dict[int, int] = {}
         for line in self.output.read_bytes().rpartition(b"\n")[0].splitlines():
             partition, offset, value = line.split(b" ", 2)
             place, at = int(partition), int(offset)

@@ -59,7 +59,7 @@ class Client:
     def command(self):
         raise NotImplementedError
 
-    environment = {}
+    environment: dict[str, str] = {}
 
     def start(self, verb, parameters):
         self.build()

@@ -127,4 +127,4 @@ class Pipeline:
         anomalies.check(sent, read, "kcat")
         doomed = {name for name, _, word in transactions if word == "doomed"}
         true(doomed, "some transactions were aborted after their records were written")
-        return len({value[0] for *_, value, _ in read}), len(doomed)
+        return len({name for _, _, name, *_ in seen}), len(doomed)

@@ -39,7 +39,7 @@ class Scene:
 
     def left_out(self):
         """What the scenario did not test, with the reasons."""
-        by_reason = {}
+        by_reason: dict[str, list[str]] = {}
         for ability in sorted(self.missed):
             by_reason.setdefault(self.client.lacks[ability], []).append(ability)
         return "; ".join(f"{', '.join(abilities)}: {reason}" for reason, abilities in by_reason.items())

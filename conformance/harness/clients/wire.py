@@ -124,7 +124,7 @@ def committed_offsets(port, group, topic, partitions):
     node does not coordinate the group, or does not answer."""
     text = lambda word: struct.pack(">h", len(word)) + word.encode()
     body = text(group) + struct.pack(">i", 1) + text(topic) + struct.pack(f">{partitions + 1}i", partitions, *range(partitions))
-    found = {}
+    found: dict[int, int] = {}
     try:
         answer = ask(port, 9, 1, body)
     except OSError:

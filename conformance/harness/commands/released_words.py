@@ -3,6 +3,7 @@
 import re
 from typing import NamedTuple
 
+from harness import checks
 from harness.clients import released
 
 HEADING = re.compile(r"^### `milena ([^`]*)`$", re.MULTILINE)
@@ -34,7 +35,7 @@ def verbs(commit: str) -> list[Verb]:
     found = []
     for usage, section in zip(sections[::2], sections[1::2], strict=True):
         arguments = [argument(*row) for row in ROW.findall(section)]
-        words = re.match(r"[a-z0-9-]+(?: [a-z0-9-]+)*", usage)
+        words = checks.search(r"^[a-z0-9-]+(?: [a-z0-9-]+)*", usage)
         options = [each for each in arguments if each.spellings]
         found.append(Verb(words[0].split(), options, [each for each in arguments if not each.spellings]))
     return found

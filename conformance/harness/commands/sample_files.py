@@ -52,7 +52,7 @@ def files() -> Iterator[tuple[str, bytes]]:
 
 
 def of_records() -> Iterator[tuple[str, bytes]]:
-    metadata = [(None, bytes([1, key, version]) + body) for key, version, body in golden("metadata")]
+    metadata: list[Record] = [(None, bytes([1, key, version]) + body) for key, version, body in golden("metadata")]
     metadata += [(None, value) for value in (b"", b"\0", b"\x07", b"\x01", b"\x01\x63\0", b"\x01\x14", b"\x01\xff\xff\x03")]
     metadata += [(None, value) for value in (b"\x01\x14\0\0more", b"\x01\x02\0\x09a", b"\x01\x14\x07\0")]
     metadata += [(None, quota({"ip": "\x01\t\x7f"}, value)) for value in (1e7, 1e-4, float("nan"), float("-inf"), -0.0)]
@@ -60,7 +60,7 @@ def of_records() -> Iterator[tuple[str, bytes]]:
     logs = (("offsets", "group", b"\0\x02"), ("transactions", "transaction", b"\0\0"), ("shares", "share", b"\0\0"))
     for name, kind, first in logs:
         keys = {key: short(key) + body for key, _, body in golden(f"{kind}-key")}
-        records = [(keys[key], short(version) + body) for key, version, body in golden(f"{kind}-value")]
+        records: list[Record] = [(keys[key], short(version) + body) for key, version, body in golden(f"{kind}-value")]
         records += [(key, None) for key in keys.values()] + [(b"\0\x63", b"unknown")]
         records += [(keys[2], consumers(version)) for version in (0, 1, 3, 9) if kind == "group"]
         records += [

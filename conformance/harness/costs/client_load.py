@@ -10,7 +10,7 @@ import resource
 import statistics
 
 from harness import processes
-from harness.clients.libraries import CLIENTS
+from harness.clients.libraries import CLIENTS, Rust
 
 LIBRARIES = ["milena", "rust-rdkafka"]
 PARTITIONS = 3
@@ -29,7 +29,7 @@ WORDS = (
 
 def measured(node, megabytes):
     """Library, title, figure and unit of all that is measured at a broker."""
-    libraries = {client.name: client for client in CLIENTS}
+    libraries = {client.name: client for client in CLIENTS if isinstance(client, Rust)}
     commands = {name: libraries[name].optimised() for name in LIBRARIES}
     values = node.scratch / "values"
     values.write_bytes(text(1_000_000))
@@ -37,7 +37,7 @@ def measured(node, megabytes):
         records = megabytes // SHARE * 1_000_000 // size
         for codec in CODECS:
             for verb, done, count in (("produce-load", "produced", records), ("consume-load", "consumed", REPETITIONS * records)):
-                runs = {name: [] for name in LIBRARIES}
+                runs: dict[str, list] = {name: [] for name in LIBRARIES}
                 for _ in range(REPETITIONS):
                     for name in LIBRARIES:
                         own = f"{codec}-{size}-{name}"

@@ -1,7 +1,6 @@
 """What replication costs: clusters of three nodes, of which the first is the controller, too."""
 
 import os
-import re
 import tempfile
 import threading
 import time
@@ -9,7 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
-from harness import processes
+from harness import checks, processes
 from harness.clients import kcat
 from harness.costs import rounds
 from harness.faults.cluster_load import spread
@@ -109,7 +108,7 @@ def of_durability(cluster: Cluster, records: int, gigabytes: float, produce: Pro
     with sync_waits(cluster) as waits:
         last = processes.run(command, seconds=600).decode().strip().splitlines()[-1]
     for percentile in ("50th", "99th"):
-        yield f"latency, {percentile} percentile", float(re.search(rf"([\d.]+) ms {percentile}", last)[1]), "ms"
+        yield f"latency, {percentile} percentile", float(checks.search(rf"([\d.]+) ms {percentile}", last)[1]), "ms"
     yield "wait for fdatasync beside it, 99th percentile", 1000 * sorted(waits)[len(waits) * 99 // 100], "ms"
 
 

@@ -2,14 +2,13 @@
 
 import contextlib
 import json
-import re
 import statistics
 import threading
 import time
 import urllib.request
 from collections.abc import Iterator
 
-from harness import processes
+from harness import checks, processes
 from harness.clients import kcat, wire
 from harness.costs import latency
 from harness.nodes import brokers
@@ -30,7 +29,7 @@ class Watched(brokers.Milena):
     def request(self, path: str, prefix: str = "") -> urllib.request.Request:
         """A request for a page of the cluster."""
         processes.wait_until(lambda: self.said("?token="), 10, "the link of the console")
-        address, token = re.search(r"(http://\S+)/\?token=(\w+)", self.said("?token=")[0]).groups()
+        address, token = checks.search(r"(http://\S+)/\?token=(\w+)", self.said("?token=")[0]).groups()
         return urllib.request.Request(
             f"{address}{prefix}/clusters/{self.bootstrap}{path}", None, {"Authorization": f"Bearer {token}"}
         )

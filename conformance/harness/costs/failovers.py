@@ -6,7 +6,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from harness import processes
+from harness import checks, processes
 from harness.clients import wire
 from harness.nodes import kafka
 from harness.nodes.clusters import Cluster, Member
@@ -109,7 +109,7 @@ def without_controller(cluster: Cluster, attempt: int) -> float:
     status = lambda: kafka.tool("kafka-metadata-quorum", "--bootstrap-server", cluster.bootstrap, "describe", "--status")
     is_whole = lambda: re.search(r"MaxFollowerLag:\s+0\s", status())
     processes.wait_until(is_whole, TIMEOUT_SECONDS, "all controllers have all records")
-    leader = int(re.search(r"LeaderId:\s+(\d+)", status()).group(1))
+    leader = int(checks.search(r"LeaderId:\s+(\d+)", status()).group(1))
     controller = next(node for node in cluster.controllers if node.node_id == leader)
     begun = time.monotonic()
     controller.kill()

@@ -5,6 +5,7 @@ use JoinGroup v3, SyncGroup v2, Heartbeat v2 and OffsetCommit v7, the last versi
 """
 
 import asyncio
+import functools
 import os
 import resource
 import struct
@@ -42,6 +43,7 @@ class Member(asyncio.Protocol):
             if len(self.received) >= 4 + length:
                 body = bytes(self.received[8 : 4 + length])
                 del self.received[: 4 + length]
+                assert self.answer is not None, "a broker only answers requests"
                 self.answer.set_result(body)
 
     def connection_lost(self, error):
@@ -137,7 +139,7 @@ def beat(members, interval, rounds):
         os.write(socket, heartbeat)
         answer = os.read(socket, 64)
         if answer != welcome:
-            raise SystemExit(f"a heartbeat was answered with {answer}")
+            raise SystemExit(f"a heartbeat was answered with {answer!r}")
     for member, (socket, _) in zip(members, sockets):
         os.set_blocking(socket, False)
         member.transport.resume_reading()
@@ -166,11 +168,11 @@ async def connected(port, groups):
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
     loop = asyncio.get_running_loop()
-    members = []
+    members: list[Member] = []
     for start in range(0, len(groups), 100):
         some = groups[start : start + 100]
         made = await asyncio.gather(
-            *(loop.create_connection(lambda group=group: Member(group), "127.0.0.1", port) for group in some)
+            *(loop.create_connection(functools.partial(Member, group), "127.0.0.1", port) for group in some)
         )
         members.extend(member for _, member in made)
     return members

@@ -1,5 +1,6 @@
 """What moves cost: CPU time of the brokers, and the waits of a producer meanwhile."""
 
+import pathlib
 import statistics
 import sys
 from collections.abc import Iterator
@@ -20,7 +21,7 @@ def measured(kind: str, records: int, gigabytes: float, produce: Produce) -> Ite
         cluster.create_topic("moved", [[2]], min_insync_replicas=1)
         produce(cluster, "moved", records)
 
-        def cost(node: int, directory: object) -> float:
+        def cost(node: int, directory: pathlib.Path | str) -> float:
             before = spent(cluster)
             reassign(cluster, node, directory, "--execute")
             await_arrival(cluster, node, directory)
@@ -60,7 +61,7 @@ def reassign(cluster: Cluster, node: int, directory: object, *options: object) -
     kafka.tool("kafka-reassign-partitions", "--bootstrap-server", cluster.bootstrap, *plan, *options)
 
 
-def await_arrival(cluster: Cluster, node: int, directory: object) -> None:
+def await_arrival(cluster: Cluster, node: int, directory: pathlib.Path | str) -> None:
     cluster.await_partitions("moved", lambda each: each.replicas == [node], 600, "moved")
     if directory != "any":
-        processes.wait_until(lambda: "moved-0" in moves.logs_in(directory), 600, "the log has moved", pause=0.1)
+        processes.wait_until(lambda: "moved-0" in moves.logs_in(pathlib.Path(directory)), 600, "the log has moved", pause=0.1)

@@ -1,12 +1,11 @@
 """What share groups cost one broker: workers that accept every record, and many locks."""
 
 import base64
-import re
 import socket
 import struct
 from collections.abc import Iterator
 
-from harness import processes
+from harness import checks, processes
 from harness.clients import kcat, wire
 from harness.costs import rounds, throughput
 from harness.costs.cluster_costs import Figure
@@ -74,7 +73,7 @@ def locked(node: Node) -> float:
     )
     from_the_start(node, "locks", "many")
     described = kafka.tool("kafka-topics", "--bootstrap-server", node.bootstrap, "--describe", "--topic", "many")
-    topic_id = base64.urlsafe_b64decode(re.search(r"TopicId: (\S+)", described).group(1) + "==")
+    topic_id = base64.urlsafe_b64decode(checks.search(r"TopicId: (\S+)", described).group(1) + "==")
     before = processes.resident_megabytes(node.pid)
     with socket.create_connection(("127.0.0.1", node.port)) as connection:
         for index in range(LOCKED_PARTITIONS):

@@ -9,6 +9,7 @@ from harness.clients import wire
 from harness.costs import client_load, rounds
 from harness.nodes import kafka, listeners
 from harness.nodes.brokers import Node
+from harness.nodes.clusters import Cluster
 
 RECORD_BYTES = 1024
 PARTITIONS = 3
@@ -59,16 +60,17 @@ def made(broker: type[Node], kind: str) -> Node:
 class Load:
     """Java's producer and kcat at a node, or at a cluster, which has only the plain kind."""
 
-    def __init__(self, node: Node, kind: str = "plain") -> None:
+    def __init__(self, node: Node | Cluster, kind: str = "plain") -> None:
         self.node = node
         self.server = node.bootstrap
-        self.settings = PRODUCER
+        self.settings: tuple[str, ...] = PRODUCER
         self.options: tuple[str, ...] = ()
         self.records = ("--record-size", str(RECORD_BYTES))
         if kind == "lz4":
             self.settings += ("compression.type=lz4",)
             self.records = ("--payload-file", str(values(node.scratch)))
         if kind == "tls":
+            assert isinstance(node, Node), "a cluster has only the plain kind"
             certificate = listeners.certificate_of(node)
             self.server = f"127.0.0.1:{node.ports['SECURE']}"
             self.settings += (f"ssl.truststore.location={certificate}", "ssl.truststore.type=PEM", "security.protocol=SSL")
@@ -85,7 +87,7 @@ class Load:
         command = ["kcat", "-b", self.server, *self.options, "-C", "-q", "-e", "-t", topic, "-o", "beginning", "-f", "x"]
         done = processes.run(command, seconds=600)
         if len(done) != records:
-            raise SystemExit(f"{self.node.name}: {len(done)} records read of {records}")
+            raise SystemExit(f"{self.server}: {len(done)} records read of {records}")
 
 
 def values(scratch: pathlib.Path) -> pathlib.Path:

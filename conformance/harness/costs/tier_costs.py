@@ -1,7 +1,6 @@
 """What tiered storage costs one broker with a server of S3 on the same machine. Kafka's has Aiven's plug-in."""
 
 import os
-import re
 import statistics
 import struct
 import subprocess
@@ -10,7 +9,7 @@ import urllib.request
 import uuid
 from collections.abc import Callable, Iterator
 
-from harness import processes
+from harness import checks, processes
 from harness.clients import kcat
 from harness.costs import latency, rounds, throughput
 from harness.costs.cluster_costs import JVM, Figure
@@ -81,6 +80,7 @@ def transfers(cluster: TieredCluster, records: int, has_tls: bool) -> Iterator[F
 
 
 def one_round(cluster: TieredCluster, topic: str, records: int) -> dict[str, float]:
+    assert isinstance(cluster.store, Bucket), "the measured store is a server of S3"
     node, load, server = cluster.broker(1), throughput.Load(cluster), cluster.store.server
     written(cluster, topic, records)
     found = {"local seconds": timed(lambda: load.consume(topic, records))}
@@ -89,7 +89,8 @@ def one_round(cluster: TieredCluster, topic: str, records: int) -> dict[str, flo
     between, used = server.served(), processes.cpu_seconds(node.pid)
     found["read seconds"] = timed(lambda: load.consume(topic, records))
     found["read"], after = processes.cpu_seconds(node.pid) - used, server.served()
-    keys, sizes = [key for key in cluster.objects(topic) if key.endswith(".log")], []
+    keys = [key for key in cluster.objects(topic) if key.endswith(".log")]
+    sizes: list[int] = []
     found["download seconds"] = timed(lambda: sizes.extend(downloaded(f"{server.url}/{BUCKET}/{key}") for key in keys))
     found["deletion"] = timed(lambda: cluster.delete_topic(topic)) + timed(lambda: cluster.await_empty(topic))
     writes = sum(between[method] - before[method] for method in ("PUT", "POST"))
@@ -167,7 +168,7 @@ def restart(cluster: TieredCluster) -> Iterator[Figure]:
     moved(cluster, "deep", LEDGER_SEGMENTS + 2)
     ledger = kcat.run(cluster, "-C", "-e", "-q", "-t", LEDGER, "-f", "%p%s")
     # The number of the ledger's partition, and an event up to the id of its segment.
-    partition, head = re.search(rb"(?s)(\d)\x01\x00\x00(\x05deep.{21})", ledger).groups()
+    partition, head = checks.search(rb"(?s)(\d)\x01\x00\x00(\x05deep.{21})", ledger).groups()
     delimiter = uuid.uuid4().hex
     events = delimiter.encode().join(event for offset in range(LEDGER_SEGMENTS) for event in copy_of(head, offset))
     kcat.run(cluster, "-P", "-t", LEDGER, "-p", int(partition), "-D", delimiter, stdin=events, seconds=600)

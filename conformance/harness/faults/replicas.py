@@ -128,7 +128,8 @@ class Judge:
         places = [place for place in sorted(self.ends) if place[0] == topic]
         pairs = [(place, self.replicas[place][0], other) for place in places for other in self.replicas[place][1:]]
         newest = self.newest(places) if topic in self.compacted else {}
-        found, counts = [], Counter()
+        found = []
+        counts: Counter[str] = Counter()
         for place, first, other in pairs:
             try:
                 if topic in self.compacted:

@@ -25,7 +25,8 @@ class Written(NamedTuple):
 
 def copies(records: Iterable[Written]) -> set[tuple[int, int]]:
     """The places (partition, offset) of records that an older epoch wrote before; `records` are in the order of offsets."""
-    newest, found = {}, set()
+    newest: dict[tuple[int, int], int] = {}
+    found = set()
     for record in records:
         place = record.partition, record.number
         if record.producer_epoch > newest.get(place, record.producer_epoch):

@@ -10,6 +10,7 @@ import pathlib
 import shutil
 import tempfile
 import uuid
+from typing import Any
 
 from harness import processes
 from harness.clients import wire
@@ -29,6 +30,9 @@ def discard(scratch: pathlib.Path) -> None:
 class Node:
     """One node on a data directory."""
 
+    # The ports of further listeners by their names, and that of the controller, if the node has them (listeners.py).
+    ports: dict[str, int]
+    controller_port: int
     # Bounds, not expectations: a machine that is busy with other things may give Kafka a minute's work in three.
     start_seconds = 180
     stop_seconds = 180
@@ -38,8 +42,13 @@ class Node:
         self.data = pathlib.Path(data) if data else self.scratch / "data"
         self.overrides = dict(overrides or {})
         self.port = processes.free_port()
-        self.process = None
+        self.process: Any = None
         self.log = self.scratch / "log"
+
+    @property
+    def name(self) -> str:
+        """How messages name the node."""
+        raise NotImplementedError
 
     @property
     def bootstrap(self):
@@ -169,7 +178,7 @@ class Oracle(Node):
 
     name = "oracle"
     # Java's options; None: those that start it soonest.
-    jvm = None
+    jvm: list[str] | None = None
 
     def __init__(self, data=None, overrides=None):
         super().__init__(data, overrides)

@@ -12,7 +12,7 @@ import tempfile
 import uuid
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 from harness import processes
 from harness.checks import Mismatch, case, titled
@@ -259,7 +259,7 @@ class Cluster:
         node.start()
         return node
 
-    def __enter__(self) -> "Cluster":
+    def __enter__(self) -> Self:
         try:
             return self.start()
         except BaseException:
@@ -271,7 +271,7 @@ class Cluster:
             self.print_last_words()
         self.close()
 
-    def start(self) -> "Cluster":
+    def start(self) -> Self:
         """Starts all nodes that do not run, and returns when every broker knows every other."""
         self.start_some([node for node in self.nodes if not node.runs])
         everybody = [broker.node_id for broker in self.brokers]

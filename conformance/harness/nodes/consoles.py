@@ -8,7 +8,7 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from harness import processes
+from harness import checks, processes
 from harness.clients.browser import Browser, Tab
 from harness.nodes import brokers
 from harness.security import protection
@@ -62,7 +62,7 @@ def printed(log: pathlib.Path, pattern: str, process: Any) -> Console:
     """Waits for the link in what a process prints."""
     found = lambda: re.search(pattern, log.read_text(errors="replace"), re.MULTILINE)
     processes.wait_until(found, brokers.Node.start_seconds, "the link of the console", alive=process, pause=0.02)
-    return Console(found().group(1))
+    return Console(checks.search(f"(?m){pattern}", log.read_text(errors="replace")).group(1))
 
 
 @contextlib.contextmanager

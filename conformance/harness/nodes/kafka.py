@@ -9,6 +9,7 @@ import pathlib
 import re
 import subprocess
 import threading
+from typing import Any
 
 from harness import processes
 from harness.clients import wire
@@ -177,7 +178,7 @@ class Tools:
     def __init__(self, version: str = VERSION):
         self.version = version
         self.classes = TOOLS if version == NEWEST else TOOLS | EARLIER_TOOLS
-        self.process = None
+        self.process: Any = None
         self.turn = threading.Lock()
 
     def run(self, name, *arguments):

@@ -1,6 +1,7 @@
 """What Kafka 4.4 added to the answers of 4.3: it is taken out of Milena's answers before they are compared with 4.3's."""
 
 import re
+from typing import Any
 
 # The highest versions of APIs in 4.3, by key; None: it lacks the API.
 API_VERSIONS = {18: 4, 28: 5, 42: 2, 88: 0, 89: 0, 93: None, 94: None}
@@ -17,10 +18,10 @@ def without_additions(api: str, answer: object) -> object:
         return [without_additions(api, each) for each in answer if not is_added(api, each)]
     if not isinstance(answer, dict):
         return answer
-    earlier = {key: without_additions(api, value) for key, value in answer.items()}
+    earlier: dict[str, Any] = {key: without_additions(api, value) for key, value in answer.items()}
     if api == "API_VERSIONS" and "maxVersion" in earlier:
-        highest = FEATURE_LEVELS.get(earlier.get("name"), earlier["maxVersion"])
-        earlier["maxVersion"] = API_VERSIONS.get(earlier.get("apiKey"), highest)
+        highest = FEATURE_LEVELS.get(earlier.get("name", ""), earlier["maxVersion"])
+        earlier["maxVersion"] = API_VERSIONS.get(earlier.get("apiKey", -1), highest)
     return earlier
 
 
@@ -41,5 +42,5 @@ def is_added(api: str, entry: object) -> bool:
     if not isinstance(entry, dict):
         return False
     if api == "API_VERSIONS":
-        return API_VERSIONS.get(entry.get("apiKey"), 0) is None
+        return API_VERSIONS.get(entry.get("apiKey", -1), 0) is None
     return api in ("DESCRIBE_CONFIGS", "CREATE_TOPICS") and SETTINGS.fullmatch(str(entry.get("name"))) is not None

@@ -10,7 +10,7 @@ class Partition(NamedTuple):
     """A partition as one broker knows it; the leader is -1 where there is none."""
 
     topic: str
-    index: int
+    index: int  # type: ignore[assignment]  # Kafka's word; it hides tuple.index.
     leader: int
     replicas: list[int]
     in_sync: list[int]

@@ -96,4 +96,4 @@ def finish(cluster: Cluster, process: subprocess.Popen) -> None:
     _, told = process.communicate(timeout=SECONDS)
     processes.forget(process)
     if process.returncode != 0:
-        raise subprocess.SubprocessError(f"{process.args} ended with {process.returncode}: {told.decode()[-1500:]}")
+        raise subprocess.SubprocessError(f"{process.args!r} ended with {process.returncode}: {told.decode()[-1500:]}")

@@ -1,6 +1,7 @@
 """Clusters whose nodes reach each other with TLS and logins, and admit clients in the same way."""
 
 from collections.abc import Sequence
+from typing import Any
 
 from harness.nodes.clusters import BROKER, CONTROLLER, Cluster, Member
 from harness.security import client_logins, protection
@@ -16,7 +17,7 @@ MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
 class SecuredCluster(Cluster):
     """A cluster without a listener that admits strangers. The harness is its administrator."""
 
-    def __init__(self, *of_cluster: object, **more: object):
+    def __init__(self, *of_cluster: Any, **more: Any):
         super().__init__(*of_cluster, **more)
         self.authority = Authority(self.scratch / "certificates")
         self.identity = self.authority.identity("node")

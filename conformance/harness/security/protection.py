@@ -35,7 +35,7 @@ def logins(listener: str, mechanisms: Sequence[str], users: Mapping[str, str], o
     `users` are those of PLAIN, with their passwords; `own` is the one as whom this node logs in at others.
     """
     prefix = f"listener.name.{listener.lower()}"
-    keys = {f"{prefix}.sasl.enabled.mechanisms": ",".join(mechanisms)}
+    keys: dict[str, object] = {f"{prefix}.sasl.enabled.mechanisms": ",".join(mechanisms)}
     as_whom = {} if own is None else {"username": own, "password": users[own]}
     for mechanism in mechanisms:
         known = {f"user_{user}": password for user, password in users.items()} if mechanism == "PLAIN" else {}

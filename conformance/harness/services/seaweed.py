@@ -9,7 +9,7 @@ import tempfile
 import urllib.request
 from collections.abc import Mapping, Sequence
 
-from harness import processes
+from harness import checks, processes
 from harness.nodes import brokers
 from harness.security.certificates import Authority
 
@@ -64,7 +64,8 @@ class Seaweed:
     def served(self) -> collections.Counter[str]:
         """The requests to S3 so far by their methods, and the bytes that it has "sent"."""
         with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['metricsPort']}/metrics", timeout=60) as answer:
-            page, counts = answer.read().decode(), collections.Counter()
+            page = answer.read().decode()
+        counts: collections.Counter[str] = collections.Counter()
         for method, count in re.findall(r'(?m)^SeaweedFS_s3_request_total{.*type="(\w+)"} (\S+)', page):
             counts[method] += int(float(count))
         counts["sent"] = sum(
@@ -74,4 +75,4 @@ class Seaweed:
 
     def bytes_in_bucket(self) -> int:
         """Those of unfinished uploads count, too."""
-        return int(re.search(r"logical size: *(\d+)", self.shell(f"fs.du /buckets/{BUCKET}"))[1])
+        return int(checks.search(r"logical size: *(\d+)", self.shell(f"fs.du /buckets/{BUCKET}"))[1])

@@ -86,6 +86,7 @@ class TokenService(Signer):
         ]
         processes.run([*request, *names])
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        assert self.certificate is not None, "only a service with TLS has a context"
         context.load_cert_chain(self.certificate, key)
         return context
 

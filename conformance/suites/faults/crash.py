@@ -6,6 +6,7 @@ and an idempotent kcat that is fed lines. The node starts again on the same port
 
 import collections
 import subprocess
+from typing import Any
 
 from harness import processes
 from harness.checks import case, equal, true
@@ -54,7 +55,7 @@ class Recorder:
         self.topic = topic
         self.file = node.scratch / f"{topic}.acknowledged"
         self.file.touch()
-        self.sent = None
+        self.sent: Any = None
         classes = kafka.compiled("RecordingProducer")
         login = client_logins.of(node.bootstrap)
         login_file = [] if login is None else [login.settings]
