@@ -5,6 +5,8 @@
 
 A suite with a case that failed runs once more, alone and after all others; the case counts as failed when it fails again. Ends
 with 0 only when no case did.
+
+`--target oracle` runs the suites in which Kafka can take Milena's place, and prints why it skips the others.
 """
 
 import argparse
@@ -139,6 +141,18 @@ class Outcome(NamedTuple):
     seconds: float
 
 
+def against_kafka(names: list[str], are_named: bool) -> list[str]:
+    """Those of the suites that run with `--target oracle`; prints the reason for each other one."""
+    chosen = []
+    for name in names:
+        exemption = suites.exemption(name)
+        if exemption is None or (are_named and not exemption.is_milena_only):
+            chosen.append(name)
+        else:
+            print(f"== {name} is skipped ({exemption})", flush=True)
+    return chosen
+
+
 def to_its_end(name: str) -> str:
     """The case that fails when an error ends a whole suite."""
     return f"{name}: the suite ran to its end"
@@ -219,6 +233,8 @@ def main() -> int:
     unknown = [name for name in names if name not in SUITES]
     if unknown:
         parser.error(f"no such suite: {', '.join(unknown)}")
+    if options.target == "oracle":
+        names = against_kafka(names, are_named=bool(options.suites))
     if options.ci:
         os.environ.setdefault("MILENA_CLIENTS", ",".join(CI_CLIENTS))
         os.environ.setdefault("MILENA_SCENARIOS", ",".join(CI_SCENARIOS))

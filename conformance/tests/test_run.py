@@ -1,10 +1,11 @@
-"""What counts as failed when a case runs a second time."""
+"""What counts as failed when a case runs a second time, and which suites run against Kafka."""
 
 import types
 import unittest
 from unittest import mock
 
 import run
+import suites
 from harness import checks
 
 
@@ -44,6 +45,18 @@ class RunAgain(unittest.TestCase):
     def test_a_case_that_is_not_reached_again_has_failed(self):
         fake = suite({"broken": False}, None)
         self.assertEqual(self.outcome(fake).failed, ["broken"])
+
+
+class AgainstKafka(unittest.TestCase):
+    def test_without_names_only_suites_without_an_exemption_run(self):
+        self.assertEqual(run.against_kafka(["dist", "wire", "kcat"], are_named=False), ["kcat"])
+
+    def test_a_named_suite_runs_unless_it_is_only_for_milena(self):
+        self.assertEqual(run.against_kafka(["dist", "wire", "kcat"], are_named=True), ["wire", "kcat"])
+
+    def test_every_suite_is_in_exactly_one_folder(self):
+        for name in run.SUITES:
+            self.assertEqual(suites.file_of(name).stem, name)
 
 
 if __name__ == "__main__":

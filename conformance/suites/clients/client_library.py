@@ -14,6 +14,7 @@ from harness.clients.libraries import CLIENTS
 from harness.clients.scenario import HEARTBEAT_MS, SESSION_MS, Member, Scene, numbered, shared_out
 from harness.nodes import kafka, later_release
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
 SETTINGS = {
     "auto.create.topics.enable": "false",
     "group.consumer.min.session.timeout.ms": 1000,

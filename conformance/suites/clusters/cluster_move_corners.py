@@ -18,6 +18,7 @@ from harness.nodes.secured_clusters import CLIENTS, SecuredCluster
 from suites.clusters.cluster_quorums import caught_up, create, leading
 from suites.clusters.cluster_voters import voters
 
+MILENA_ONLY = "tests Milena's commands that move replicas"
 BALANCING = ("config", "set", "broker", "all", "milena.balance.enable=true", "milena.balance.interval.ms=1000")
 TO_BROKERS = {"inter.broker.listener.name": CLIENTS}
 # Room for five partitions of the ballast.
@@ -32,8 +33,6 @@ class WithoutCordons(Cluster):
 
 
 def run(world: Any) -> None:
-    if world.target != "milena":
-        return
     for title, made, play in (
         ("without cordons", lambda: WithoutCordons(["milena"] * 3, ()), without_cordons),
         ("three voters", lambda: Cluster(["milena"] * 3, (), combined=3), shrinks),

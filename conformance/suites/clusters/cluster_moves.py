@@ -13,13 +13,12 @@ from harness.nodes.clusters import Cluster, Member
 from harness.nodes.moves import BALLAST, SLOWLY, ballast, milena, replicas
 from suites.faults.cluster_replicas import stopped_alike
 
+MILENA_ONLY = "tests Milena's commands that move replicas, also among Kafka's brokers"
 SETTINGS = {"auto.create.topics.enable": "false", "log.cleaner.backoff.ms": 1000, "log.segment.bytes": 1 << 20}
 SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
 
 def run(world: Any) -> None:
-    if world.target != "milena":
-        return
     for title, kinds, controllers in (
         ("Milena alone", ["milena"] * 4, ()),
         ("among Kafka's", ["oracle", "milena", "oracle", "milena"], ("oracle",)),

@@ -20,6 +20,7 @@ from harness.nodes.clusters import Cluster, Member
 from suites.commands.command_line_verbs import answer, command
 from suites.faults.cluster_replicas import stopped_alike
 
+MILENA_ONLY = "upgrades from an earlier version of Milena"
 BEFORE = "before"
 SECONDS_TO_RESTART = 1200
 NEWEST_RELEASE = kafka.NEWEST.rpartition(".")[0]
@@ -27,9 +28,6 @@ RAISED = {"metadata.version": 33, "share.version": 2}
 
 
 def run(world):
-    if world.target != "milena":
-        print("       only for Milena: Kafka has no earlier version here", flush=True)
-        return
     with case("the cluster of the earlier version starts, and all was tried"):
         cluster = Cluster((world.target,) * 3, ())
         cluster.kafka_version = earlier.KAFKA_VERSION

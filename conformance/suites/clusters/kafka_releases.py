@@ -13,15 +13,13 @@ from harness.nodes.clusters import Cluster
 from suites.clusters.cluster_upgraded import features
 from suites.commands.command_line_verbs import answer
 
+MILENA_ONLY = "Milena takes the place of each release of Kafka"
 VERSIONS = ["3.3.2", "3.4.1", "3.5.2", "3.6.2", "3.7.2", "3.8.1", "3.9.1", "4.0.2", "4.1.2", "4.2.2", "4.3.1"]
 QUICK = ["3.3.2", "3.9.1", "4.3.1"]
 TOPIC, GROUP, RECORDS, PRODUCERS = "orders", "billing", 100, 4
 
 
 def run(world) -> None:
-    if world.target != "milena":
-        print("       only for Milena: it takes the place of each release", flush=True)
-        return
     for version in world.amount(VERSIONS, QUICK):
         with titled(f"Kafka {version}"), case("the cluster starts, and all was tried"):
             cluster = Cluster(("oracle", "milena"), (), "static")

@@ -13,6 +13,7 @@ from harness.checks import case, equal, true
 from harness.nodes import kafka, later_release
 from harness.nodes.clusters import random_id
 
+INCLUDES_KAFKA = "compares what Kafka's commands print for Milena and for Kafka"
 SERVER = ("--bootstrap-server", "SERVER")
 
 

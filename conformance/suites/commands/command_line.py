@@ -10,6 +10,7 @@ from harness.clients import hanging, kcat
 from harness.nodes import brokers
 from suites.commands import command_line_transactions, command_line_verbs
 
+INCLUDES_KAFKA = "runs at a node of Milena and at one of Kafka"
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 LINES = [f"{number % 7}\t{number} {'payload ' * (number % 30)}".encode() for number in range(3000)]
 

@@ -14,6 +14,7 @@ from harness.clients.libraries import client
 from harness.clients.scenario import Member, hexed, shared_out
 from harness.commands.side_by_side import SideBySide
 
+INCLUDES_KAFKA = "compares what Kafka's commands print for Milena and for Kafka"
 PARTITIONS = 3
 RECORDS = 10
 BASE_TIME = 1_700_000_000_000

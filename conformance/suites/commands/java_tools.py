@@ -13,6 +13,7 @@ from harness.clients import kcat
 from harness.commands.side_by_side import masked
 from harness.nodes import kafka
 
+INCLUDES_KAFKA = "compares what Kafka's commands print for Milena and for Kafka"
 LINES = [f"{number % 5}:{number}".encode() for number in range(300)]
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 

@@ -23,6 +23,7 @@ from harness.commands.command_table import Line, Result
 from harness.nodes import brokers, kafka
 from harness.nodes.clusters import Cluster
 
+INCLUDES_KAFKA = "runs at a cluster of Milena and at one of Kafka"
 SETTINGS = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",

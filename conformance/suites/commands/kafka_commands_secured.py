@@ -7,6 +7,8 @@ from harness.nodes.secured_clusters import USERS, SecuredCluster
 from harness.security import protection
 from suites.commands.kafka_commands import play
 
+INCLUDES_KAFKA = "runs at a cluster of Milena and at one of Kafka"
+
 
 def run(world) -> None:
     for kind in dict.fromkeys((world.target, "oracle")):

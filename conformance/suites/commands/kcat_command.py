@@ -32,6 +32,7 @@ from harness.nodes.clusters import Cluster, Member
 from harness.nodes.secured_clusters import CLIENTS, MECHANISMS, USERS, SecuredCluster
 from harness.security import protection
 
+INCLUDES_KAFKA = "runs at a cluster of Milena and at one of Kafka"
 TABLES = kafka.HERE / "kcat-calls"
 SECURED = "secured"
 SETTINGS = {"auto.leader.rebalance.enable": "false", "log.cleaner.enable": "false", "group.initial.rebalance.delay.ms": 0}

@@ -11,6 +11,8 @@ from harness.commands.side_by_side import masked
 from harness.nodes import kafka
 from suites.commands.java_tools import errors
 
+INCLUDES_KAFKA = "compares what Kafka's commands print for Milena and for Kafka"
+
 # Settings that say where and how a node of this comparison runs.
 PLACES = (
     "listeners",

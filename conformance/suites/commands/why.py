@@ -10,6 +10,7 @@ from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.nodes import brokers
 
+MILENA_ONLY = "tests `milena why`; Kafka does not answer its requests"
 GROUP = "readers"
 # Longer than a case takes, so that a paused member is waited for and not forgotten.
 SESSION_MS = 45_000

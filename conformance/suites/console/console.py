@@ -11,13 +11,12 @@ from harness.clients.browser import Tab, chromium, expect
 from harness.nodes import consoles
 from suites.console.parts import hostile, stock
 
+MILENA_ONLY = "tests Milena's console"
 SETTINGS = {**consoles.WITH_ACLS, "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
 CHECKED_BY_AXE = ["", "/topics/orders", "/topics/orders/records?limit=3", "/group?name=billing", "/change/create-topic"]
 
 
 def run(world: Any) -> None:
-    if world.target != "milena":
-        return
     with consoles.NodeWithConsole(overrides=SETTINGS) as node, chromium() as browser:
         stock.topic(node, "orders", stock.orders(20))
         stock.group(node, "billing", "orders", 5)

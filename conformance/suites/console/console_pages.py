@@ -26,6 +26,7 @@ from suites.console.parts import (
     witness,
 )
 
+MILENA_ONLY = "tests Milena's console, also with a cluster of Kafka"
 SETTINGS = {
     **consoles.WITH_ACLS,
     **hanging.OVERRIDES,
@@ -38,8 +39,6 @@ WIDE = [f"/topics/{hostile.TOPIC}/records", "/topics/odd/records/0/1", "/topics/
 
 
 def run(world: Any) -> None:
-    if world.target != "milena":
-        return
     with (
         Cluster(["milena"] * 3, (), overrides=SETTINGS, combined=3) as ours,
         Cluster(["oracle"] * 2, (), overrides=SETTINGS) as kafkas,

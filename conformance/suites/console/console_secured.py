@@ -16,12 +16,11 @@ from harness.services import reverse_proxy
 from suites.console.parts import guests, logins, queues, witness
 from suites.console.parts.logins import ADMIN, log_in
 
+MILENA_ONLY = "tests Milena's console, also with a cluster of Kafka"
 BASE = "/tools/kafka"
 
 
 def run(world: Any) -> None:
-    if world.target != "milena":
-        return
     with chromium() as browser:
         with case("Milena: all was tried"), SecuredCluster(["milena"], (), overrides=with_console()) as cluster:
             guests.fill(cluster)

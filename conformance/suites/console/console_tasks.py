@@ -17,6 +17,8 @@ from harness.nodes import consoles
 from suites.console.parts import stock, witness
 from suites.console.parts.hands import Keyboard, Mouse
 
+MILENA_ONLY = "tests Milena's console"
+
 # Of the browser, which is in Tokyo. It has no summer time.
 ZONE = datetime.timezone(datetime.timedelta(hours=9))
 MORNING = datetime.datetime.now(ZONE).replace(hour=8, minute=0, second=0, microsecond=0)
@@ -24,8 +26,6 @@ Node = consoles.NodeWithConsole
 
 
 def run(world: Any) -> None:
-    if world.target != "milena":
-        return
     with Node(overrides=consoles.WITH_ACLS) as node, chromium() as browser:
         fill(node)
         with consoles.of_node(node).tab(browser, node, timezone_id="Asia/Tokyo") as tab:

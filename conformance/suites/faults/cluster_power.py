@@ -1,7 +1,7 @@
 """The power fails for three nodes at once, again and again while clients work: nothing that was acknowledged is lost.
 
-Each node has a disk of its own, which forgets what was not synced. Apache Kafka does not sync before it acknowledges, and is not
-asked. It needs root, and Debian's iproute2 and nftables.
+Each node has a disk of its own, which forgets what was not synced.
+It needs root, and Debian's iproute2 and nftables.
 """
 
 from harness import processes
@@ -12,15 +12,13 @@ from harness.faults.cluster_load import COMPACTED, READERS, Load, build
 from harness.faults.networks import JOURNALLED
 from harness.nodes.clusters import compositions
 
+MILENA_ONLY = "Kafka does not sync records before it acknowledges them"
 ROUNDS = 20
 SECONDS = 120
 RECORDS = [b"%d" % number for number in range(1000)]
 
 
 def run(world):
-    if world.target != "milena":
-        print("       Apache Kafka does not sync before it acknowledges", flush=True)
-        return
     made = compositions(world.target)[-1]
     settings = {"auto.create.topics.enable": "false", "log.cleaner.backoff.ms": 1000}
     build(READERS)

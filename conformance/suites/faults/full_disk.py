@@ -1,5 +1,5 @@
 """A disk that becomes full under a node, and has room again (docs/recovery.md). A file system in memory of a few megabytes
-stands for it, in a mount namespace, which needs root or sudo without a password. Apache Kafka, which ends there, is left out.
+stands for it, in a mount namespace, which needs root or sudo without a password.
 """
 
 import os
@@ -11,14 +11,13 @@ from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.nodes import brokers
 
+MILENA_ONLY = "Kafka stops when its disk is full"
 MEGABYTES = 24
 RECORDS = [b"%06d" % number + b"." * 1000 for number in range(2_000)]
 BATCHES = ("-X", "batch.size=100000", "-X", "linger.ms=5")
 
 
 def run(world):
-    if world.target != "milena":
-        return
     with Small() as node:
         kcat.produce(node, "before", RECORDS, "-p", 0)
         for topic in ("refused", "waiting"):

@@ -16,6 +16,7 @@ from harness.clients import kcat, wire
 from harness.nodes import brokers, kafka
 from harness.nodes.clusters import Cluster
 
+MILENA_ONLY = "reads Milena's metrics, and compares them with Kafka's JMX beans"
 TOPIC = "orders"
 GROUP = "readers"
 # A name that would end its label, and its line, if it was not escaped.

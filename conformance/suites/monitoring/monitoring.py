@@ -22,6 +22,7 @@ from harness.services import prometheus
 from suites.console.parts import queues, stock
 from suites.faults.full_disk import Small
 
+MILENA_ONLY = "tests the dashboards and alerts for Milena's metrics"
 SERVER = "--bootstrap-server"
 # Writes a record that is an hour old, which only a client can do that sets timestamps.
 LATE = """
@@ -34,8 +35,6 @@ producer.flush(30)
 
 
 def run(world):
-    if world.target != "milena":
-        return
     with case("promtool accepts the alerts, and their tests pass"):
         processes.run(["promtool", "check", "rules", str(prometheus.RULES)])
         processes.run(["promtool", "test", "rules", str(prometheus.RULES.with_name("milena-alerts_test.yml"))])

@@ -11,6 +11,7 @@ from harness.checks import case, equal, true
 from harness.clients.libraries import CLIENTS
 from harness.nodes import brokers, kafka
 
+MILENA_ONLY = "reads Milena's metrics, and compares them with a plug-in of Kafka"
 SERVER = "--bootstrap-server"
 INTERVAL_MS = 200
 # Writes for some seconds, so that several reports are due.
@@ -27,8 +28,6 @@ producer.flush(30)
 
 
 def run(world):
-    if world.target != "milena":
-        return
     port = processes.free_port()
     with brokers.Milena(overrides={"milena.http.listener": f"127.0.0.1:{port}"}) as node, Keeping() as oracle:
         for broker in (node, oracle):

@@ -21,6 +21,7 @@ from harness.checks import case, equal
 from harness.faults.networks import Place, enter
 from harness.nodes import brokers
 
+MILENA_ONLY = "tests the settings of Milena's image"
 CLUSTER = "4L6g3nShT-eMCtK--X86sw"
 PASSWORD = "abcdefgh"
 SECRETS = "/etc/kafka/secrets"
@@ -155,8 +156,6 @@ def examples() -> Iterator[Example]:
 
 
 def run(world) -> None:
-    if world.target != "milena":
-        return
     secrets = pathlib.Path(tempfile.mkdtemp(prefix="milena-secrets-"))
     try:
         make_secrets(secrets)

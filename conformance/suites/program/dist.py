@@ -1,7 +1,7 @@
 """What `cargo xtask dist` has made, installed and started on this machine.
 
 The Debian package goes into a copy-on-write view of this machine's own root (overlayfs in a mount namespace), the image's layer
-into a directory that is all its node sees. Both need root, or sudo without a password. Apache Kafka is left out.
+into a directory that is all its node sees. Both need root, or sudo without a password.
 """
 
 import gzip
@@ -23,6 +23,7 @@ from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.nodes import brokers, kafka
 
+MILENA_ONLY = "tests Milena's packages"
 UNIT = "/usr/lib/systemd/system/milena.service"
 SETTINGS = "/etc/milena/server.properties"
 SYSTEMD = "/lib/systemd/systemd"
@@ -32,8 +33,6 @@ PT_INTERP = 3
 
 
 def run(world):
-    if world.target != "milena":
-        return
     dist = directory()
     static(dist)
     again(dist)

@@ -14,6 +14,8 @@ from harness import processes
 from harness.checks import case, equal, true
 from suites.program import dist
 
+MILENA_ONLY = "tests Milena's image"
+
 # The ports in the settings of the modules.
 CONTROLLER_PORT = "9094"
 CLUSTER = "4L6g3nShT-eMCtK--X86sw"
@@ -117,8 +119,6 @@ MODULES = [
 
 
 def run(world):
-    if world.target != "milena":
-        return
     config, layer = unpacked(dist.directory() / "milena-shell-oci.tar")
     for module in MODULES:
         with Started(config["config"], layer, module) as node:

@@ -12,13 +12,12 @@ from harness.checks import case, true
 from harness.clients.libraries import SOURCES
 from harness.nodes import brokers, kafka
 
+MILENA_ONLY = "tests a page of Milena's manual"
 PAGE = kafka.HERE.parent / "docs/testing.md"
 NEEDED = kafka.HERE / "languages"
 
 
 def run(world):
-    if world.target != "milena":
-        return
     examples = dict(re.findall(r"```(python|java|go|js)\n(.*?)```", PAGE.read_text(), re.DOTALL))
     with tempfile.TemporaryDirectory(prefix="milena-languages-") as scratch:
         place = pathlib.Path(scratch)

@@ -16,6 +16,7 @@ from harness.checks import case, equal
 from harness.faults.networks import Place
 from harness.nodes import brokers, kafka
 
+MILENA_ONLY = "tests a page of Milena's manual"
 PAGE = brokers.ROOT / "docs/production.md"
 HOSTS = [f"kafka-{number}.example.org" for number in (1, 2, 3)]
 ADMINISTRATOR = "administrator"
@@ -38,8 +39,6 @@ echo $! >/var/milena.pid
 
 
 def run(world) -> None:
-    if world.target != "milena":
-        return
     with Machines() as machines:
         page = blocks()
         install = next(block for block in page if "scp " in block)

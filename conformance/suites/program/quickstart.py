@@ -1,7 +1,7 @@
 """The transcript of docs/quickstart.md over all 336,776 flights of 2013 instead of one day's.
 
 `cargo test` compares what each command prints; here it counts that the three consumers of the group share all flights:
-each is seen once, by whoever has its partition, with an airplane's flights in order at one of them. Apache Kafka is left out.
+each is seen once, by whoever has its partition, with an airplane's flights in order at one of them.
 """
 
 import collections
@@ -18,6 +18,7 @@ from harness.checks import case, equal, true
 from harness.clients import flights
 from harness.nodes import brokers
 
+MILENA_ONLY = "tests a page of Milena's manual"
 PAGE = brokers.ROOT / "docs/quickstart.md"
 BLOCK = re.compile(r"^```console(?P<options>[^\n]*)\n(?P<text>.*?)^```", re.MULTILINE | re.DOTALL)
 CONSUMERS = ("one", "two", "three")
@@ -31,8 +32,6 @@ exec {binary} "$@" --bootstrap-server 127.0.0.1:{port}
 
 
 def run(world):
-    if world.target != "milena":
-        return
     sent = flights.keyed_lines()
     sent = sent[: world.amount(len(sent), 20_000)]
     with tempfile.TemporaryDirectory() as directory:

@@ -12,14 +12,13 @@ from harness.clients.scenario import Scene
 from suites.clients.clients import SETTINGS
 from suites.program import released_commands, released_fields
 
+MILENA_ONLY = "tests Milena's released interfaces"
+
 # Of conformance/scenarios, those that are over quickly: together they need every verb of the client program but `copy`.
 SCENARIOS = ["codecs and acks", "record fields", "seeks", "administration", "commit and resume", "transactions"]
 
 
 def run(world):
-    if world.target != "milena":
-        print("       only for Milena: the released programs are its own", flush=True)
-        return
     for commit in released.COMMITS:
         released_commands.run(commit)
     released_fields.run(world)

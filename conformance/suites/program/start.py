@@ -1,4 +1,4 @@
-"""How a node of Milena starts, refuses to start, and stops. Apache Kafka has no such options and is left out."""
+"""How a node of Milena starts, refuses to start, and stops."""
 
 import os
 import signal
@@ -9,10 +9,10 @@ from harness.checks import case, equal, true
 from harness.clients import kcat, wire
 from harness.nodes import brokers, kafka
 
+MILENA_ONLY = "tests `milena start`"
+
 
 def run(world):
-    if world.target != "milena":
-        return
     picks_a_port(world)
     refuses(world)
     names_its_broker(world)

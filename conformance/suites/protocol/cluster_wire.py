@@ -14,6 +14,8 @@ from harness.nodes import kafka
 from harness.nodes.clusters import Cluster, Member
 from suites.protocol import epochs, groups, transactions, wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
+
 # What the programs rely on, as java/wire/Place.java has it: who coordinates groups, who transactions, who leads their topics.
 COORDINATORS = {"__consumer_offsets": [3, 1, 2], "__transaction_state": [1, 2, 3]}
 INTERNAL = {"cleanup_policy": "compact", "segment_bytes": 104_857_600}

@@ -10,6 +10,7 @@ from harness import processes
 from harness.nodes import kafka
 from suites.protocol import wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
 TOPIC = "epochs"
 # What happens in the life of the partition: records written, and how the broker's life ends.
 LIVES = [(3, "stop"), (2, "kill"), (0, "stop"), (4, "kill"), (1, "stop")]

@@ -8,6 +8,8 @@ from harness import processes
 from harness.nodes import kafka
 from suites.protocol import wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
+
 
 def run(world):
     wire.judge("groups", answers(world.Node), answers(world.Oracle), DIFFERENCES)

@@ -15,6 +15,8 @@ from harness.nodes import kafka
 from suites.commands.admin_tools import SERVER, Pair
 from suites.protocol import wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
+
 # How much waits may differ: Kafka's first answers take long.
 WAIT_MS = 1_500
 API_VERSIONS = struct.pack(">ihhih", 10, 18, 0, 1, -1)

@@ -10,6 +10,8 @@ from harness.nodes import kafka
 from harness.nodes.clusters import Cluster
 from suites.protocol import wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
+
 # The high watermark moves at once: answers do not depend on how long a sync takes.
 SETTINGS = {"milena.replica.durability": "page-cache"}
 

@@ -9,6 +9,7 @@ from harness import processes
 from harness.nodes import kafka
 from suites.protocol import wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
 SLOTS = 8
 
 

@@ -9,6 +9,7 @@ from harness import processes
 from harness.nodes import kafka
 from suites.protocol import wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
 SETTINGS = {
     "group.share.assignment.interval.ms": 0,
     "group.share.min.record.lock.duration.ms": 1000,

@@ -11,6 +11,7 @@ from harness.nodes import kafka
 from harness.nodes.clusters import Cluster
 from suites.protocol import wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
 SETTINGS = {
     "group.initial.rebalance.delay.ms": 0,
     "group.streams.assignment.interval.ms": 0,

@@ -7,6 +7,8 @@ from harness import processes
 from harness.nodes import kafka
 from suites.protocol import wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
+
 
 def run(world):
     wire.judge("transactions", answers(world.Node), answers(world.Oracle), DIFFERENCES)

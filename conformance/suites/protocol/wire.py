@@ -14,6 +14,7 @@ from harness import processes
 from harness.checks import Mismatch, case, true
 from harness.nodes import kafka, later_release
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
 DOCUMENT = kafka.HERE.parent / "docs/differences.md"
 UNKNOWN_SERVER_ERROR = -1
 

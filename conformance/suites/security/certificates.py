@@ -13,6 +13,7 @@ from harness.checks import case, equal, true
 from harness.nodes import brokers, kafka
 from harness.security.authority import RSA, Authority
 
+INCLUDES_KAFKA = "compares which certificates Milena and Kafka accept"
 HOST = "subjectAltName=DNS:localhost"
 YES, NO = "accepted", "refused"
 

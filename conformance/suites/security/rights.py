@@ -11,6 +11,8 @@ from harness import processes
 from harness.nodes import kafka, listeners
 from suites.protocol import share_groups, wire
 
+INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
+
 
 def run(world):
     with ThreadPoolExecutor() as both:

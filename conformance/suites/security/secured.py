@@ -12,6 +12,7 @@ from harness.nodes import brokers, kafka
 from harness.security import client_logins
 from suites.commands.admin_tools import SERVER, Pair
 
+INCLUDES_KAFKA = "compares what Kafka's commands print for Milena and for Kafka"
 MODULES = "org.apache.kafka.common.security"
 # Mechanism, login module, and the password of the user ann.
 LOGINS = [

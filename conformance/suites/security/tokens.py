@@ -13,6 +13,7 @@ from harness.nodes import brokers, kafka
 from harness.security import protection
 from harness.services.token_service import SECRET, TokenService
 
+INCLUDES_KAFKA = "clients log in to Milena and to Kafka"
 MODULE = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
 HANDLERS = "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
 OAUTH = "sasl.oauthbearer"

@@ -14,6 +14,7 @@ from harness.clients.libraries import client
 from harness.nodes import brokers, kafka, moves
 from harness.nodes.clusters import Cluster
 
+INCLUDES_KAFKA = "compares what Kafka's commands print for Milena and for Kafka"
 RECORDS = [b"%01000d" % number for number in range(6000)]
 SETTINGS = {"log.segment.bytes": 1 << 20, "auto.create.topics.enable": "false"}
 # Arguments: the broker, and a directory.

@@ -9,6 +9,7 @@ from harness import processes
 from harness.checks import case, equal, true
 from harness.nodes import brokers, kafka
 
+MILENA_ONLY = "tests `milena storage`, and compares it with kafka-storage"
 CLUSTER = "MkU3OEVBNTcwNTJENDM2Qk"
 # Directories for older releases get the files that this version writes, which those releases can read.
 LAST_WITH_BOOTSTRAP_FILE = "4.3.1"
@@ -46,8 +47,6 @@ NO_VOTERS = [
 
 
 def run(world):
-    if world.target != "milena":
-        return
     with tempfile.TemporaryDirectory() as scratch:
         scratch = pathlib.Path(scratch)
         for name, options in [

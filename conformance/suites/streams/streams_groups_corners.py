@@ -1,7 +1,4 @@
-"""An application of Kafka Streams off the defaults: without a right, with warm-ups, in zones, and with topics that change.
-
-Kafka assigns no warm-up tasks and has no `why`, so the nodes are always Milena's.
-"""
+"""An application of Kafka Streams off the defaults: without a right, with warm-ups, in zones, and with topics that change."""
 
 import contextlib
 from typing import Any
@@ -11,6 +8,7 @@ from harness.checks import case, equal, true
 from harness.clients.streams import PARTITIONS, Application, StreamsCluster
 from harness.nodes import kafka
 
+MILENA_ONLY = "needs warm-up tasks and `milena why`, which Kafka lacks"
 GROUP = "counter"
 SETTINGS = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -10,6 +10,7 @@ from harness.checks import case, equal, titled, true
 from harness.clients.streams import OFFSETS, PARTITIONS, SECONDS, Application, StreamsCluster
 from harness.nodes import kafka, moves
 
+MILENA_ONLY = "tests drains, balancing and a full disk of Milena's brokers"
 GROUP = "counter"
 SETTINGS = {"offsets.topic.num.partitions": 1, "auto.leader.rebalance.enable": "false", "min.insync.replicas": 1}
 FACTORS = ("default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor")

@@ -25,6 +25,7 @@ from harness.services.seaweed import BUCKET, Seaweed
 from suites.faults.crash import Recorder
 from suites.tiered_storage.cluster_tiered import filled, move
 
+MILENA_ONLY = "tests how Milena reports and survives faults of an object store"
 SETTINGS = {
     "remote.log.manager.task.retry.backoff.ms": 100,
     "remote.log.manager.task.retry.backoff.max.ms": 2000,
@@ -37,8 +38,6 @@ FAULT_SECONDS = (2, 5, 20)
 
 
 def run(world: Any) -> None:
-    if world.target != "milena":
-        return
     minutes = float(os.environ.get("MILENA_FAULT_MINUTES") or world.amount(10, 1))
     seed = int(os.environ.get("MILENA_SEED") or random.randrange(1_000_000))
     print(f"       faults for {minutes:g} minutes by MILENA_SEED={seed}", flush=True)

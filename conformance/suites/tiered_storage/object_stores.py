@@ -19,6 +19,7 @@ from harness.clients import kcat
 from harness.nodes import brokers, moves, tiers
 from harness.services.seaweed import BUCKET, Seaweed
 
+MILENA_ONLY = "tests `milena storage check` and Milena's clients of object stores"
 USERS = {"kafka": ["Read", "Write", "List"], "reader": ["Read", "List"], "blind": ["Write"]}
 STEPS = ["write", "read", "write in parts", "read a range", "abort an upload", "list", "delete"]
 NO_KEYS = {"storage.aws.access.key.id": "", "storage.aws.secret.access.key": ""}
@@ -59,8 +60,6 @@ def check(server: Seaweed, settings: Mapping[str, object], **variables: object) 
 
 
 def run(world: Any) -> None:
-    if world.target != "milena":
-        return
     with Seaweed(USERS) as server:
         works(server)
         fails(server)
