@@ -8,7 +8,7 @@ use coordinator::{Ask, Shard, Token, Written};
 use fuzz::shards::{NOW, of_partition, share_shard};
 use libfuzzer_sys::fuzz_target;
 use share_coordinator::partition::{
-    AcknowledgeType, Acknowledgement, Limits, LogBatch, SharePartition, Wanted,
+    AcknowledgeType, Acknowledgement, AcquireRequest, Limits, LogBatch, SharePartition,
 };
 use share_coordinator::{DeleteState, Maintain, ReadState, ReadSummary, ShareShard, WriteState};
 use types::{LeaderEpoch, Offset};
@@ -56,9 +56,13 @@ fn ask<R: Ask<ShareShard>>(shard: &mut ShareShard, request: R) -> R::Answer {
 fn deliver(partition: &mut SharePartition, kind: AcknowledgeType) {
     if let Some(from) = partition.next_offset(&LIMITS) {
         let batch = LogBatch { offsets: from.0..from.0.saturating_add(20), is_aborted: false };
-        let wanted =
-            Wanted { member: "m".into(), records_max: 10, batch_records: 5, is_exact: from.0 % 2 == 0 };
-        let acquired = partition.acquire(from, &[batch], &wanted, &LIMITS, 0);
+        let request = AcquireRequest {
+            member: "m".into(),
+            records_max: 10,
+            batch_records: 5,
+            is_exact: from.0 % 2 == 0,
+        };
+        let acquired = partition.acquire(from, &[batch], &request, &LIMITS, 0);
         assert!(!acquired.is_empty(), "the next record is delivered");
         let all: Vec<_> = acquired
             .iter()

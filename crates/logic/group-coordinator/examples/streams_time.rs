@@ -63,7 +63,7 @@ fn join(mut shard: GroupShard, topology: &Arc<Topology>) -> Longest {
                 let (_, result) = timed(&mut longest.job, || reply.run_job());
                 reply = timed(&mut longest.result, || ask(result));
             }
-            thread.hear(Box::<StreamsHeartbeat>::answer(reply));
+            thread.apply_response(Box::<StreamsHeartbeat>::answer(reply));
             thread.running = thread.told.clone();
         }
     }

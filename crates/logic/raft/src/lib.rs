@@ -30,7 +30,7 @@ pub use election_state::{ElectionState, Forgotten};
 pub use endpoints::{Endpoint, Endpoints};
 pub use fetch_position::FetchPosition;
 pub use followers::{FollowerState, Followers};
-pub use following::{FetchLimits, ObserverFailure, Patience, QuorumRequest, QuorumResponse};
+pub use following::{FetchLimits, FollowerTimeouts, ObserverFailure, QuorumRequest, QuorumResponse};
 pub use kraft_version::KRaftVersion;
 pub use offset_and_epoch::OffsetAndEpoch;
 pub use only_voter::OnlyVoter;

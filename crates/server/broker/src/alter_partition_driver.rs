@@ -21,7 +21,7 @@ use crate::partition::{IsrAnswer, IsrProposal, Partition};
 use crate::partitions::Partitions;
 
 /// How long one request may look for a controller before the proposals are looked at again.
-const CALL_PATIENCE: Duration = Duration::from_secs(10);
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long after a request that was refused as a whole comes the next (as in Kafka).
 const RETRY_BACKOFF: Duration = Duration::from_millis(50);
@@ -87,7 +87,7 @@ pub async fn run(
         if sent.is_empty() {
             continue;
         }
-        let unanswered = match controller.call(&request(identity, &sent), CALL_PATIENCE).await {
+        let unanswered = match controller.call(&request(identity, &sent), CALL_TIMEOUT).await {
             Ok(response) => {
                 let (changes, first) = (partitions.context().isr_changes(), first_name(&sent));
                 let (shrinks, expands) = (changes.shrinks(), changes.expands());

@@ -37,7 +37,7 @@ use crate::replica_fetcher::ReplicaFetcherManager;
 use crate::replication_quotas::ReplicationQuotas;
 use crate::share_groups::{ShareGroups, ShareParts};
 use crate::tiered_storage::{LedgerTopic, TieredStorage};
-use crate::transaction_verification::{JoinPatience, TransactionVerifier};
+use crate::transaction_verification::{JoinRetries, TransactionVerifier};
 use crate::txn_markers::TransactionMarkers;
 use crate::{
     AppliedMetadata, AutomaticTopicSettings, ClientQuotas, ClientTelemetry, DynamicConfig, Peers,
@@ -111,7 +111,7 @@ pub struct BrokerSettings {
     /// How `__transaction_state` is created.
     pub transactions_topic: TransactionsTopicSettings,
     /// How long a partition that joins a transaction waits for the previous transaction.
-    pub join_patience: JoinPatience,
+    pub join_retries: JoinRetries,
     /// `replica.lag.time.max.ms`.
     pub replica_lag_max: Duration,
     /// `milena.replica.durability`.
@@ -224,8 +224,8 @@ impl Broker {
         let producer_ids = ProducerIds::of_broker(controller.clone(), identity);
         let transactions = TransactionCoordinator::new(transaction_shards, partitions.clone(), producer_ids);
         let transactions = Arc::new(transactions);
-        let patience = settings.join_patience;
-        let verifier = TransactionVerifier::new(&partitions, transactions.clone(), peers.clone(), patience);
+        let retries = settings.join_retries;
+        let verifier = TransactionVerifier::new(&partitions, transactions.clone(), peers.clone(), retries);
         let markers = TransactionMarkers::new(
             partitions.clone(),
             produce.clone(),

@@ -17,9 +17,9 @@ use types::ErrorCode;
 use crate::lifecycle::error_of;
 
 /// How long one request may look for the active controller.
-const CALL_PATIENCE: Duration = Duration::from_secs(10);
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a registration may take to show in the metadata, before it is sent again.
-const IMAGE_PATIENCE: Duration = Duration::from_secs(20);
+const IMAGE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The first pause after a failure; it doubles with each further one (as in Kafka).
 const PAUSE_MIN: Duration = Duration::from_millis(100);
 /// The longest pause.
@@ -34,12 +34,12 @@ pub async fn run(
     let request = request(&own);
     let mut pause = PAUSE_MIN;
     while images.wait_for(|image| is_missing(image, &own)).await.is_ok() {
-        let error = match controller.call(&request, CALL_PATIENCE).await {
+        let error = match controller.call(&request, CALL_TIMEOUT).await {
             Ok(response) => match error_of(response.error_code) {
                 ErrorCode::None => {
                     // The next image may be older than the registration. None has it if it is removed again at once.
                     let is_known = async { images.wait_for(|image| !is_missing(image, &own)).await.is_ok() };
-                    if timeout(IMAGE_PATIENCE, is_known).await == Ok(false) {
+                    if timeout(IMAGE_TIMEOUT, is_known).await == Ok(false) {
                         return;
                     }
                     pause = PAUSE_MIN;

@@ -21,7 +21,7 @@ use crate::partition::Partition;
 use crate::partitions::Partitions;
 
 /// How long a request waits for a controller, before the log says that there is none.
-const PATIENCE: Duration = Duration::from_secs(30);
+const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Replicas in one request, as in Kafka.
 pub const ASSIGNMENTS_MAX: usize = 2250;
@@ -95,7 +95,7 @@ pub async fn run(all: Arc<DirectoryAssignments>, controller: ControllerChannel, 
         let reported = assignments.len();
         let request = request(identity.node_id, identity.epoch, &assignments);
         let response = loop {
-            match controller.call(&request, PATIENCE).await {
+            match controller.call(&request, CALL_TIMEOUT).await {
                 Err(error @ ChannelError::NoController { .. }) => {
                     tracing::warn!(reported, %error, "the directories of replicas are not reported yet");
                 }
@@ -122,16 +122,16 @@ pub async fn run(all: Arc<DirectoryAssignments>, controller: ControllerChannel, 
 /// Tells the active controller where replicas of a broker lie that does not run. `epoch` is that of its last registration.
 ///
 /// # Errors
-/// The first refusal, or that no controller answers within `patience` for each [`ASSIGNMENTS_MAX`] replicas. What was told
+/// The first refusal, or that no controller answers within `timeout` for each [`ASSIGNMENTS_MAX`] replicas. What was told
 /// before stays so.
 pub async fn tell_of_stopped(
     controller: &ControllerChannel,
     (broker, epoch): (NodeId, BrokerEpoch),
     assignments: &[(TopicIdPartition, Uuid)],
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<(), LifecycleError> {
     for some in assignments.chunks(ASSIGNMENTS_MAX) {
-        let response = controller.call(&request(broker, epoch, some), patience).await?;
+        let response = controller.call(&request(broker, epoch, some), timeout).await?;
         let topics = response.directories.iter().flat_map(|directory| &directory.topics);
         let partitions = topics.flat_map(|topic| &topic.partitions).map(|partition| partition.error_code);
         let mut errors = std::iter::once(response.error_code).chain(partitions).map(error_of);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use storage::{LogError, LogOffsets, Patience, ReadError};
+use storage::{IoMode, LogError, LogOffsets, ReadError};
 use tokio::time::Instant;
 use types::{NodeId, TopicIdPartition};
 use waits::WaitingClient;
@@ -143,7 +143,7 @@ impl FetchService {
         bounds: &FetchBounds,
         seen: Vec<FetchResult>,
     ) -> Option<Vec<FetchResult>> {
-        self.read_each(entries, bounds, Patience::Hurries, seen)
+        self.read_each(entries, bounds, IoMode::NonBlocking, seen)
     }
 
     /// Like [`Self::read_held`], on the pool for blocking work, where it may wait for a disk.
@@ -153,7 +153,7 @@ impl FetchService {
         bounds: FetchBounds,
     ) -> Vec<FetchResult> {
         let (fetch, entries) = (self.clone(), entries.clone());
-        let read = move || fetch.read_each(&entries, &bounds, Patience::Waits, Vec::new());
+        let read = move || fetch.read_each(&entries, &bounds, IoMode::Blocking, Vec::new());
         self.ports.blocking.run(read).await.expect("who waits finds what is not in memory")
     }
 
@@ -252,7 +252,7 @@ impl FetchService {
         &self,
         entries: &[FetchEntry],
         bounds: &FetchBounds,
-        patience: Patience,
+        io_mode: IoMode,
         seen: Vec<FetchResult>,
     ) -> Option<Vec<FetchResult>> {
         let mut seen = seen.into_iter();
@@ -276,7 +276,7 @@ impl FetchService {
                 max_bytes: if is_held_back { 0 } else { asked.min(bytes_left) },
                 first_batch_always: first_batch_always && !is_held_back,
             };
-            let mut result = self.read(&entry.partition, request, patience);
+            let mut result = self.read(&entry.partition, request, io_mode);
             if let (Ok(read), Some(follower)) = (&mut result, self.with_consumers(bounds)) {
                 read.is_awaited = entry.partition.is_unknown_to(follower, read.high_watermark);
             }
@@ -298,11 +298,11 @@ impl FetchService {
         &self,
         partition: &Arc<Partition>,
         request: ReadRequest,
-        patience: Patience,
+        io_mode: IoMode,
     ) -> FetchResult {
         match &self.tiered_storage {
-            Some(tier) => tier.read(partition, request, patience),
-            None => partition.read(&request, patience),
+            Some(tier) => tier.read(partition, request, io_mode),
+            None => partition.read(&request, io_mode),
         }
     }
 

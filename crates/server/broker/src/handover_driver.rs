@@ -18,7 +18,7 @@ use crate::partitions::Partitions;
 use crate::partitions::handovers::Outcome;
 
 /// How long one request may look for a controller.
-const CALL_PATIENCE: Duration = Duration::from_secs(10);
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The transfer of a leadership to another replica.
 struct Handover {
@@ -69,11 +69,11 @@ fn handover(partitions: &Partitions, id: TopicIdPartition) -> Option<Handover> {
 async fn hand_over(controller: &ControllerChannel, handover: &Handover) -> Result<(), String> {
     let unanswered = |error: ChannelError| error.to_string();
     let request = reordering(handover);
-    let response = controller.call(&request, CALL_PATIENCE).await.map_err(unanswered)?;
+    let response = controller.call(&request, CALL_TIMEOUT).await.map_err(unanswered)?;
     let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
     refusal(response.error_code, partitions.map(|partition| partition.error_code))?;
     let request = election(handover);
-    let response = controller.call(&request, CALL_PATIENCE).await.map_err(unanswered)?;
+    let response = controller.call(&request, CALL_TIMEOUT).await.map_err(unanswered)?;
     let partitions = response.replica_election_results.iter().flat_map(|topic| &topic.partition_result);
     refusal(response.error_code, partitions.map(|partition| partition.error_code))
 }
@@ -110,7 +110,7 @@ fn election(handover: &Handover) -> ElectLeadersRequest {
 }
 
 fn timeout_ms() -> i32 {
-    i32::try_from(CALL_PATIENCE.as_millis()).unwrap_or(i32::MAX)
+    i32::try_from(CALL_TIMEOUT.as_millis()).unwrap_or(i32::MAX)
 }
 
 /// The first error of an answer: of the request, or of its partition.

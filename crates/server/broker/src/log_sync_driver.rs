@@ -85,16 +85,16 @@ pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver
 
 async fn sync_side_by_side(fetchers: Arc<ReplicaFetcherManager>, due: Vec<Arc<Partition>>) {
     let (blocking, due) = (fetchers.partitions().blocking(), Arc::new(due));
-    let mut lanes = JoinSet::new();
-    for lane in 0..due.len().min(SIDE_BY_SIDE) {
+    let mut workers = JoinSet::new();
+    for worker in 0..due.len().min(SIDE_BY_SIDE) {
         let (fetchers, due) = (fetchers.clone(), due.clone());
-        let of_lane = move || {
-            let of_lane = due.iter().skip(lane).step_by(SIDE_BY_SIDE);
-            of_lane.filter(|partition| !sync(&fetchers, partition)).cloned().collect::<Vec<_>>()
+        let sync_partitions = move || {
+            let of_worker = due.iter().skip(worker).step_by(SIDE_BY_SIDE);
+            of_worker.filter(|partition| !sync(&fetchers, partition)).cloned().collect::<Vec<_>>()
         };
-        lanes.spawn(blocking.run(of_lane));
+        workers.spawn(blocking.run(sync_partitions));
     }
-    let left = lanes.join_all().await.concat();
+    let left = workers.join_all().await.concat();
     if !left.is_empty() {
         sleep(AGAIN_AFTER).await;
         left.iter().for_each(|partition| partition.ask_for_sync());

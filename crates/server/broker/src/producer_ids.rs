@@ -15,7 +15,7 @@ use crate::BrokerIdentity;
 use crate::lifecycle::error_of;
 
 /// How long a producer that wants an id waits for a controller.
-const PATIENCE: Duration = Duration::from_secs(5);
+const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A range of producer ids that is this broker's alone.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -78,7 +78,7 @@ impl ProducerIds {
             let (controller, request) = (controller.clone(), request.clone());
             Box::pin(async move {
                 let refused = |reason: String| ProducerIdsError { reason };
-                let answer = controller.call(&request, PATIENCE).await;
+                let answer = controller.call(&request, CALL_TIMEOUT).await;
                 let block = answer.map_err(|error| refused(error.to_string()))?;
                 match error_of(block.error_code) {
                     ErrorCode::None => Ok(ProducerIdBlock {

@@ -24,10 +24,10 @@ pub(crate) struct Attempts {
 
 impl Attempts {
     /// Must be called before the first attempt.
-    pub(crate) fn new(quorum: &watch::Receiver<QuorumInfo>, patience: Duration) -> Self {
+    pub(crate) fn new(quorum: &watch::Receiver<QuorumInfo>, timeout: Duration) -> Self {
         let mut quorum = quorum.clone();
         quorum.mark_unchanged();
-        Self { deadline: Instant::now() + patience, quorum, last: None }
+        Self { deadline: Instant::now() + timeout, quorum, last: None }
     }
 
     /// The final result after an attempt, or nothing if there is time for another one. Returns when that is due. `None` is an

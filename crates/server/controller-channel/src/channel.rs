@@ -118,7 +118,7 @@ impl ControllerChannel {
         self.shared.quorum.borrow().kraft_version
     }
 
-    /// Sends a request to the active controller, and retries until it answers or `patience` has passed. A request may
+    /// Sends a request to the active controller, and retries until it answers or `timeout` has passed. A request may
     /// arrive twice.
     ///
     /// # Errors
@@ -126,9 +126,9 @@ impl ControllerChannel {
     pub async fn call<R: ControllerRequest>(
         &self,
         request: &R,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<R::Response, ChannelError> {
-        let mut attempts = Attempts::new(&self.shared.quorum, patience);
+        let mut attempts = Attempts::new(&self.shared.quorum, timeout);
         loop {
             let attempt =
                 timeout_at(attempts.deadline, self.until_another_leads(self.call_once(request))).await;
@@ -146,8 +146,8 @@ impl ControllerChannel {
     ///
     /// # Errors
     /// As [`Self::call`].
-    pub async fn forward(&self, request: net::Request, patience: Duration) -> Result<Response, ChannelError> {
-        let mut attempts = Attempts::new(&self.shared.quorum, patience);
+    pub async fn forward(&self, request: net::Request, timeout: Duration) -> Result<Response, ChannelError> {
+        let mut attempts = Attempts::new(&self.shared.quorum, timeout);
         loop {
             let attempt = timeout_at(attempts.deadline, self.forward_once(&request)).await;
             if let ControlFlow::Break(result) = attempts.after(attempt).await {
@@ -216,13 +216,13 @@ impl ControllerChannel {
         &self,
         client: &net::Request,
         request: &R,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<R::Response, ChannelError> {
         let (api_version, body) = messages::encode(request).map_err(ChannelError::Call)?;
         let header = RequestHeader { api_key: R::API_KEY, api_version, ..client.header.clone() };
         let connection = Arc::new(client.connection.without_waits());
         let forwarded = net::Request { header, body, connection, received_at: client.received_at };
-        messages::decode::<R>(self.forward(forwarded, patience).await?).map_err(ChannelError::Call)
+        messages::decode::<R>(self.forward(forwarded, timeout).await?).map_err(ChannelError::Call)
     }
 
     /// One attempt; `None` also if the quorum gets another leader first, because the one that was asked may be paused or

@@ -69,7 +69,7 @@ async fn a_controller_of_this_process_is_asked_until_it_is_active() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_patience_ends_the_wait_for_a_leader() {
+async fn the_timeout_ends_the_wait_for_a_leader() {
     let quorum = watch::Sender::new(quorum_led_by(None));
     let channel = channel(quorum.subscribe());
     let answer = channel.call(&BrokerHeartbeatRequest::default(), Duration::from_secs(1)).await;

@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 /// How long a connection attempt may take.
-const CONNECT_PATIENCE: Duration = Duration::from_secs(1);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum number of heartbeats that wait to be noted. If there are more, they are not noted: the next ones will be.
 pub(crate) const HEARTBEATS_MAX: usize = 1024;
 
@@ -122,7 +122,7 @@ impl BrokerContacts {
     fn check(&mut self, broker: BrokerStart, address: String) {
         let connector = self.connector.clone();
         self.waiting.spawn(async move {
-            let checked = match connector.knock(&address, CONNECT_PATIENCE).await {
+            let checked = match connector.knock(&address, CONNECT_TIMEOUT).await {
                 Ok(()) => Checked::Accepted,
                 Err(error) if error.kind() == ErrorKind::ConnectionRefused => Checked::Refused,
                 Err(_) => Checked::Unknown,

@@ -123,7 +123,7 @@ impl ControllerContext {
     }
 
     /// Records a heartbeat whose broker waits for the reply.
-    pub(crate) fn hear(&mut self, heartbeat: Heartbeat) {
+    pub(crate) fn note_heartbeat(&mut self, heartbeat: Heartbeat) {
         self.controller.note_heartbeat(&heartbeat, self.now());
         self.heartbeats.push(heartbeat);
     }

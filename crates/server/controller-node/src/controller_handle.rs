@@ -423,7 +423,7 @@ impl ControllerHandle {
     /// For a broker that is not registered at this epoch.
     pub async fn broker_heartbeat(&self, heartbeat: Heartbeat) -> Result<HeartbeatReply, CallError> {
         self.decide(move |context| {
-            context.hear(heartbeat.clone());
+            context.note_heartbeat(heartbeat.clone());
             context.controller().decide_heartbeat(&heartbeat)
         })
         .await

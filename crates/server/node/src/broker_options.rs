@@ -7,7 +7,7 @@ use broker::coordinators::share::ShareCoordinatorSettings;
 use broker::coordinators::transactions::TransactionsTopicSettings;
 use broker::coordinators::{Compression, CoordinatorSettings};
 use broker::log_maintenance::MaintenanceSettings;
-use broker::transaction_verification::JoinPatience;
+use broker::transaction_verification::JoinRetries;
 use broker::{AutomaticTopicSettings, BrokerSettings, Peers};
 use config::{ConsumerGroupsConfig, GroupCoordinatorConfig, NodeConfig, ShareConfig, TransactionConfig};
 use group_coordinator::GroupSettings;
@@ -155,7 +155,7 @@ pub(crate) fn broker_settings(config: &NodeConfig) -> BrokerSettings {
             segment_bytes: config.transactions.transaction_state_log_segment_bytes,
             min_insync_replicas: config.transactions.transaction_state_log_min_isr,
         },
-        join_patience: JoinPatience {
+        join_retries: JoinRetries {
             back_off: millis(config.transactions.add_partitions_to_txn_retry_backoff_ms.into()),
             longest: millis(config.transactions.add_partitions_to_txn_retry_backoff_max_ms.into()),
         },

@@ -4,8 +4,8 @@ use config::{HostPort, NodeConfig};
 use controller_node::{ControllerOptions, ControllerSettings, NewController, PartitionLimit};
 use metadata::supported_features;
 use quorum::{
-    Endpoint, Endpoints, FetchLimits, LocalReplica, Patience, QuorumOptions, QuorumTimeouts, ReplicaKey,
-    VoterSet,
+    Endpoint, Endpoints, FetchLimits, FollowerTimeouts, LocalReplica, QuorumOptions, QuorumTimeouts,
+    ReplicaKey, VoterSet,
 };
 
 use crate::Environment;
@@ -38,7 +38,7 @@ pub(crate) fn quorum_options(
                 election: millis(config.quorum_client.election_timeout_ms.into()),
                 election_backoff_max: millis(config.quorum_client.election_backoff_max_ms.into()),
                 request: millis(config.quorum_client.request_timeout_ms.into()),
-                patience: patience(config),
+                follower: follower_timeouts(config),
             },
         },
         static_voters: static_voters(config),
@@ -111,8 +111,8 @@ fn fetch_limits(config: &NodeConfig) -> FetchLimits {
 }
 
 /// The timeouts of a replica that follows another one.
-fn patience(config: &NodeConfig) -> Patience {
-    Patience {
+fn follower_timeouts(config: &NodeConfig) -> FollowerTimeouts {
+    FollowerTimeouts {
         retry_backoff: millis(config.quorum_client.retry_backoff_ms.into()),
         fetch_timeout: millis(config.quorum_client.fetch_timeout_ms.into()),
     }

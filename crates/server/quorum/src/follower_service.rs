@@ -220,16 +220,16 @@ impl FollowerService {
             || self.quorum.borrow().high_watermark.is_some_and(|committed| committed > fetch.high_watermark)
     }
 
-    /// As [`Self::fetch`], but waits up to `patience` for something new.
+    /// As [`Self::fetch`], but waits up to `max_wait` for something new.
     ///
     /// # Errors
     /// See [`FollowerRefusal`].
     pub async fn fetch_later(
         mut self,
         fetch: FollowerFetch,
-        patience: Duration,
+        max_wait: Duration,
     ) -> Result<FollowerAnswer, FollowerRefusal> {
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + max_wait;
         if let Some(replica) = self.other_voter(fetch.replica) {
             let FollowerFetch { epoch, log_end, .. } = fetch;
             let reported = self.ask(|reply| QuorumMessage::Fetch { replica, epoch, log_end, reply }).await?;

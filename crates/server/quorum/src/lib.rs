@@ -63,8 +63,8 @@ pub use observer::{CommittedImages, Observer, ObserverError};
 pub use quorum_info::QuorumInfo;
 pub use quorum_state_file::{QuorumStateError, QuorumStateFile};
 pub use raft::{
-    ChangeRefusal, Endpoint, Endpoints, FetchLimits, KRaftVersion, LocalReplica, NewVoter, OffsetAndEpoch,
-    Patience, QuorumRequest, QuorumResponse, QuorumTimeouts, ReplicaKey, StartError, UpgradeRefusal,
+    ChangeRefusal, Endpoint, Endpoints, FetchLimits, FollowerTimeouts, KRaftVersion, LocalReplica, NewVoter,
+    OffsetAndEpoch, QuorumRequest, QuorumResponse, QuorumTimeouts, ReplicaKey, StartError, UpgradeRefusal,
     VoterChange, VoterNode, VoterSet,
 };
 pub use raft_driver::{Loaded, QuorumError, QuorumOptions, RaftDriver};

@@ -82,9 +82,9 @@ impl PeerCalls {
 
     /// Checks whether a process listens at the port of a leader; [`Self::answered`] returns the result.
     pub(crate) fn check_leader(&mut self, to: &Endpoint, epoch: LeaderEpoch) {
-        let (connector, address, patience) = (self.connector.clone(), to.to_string(), self.request_timeout);
+        let (connector, address, timeout) = (self.connector.clone(), to.to_string(), self.request_timeout);
         self.open.spawn(async move {
-            match connector.knock(&address, patience).await {
+            match connector.knock(&address, timeout).await {
                 Err(error) if error.kind() == ErrorKind::ConnectionRefused => Answer::LeaderRefused(epoch),
                 _ => Answer::NoProof,
             }

@@ -64,17 +64,17 @@ impl RaftDriver {
     }
 
     /// A leader that stops tells the other voters, and votes in the election of the next leader. Waits for that one at most
-    /// `patience`.
+    /// `timeout`.
     ///
     /// # Errors
     /// If the disk fails.
-    pub async fn hand_over(&mut self, patience: Duration) -> Result<(), QuorumError> {
+    pub async fn hand_over(&mut self, timeout: Duration) -> Result<(), QuorumError> {
         if !self.leads() || self.info().voters.len() < 2 {
             return Ok(());
         }
         self.resign();
         self.perform_effects().await?;
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + timeout;
         while self.replica.role() != RoleName::Follower {
             match timeout_at(deadline, self.next_event()).await {
                 Ok(event) => self.handle(event).await?,

@@ -7,7 +7,7 @@ use ::io::FileRegion;
 use types::{Offset, ProducerId};
 
 use crate::segment::scan::{HeaderScan, LOOKUP_BYTES, Located, ScannedFile};
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 /// One batch in a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,16 +23,16 @@ pub struct BatchPlace {
 /// The whole batches in the result of a read from the offset `from`, until they span at least `offsets_min` offsets from there on.
 ///
 /// # Errors
-/// If the file cannot be read; [`LogError::NotInMemory`] without patience.
+/// If the file cannot be read; [`LogError::NotInMemory`] with [`IoMode::NonBlocking`], if the data is not in memory.
 pub fn batch_places(
     region: &FileRegion,
     from: Offset,
     offsets_min: i64,
-    patience: Patience,
+    io_mode: IoMode,
 ) -> Result<Vec<BatchPlace>, LogError> {
     let (file, end) =
         (ScannedFile::Other(&region.file, Path::new("a segment")), region.position + region.length as u64);
-    let mut scan = HeaderScan::new(file, region.position, end, LOOKUP_BYTES).with(patience);
+    let mut scan = HeaderScan::new(file, region.position, end, LOOKUP_BYTES).with(io_mode);
     let (mut places, mut next, mut spanned) = (Vec::new(), from.0, 0_i64);
     while spanned < offsets_min
         && let Some(Located { header, position }) = scan.next()?

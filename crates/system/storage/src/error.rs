@@ -28,7 +28,7 @@ pub enum LogError {
         /// What is wrong.
         reason: &'static str,
     },
-    /// The data is not in memory, and the reader does not wait for the disk ([`crate::Patience::Hurries`]).
+    /// The data is not in memory, and the reader does not wait for the disk ([`crate::IoMode::NonBlocking`]).
     #[error("what is to be read is not in memory")]
     NotInMemory,
     /// `leader-epoch-checkpoint` or `partition.metadata` cannot be read or written.

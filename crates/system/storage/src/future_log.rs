@@ -19,7 +19,7 @@ use crate::checkpoint::{LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA};
 use crate::files::{CLEANED, FileKind, FileName, LogDirectory};
 use crate::log::State;
 use crate::segment::Segment;
-use crate::{Log, LogError, OpenFiles, Patience};
+use crate::{IoMode, Log, LogError, OpenFiles};
 
 /// Bytes that are read and written at once.
 const CHUNK_BYTES: u64 = 256 << 10;
@@ -210,7 +210,7 @@ impl FutureLog {
             self.copies.push_back(SegmentCopy { of: source.clone(), bytes: done, is_complete: false });
             let end = source.size.min(done.saturating_add(left));
             if end > done {
-                let from = source.segment.file(Patience::Waits)?;
+                let from = source.segment.file(IoMode::Blocking)?;
                 let to = self.directory.file(source.segment.base_offset, FileKind::Log, CLEANED);
                 copy_range(self.disk(), (&from, &source.segment.path()), &to, done..end)?;
                 self.copies[number].bytes = end;

@@ -20,7 +20,7 @@ use crate::producer_snapshot::ProducerSnapshots;
 use crate::segment::Segment;
 use crate::switch::Switch;
 use crate::view::{LogEnd, LogOffsets, View};
-use crate::{LogError, OpenFiles, Patience};
+use crate::{IoMode, LogError, OpenFiles};
 
 /// A partition's log. All methods take `&self`: one writer and any number of readers at a time.
 #[derive(Debug)]
@@ -297,10 +297,10 @@ impl Log {
     /// [`LogError::NotInMemory`] if the caller does not wait for the disk, and the holder of the mutex may do so.
     pub fn advance_high_watermark<G>(
         &self,
-        patience: Patience,
+        io_mode: IoMode,
         reached: impl FnOnce() -> Option<(Offset, G)>,
     ) -> Result<bool, LogError> {
-        let mut state = patience.lock(&self.state)?;
+        let mut state = io_mode.lock(&self.state)?;
         let Some((reached, _held)) = reached() else { return Ok(false) };
         let view = self.view();
         let new = reached.min(view.end.offset);

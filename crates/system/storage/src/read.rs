@@ -8,7 +8,7 @@ use types::Offset;
 use crate::index::AbortedTransaction;
 use crate::transactions::collect_aborted;
 use crate::view::{LogOffsets, View};
-use crate::{Log, LogError, Patience};
+use crate::{IoMode, Log, LogError};
 
 /// Up to which offset a reader may read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,15 +86,15 @@ impl Log {
     /// # Errors
     /// See [`ReadError`].
     pub fn read(&self, request: ReadRequest) -> Result<ReadSlice, ReadError> {
-        self.read_with(request, Patience::Waits)
+        self.read_with(request, IoMode::Blocking)
     }
 
     /// As [`Self::read`], with or without waiting for the disk. The bytes in the result need not be in memory.
     ///
     /// # Errors
     /// See [`ReadError`]; [`LogError::NotInMemory`] if it would have to wait and must not.
-    pub fn read_with(&self, request: ReadRequest, patience: Patience) -> Result<ReadSlice, ReadError> {
-        self.answer(|view| read(view, request, patience))
+    pub fn read_with(&self, request: ReadRequest, io_mode: IoMode) -> Result<ReadSlice, ReadError> {
+        self.answer(|view| read(view, request, io_mode))
     }
 
     /// Reads from the current view of the log. A reader that needs longer than `file.delete.delay.ms` may find that
@@ -112,7 +112,7 @@ impl Log {
 }
 
 /// See [`Log::read_with`].
-pub(crate) fn read(view: &View, request: ReadRequest, patience: Patience) -> Result<ReadSlice, ReadError> {
+pub(crate) fn read(view: &View, request: ReadRequest, io_mode: IoMode) -> Result<ReadSlice, ReadError> {
     let from = request.from;
     if (view.log_start..view.local_start()).contains(&from) {
         return Err(ReadError::InTier);
@@ -131,10 +131,10 @@ pub(crate) fn read(view: &View, request: ReadRequest, patience: Patience) -> Res
     if from >= upper_bound {
         return Ok(slice);
     }
-    let bound = Bound::of(view, upper_bound, patience)?;
+    let bound = Bound::of(view, upper_bound, io_mode)?;
     for index in floor..=bound.segment {
         let segment = &view.segments[index];
-        let Some(batch) = segment.find(from, patience)? else { continue };
+        let Some(batch) = segment.find(from, io_mode)? else { continue };
         let limit = if index == bound.segment { bound.position } else { segment.size() };
         let bytes_max = match request.whole_first_batch {
             true => batch.header.size.max(request.bytes_max as u64),
@@ -147,12 +147,12 @@ pub(crate) fn read(view: &View, request: ReadRequest, patience: Patience) -> Res
         if length > 0 {
             let length = usize::try_from(length).unwrap_or(usize::MAX);
             slice.region =
-                Some(FileRegion { file: segment.file(patience)?, position: batch.position, length });
+                Some(FileRegion { file: segment.file(io_mode)?, position: batch.position, length });
         }
         if request.up_to == ReadUpTo::LastStable {
-            let after = segment.offset_index.first_offset_from(batch.position + length, patience)?;
+            let after = segment.offset_index.first_offset_from(batch.position + length, io_mode)?;
             let until = after.unwrap_or_else(|| view.end_of_segment(index));
-            slice.aborted_transactions = Some(collect_aborted(view, index, from, until, patience)?);
+            slice.aborted_transactions = Some(collect_aborted(view, index, from, until, io_mode)?);
         }
         return Ok(slice);
     }
@@ -180,13 +180,13 @@ struct Bound {
 }
 
 impl Bound {
-    fn of(view: &View, offset: Offset, patience: Patience) -> Result<Self, LogError> {
+    fn of(view: &View, offset: Offset, io_mode: IoMode) -> Result<Self, LogError> {
         let last = view.segments.len() - 1;
         if offset >= view.end.offset {
             return Ok(Self { segment: last, position: view.end.position });
         }
         let segment = view.floor(offset).unwrap_or(0);
-        let found = view.segments[segment].find(offset, patience)?;
+        let found = view.segments[segment].find(offset, io_mode)?;
         let position = found.map_or_else(|| view.segments[segment].size(), |batch| batch.position);
         Ok(Self { segment, position })
     }

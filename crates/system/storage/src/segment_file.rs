@@ -10,7 +10,7 @@ use ::io::disk::{OpenMode, no_descriptor};
 use types::Offset;
 
 use crate::files::{FileKind, LogDirectory};
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 /// See the module's text. A returned open file stays usable after this has closed it or was dropped.
 #[derive(Debug)]
@@ -47,15 +47,15 @@ impl SegmentFile {
     }
 
     /// Returns the open file. A closed one is opened, unless the caller must not wait for the disk.
-    pub(crate) fn get(&self, patience: Patience) -> Result<DiskFile, LogError> {
-        if let Some(open) = &patience.read_lock(&self.state)?.open {
+    pub(crate) fn get(&self, io_mode: IoMode) -> Result<DiskFile, LogError> {
+        if let Some(open) = &io_mode.read_lock(&self.state)?.open {
             // Most files are used repeatedly: an unconditional store would cause contention between their readers.
             if !self.was_used.load(Ordering::Relaxed) {
                 self.was_used.store(true, Ordering::Relaxed);
             }
             return Ok(open.clone());
         }
-        patience.check_open(false)?;
+        io_mode.check_open(false)?;
         self.open(OpenMode::ReadWrite)
     }
 
@@ -148,7 +148,7 @@ impl SegmentFile {
     /// Its first bytes.
     pub(crate) fn beginning(self: &Arc<Self>, length: usize) -> Result<Vec<u8>, LogError> {
         let mut bytes = vec![0; length];
-        self.get(Patience::Waits)?.read_exact_at(&mut bytes, 0).map_err(LogError::io(self.path()))?;
+        self.get(IoMode::Blocking)?.read_exact_at(&mut bytes, 0).map_err(LogError::io(self.path()))?;
         Ok(bytes)
     }
 }

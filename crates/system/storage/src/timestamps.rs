@@ -7,7 +7,7 @@ use crate::read::ReadError;
 use crate::segment::scan::{HeaderScan, LOOKUP_BYTES, ScannedFile};
 use crate::segment::{BatchPosition, Segment};
 use crate::view::View;
-use crate::{Log, LogError, Patience};
+use crate::{IoMode, Log, LogError};
 
 /// The queries of ListOffsets, by the number in the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,7 +93,7 @@ fn find_max_timestamp(view: &View) -> Result<Option<FoundOffset>, LogError> {
         }
     }
     let (wanted, segment) = largest;
-    let from = segment.offset_index.lookup(wanted.offset, Patience::Waits)?;
+    let from = segment.offset_index.lookup(wanted.offset, IoMode::Blocking)?;
     let mut scan = segment.scan(from.position, LOOKUP_BYTES);
     while let Some(located) = scan.next()? {
         // The first format has no timestamps at all.
@@ -127,7 +127,7 @@ pub(crate) fn find_at_or_after(view: &View, timestamp_ms: i64) -> Result<Option<
 
 fn find_in(segment: &Segment, log_start: Offset, timestamp_ms: i64) -> Result<Option<FoundOffset>, LogError> {
     let entry = segment.time_index.lookup(timestamp_ms)?;
-    let from = segment.offset_index.lookup(entry.offset.max(log_start), Patience::Waits)?;
+    let from = segment.offset_index.lookup(entry.offset.max(log_start), IoMode::Blocking)?;
     find_from(&mut segment.scan(from.position, LOOKUP_BYTES), log_start, timestamp_ms)
 }
 
@@ -159,7 +159,7 @@ fn find_record(
     let mut bytes =
         vec![0; usize::try_from(batch.header.size).map_err(|_| corrupt("a batch too large to read"))?];
     segment
-        .open(Patience::Waits)?
+        .open(IoMode::Blocking)?
         .read_exact_at(&mut bytes, batch.position)
         .map_err(LogError::io(segment.path()))?;
     let whole = AnyBatch::new(bytes.into()).map_err(|_| corrupt("a broken batch"))?;

@@ -9,7 +9,7 @@ use types::{Offset, ProducerEpoch, ProducerId};
 
 use crate::index::AbortedTransaction;
 use crate::view::View;
-use crate::{Log, LogError, Patience};
+use crate::{IoMode, Log, LogError};
 
 impl Log {
     /// The known producers of this log, by id.
@@ -82,7 +82,7 @@ impl Log {
         upper_bound: Offset,
     ) -> Result<Vec<AbortedTransaction>, LogError> {
         let view = self.view();
-        collect_aborted(&view, view.floor(from).unwrap_or(0), from, upper_bound, Patience::Waits)
+        collect_aborted(&view, view.floor(from).unwrap_or(0), from, upper_bound, IoMode::Blocking)
     }
 }
 
@@ -104,11 +104,11 @@ pub(crate) fn collect_aborted(
     first: usize,
     from: Offset,
     upper_bound: Offset,
-    patience: Patience,
+    io_mode: IoMode,
 ) -> Result<Vec<AbortedTransaction>, LogError> {
     let mut all = Vec::new();
     for segment in &view.segments[first..] {
-        let aborted = segment.transaction_index.collect(from, upper_bound, patience)?;
+        let aborted = segment.transaction_index.collect(from, upper_bound, io_mode)?;
         all.extend(aborted.found);
         if aborted.is_complete {
             break;

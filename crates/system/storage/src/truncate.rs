@@ -9,7 +9,7 @@ use crate::log::State;
 use crate::open::load_producers;
 use crate::segment::Segment;
 use crate::view::{LogEnd, View};
-use crate::{Log, LogError, Patience};
+use crate::{IoMode, Log, LogError};
 
 impl Log {
     /// Removes records at and above `offset`, in whole batches. Returns whether there were any. Epochs that began at or
@@ -43,7 +43,7 @@ impl Log {
         }
         let kept = view.segments.partition_point(|segment| segment.base_offset <= offset);
         let active = &view.segments[kept - 1];
-        let position = active.find(offset, Patience::Waits)?.map_or(active.size(), |batch| batch.position);
+        let position = active.find(offset, IoMode::Blocking)?.map_or(active.size(), |batch| batch.position);
         let end = LogEnd { offset, base_offset: active.base_offset, position };
         let result = self.cut(&mut state, &view, end, now_ms);
         state.has_failed |= result.is_err();

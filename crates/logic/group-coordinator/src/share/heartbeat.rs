@@ -26,7 +26,7 @@ use crate::{GroupError, GroupEvent};
 impl ShareGroup {
     /// # Errors
     /// `GroupMaxSizeReached`, `UnknownMemberId`, `FencedMemberEpoch`. Then nothing has changed.
-    pub(super) fn hear(
+    pub(super) fn apply_heartbeat(
         &mut self,
         request: ShareHeartbeat,
         context: &mut EventContext<'_>,

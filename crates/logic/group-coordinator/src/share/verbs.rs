@@ -27,7 +27,7 @@ impl Groups {
         if request.member_epoch == 0 {
             self.create_share_group(&group_id);
         }
-        self.with_share(&group_id, now, step, |group, context| group.hear(request, context))
+        self.with_share(&group_id, now, step, |group, context| group.apply_heartbeat(request, context))
     }
 
     /// The first step of AlterShareGroupOffsets.

@@ -39,7 +39,8 @@ impl StreamsGroup {
             None => Arc::new(Layout::of(&topology, context.topics.cluster())?),
         };
         // A topic may have been created again with fewer partitions: a member can still report the tasks that it was given.
-        let is_unknown = |task| layout.part_of(task).is_none() && self.holders_of(task).next().is_none();
+        let is_unknown =
+            |task| layout.subtopology_of(task).is_none() && self.holders_of(task).next().is_none();
         if layout.is_ready()
             && let Some((_, task)) = request.owned.iter().flatten().find(|(_, task)| is_unknown(task))
         {

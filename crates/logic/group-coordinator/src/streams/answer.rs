@@ -21,7 +21,7 @@ const CREATION_INTERVAL_MS: i32 = 1_000;
 
 /// A heartbeat after its first half.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Heard {
+pub(super) struct AppliedHeartbeat {
     pub(super) token: Token,
     pub(super) id: MemberId,
     pub(super) member: Arc<StreamsMember>,
@@ -31,8 +31,12 @@ pub(super) struct Heard {
 }
 
 impl StreamsGroup {
-    pub(super) fn answer(&mut self, heard: &Heard, context: &mut EventContext<'_>) -> StreamsHeartbeatAnswer {
-        let Heard { id, member, layout, request, .. } = heard;
+    pub(super) fn answer(
+        &mut self,
+        heartbeat: &AppliedHeartbeat,
+        context: &mut EventContext<'_>,
+    ) -> StreamsHeartbeatAnswer {
+        let AppliedHeartbeat { id, member, layout, request, .. } = heartbeat;
         let settings = context.streams_settings(&self.id);
         let known = self.assignment_of(id);
         // It joins, or has missed the response with its tasks. Those would never be run, or never be revoked.
@@ -41,7 +45,7 @@ impl StreamsGroup {
             || request.owned.as_ref().is_some_and(|owned| !owned.iter().eq(known.assigned.keys()));
         let goal = self.next_goal(id, layout, &settings, context);
         let has_changed = self.reconcile(id, &goal, request.owned.as_ref(), context);
-        if has_changed && member.endpoint.is_some() && !heard.has_new_endpoint {
+        if has_changed && member.endpoint.is_some() && !heartbeat.has_new_endpoint {
             self.endpoints_epoch = self.endpoints_epoch.wrapping_add(1);
         }
         let can_describe = request.knows_descriptions && Some(member.topology_epoch) == self.topology_epoch();
@@ -50,7 +54,7 @@ impl StreamsGroup {
             heartbeat_interval_ms: settings.heartbeat_interval_ms,
             task_offset_interval_ms: settings.task_offset_interval_ms,
             acceptable_recovery_lag: Some(settings.acceptable_recovery_lag),
-            statuses: self.statuses(heard, &settings),
+            statuses: self.statuses(heartbeat, &settings),
             tasks: (has_changed || may_not_know)
                 .then(|| self.assignment_of(id).assigned.keys().cloned().collect()),
             wants_description: can_describe && self.description.ask(context.now.uptime_ms),
@@ -60,10 +64,10 @@ impl StreamsGroup {
         }
     }
 
-    fn statuses(&self, heard: &Heard, settings: &StreamsGroupSettings) -> Vec<Status> {
+    fn statuses(&self, heartbeat: &AppliedHeartbeat, settings: &StreamsGroupSettings) -> Vec<Status> {
         let mut statuses = Vec::new();
         let mut add = |code, detail: String| statuses.push(Status { code, detail: bounded(&detail) });
-        let own = heard.member.topology_epoch;
+        let own = heartbeat.member.topology_epoch;
         if let Some(epoch) = self.topology_epoch().filter(|epoch| own < *epoch) {
             add(
                 StatusCode::StaleTopology,
@@ -76,7 +80,7 @@ impl StreamsGroup {
                 "the group waits for further changes before it assigns tasks".to_owned(),
             );
         }
-        if let Some(topics) = self.unfit_topics(&heard.layout) {
+        if let Some(topics) = self.unfit_topics(&heartbeat.layout) {
             let code = match topics.fault {
                 TopicsFault::SourcesMissing => StatusCode::MissingSourceTopics,
                 TopicsFault::PartitionsDiffer => StatusCode::IncorrectlyPartitionedTopics,
@@ -90,9 +94,10 @@ impl StreamsGroup {
                 format!("member {id} has failed, and asks the whole application to stop"),
             );
         }
-        let lacking = settings.rack_tags.iter().filter(|tag| !heard.member.client_tags.contains_key(*tag));
+        let lacking =
+            settings.rack_tags.iter().filter(|tag| !heartbeat.member.client_tags.contains_key(*tag));
         let lacking: Vec<_> = lacking.map(|tag| format!("client.tag.{tag}")).collect();
-        if heard.request.knows_descriptions && !lacking.is_empty() {
+        if heartbeat.request.knows_descriptions && !lacking.is_empty() {
             add(
                 StatusCode::MissingClientTags,
                 format!("set {}: standby tasks are placed by these tags", lacking.join(", ")),

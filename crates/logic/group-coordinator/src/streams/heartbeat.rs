@@ -5,7 +5,7 @@ use std::sync::Arc;
 use coordinator::Token;
 
 use super::admit::Admitted;
-use super::answer::Heard;
+use super::answer::AppliedHeartbeat;
 use super::layout::Layout;
 use super::{StreamsEpoch, StreamsGroup, StreamsHeartbeat, StreamsMember, TaskAssignment, Topology};
 use crate::GroupEvent;
@@ -14,13 +14,13 @@ use crate::records::StreamsRecord;
 use crate::timers::MemberId;
 
 impl StreamsGroup {
-    pub(super) fn hear(
+    pub(super) fn apply_heartbeat(
         &mut self,
         token: Token,
         request: StreamsHeartbeat,
         admitted: Admitted,
         context: &mut EventContext<'_>,
-    ) -> Heard {
+    ) -> AppliedHeartbeat {
         let Admitted { replaces, topology, layout } = admitted;
         let id = MemberId::from(&*request.member_id);
         if self.members.is_empty() {
@@ -54,7 +54,7 @@ impl StreamsGroup {
         session.request = Some(token);
         request.offsets.iter().for_each(|offsets| session.offsets = offsets.clone());
         request.end_offsets.iter().for_each(|offsets| session.end_offsets = offsets.clone());
-        Heard { token, id, member, layout, request, has_new_endpoint }
+        AppliedHeartbeat { token, id, member, layout, request, has_new_endpoint }
     }
 
     pub(super) fn note_shutdown(&mut self, request: &StreamsHeartbeat) {

@@ -26,7 +26,7 @@ const INPUTS_MAX: i64 = 1_000_000;
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Layout {
     /// Empty if the numbers cannot be decided.
-    pub(super) parts: BTreeMap<Arc<str>, Part>,
+    pub(super) parts: BTreeMap<Arc<str>, SubtopologyLayout>,
     /// The partitions of each internal topic.
     pub(super) partitions: BTreeMap<TopicName, i32>,
     /// The internal topics to create.
@@ -37,7 +37,7 @@ pub(super) struct Layout {
 
 /// The layout of a subtopology.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Part {
+pub(super) struct SubtopologyLayout {
     pub(super) tasks: i32,
     pub(super) is_stateful: bool,
     /// The partitions of each topic that it reads.
@@ -57,7 +57,7 @@ impl Layout {
         let order =
             HashOrder::of_map_grown_to(all.len()).order_by_hash(all.iter().map(|it| hash_of_text(&it.id)));
         let all: Vec<_> = order.into_iter().map(|at| &all[at]).collect();
-        match (Counts { cluster, decided: BTreeMap::new() }).lay_out(&all) {
+        match (PartitionCounts { cluster, decided: BTreeMap::new() }).lay_out(&all) {
             Ok(layout) => Ok(layout),
             Err(Undecided::Fault(fault, topics)) => {
                 Ok(Self { fault: Some((fault, topics)), ..Self::default() })
@@ -71,34 +71,34 @@ impl Layout {
     }
 
     /// The subtopology of a task, if the task exists.
-    pub(super) fn part_of(&self, task: &Task) -> Option<&Part> {
+    pub(super) fn subtopology_of(&self, task: &Task) -> Option<&SubtopologyLayout> {
         self.parts.get(&task.subtopology).filter(|part| (0..part.tasks).contains(&task.partition))
     }
 
     /// The topics of which a task reads its partition.
     pub(super) fn inputs_of(&self, task: &Task) -> impl Iterator<Item = &TopicName> {
-        let inputs = self.part_of(task).into_iter().flat_map(|part| &part.inputs);
+        let inputs = self.subtopology_of(task).into_iter().flat_map(|part| &part.inputs);
         inputs.filter(|(_, partitions)| task.partition < **partitions).map(|(topic, _)| topic)
     }
 }
 
 /// Numbers of partitions: those that exist, and those that internal topics should have.
-struct Counts<'a> {
+struct PartitionCounts<'a> {
     cluster: &'a ClusterView,
     decided: BTreeMap<TopicName, i32>,
 }
 
-impl Counts<'_> {
+impl PartitionCounts<'_> {
     fn lay_out(mut self, all: &[&Subtopology]) -> Result<Layout, Undecided> {
         let sources = all.iter().flat_map(|it| &it.source_topics);
-        let absent = unremarked(sources.filter(|topic| self.existing(topic).is_none()));
+        let absent = without_remarks(sources.filter(|topic| self.existing(topic).is_none()));
         if !absent.is_empty() {
             return Err(Undecided::Fault(TopicsFault::SourcesMissing, absent));
         }
         if let Some(idle) = all.iter().find(|it| it.inputs().next().is_none()) {
             return Err(Undecided::Invalid(format!("subtopology {} reads no topic", idle.id)));
         }
-        self.follow_writers(all)?;
+        self.size_repartition_topics(all)?;
         self.copartition(all)?;
         let parts: BTreeMap<_, _> = all.iter().map(|it| (it.id.clone(), self.part(it))).collect();
         let inputs = parts.values().map(|part| i64::from(part.tasks) * part.inputs.len() as i64);
@@ -125,12 +125,12 @@ impl Counts<'_> {
             }
         }
         let fault = (!missing.is_empty())
-            .then(|| (TopicsFault::InternalMissing, unremarked(missing.keys().copied())));
+            .then(|| (TopicsFault::InternalMissing, without_remarks(missing.keys().copied())));
         Ok(Layout { parts, partitions, missing: missing.into_values().collect(), fault })
     }
 
     /// Step 1. Subtopologies are visited in rounds, and each decides at its first visit with a known input.
-    fn follow_writers(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
+    fn size_repartition_topics(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let mut readers = BTreeMap::<_, Vec<_>>::new();
         for (at, subtopology) in all.iter().enumerate() {
             for topic in &subtopology.repartition_source_topics {
@@ -201,11 +201,11 @@ impl Counts<'_> {
         Err(Undecided::Fault(TopicsFault::PartitionsDiffer, remarks.collect()))
     }
 
-    fn part(&self, subtopology: &Subtopology) -> Part {
+    fn part(&self, subtopology: &Subtopology) -> SubtopologyLayout {
         let inputs: BTreeMap<_, _> =
             subtopology.inputs().map(|topic| (topic.clone(), self.of(topic))).collect();
         let tasks = inputs.values().copied().fold(0, i32::max);
-        Part { tasks, is_stateful: !subtopology.changelog_topics.is_empty(), inputs }
+        SubtopologyLayout { tasks, is_stateful: !subtopology.changelog_topics.is_empty(), inputs }
     }
 
     fn existing(&self, topic: &str) -> Option<i32> {
@@ -217,6 +217,6 @@ impl Counts<'_> {
     }
 }
 
-fn unremarked<'a>(topics: impl Iterator<Item = &'a TopicName>) -> BTreeMap<TopicName, String> {
+fn without_remarks<'a>(topics: impl Iterator<Item = &'a TopicName>) -> BTreeMap<TopicName, String> {
     topics.map(|topic| (topic.clone(), String::new())).collect()
 }

@@ -13,7 +13,7 @@ use crate::timers::{MemberId, TimerKey};
 impl StreamsGroup {
     /// # Errors
     /// `UnknownMemberId`, `FencedInstanceId`. A request to stop the application counts nevertheless.
-    pub(super) fn hear_leave(
+    pub(super) fn apply_leave(
         &mut self,
         request: &StreamsHeartbeat,
         context: &mut EventContext<'_>,

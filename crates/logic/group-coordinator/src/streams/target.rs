@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use coordinator::Now;
 
-use super::answer::Heard;
+use super::answer::AppliedHeartbeat;
 use super::assignor::{self, Candidate};
 use super::{Refusal, StreamsGroup, StreamsGroupSettings, StreamsHeartbeatAnswer, StreamsMember, Tasks};
 use crate::GroupError;
@@ -17,7 +17,7 @@ use crate::timers::MemberId;
 /// The computation of a target assignment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskJob {
-    heard: Heard,
+    heartbeat: AppliedHeartbeat,
     group_epoch: i32,
     settings: StreamsGroupSettings,
     members: Vec<Candidate>,
@@ -35,7 +35,7 @@ impl TaskJob {
     /// Computes the assignment; this may take long.
     pub fn run(self) -> TasksAssigned {
         TasksAssigned {
-            targets: assignor::assign(&self.members, &self.heard.layout, &self.settings),
+            targets: assignor::assign(&self.members, &self.heartbeat.layout, &self.settings),
             job: self,
         }
     }
@@ -44,7 +44,7 @@ impl TaskJob {
 impl TasksAssigned {
     /// The group.
     pub fn group_id(&self) -> &str {
-        &self.job.heard.request.group_id
+        &self.job.heartbeat.request.group_id
     }
 }
 
@@ -66,13 +66,17 @@ impl StreamsGroup {
         self.assigning.map(|(_, since_ms)| now.uptime_ms - since_ms).filter(|for_ms| *for_ms < JOB_TIMEOUT_MS)
     }
 
-    pub(super) fn begin_job(&mut self, heard: Heard, context: &mut EventContext<'_>) -> TaskJob {
+    pub(super) fn begin_job(
+        &mut self,
+        heartbeat: AppliedHeartbeat,
+        context: &mut EventContext<'_>,
+    ) -> TaskJob {
         // The log may end after this step, and Kafka cannot serve a member without an assignment.
-        if !self.assignments.contains_key(&heard.id) {
-            let empty = Arc::new(self.assignment_of(&heard.id).clone());
-            self.write(StreamsRecord::Current(heard.id.clone(), Some(empty)), context);
+        if !self.assignments.contains_key(&heartbeat.id) {
+            let empty = Arc::new(self.assignment_of(&heartbeat.id).clone());
+            self.write(StreamsRecord::Current(heartbeat.id.clone(), Some(empty)), context);
         }
-        self.assigning = Some((heard.token, context.now.uptime_ms));
+        self.assigning = Some((heartbeat.token, context.now.uptime_ms));
         let candidate = |(id, member): (&MemberId, &Arc<StreamsMember>)| Candidate {
             id: id.clone(),
             member: member.clone(),
@@ -81,7 +85,7 @@ impl StreamsGroup {
         };
         let members = self.members.iter().map(candidate).collect();
         TaskJob {
-            heard,
+            heartbeat,
             group_epoch: self.epoch.epoch,
             settings: context.streams_settings(&self.id),
             members,
@@ -98,8 +102,8 @@ impl StreamsGroup {
         assigned: TasksAssigned,
         context: &mut EventContext<'_>,
     ) -> Result<StreamsHeartbeatAnswer, Refusal> {
-        let TasksAssigned { job: TaskJob { heard, group_epoch, members, .. }, targets } = assigned;
-        let is_latest = self.assigning.take_if(|(token, _)| *token == heard.token).is_some();
+        let TasksAssigned { job: TaskJob { heartbeat, group_epoch, members, .. }, targets } = assigned;
+        let is_latest = self.assigning.take_if(|(token, _)| *token == heartbeat.token).is_some();
         if is_latest && group_epoch > self.target_epoch.epoch {
             for (Candidate { id, member, .. }, target) in members.into_iter().zip(targets) {
                 let successor = || self.static_member(member.instance_id.as_ref()?, &id);
@@ -112,12 +116,12 @@ impl StreamsGroup {
             let target = TargetEpoch { epoch: group_epoch, made_at_ms: context.now.clock_ms };
             self.write(StreamsRecord::TargetEpoch(Some(target)), context);
         }
-        if self.sessions.get(&heard.id).is_none_or(|session| session.request != Some(heard.token)) {
+        if self.sessions.get(&heartbeat.id).is_none_or(|session| session.request != Some(heartbeat.token)) {
             return Err(Refusal::new(
                 GroupError::NotFinished,
                 "the member has changed during this heartbeat",
             ));
         }
-        Ok(self.answer(&heard, context))
+        Ok(self.answer(&heartbeat, context))
     }
 }

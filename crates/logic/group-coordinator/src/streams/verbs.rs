@@ -21,17 +21,17 @@ impl Groups {
         now: Now,
         step: &mut GroupStep,
     ) -> Result<GroupReply, Refusal> {
-        let founder = self.create_streams_group(&request, now, step)?;
+        let first_member = self.create_streams_group(&request, now, step)?;
         let (group, mut context) = self.streams_group(&request.group_id, now, step)?;
         if request.member_epoch < 0 {
-            return Ok(GroupReply::StreamsHeartbeat(Ok(group.hear_leave(&request, &mut context)?)));
+            return Ok(GroupReply::StreamsHeartbeat(Ok(group.apply_leave(&request, &mut context)?)));
         }
-        let admitted = founder.map_or_else(|| group.admit(&request, &context), Ok)?;
-        let heard = group.hear(token, request, admitted, &mut context);
+        let admitted = first_member.map_or_else(|| group.admit(&request, &context), Ok)?;
+        let heartbeat = group.apply_heartbeat(token, request, admitted, &mut context);
         Ok(if group.is_assignment_due(&context) {
-            GroupReply::AssignTasks(Box::new(group.begin_job(heard, &mut context)))
+            GroupReply::AssignTasks(Box::new(group.begin_job(heartbeat, &mut context)))
         } else {
-            GroupReply::StreamsHeartbeat(Ok(group.answer(&heard, &mut context)))
+            GroupReply::StreamsHeartbeat(Ok(group.answer(&heartbeat, &mut context)))
         })
     }
 
@@ -88,8 +88,8 @@ impl Groups {
         now: Now,
         step: &mut GroupStep,
     ) -> Result<Option<Admitted>, Refusal> {
-        let gives_way = |it: &AnyGroup| matches!(it, AnyGroup::Classic(group) if group.is_empty());
-        if request.member_epoch != 0 || !self.get(&request.group_id).is_none_or(gives_way) {
+        let is_replaceable = |it: &AnyGroup| matches!(it, AnyGroup::Classic(group) if group.is_empty());
+        if request.member_epoch != 0 || !self.get(&request.group_id).is_none_or(is_replaceable) {
             return Ok(None);
         }
         let id = GroupId::from(&*request.group_id);

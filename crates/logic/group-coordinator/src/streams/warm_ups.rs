@@ -90,7 +90,7 @@ impl StreamsGroup {
 
     fn find_moves(&self, layout: &Layout, now_ms: i64) -> Moves {
         let find = |to: &MemberId, task: &Task| {
-            layout.part_of(task).filter(|part| part.is_stateful)?;
+            layout.subtopology_of(task).filter(|part| part.is_stateful)?;
             let (_, from) = self.holders_of(task).find(|(role, _)| *role == Role::Active)?;
             let owner = self.assignment_of(from);
             if !owner.has(Role::Active, task)

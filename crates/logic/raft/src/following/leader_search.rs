@@ -14,14 +14,14 @@ const PAUSE_SHARE: u32 = 16;
 
 /// The timeouts of a replica for requests to controllers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Patience {
+pub struct FollowerTimeouts {
     /// `controller.quorum.retry.backoff.ms`: the pause after a failure; pauses become longer while all requests fail.
     pub retry_backoff: Duration,
     /// `controller.quorum.fetch.timeout.ms`: after this time without a useful response, the leader is searched again.
     pub fetch_timeout: Duration,
 }
 
-impl Default for Patience {
+impl Default for FollowerTimeouts {
     /// Kafka's defaults.
     fn default() -> Self {
         Self { retry_backoff: Duration::from_millis(20), fetch_timeout: Duration::from_secs(2) }
@@ -31,10 +31,10 @@ impl Default for Patience {
 /// The leader's address, and the way to find it again.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LeaderSearch {
-    patience: Patience,
+    timeouts: FollowerTimeouts,
     leader: Option<Endpoint>,
     /// The leader did not answer: others may know a new one.
-    is_leader_doubted: bool,
+    is_leader_suspected: bool,
     /// The number of controllers that were asked for the leader.
     asked: usize,
     /// The time of the first failure since the last useful response.
@@ -45,8 +45,8 @@ pub(crate) struct LeaderSearch {
 }
 
 impl LeaderSearch {
-    pub(crate) fn new(patience: Patience) -> Self {
-        Self { patience, ..Self::default() }
+    pub(crate) fn new(timeouts: FollowerTimeouts) -> Self {
+        Self { timeouts, ..Self::default() }
     }
 
     /// The endpoint of the leader.
@@ -56,7 +56,7 @@ impl LeaderSearch {
 
     /// Sets the leader's endpoint according to a response, or that it is unknown.
     pub(crate) fn set_leader(&mut self, leader: Option<Endpoint>) {
-        self.is_leader_doubted = false;
+        self.is_leader_suspected = false;
         self.leader = leader;
     }
 
@@ -68,19 +68,19 @@ impl LeaderSearch {
 
     /// The controller did not answer, or is not the leader.
     pub(crate) fn failed(&mut self, asked: &Endpoint, now: Duration) {
-        self.is_leader_doubted |= self.leader.as_ref() == Some(asked);
+        self.is_leader_suspected |= self.leader.as_ref() == Some(asked);
         self.back_off(now);
     }
 
     /// The response was not useful: the same controller gets the request again after a pause, unless the fetch timeout
     /// has passed.
     pub(crate) fn pause(&mut self, now: Duration) {
-        self.is_leader_doubted |= now.saturating_sub(self.heard_at) >= self.patience.fetch_timeout;
+        self.is_leader_suspected |= now.saturating_sub(self.heard_at) >= self.timeouts.fetch_timeout;
         self.back_off(now);
     }
 
     fn back_off(&mut self, now: Duration) {
-        let first = self.patience.retry_backoff.max(PAUSE_MIN);
+        let first = self.timeouts.retry_backoff.max(PAUSE_MIN);
         let failing_for = now.saturating_sub(*self.failing_since.get_or_insert(now));
         self.ask_at = now + (failing_for / PAUSE_SHARE).min(PAUSE_MAX).max(first);
     }
@@ -97,7 +97,8 @@ impl LeaderSearch {
 
     /// The leader; while it is unknown, or does not answer, each of `others` in turn.
     pub(crate) fn next(&mut self, others: &[Endpoint]) -> Option<Endpoint> {
-        if let Some(leader) = self.leader.as_ref().filter(|_| !self.is_leader_doubted || others.is_empty()) {
+        if let Some(leader) = self.leader.as_ref().filter(|_| !self.is_leader_suspected || others.is_empty())
+        {
             return Some(leader.clone());
         }
         let next = others.get(self.asked % others.len().max(1))?;
@@ -156,7 +157,8 @@ mod tests {
     #[test]
     fn a_first_pause_may_be_longer_than_the_others_grow() {
         let pause_of = |retry_backoff| {
-            let mut search = LeaderSearch::new(Patience { retry_backoff, ..Patience::default() });
+            let mut search =
+                LeaderSearch::new(FollowerTimeouts { retry_backoff, ..FollowerTimeouts::default() });
             search.failed(&endpoint(1), Duration::ZERO);
             search.ask_at()
         };

@@ -19,6 +19,6 @@ pub(crate) use leader_search::LeaderSearch;
 pub(crate) use requests::{FetchIdentity, METADATA_TOPIC};
 pub(crate) use snapshot_download::{Progress, SnapshotDownload};
 
-pub use leader_search::Patience;
+pub use leader_search::FollowerTimeouts;
 pub use quorum_requests::{ObserverFailure, QuorumRequest, QuorumResponse};
 pub use requests::FetchLimits;

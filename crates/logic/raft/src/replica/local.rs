@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::{
-    ControlRecordsState, ElectionState, Endpoint, Endpoints, FetchLimits, Patience, ReplicaKey, ReplicaLog,
-    StartError,
+    ControlRecordsState, ElectionState, Endpoint, Endpoints, FetchLimits, FollowerTimeouts, ReplicaKey,
+    ReplicaLog, StartError,
 };
 
 /// This replica, its timeouts, and the way to its controllers.
@@ -66,7 +66,7 @@ pub struct QuorumTimeouts {
     /// `controller.quorum.request.timeout.ms`: how long a change of the voters may take.
     pub request: Duration,
     /// The timeouts of a follower.
-    pub patience: Patience,
+    pub follower: FollowerTimeouts,
 }
 
 impl Default for QuorumTimeouts {
@@ -76,7 +76,7 @@ impl Default for QuorumTimeouts {
             election: Duration::from_millis(1000),
             election_backoff_max: Duration::from_millis(1000),
             request: Duration::from_secs(2),
-            patience: Patience::default(),
+            follower: FollowerTimeouts::default(),
         }
     }
 }

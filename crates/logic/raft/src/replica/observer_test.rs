@@ -141,7 +141,7 @@ impl Scenario {
         writeln!(self.transcript, "  {line}").expect("memory");
     }
 
-    fn hear(&mut self, what: &str, response: QuorumResponse) {
+    fn receive(&mut self, what: &str, response: QuorumResponse) {
         writeln!(self.transcript, "{what}").expect("memory");
         let id = self.open.take().expect("a request is open");
         self.tell(|replica, moment| replica.handle_response(moment, id, response));
@@ -175,7 +175,7 @@ impl Scenario {
             }],
             ..Default::default()
         };
-        self.hear(what, QuorumResponse::Fetch(response));
+        self.receive(what, QuorumResponse::Fetch(response));
     }
 
     /// The leader sends so many records.
@@ -207,7 +207,7 @@ impl Scenario {
         };
         let topics = vec![TopicSnapshot { partitions: vec![partition], ..Default::default() }];
         let response = FetchSnapshotResponse { topics, ..Default::default() };
-        self.hear(&format!("{length} of {size} bytes"), QuorumResponse::FetchSnapshot(response));
+        self.receive(&format!("{length} of {size} bytes"), QuorumResponse::FetchSnapshot(response));
     }
 
     #[track_caller]
@@ -412,7 +412,7 @@ fn a_snapshot_that_is_gone_is_given_up_for_a_newer_one() {
     };
     let topics = vec![TopicSnapshot { partitions: vec![partition], ..Default::default() }];
     let response = FetchSnapshotResponse { topics, ..Default::default() };
-    play.hear("it is gone", QuorumResponse::FetchSnapshot(response));
+    play.receive("it is gone", QuorumResponse::FetchSnapshot(response));
     play.check(
         "0 ms: ask 1 for 0-0 in epoch 0, committed -1
         the log begins at 100
@@ -430,11 +430,11 @@ fn a_node_ends_only_if_all_its_controllers_belong_to_another_cluster() {
     let mut play = Scenario::new(Log::default());
     let error_code = ErrorCode::InconsistentClusterId.code();
     let refusal = || QuorumResponse::Fetch(FetchResponse { error_code, ..Default::default() });
-    play.hear("another cluster", refusal());
+    play.receive("another cluster", refusal());
     play.hear_nothing();
-    play.hear("another cluster", refusal());
+    play.receive("another cluster", refusal());
     assert!(!play.transcript.contains("fail: "), "{}", play.transcript);
-    play.hear("another cluster", refusal());
+    play.receive("another cluster", refusal());
     assert!(
         play.transcript.contains("fail: the controller at c:2 belongs to another cluster"),
         "{}",

@@ -58,7 +58,7 @@ impl Replica {
         election: Option<ElectionState>,
         moment: &Moment<'_>,
     ) -> Self {
-        let search = LeaderSearch::new(local.timeouts.patience);
+        let search = LeaderSearch::new(local.timeouts.follower);
         let mut replica = Self {
             local,
             control_records,
@@ -111,7 +111,7 @@ impl Replica {
         if self.continue_addition(id, Some(&response)) {
             return;
         }
-        let retry_at = moment.now + self.local.timeouts.patience.retry_backoff;
+        let retry_at = moment.now + self.local.timeouts.follower.retry_backoff;
         let Some(voter) = self.peers.ended(id, retry_at) else { return };
         let answer = Answer::read(response);
         self.learn(moment, &answer, None);
@@ -132,7 +132,7 @@ impl Replica {
         if self.continue_addition(id, None) {
             return;
         }
-        self.peers.ended(id, moment.now + self.local.timeouts.patience.retry_backoff);
+        self.peers.ended(id, moment.now + self.local.timeouts.follower.retry_backoff);
     }
 
     /// Records that a former leader had not appended yet are dropped: the log ends at `end`. Their control records had taken
@@ -227,6 +227,6 @@ impl Replica {
     }
 
     pub(super) fn fetch_timeout(&self) -> Duration {
-        self.local.timeouts.patience.fetch_timeout
+        self.local.timeouts.follower.fetch_timeout
     }
 }

@@ -10,7 +10,7 @@ use super::{FetchPlan, FetchPosition, FetchSession, LocalLog};
 
 /// How long the other partitions wait for one that syncs. Most syncs are over by then, and one request serves them all. Later, the
 /// others are fetched without it.
-const SYNC_PATIENCE: Duration = Duration::from_millis(20);
+const SYNC_WAIT_MAX: Duration = Duration::from_millis(20);
 /// How long the leader may wait for records of these others: what has been synced meanwhile is told with the next fetch.
 const WAIT_WITHOUT_SYNCING: Duration = Duration::from_millis(5);
 
@@ -172,12 +172,12 @@ impl Followers {
                 None
             }
             false => {
-                let patient_until = *self.syncing_since.get_or_insert(now) + SYNC_PATIENCE;
+                let wait_until = *self.syncing_since.get_or_insert(now) + SYNC_WAIT_MAX;
                 if self.session.is_empty() {
                     return Next::Wait(delayed_until);
                 }
-                if now < patient_until {
-                    return Next::Wait(delayed_until.into_iter().chain([patient_until]).min());
+                if now < wait_until {
+                    return Next::Wait(delayed_until.into_iter().chain([wait_until]).min());
                 }
                 Some(WAIT_WITHOUT_SYNCING)
             }

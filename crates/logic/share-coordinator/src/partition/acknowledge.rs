@@ -81,10 +81,14 @@ impl SharePartition {
         for Acknowledgement { offsets, kind } in all {
             let offsets = *offsets.start()..offsets.end().saturating_add(1);
             match kind {
-                AcknowledgeType::Gap => self.settle(offsets, |_| Some(State::Archived)),
-                AcknowledgeType::Accept => self.settle(offsets, |_| Some(State::Acknowledged)),
-                AcknowledgeType::Release => self.settle(offsets, |delivery| Some(released(delivery, limits))),
-                AcknowledgeType::Reject => self.settle(offsets, |_| Some(given_up(Cause::Rejected, limits))),
+                AcknowledgeType::Gap => self.transition(offsets, |_| Some(State::Archived)),
+                AcknowledgeType::Accept => self.transition(offsets, |_| Some(State::Acknowledged)),
+                AcknowledgeType::Release => {
+                    self.transition(offsets, |delivery| Some(released(delivery, limits)))
+                }
+                AcknowledgeType::Reject => {
+                    self.transition(offsets, |_| Some(given_up(Cause::Rejected, limits)))
+                }
                 AcknowledgeType::Renew => self.runs.change(offsets, |_, delivery| {
                     if let State::Acquired { until_ms, .. } = &mut delivery.state {
                         *until_ms = now_ms.saturating_add(limits.lock_ms);
@@ -111,7 +115,7 @@ impl SharePartition {
     }
 
     fn release_if(&mut self, limits: &Limits, ends: impl Fn(&Delivery) -> bool) {
-        self.settle(self.runs.start()..self.runs.end(), |delivery| {
+        self.transition(self.runs.start()..self.runs.end(), |delivery| {
             ends(delivery).then(|| released(delivery, limits))
         });
     }
@@ -125,7 +129,7 @@ fn released(delivery: &Delivery, limits: &Limits) -> State {
     if delivery.count < limits.deliveries_max {
         State::Available
     } else {
-        given_up(Cause::CountedOut, limits)
+        given_up(Cause::DeliveryLimitReached, limits)
     }
 }
 

@@ -19,7 +19,7 @@ pub struct LogBatch {
 
 /// What a member asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wanted {
+pub struct AcquireRequest {
     /// The member.
     pub member: Arc<str>,
     /// How many records; it gets the rest of the last batch, too, unless `is_exact`.
@@ -52,36 +52,36 @@ impl SharePartition {
         &mut self,
         from: Offset,
         batches: &[LogBatch],
-        wanted: &Wanted,
+        request: &AcquireRequest,
         limits: &Limits,
         now_ms: i64,
     ) -> Vec<AcquiredRecords> {
-        let mut choice = Choice { wanted: wanted.clone(), limits, chosen: Vec::new() };
+        let mut selection = Selection { request: request.clone(), limits, selected: Vec::new() };
         let (mut position, window_end) = (from.0, self.window_end(limits).max(self.runs.end()));
         for batch in batches {
             self.skip(position..if batch.is_aborted { batch.offsets.end } else { batch.offsets.start });
-            let end = if wanted.is_exact { batch.offsets.end.min(window_end) } else { batch.offsets.end };
+            let end = if request.is_exact { batch.offsets.end.min(window_end) } else { batch.offsets.end };
             let mut available =
                 self.runs.within(position..end).filter(|(_, it)| it.state == State::Available);
             let goes_on = available
-                .all(|(offsets, delivery)| offsets.start < window_end && choice.add(offsets, delivery));
-            if !goes_on || choice.wanted.records_max <= 0 || end < batch.offsets.end {
+                .all(|(offsets, delivery)| offsets.start < window_end && selection.add(offsets, delivery));
+            if !goes_on || selection.request.records_max <= 0 || end < batch.offsets.end {
                 break;
             }
             position = position.max(end);
         }
         let state = State::Acquired {
-            member: wanted.member.clone(),
+            member: request.member.clone(),
             until_ms: now_ms.saturating_add(limits.lock_ms),
         };
-        for AcquiredRecords { offsets, delivery_count } in &choice.chosen {
+        for AcquiredRecords { offsets, delivery_count } in &selection.selected {
             self.runs.change(offsets.clone(), |_, delivery| {
                 let batch_records =
                     if delivery.count == 0 { length(offsets) } else { delivery.batch_records };
                 *delivery = Delivery { state: state.clone(), count: *delivery_count, batch_records };
             });
         }
-        choice.chosen
+        selection.selected
     }
 
     /// Undoes [`Self::acquire`] for records that are not sent.
@@ -101,30 +101,31 @@ impl SharePartition {
 }
 
 /// The records that a member gets.
-struct Choice<'a> {
+struct Selection<'a> {
     /// What is still wanted.
-    wanted: Wanted,
+    request: AcquireRequest,
     limits: &'a Limits,
-    chosen: Vec<AcquiredRecords>,
+    selected: Vec<AcquiredRecords>,
 }
 
-impl Choice<'_> {
+impl Selection<'_> {
     /// Adds available records of one batch. Returns whether the rest of the batch may follow.
     fn add(&mut self, mut offsets: Range<i64>, delivery: &Delivery) -> bool {
         let delivery_count = delivery.count.saturating_add(1);
-        match (self.chosen.first(), self.portion(delivery.count, delivery.batch_records)) {
-            (None, Some(portion)) => {
-                (self.wanted.records_max, self.wanted.is_exact) = (self.wanted.records_max.min(portion), true)
+        match (self.selected.first(), self.delivery_size_max(delivery.count, delivery.batch_records)) {
+            (None, Some(size_max)) => {
+                (self.request.records_max, self.request.is_exact) =
+                    (self.request.records_max.min(size_max), true)
             }
-            (Some(first), portion)
+            (Some(first), size_max)
                 if first.delivery_count != delivery_count
-                    && portion.or(self.portion(first.delivery_count - 1, 0)).is_some() =>
+                    && size_max.or(self.delivery_size_max(first.delivery_count - 1, 0)).is_some() =>
             {
                 return false;
             }
             _ => {}
         }
-        let Wanted { records_max, batch_records, is_exact, .. } = &mut self.wanted;
+        let AcquireRequest { records_max, batch_records, is_exact, .. } = &mut self.request;
         if *is_exact {
             offsets.end = offsets.end.min(offsets.start.saturating_add(*records_max));
         }
@@ -132,7 +133,7 @@ impl Choice<'_> {
         let has_room = |last: &AcquiredRecords| {
             *is_exact || delivery_count > 1 || i64::from(length(&last.offsets)) < *batch_records
         };
-        match self.chosen.last_mut() {
+        match self.selected.last_mut() {
             Some(last)
                 if (last.offsets.end, last.delivery_count) == (offsets.start, delivery_count)
                     && has_room(last) =>
@@ -140,7 +141,7 @@ impl Choice<'_> {
                 last.offsets.end = offsets.end;
             }
             _ => self
-                .chosen
+                .selected
                 .extend((!offsets.is_empty()).then_some(AcquiredRecords { offsets, delivery_count })),
         }
         !*is_exact || *records_max > 0
@@ -148,7 +149,7 @@ impl Choice<'_> {
 
     /// Records that have used half of their deliveries come apart from others, each time half as many, and the last time alone. So a
     /// record that kills its consumers takes no others with it. `None` for other records.
-    fn portion(&self, count: i16, batch_records: u32) -> Option<i64> {
+    fn delivery_size_max(&self, count: i16, batch_records: u32) -> Option<i64> {
         let limit = self.limits.deliveries_max;
         let halvings = u32::try_from(count - ((limit + 1) / 2).max(2)).ok()? + 1;
         Some(if count >= limit - 1 {

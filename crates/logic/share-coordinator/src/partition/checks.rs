@@ -11,35 +11,35 @@ pub struct Check(u64);
 /// The checks of one share partition.
 #[derive(Debug)]
 pub struct Checks {
-    asked: Check,
-    asked_at_ms: i64,
+    requested: Check,
+    requested_at_ms: i64,
     passed: Check,
 }
 
 impl Checks {
     /// For a state that is about to be read.
     pub fn new(now_ms: i64) -> Self {
-        Self { asked: Check::default(), asked_at_ms: now_ms, passed: Check::default() }
+        Self { requested: Check::default(), requested_at_ms: now_ms, passed: Check::default() }
     }
 
     /// Asks for a check that begins after this moment.
-    pub fn ask(&mut self, now_ms: i64) {
-        (self.asked, self.asked_at_ms) = (Check(self.asked.0 + 1), now_ms);
+    pub fn request(&mut self, now_ms: i64) {
+        (self.requested, self.requested_at_ms) = (Check(self.requested.0 + 1), now_ms);
     }
 
     /// The last one that was asked for.
     pub fn last(&self) -> Check {
-        self.asked
+        self.requested
     }
 
     /// The time since then.
     pub fn age_ms(&self, now_ms: i64) -> i64 {
-        now_ms - self.asked_at_ms
+        now_ms - self.requested_at_ms
     }
 
     /// The check to make, which stands for all earlier ones.
     pub fn due(&self) -> Option<Check> {
-        (self.passed < self.asked).then_some(self.asked)
+        (self.passed < self.requested).then_some(self.requested)
     }
 
     /// The check from [`Self::due`] has found the same state.
@@ -61,9 +61,9 @@ mod tests {
     fn a_check_under_way_serves_only_those_who_asked_before() {
         let mut checks = Checks::new(0);
         assert_eq!((checks.due(), checks.has_passed(checks.last())), (None, true));
-        checks.ask(5);
+        checks.request(5);
         let (early, under_way) = (checks.last(), checks.due().unwrap());
-        checks.ask(7);
+        checks.request(7);
         checks.pass(under_way);
         assert!(checks.has_passed(early) && !checks.has_passed(checks.last()));
         assert_eq!((checks.due(), checks.age_ms(10)), (Some(checks.last()), 3));

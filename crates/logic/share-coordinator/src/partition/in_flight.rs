@@ -58,7 +58,7 @@ mod tests {
     use super::*;
     use crate::ShareState;
     use crate::partition::AcknowledgeType::{self, Accept, Reject, Release};
-    use crate::partition::{Acknowledgement, LogBatch, Wanted};
+    use crate::partition::{Acknowledgement, AcquireRequest, LogBatch};
 
     const LIMITS: Limits =
         Limits { deliveries_max: 5, locks_max: 4, lock_ms: 30, may_renew: true, has_dead_letters: true };
@@ -67,8 +67,8 @@ mod tests {
     fn after(said: &[AcknowledgeType]) -> SharePartition {
         let state = ShareState { start_offset: Offset(0), ..ShareState::NONE };
         let mut partition = SharePartition::new(state, LeaderEpoch(0), &LIMITS);
-        let wanted = Wanted { member: "m".into(), records_max: 4, batch_records: 4, is_exact: true };
-        partition.acquire(Offset(0), &[LogBatch { offsets: 0..4, is_aborted: false }], &wanted, &LIMITS, 0);
+        let request = AcquireRequest { member: "m".into(), records_max: 4, batch_records: 4, is_exact: true };
+        partition.acquire(Offset(0), &[LogBatch { offsets: 0..4, is_aborted: false }], &request, &LIMITS, 0);
         for (offset, kind) in (4 - said.len() as i64..).zip(said) {
             let one = Acknowledgement { offsets: offset..=offset, kind: *kind };
             partition.acknowledge("m", &[one], &LIMITS, 0).expect("it has the lock");

@@ -28,7 +28,7 @@ use crate::{ShareState, StateBatch};
 use runs::{Delivery, Runs, State};
 
 pub use acknowledge::{AcknowledgeError, AcknowledgeType, Acknowledgement};
-pub use acquire::{AcquiredRecords, LogBatch, Wanted};
+pub use acquire::{AcquireRequest, AcquiredRecords, LogBatch};
 pub use checks::{Check, Checks};
 
 /// State batches in one write; they take 20 bytes each.
@@ -55,7 +55,7 @@ pub enum Cause {
     /// A member has rejected it.
     Rejected,
     /// It was delivered as often as the limit allows.
-    CountedOut,
+    DeliveryLimitReached,
 }
 
 /// Records that wait to be written as dead letters.
@@ -93,7 +93,7 @@ impl SharePartition {
             let state = match batch.delivery_state {
                 StateBatch::ACKNOWLEDGED => State::Acknowledged,
                 StateBatch::ARCHIVING if count >= limits.deliveries_max => {
-                    State::Archiving(Cause::CountedOut)
+                    State::Archiving(Cause::DeliveryLimitReached)
                 }
                 StateBatch::ARCHIVING => State::Archiving(Cause::Rejected),
                 StateBatch::ARCHIVED => State::Archived,
@@ -145,7 +145,7 @@ impl SharePartition {
 
     /// These offsets have no records to deliver: retention or compaction has removed them, or their transaction was aborted.
     pub fn skip(&mut self, offsets: Range<i64>) {
-        self.settle(offsets, |delivery| (delivery.state == State::Available).then_some(State::Archived));
+        self.transition(offsets, |delivery| (delivery.state == State::Available).then_some(State::Archived));
     }
 
     /// The first records that wait to be written as dead letters.
@@ -158,18 +158,18 @@ impl SharePartition {
 
     /// These dead letters are written.
     pub fn archive(&mut self, offsets: Range<i64>) {
-        self.settle(offsets, |delivery| {
+        self.transition(offsets, |delivery| {
             matches!(delivery.state, State::Archiving(_)).then_some(State::Archived)
         });
     }
 
     /// Whether nothing is left to write, to the share coordinator or as dead letters.
-    pub fn is_settled(&self) -> bool {
+    pub fn is_fully_written(&self) -> bool {
         self.unwritten.is_empty() && self.dead_letters().is_none()
     }
 
     /// Gives records the state that `next` returns, and queues that for the share coordinator.
-    fn settle(&mut self, offsets: Range<i64>, next: impl Fn(&Delivery) -> Option<State>) {
+    fn transition(&mut self, offsets: Range<i64>, next: impl Fn(&Delivery) -> Option<State>) {
         self.runs.change(offsets, |offsets, delivery| {
             let Some(state) = next(delivery) else { return };
             let delivery_state = match state {

@@ -16,21 +16,21 @@ fn starting_at(start: i64, limits: &Limits) -> SharePartition {
     )
 }
 
-fn wanted(member: &str, records_max: i64, is_exact: bool) -> Wanted {
-    Wanted { member: member.into(), records_max, batch_records: records_max, is_exact }
+fn request(member: &str, records_max: i64, is_exact: bool) -> AcquireRequest {
+    AcquireRequest { member: member.into(), records_max, batch_records: records_max, is_exact }
 }
 
 /// Reads the log from the next offset on, and locks records.
 fn fetch(
     partition: &mut SharePartition,
     log: &[LogBatch],
-    wanted: &Wanted,
+    request: &AcquireRequest,
     limits: &Limits,
     now_ms: i64,
 ) -> Vec<AcquiredRecords> {
     let Some(from) = partition.next_offset(limits) else { return Vec::new() };
     let first = log.partition_point(|batch| batch.offsets.end <= from.0);
-    partition.acquire(from, &log[first..], wanted, limits, now_ms)
+    partition.acquire(from, &log[first..], request, limits, now_ms)
 }
 
 fn batches_of_ten() -> Vec<LogBatch> {
@@ -47,7 +47,7 @@ fn acquired(offsets: Range<i64>, delivery_count: i16) -> Vec<AcquiredRecords> {
 
 #[test]
 fn deliveries_wait_until_the_start_is_written() {
-    let (mut partition, log, all) = (starting_at(0, &LIMITS), batches_of_ten(), wanted("a", 100, false));
+    let (mut partition, log, all) = (starting_at(0, &LIMITS), batches_of_ten(), request("a", 100, false));
     assert_eq!(fetch(&mut partition, &log, &all, &LIMITS, 0), acquired(0..40, 1));
     partition.acknowledge("a", &[one(0..20, Accept)], &LIMITS, 0).unwrap();
     assert_eq!(partition.next_offset(&LIMITS), None);
@@ -59,8 +59,8 @@ fn deliveries_wait_until_the_start_is_written() {
 #[test]
 fn a_refused_acknowledgement_changes_nothing() {
     let (mut partition, log) = (starting_at(0, &LIMITS), batches_of_ten());
-    fetch(&mut partition, &log, &wanted("a", 10, false), &LIMITS, 0);
-    fetch(&mut partition, &log, &wanted("b", 10, false), &LIMITS, 0);
+    fetch(&mut partition, &log, &request("a", 10, false), &LIMITS, 0);
+    fetch(&mut partition, &log, &request("b", 10, false), &LIMITS, 0);
     let mut refused =
         |second, limits| partition.acknowledge("a", &[one(0..5, Accept), second], limits, 0).unwrap_err();
     assert_eq!(refused(one(9..11, Accept), &LIMITS), AcknowledgeError::NotAcquired);
@@ -69,17 +69,17 @@ fn a_refused_acknowledgement_changes_nothing() {
         refused(one(5..6, Renew), &Limits { may_renew: false, ..LIMITS }),
         AcknowledgeError::RenewalIsOff
     );
-    assert!(partition.is_settled());
+    assert!(partition.is_fully_written());
 }
 
 #[test]
 fn a_renewed_lock_outlasts_the_others() {
     let (mut partition, log) = (starting_at(0, &LIMITS), batches_of_ten()[..1].to_vec());
-    fetch(&mut partition, &log, &wanted("a", 10, false), &LIMITS, 0);
+    fetch(&mut partition, &log, &request("a", 10, false), &LIMITS, 0);
     partition.acknowledge("a", &[one(0..4, Renew)], &LIMITS, 60).unwrap();
     partition.expire(&LIMITS, 100);
     assert_eq!(partition.next_deadline_ms(), Some(160));
-    assert_eq!(fetch(&mut partition, &log, &wanted("b", 10, false), &LIMITS, 100), acquired(4..10, 2));
+    assert_eq!(fetch(&mut partition, &log, &request("b", 10, false), &LIMITS, 100), acquired(4..10, 2));
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn the_last_delivery_of_a_record_is_alone() {
     let (mut partition, log) = (starting_at(0, &LIMITS), batches_of_ten()[..1].to_vec());
     let mut deliveries = Vec::new();
     for _ in 0..6 {
-        deliveries.extend(fetch(&mut partition, &log, &wanted("a", 10, false), &LIMITS, 0));
+        deliveries.extend(fetch(&mut partition, &log, &request("a", 10, false), &LIMITS, 0));
         partition.release("a", &LIMITS);
     }
     let sizes: Vec<_> = deliveries.iter().map(|it| (it.offsets.clone(), it.delivery_count)).collect();
@@ -163,10 +163,10 @@ impl World {
 
     fn fetch(&mut self, member: &'static str) {
         self.partition.skip(0..self.log_start);
-        let wanted = wanted(member, 1 + self.dice.below(20) as i64, self.dice.below(2) == 0);
-        let all = fetch(&mut self.partition, &self.log, &wanted, &self.limits, self.now_ms);
+        let request = request(member, 1 + self.dice.below(20) as i64, self.dice.below(2) == 0);
+        let all = fetch(&mut self.partition, &self.log, &request, &self.limits, self.now_ms);
         let count: i64 = all.iter().map(|it| it.offsets.end - it.offsets.start).sum();
-        assert!(!wanted.is_exact || count <= wanted.records_max, "the limit is exact");
+        assert!(!request.is_exact || count <= request.records_max, "the limit is exact");
         for AcquiredRecords { offsets, delivery_count } in all {
             assert!(delivery_count <= self.limits.deliveries_max, "no record is delivered too often");
             for offset in offsets {

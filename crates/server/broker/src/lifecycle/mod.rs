@@ -28,7 +28,7 @@ pub use renewal::renew;
 /// How soon a broker sends the next heartbeat while it waits for the controller, if no metadata arrives.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(100);
 /// How long a broker that stops waits until others have taken over what it led (as in Kafka).
-const SHUTDOWN_PATIENCE: Duration = Duration::from_secs(300);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(300);
 /// How long it looks for a controller: longer than an election takes. Where most controllers stop at the same time, there will be
 /// none.
 const CONTROLLER_SEARCH_AT_STOP: Duration = Duration::from_secs(5);
@@ -46,7 +46,7 @@ pub enum LifecycleError {
     #[error(transparent)]
     Channel(#[from] ChannelError),
     /// Others have not taken over in time.
-    #[error("others did not take over within {} s", SHUTDOWN_PATIENCE.as_secs())]
+    #[error("others did not take over within {} s", SHUTDOWN_TIMEOUT.as_secs())]
     NotTakenOver,
 }
 
@@ -94,12 +94,12 @@ pub struct BrokerLifecycle {
 /// See [`LifecycleError`].
 pub async fn unfence(lifecycle: &BrokerLifecycle) -> Result<(), LifecycleError> {
     // A slow disk may keep the controller busy for longer than a heartbeat waits.
-    let patience = lifecycle.session_timeout;
+    let call_timeout = lifecycle.session_timeout;
     lifecycle.is_ready.store(true, Ordering::Release);
     // The opposite must not arrive later.
     drop(lifecycle.asking_for_fence.lock().await);
     let unfenced = |reply: &BrokerHeartbeatResponse| !reply.is_fenced;
-    while let Err(error) = lifecycle.heartbeat_until(&lifecycle.heartbeat(), patience, unfenced).await {
+    while let Err(error) = lifecycle.heartbeat_until(&lifecycle.heartbeat(), call_timeout, unfenced).await {
         match &error {
             LifecycleError::Channel(ChannelError::NoController { .. }) => {
                 tracing::warn!(%error, "the broker waits for the controller");
@@ -157,9 +157,9 @@ pub async fn run(lifecycle: Arc<BrokerLifecycle>) {
 /// See [`LifecycleError`]; the stop goes on regardless.
 pub async fn shut_down(lifecycle: &BrokerLifecycle) -> Result<(), LifecycleError> {
     let asking = BrokerHeartbeatRequest { want_shut_down: true, ..lifecycle.heartbeat() };
-    let patience = lifecycle.session_timeout.min(CONTROLLER_SEARCH_AT_STOP);
-    let handing_over = lifecycle.heartbeat_until(&asking, patience, |reply| reply.should_shut_down);
-    timeout(SHUTDOWN_PATIENCE, handing_over).await.unwrap_or(Err(LifecycleError::NotTakenOver))
+    let call_timeout = lifecycle.session_timeout.min(CONTROLLER_SEARCH_AT_STOP);
+    let handing_over = lifecycle.heartbeat_until(&asking, call_timeout, |reply| reply.should_shut_down);
+    timeout(SHUTDOWN_TIMEOUT, handing_over).await.unwrap_or(Err(LifecycleError::NotTakenOver))
 }
 
 impl BrokerLifecycle {
@@ -183,11 +183,11 @@ impl BrokerLifecycle {
     }
 
     /// Sends `heartbeat` each time this broker has applied all committed metadata, until `is_expected` accepts the response. Each
-    /// may take as long as `patience`.
+    /// may take as long as `call_timeout`.
     async fn heartbeat_until(
         &self,
         heartbeat: &BrokerHeartbeatRequest,
-        patience: Duration,
+        call_timeout: Duration,
         is_expected: impl Fn(&BrokerHeartbeatResponse) -> bool,
     ) -> Result<(), LifecycleError> {
         let mut images = self.metadata.committed();
@@ -196,7 +196,7 @@ impl BrokerLifecycle {
             self.metadata.applied(committed).await;
             let current_metadata_offset = self.metadata.image().provenance.offset.0;
             let request = BrokerHeartbeatRequest { current_metadata_offset, ..heartbeat.clone() };
-            if is_expected(&self.send(&request, patience).await?) {
+            if is_expected(&self.send(&request, call_timeout).await?) {
                 return Ok(());
             }
             // The response may also depend on metadata that other brokers apply, which sends no notification to this one.
@@ -209,9 +209,9 @@ impl BrokerLifecycle {
     async fn send(
         &self,
         heartbeat: &BrokerHeartbeatRequest,
-        patience: Duration,
+        call_timeout: Duration,
     ) -> Result<BrokerHeartbeatResponse, LifecycleError> {
-        let response = self.controller.call(heartbeat, patience).await?;
+        let response = self.controller.call(heartbeat, call_timeout).await?;
         match error_of(response.error_code) {
             ErrorCode::None => Ok(response),
             error => Err(LifecycleError::Refused { error }),

@@ -37,17 +37,17 @@ pub struct Registration {
 }
 
 /// Registers the broker and returns its epoch. The broker is fenced until [`super::unfence`]. If another process still uses the
-/// id, this waits for it, but no longer than `patience`.
+/// id, this waits for it, but no longer than `timeout`.
 ///
 /// # Errors
 /// See [`LifecycleError`].
 pub async fn register(
     controller: &ControllerChannel,
     new: &Registration,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<BrokerEpoch, LifecycleError> {
     let request = request(new);
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + timeout;
     let mut has_told = false;
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
@@ -60,7 +60,7 @@ pub async fn register(
                 if !has_told {
                     tracing::warn!(
                         broker = %new.id,
-                        patience_ms = patience.as_millis(),
+                        patience_ms = timeout.as_millis(),
                         "the controller still has a session of a broker with this id: waiting until it ends \
                          (broker.session.timeout.ms of the controller), as after a broker was killed; it does not \
                          end if another machine runs with the same settings"

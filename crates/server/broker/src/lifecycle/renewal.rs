@@ -13,7 +13,7 @@ use super::{LifecycleError, Registration, register};
 use crate::{Broker, BrokerIdentity};
 
 /// How long one attempt may take.
-const PATIENCE: Duration = Duration::from_secs(30);
+const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long after a refusal comes the next attempt.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
@@ -25,7 +25,7 @@ pub async fn renew(broker: Arc<Broker>, of: Registration) {
     while images.wait_for(|image| lacks_directories(image, identity)).await.is_ok() {
         let online = broker.partitions().log_dirs().online_ids();
         let current = Registration { directories: online, ..of.clone() };
-        match register(broker.controller(), &current, PATIENCE).await {
+        match register(broker.controller(), &current, REGISTRATION_TIMEOUT).await {
             Ok(_) => {
                 // The next image may be older than the registration.
                 if images.wait_for(|image| !lacks_directories(image, identity)).await.is_err() {

@@ -13,7 +13,7 @@ use types::{NodeId, Offset, PartitionIndex, TopicPartition};
 use crate::{Broker, Peers, record_times};
 
 /// How long another broker may take for each of its two answers. Partitions without an answer have no lag on the page.
-const PATIENCE: Duration = Duration::from_secs(2);
+const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The request names the end of a log by this timestamp.
 const LATEST: i64 = -1;
@@ -137,7 +137,7 @@ async fn call(
     leader: NodeId,
     request: &ListOffsetsRequest,
 ) -> Vec<(TopicPartition, ListOffsetsPartitionResponse)> {
-    let response = match tokio::time::timeout(PATIENCE, peers.call(image, leader, request)).await {
+    let response = match tokio::time::timeout(CALL_TIMEOUT, peers.call(image, leader, request)).await {
         Ok(Ok(response)) => response,
         Ok(Err(error)) => {
             tracing::debug!(%leader, %error, "the page of metrics has no lag for the partitions of this node");

@@ -8,7 +8,7 @@ use std::hint::spin_loop;
 use std::sync::RwLockReadGuard;
 use std::sync::atomic::Ordering;
 
-use storage::Patience;
+use storage::IoMode;
 use types::Offset;
 
 use super::{Leadership, Partition};
@@ -38,7 +38,7 @@ impl Partition {
             look(&leadership);
             self.reached(leadership)
         };
-        self.log.advance_high_watermark(Patience::Waits, reached).expect("who waits gets the log")
+        self.log.advance_high_watermark(IoMode::Blocking, reached).expect("who waits gets the log")
     }
 
     /// Moves the high watermark without waiting for writes to the log.
@@ -48,7 +48,7 @@ impl Partition {
             return Advance::Stayed;
         }
         for _ in 0..TRIES {
-            match self.log.advance_high_watermark(Patience::Hurries, reached) {
+            match self.log.advance_high_watermark(IoMode::NonBlocking, reached) {
                 Ok(true) => return Advance::Moved,
                 Ok(false) => return Advance::Stayed,
                 Err(_held) => spin_loop(),
@@ -68,7 +68,7 @@ impl Partition {
             self.is_advance_due.swap(false, Ordering::AcqRel);
             self.reached(self.leadership())
         };
-        self.log.advance_high_watermark(Patience::Waits, reached).expect("who waits gets the log")
+        self.log.advance_high_watermark(IoMode::Blocking, reached).expect("who waits gets the log")
     }
 
     /// The new high watermark, with the leadership that must not change until it is published; `None` if it does not change.

@@ -1,7 +1,7 @@
 //! Reading from a partition for a fetch.
 
 use io::FileRegion;
-use storage::{AbortedTransaction, LogOffsets, Patience, ReadError, ReadUpTo};
+use storage::{AbortedTransaction, IoMode, LogOffsets, ReadError, ReadUpTo};
 use types::{LeaderEpoch, NodeId, Offset};
 
 use super::error::PartitionReadError;
@@ -129,11 +129,7 @@ impl Partition {
     ///
     /// # Errors
     /// See [`PartitionReadError`].
-    pub fn read(
-        &self,
-        request: &ReadRequest,
-        patience: Patience,
-    ) -> Result<PartitionRead, PartitionReadError> {
+    pub fn read(&self, request: &ReadRequest, io_mode: IoMode) -> Result<PartitionRead, PartitionReadError> {
         let leader_epoch = self.admit(request)?;
         let log = &self.log;
         let offsets = log.offsets();
@@ -188,7 +184,7 @@ impl Partition {
             },
             whole_first_batch: request.first_batch_always,
         };
-        let slice = match log.read_with(asked, patience) {
+        let slice = match log.read_with(asked, io_mode) {
             Err(ReadError::InTier) => {
                 read.source = if request.replica.is_some() { Source::MovedToTier } else { Source::Tier };
                 return Ok(read);

@@ -1,7 +1,7 @@
 //! When a record was written.
 
 use record::{BatchHeader, HEADER_SIZE};
-use storage::{Patience, ReadRequest, ReadUpTo};
+use storage::{IoMode, ReadRequest, ReadUpTo};
 use types::Offset;
 
 use super::Partition;
@@ -18,7 +18,7 @@ impl Partition {
             up_to: ReadUpTo::HighWatermark,
             whole_first_batch: true,
         };
-        let mut region = log.read_with(request, Patience::Waits).ok()?.region?;
+        let mut region = log.read_with(request, IoMode::Blocking).ok()?.region?;
         region.length = region.length.min(HEADER_SIZE);
         let written_ms = BatchHeader::parse(&region.read().ok()?).ok()?.base_timestamp;
         (written_ms >= 0).then_some(written_ms)

@@ -16,7 +16,7 @@ use super::ReplicaFetcherManager;
 use super::requests::{self, EARLIEST, FETCH_VERSION_MIN, LATEST, error_code};
 
 /// How long to wait until the metadata contains the leader's address, before that is logged.
-const ADDRESS_PATIENCE: Duration = Duration::from_secs(1);
+const ADDRESS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Why a request to the leader has failed.
 #[derive(Debug, thiserror::Error)]
@@ -122,7 +122,7 @@ impl Leader {
     async fn address(&self) -> Result<String, CallError> {
         let (peers, metadata) = (&self.manager.peers, &self.manager.metadata);
         let address = || peers.address(&metadata.image(), self.id);
-        let _ = timeout(ADDRESS_PATIENCE, metadata.until(|| address().is_some())).await;
+        let _ = timeout(ADDRESS_TIMEOUT, metadata.until(|| address().is_some())).await;
         address().ok_or_else(|| CallError::Unreachable {
             address: format!("broker {}", self.id),
             reason: "the metadata names no address of it".to_owned(),

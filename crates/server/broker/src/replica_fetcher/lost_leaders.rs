@@ -14,7 +14,7 @@ use types::NodeId;
 use crate::AppliedMetadata;
 
 /// How long an election may delay the answer to a client, from the loss on.
-const PATIENCE: Duration = Duration::from_millis(300);
+const GRACE_PERIOD: Duration = Duration::from_millis(300);
 
 /// When the connections to leaders were lost. It has at most one entry for each broker.
 #[derive(Debug, Default)]
@@ -45,7 +45,7 @@ impl LostLeaders {
         loop {
             let (image, now) = (metadata.image(), Instant::now());
             let recent = lost.borrow_and_update().iter().find_map(|(leader, since)| {
-                let until = *since + PATIENCE;
+                let until = *since + GRACE_PERIOD;
                 (until > now && is_leader(&image, *leader)).then_some((*leader, until))
             });
             let Some((leader, until)) = recent else { return };

@@ -13,11 +13,11 @@ use metadata::{ConfigResource, MetadataImage};
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use record::{AnyHeader, BatchBuilder, BatchOptions, Batches, HEADER_SIZE, HeaderRef, Limits};
 use share_coordinator::partition::{Cause, DeadLetters};
-use storage::Patience;
+use storage::IoMode;
 use types::{ErrorCode, Offset, PartitionIndex, TopicIdPartition};
 
 use super::ShareGroups;
-use super::led::Led;
+use super::led_share_partition::LedSharePartition;
 use crate::partition::{Isolation, Partition, ReadRequest, Source};
 
 /// The setting that allows share groups to write to a topic.
@@ -30,7 +30,7 @@ const LETTERS_MAX: i64 = 1_000;
 const READ_BYTES: usize = 1 << 20;
 
 /// The pause after a failure.
-const TRY_AGAIN: Duration = Duration::from_secs(1);
+const RETRY_BACKOFF: Duration = Duration::from_secs(1);
 
 /// Why letters are not written.
 enum Failure {
@@ -50,45 +50,50 @@ impl<E: ToString> From<E> for Failure {
 type Originals = BTreeMap<i64, (Option<Vec<u8>>, Option<Vec<u8>>)>;
 
 impl ShareGroups {
-    pub(super) async fn write_dead_letters(&self, led: &Led) -> Infallible {
-        let mut written = led.written.subscribe();
+    pub(super) async fn write_dead_letters(&self, share_partition: &LedSharePartition) -> Infallible {
+        let mut written = share_partition.written.subscribe();
         loop {
             written.mark_unchanged();
-            let due = led
+            let due = share_partition
                 .state()
                 .as_ref()
                 .and_then(|partition| Some((partition.dead_letters()?, partition.ticket())));
             let Some((letters, ticket)) = due else {
-                // Cannot fail: `led` owns the sender.
+                // Cannot fail: `share_partition` owns the sender.
                 let _ = written.changed().await;
                 continue;
             };
             // Cannot fail: this task is still running.
-            let _ = led.durable(ticket).await;
-            let end = match self.send(led, &letters).await {
+            let _ = share_partition.durable(ticket).await;
+            let end = match self.send(share_partition, &letters).await {
                 Ok(end) => end,
                 Err(Failure::Refused(reason)) => {
-                    tracing::warn!(share_partition = %led.key, offsets = ?letters.offsets, reason, "records are archived without dead letters");
+                    tracing::warn!(share_partition = %share_partition.key, offsets = ?letters.offsets, reason, "records are archived without dead letters");
                     letters.offsets.end
                 }
                 Err(Failure::Temporary(reason)) => {
-                    tracing::warn!(share_partition = %led.key, reason, "dead letters are not written yet");
+                    tracing::warn!(share_partition = %share_partition.key, reason, "dead letters are not written yet");
                     // The share partition may no longer be led here.
-                    led.changed.notify_one();
-                    tokio::time::sleep(TRY_AGAIN).await;
+                    share_partition.changed.notify_one();
+                    tokio::time::sleep(RETRY_BACKOFF).await;
                     continue;
                 }
             };
-            led.change(|partition| partition.archive(letters.offsets.start..end));
+            share_partition.change(|partition| partition.archive(letters.offsets.start..end));
         }
     }
 
     /// Writes one batch of letters, and returns the offset after its last original.
-    async fn send(&self, led: &Led, letters: &DeadLetters) -> Result<i64, Failure> {
-        let config = self.parts.groups.config(&led.key.group_id);
-        let (destination, bytes_max) = self.destination(&config, led.key.partition.partition).await?;
-        let source =
-            self.parts.leaders.partitions.get(&led.key.partition).ok_or("the partition is not here")?;
+    async fn send(&self, share_partition: &LedSharePartition, letters: &DeadLetters) -> Result<i64, Failure> {
+        let config = self.parts.groups.config(&share_partition.key.group_id);
+        let (destination, bytes_max) =
+            self.destination(&config, share_partition.key.partition.partition).await?;
+        let source = self
+            .parts
+            .leaders
+            .partitions
+            .get(&share_partition.key.partition)
+            .ok_or("the partition is not here")?;
         let (first, mut end) = (
             letters.offsets.start,
             letters.offsets.end.min(letters.offsets.start.saturating_add(LETTERS_MAX)),
@@ -99,7 +104,7 @@ impl ShareGroups {
         }
         let message = match letters.cause {
             Cause::Rejected => "Offset rejected by client.",
-            Cause::CountedOut => "Offset delivery count exceeded the threshold.",
+            Cause::DeliveryLimitReached => "Offset delivery count exceeded the threshold.",
         };
         let (index, count) = (source.name().partition.to_string(), letters.delivery_count.to_string());
         let (mut batch, now_ms) =
@@ -110,7 +115,7 @@ impl ShareGroups {
                 ("__dlq.errors.topic", &*source.name().topic),
                 ("__dlq.errors.partition", &index),
                 ("__dlq.errors.offset", &number),
-                ("__dlq.errors.group", &led.key.group_id),
+                ("__dlq.errors.group", &share_partition.key.group_id),
                 ("__dlq.errors.delivery.count", &count),
                 ("__dlq.errors.message", message),
             ]
@@ -138,14 +143,14 @@ impl ShareGroups {
     ) -> Result<(TopicIdPartition, usize), Failure> {
         let (name, metadata) =
             (&config.errors_deadletterqueue_topic_name, self.parts.leaders.partitions.metadata());
-        if Self::obstacle(config, &metadata.image()).is_none()
+        if Self::why_topic_is_unusable(config, &metadata.image()).is_none()
             && metadata.image().topics.by_name(name).is_none()
         {
             self.create(name).await?;
         }
         let image = metadata.image();
-        if let Some(obstacle) = Self::obstacle(config, &image) {
-            return Err(Failure::Refused(format!("errors.deadletterqueue.topic.name={name}: {obstacle}")));
+        if let Some(reason) = Self::why_topic_is_unusable(config, &image) {
+            return Err(Failure::Refused(format!("errors.deadletterqueue.topic.name={name}: {reason}")));
         }
         let topic = image.topics.by_name(name).ok_or("the new topic is not known here yet")?;
         let own = image.configs.of(&ConfigResource::topic(name));
@@ -173,12 +178,12 @@ impl ShareGroups {
         } else if self.version() < 2 {
             Some("share.version is below 2")
         } else {
-            Self::obstacle(config, &self.parts.leaders.partitions.metadata().image())
+            Self::why_topic_is_unusable(config, &self.parts.leaders.partitions.metadata().image())
         }
     }
 
     /// Why the topic that a group names cannot be used. The text does not name the topic, which a client may not see.
-    fn obstacle(config: &GroupConfig, image: &MetadataImage) -> Option<&'static str> {
+    fn why_topic_is_unusable(config: &GroupConfig, image: &MetadataImage) -> Option<&'static str> {
         let name = &config.errors_deadletterqueue_topic_name;
         if name.is_empty() || !name.starts_with(&config.errors_deadletterqueue_topic_name_prefix) {
             Some("that name does not begin with errors.deadletterqueue.topic.name.prefix")
@@ -234,7 +239,7 @@ impl ShareGroups {
         let (fetch, source) = (self.parts.fetch.clone(), source.clone());
         let read = move || {
             let request = ReadRequest::of_consumer(Offset(first), READ_BYTES, Isolation::ReadUncommitted);
-            let read = fetch.read(&source, request, Patience::Waits).map_err(|error| error.to_string())?;
+            let read = fetch.read(&source, request, IoMode::Blocking).map_err(|error| error.to_string())?;
             match read.records {
                 Some(region) => {
                     Ok(decoded(region.read().map_err(|error| error.to_string())?, first, end, bytes_max))

@@ -8,14 +8,14 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use io::FileRegion;
-use share_coordinator::partition::{AcquiredRecords, Check, Limits, LogBatch, Wanted};
+use share_coordinator::partition::{AcquireRequest, AcquiredRecords, Check, Limits, LogBatch};
 use share_coordinator::sessions::ShareMember;
-use storage::{BatchPlace, LogError, Patience, batch_places};
+use storage::{BatchPlace, IoMode, LogError, batch_places};
 use tokio::time::Instant;
 use types::{ErrorCode, Offset, TopicIdPartition};
 
 use super::ShareGroups;
-use super::led::Led;
+use super::led_share_partition::LedSharePartition;
 use crate::partition::{
     Isolation, Partition, PartitionRead, PartitionReadError, ReadError, ReadFrom, ReadRequest, Source,
 };
@@ -28,7 +28,7 @@ pub struct ShareFetch {
     /// The partitions, in the order in which they are read.
     pub partitions: Vec<Arc<Partition>>,
     /// Records of all partitions together.
-    pub wanted: Wanted,
+    pub acquire: AcquireRequest,
     /// Bytes of all partitions together; the last batch may exceed it.
     pub max_bytes: usize,
     /// Bytes that are worth answering before `max_wait` has passed.
@@ -46,7 +46,7 @@ pub struct ShareRead {
     pub acquired: Vec<AcquiredRecords>,
     source: Source,
     partition: Arc<Partition>,
-    led: Arc<Led>,
+    share_partition: Arc<LedSharePartition>,
 }
 
 /// Why a partition delivers nothing.
@@ -63,11 +63,11 @@ pub enum ShareFetchError {
 type Results = Vec<(TopicIdPartition, Result<ShareRead, ShareFetchError>)>;
 
 /// One fetch on its way to an answer.
-struct Fetching {
+struct PendingFetch {
     service: Arc<ShareGroups>,
     request: ShareFetch,
     /// For each partition of the request; `None` if this broker does not lead it.
-    led: Vec<Option<Arc<Led>>>,
+    share_partitions: Vec<Option<Arc<LedSharePartition>>>,
     /// For each of them, the check that its deliveries wait for.
     checks: Vec<Check>,
     limits: Limits,
@@ -87,30 +87,33 @@ impl ShareGroups {
         let open = |partition: &Arc<Partition>| {
             Some(self.open(&request.member.group_id, partition.id(), partition.led_epoch()?))
         };
-        let led: Vec<_> = request.partitions.iter().map(open).collect();
+        let share_partitions: Vec<_> = request.partitions.iter().map(open).collect();
         let now_ms = self.parts.ports.uptime_ms();
-        let check = |led: &Arc<Led>| {
-            if led.checks().age_ms(now_ms) >= config.share_session_timeout_ms.into() {
-                led.doubt(now_ms);
+        let check = |share_partition: &Arc<LedSharePartition>| {
+            if share_partition.checks().age_ms(now_ms) >= config.share_session_timeout_ms.into() {
+                share_partition.request_state_check(now_ms);
             }
-            led.checks().last()
+            share_partition.checks().last()
         };
-        let checks = led.iter().map(|led| led.as_ref().map(check).unwrap_or_default()).collect();
-        let fetching = Arc::new(Fetching {
+        let checks = share_partitions
+            .iter()
+            .map(|share_partition| share_partition.as_ref().map(check).unwrap_or_default())
+            .collect();
+        let pending = Arc::new(PendingFetch {
             service: self.clone(),
             request,
-            led,
+            share_partitions,
             checks,
             limits: self.limits_of(&config),
             isolation,
         });
-        if let Some(results) = fetching.attempt(false).await {
+        if let Some(results) = pending.attempt(false).await {
             return results;
         }
         loop {
             // The wait begins before the attempt, so that no change is missed. Its first check is not a change.
             let (keys, mut is_first) =
-                (fetching.request.partitions.iter().map(|partition| partition.id()), true);
+                (pending.request.partitions.iter().map(|partition| partition.id()), true);
             let mut changed = pin!(
                 self.parts
                     .fetch
@@ -118,7 +121,7 @@ impl ShareGroups {
                     .wait(keys, deadline, move || (!std::mem::take(&mut is_first)).then_some(()))
             );
             let is_last = changed.as_mut().now_or_never().is_some() || Instant::now() >= deadline;
-            if let Some(results) = fetching.attempt(is_last).await {
+            if let Some(results) = pending.attempt(is_last).await {
                 return results;
             }
             let _ = changed.await;
@@ -135,66 +138,70 @@ impl ShareGroups {
 
     /// Undoes the locks on records that are not sent.
     pub fn give_back(&self, member: &ShareMember, read: &ShareRead) {
-        read.led.change(|partition| partition.give_back(&member.member_id, &read.acquired));
-        self.wake(&read.led);
+        read.share_partition.change(|partition| partition.give_back(&member.member_id, &read.acquired));
+        self.wake_fetches(&read.share_partition);
     }
 }
 
-impl Fetching {
+impl PendingFetch {
     /// The answer, if there is one now. The last attempt always has one.
     async fn attempt(self: &Arc<Self>, is_last: bool) -> Option<Results> {
-        let mut results = self.read_all(is_last, Patience::Hurries);
+        let mut results = self.read_all(is_last, IoMode::NonBlocking);
         if !results.iter().any(|(_, result)| result.is_ok())
             && results.iter().any(|(_, result)| needs_disk(result))
         {
-            let fetching = self.clone();
+            let pending = self.clone();
             results = self
                 .service
                 .parts
                 .ports
                 .blocking
-                .run(move || fetching.read_all(is_last, Patience::Waits))
+                .run(move || pending.read_all(is_last, IoMode::Blocking))
                 .await;
         }
         results.retain(|(_, result)| !needs_disk(result));
         // Other errors wait, because clients ask again at once.
-        let is_urgent = |result: &_| {
+        let ends_wait = |result: &_| {
             matches!(result, Ok(_) | Err(ShareFetchError::Read(PartitionReadError::Leadership(_))))
         };
         let is_loaded = || {
-            let is_ready = |led: &Led, check| led.state().is_some() && led.checks().has_passed(check);
-            self.led
-                .iter()
-                .zip(&self.checks)
-                .all(|(led, check)| led.as_ref().is_none_or(|led| is_ready(led, *check)))
+            let is_ready = |share_partition: &LedSharePartition, check| {
+                share_partition.state().is_some() && share_partition.checks().has_passed(check)
+            };
+            self.share_partitions.iter().zip(&self.checks).all(|(share_partition, check)| {
+                share_partition.as_ref().is_none_or(|share_partition| is_ready(share_partition, *check))
+            })
         };
         (is_last
-            || results.iter().any(|(_, result)| is_urgent(result))
+            || results.iter().any(|(_, result)| ends_wait(result))
             || self.request.min_bytes == 0 && is_loaded())
         .then_some(results)
     }
 
-    fn read_all(&self, is_last: bool, patience: Patience) -> Results {
-        let has_enough = is_last
-            || self.request.min_bytes <= 1
-            || self.available_bytes(patience) >= self.request.min_bytes;
-        let (mut wanted, mut bytes_left, mut results) =
-            (self.request.wanted.clone(), self.request.max_bytes, Vec::new());
-        for ((partition, led), check) in self.request.partitions.iter().zip(&self.led).zip(&self.checks) {
-            let is_wanted = has_enough && wanted.records_max > 0 && bytes_left > 0;
-            let result = match (partition.check_readable(None, ReadFrom::Leader), led) {
+    fn read_all(&self, is_last: bool, io_mode: IoMode) -> Results {
+        let has_enough =
+            is_last || self.request.min_bytes <= 1 || self.available_bytes(io_mode) >= self.request.min_bytes;
+        let (mut acquire, mut bytes_left, mut results) =
+            (self.request.acquire.clone(), self.request.max_bytes, Vec::new());
+        for ((partition, share_partition), check) in
+            self.request.partitions.iter().zip(&self.share_partitions).zip(&self.checks)
+        {
+            let may_acquire = has_enough && acquire.records_max > 0 && bytes_left > 0;
+            let result = match (partition.check_readable(None, ReadFrom::Leader), share_partition) {
                 (Err(error), _) => {
                     // Its task ends, too.
-                    led.iter().for_each(|led| led.changed.notify_one());
+                    share_partition.iter().for_each(|share_partition| share_partition.changed.notify_one());
                     Err(PartitionReadError::from(error).into())
                 }
-                (Ok(()), Some(led)) if is_wanted && led.is_current(partition.led_epoch()) => {
-                    self.acquire(partition, (led, *check), &wanted, bytes_left, patience)
+                (Ok(()), Some(share_partition))
+                    if may_acquire && share_partition.is_current(partition.led_epoch()) =>
+                {
+                    self.acquire(partition, (share_partition, *check), &acquire, bytes_left, io_mode)
                 }
                 (Ok(()), _) => Ok(None),
             };
             if let Ok(Some(read)) = &result {
-                wanted.records_max -=
+                acquire.records_max -=
                     read.acquired.iter().map(|it| it.offsets.end - it.offsets.start).sum::<i64>();
                 bytes_left = bytes_left.saturating_sub(read.records.length);
             }
@@ -204,40 +211,48 @@ impl Fetching {
     }
 
     /// What cannot be measured now counts as enough.
-    fn available_bytes(&self, patience: Patience) -> usize {
-        let of_partition = |(partition, led): (&Arc<Partition>, &Option<Arc<Led>>)| {
-            let from = self.next_offset(partition, led.as_ref()?)?;
-            Some(match self.read(partition, from, self.request.max_bytes, patience) {
-                Ok(read) if read.source == Source::Local => read.records.map_or(0, |region| region.length),
-                _ => self.request.min_bytes,
-            })
-        };
-        self.request.partitions.iter().zip(&self.led).filter_map(of_partition).fold(0, usize::saturating_add)
+    fn available_bytes(&self, io_mode: IoMode) -> usize {
+        let of_partition =
+            |(partition, share_partition): (&Arc<Partition>, &Option<Arc<LedSharePartition>>)| {
+                let from = self.next_offset(partition, share_partition.as_ref()?)?;
+                Some(match self.read(partition, from, self.request.max_bytes, io_mode) {
+                    Ok(read) if read.source == Source::Local => {
+                        read.records.map_or(0, |region| region.length)
+                    }
+                    _ => self.request.min_bytes,
+                })
+            };
+        self.request
+            .partitions
+            .iter()
+            .zip(&self.share_partitions)
+            .filter_map(of_partition)
+            .fold(0, usize::saturating_add)
     }
 
     fn acquire(
         &self,
         partition: &Arc<Partition>,
-        (led, check): (&Arc<Led>, Check),
-        wanted: &Wanted,
+        (share_partition, check): (&Arc<LedSharePartition>, Check),
+        acquire: &AcquireRequest,
         max_bytes: usize,
-        patience: Patience,
+        io_mode: IoMode,
     ) -> Result<Option<ShareRead>, ShareFetchError> {
-        (*led.written.borrow()).map_err(ShareFetchError::State)?;
-        if !led.checks().has_passed(check) {
+        (*share_partition.written.borrow()).map_err(ShareFetchError::State)?;
+        if !share_partition.checks().has_passed(check) {
             return Ok(None);
         }
         let mut tried = None;
         while let Some(from) =
-            self.next_offset(partition, led).filter(|from| tried.replace(*from) != Some(*from))
+            self.next_offset(partition, share_partition).filter(|from| tried.replace(*from) != Some(*from))
         {
-            let read = match self.read(partition, from, max_bytes, patience) {
+            let read = match self.read(partition, from, max_bytes, io_mode) {
                 // The log start has just moved.
                 Err(PartitionReadError::Read(ReadError::OffsetOutOfRange { .. })) => continue,
                 read => read?,
             };
             let Some(region) = &read.records else { break };
-            let places = batch_places(region, from, wanted.records_max, patience)
+            let places = batch_places(region, from, acquire.records_max, io_mode)
                 .map_err(|error| PartitionReadError::Read(error.into()))?;
             let batches: Vec<_> = places
                 .iter()
@@ -245,18 +260,18 @@ impl Fetching {
                 .collect();
             let now_ms = self.service.parts.ports.uptime_ms();
             let Some((acquired, _)) =
-                led.change(|it| it.acquire(from, &batches, wanted, &self.limits, now_ms))
+                share_partition.change(|it| it.acquire(from, &batches, acquire, &self.limits, now_ms))
             else {
                 break;
             };
             if let Some(records) = containing(region, &places, &acquired) {
-                led.locked.notify_one();
+                share_partition.locked.notify_one();
                 return Ok(Some(ShareRead {
                     records,
                     acquired,
                     source: read.source,
                     partition: partition.clone(),
-                    led: led.clone(),
+                    share_partition: share_partition.clone(),
                 }));
             }
         }
@@ -264,9 +279,9 @@ impl Fetching {
     }
 
     /// The first available record that the log has. Those before its start are skipped.
-    fn next_offset(&self, partition: &Partition, led: &Led) -> Option<Offset> {
+    fn next_offset(&self, partition: &Partition, share_partition: &LedSharePartition) -> Option<Offset> {
         let offsets = partition.log().offsets();
-        let (next, _) = led.change(|it| {
+        let (next, _) = share_partition.change(|it| {
             it.skip(0..offsets.log_start.0);
             it.next_offset(&self.limits)
         })?;
@@ -278,12 +293,12 @@ impl Fetching {
         partition: &Arc<Partition>,
         from: Offset,
         max_bytes: usize,
-        patience: Patience,
+        io_mode: IoMode,
     ) -> Result<PartitionRead, PartitionReadError> {
         self.service.parts.fetch.read(
             partition,
             ReadRequest::of_consumer(from, max_bytes, self.isolation),
-            patience,
+            io_mode,
         )
     }
 }

@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `sessions` | share sessions, acknowledgements, and which share partitions are in memory |
 //! | `fetch` | ShareFetch: reads, locks, and waits |
-//! | `led` | one share partition, as requests and its task share it |
+//! | `share_partition` | one share partition, as requests and its task share it |
 //! | `partition_driver` | that task: reads its state, writes its changes, and lets its locks expire |
 //! | `dead_letters` | records that cannot be delivered (KIP-1191) |
 //! | `offsets` | what needs both coordinators: heartbeats, and describing, altering and deleting offsets |
@@ -15,7 +15,7 @@
 
 mod dead_letters;
 mod fetch;
-mod led;
+mod led_share_partition;
 mod offsets;
 mod partition_driver;
 mod persister;

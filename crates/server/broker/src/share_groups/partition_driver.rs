@@ -11,63 +11,73 @@ use tokio::time::sleep;
 use types::{ErrorCode, Offset, TopicIdPartition};
 
 use super::ShareGroups;
-use super::led::Led;
+use super::led_share_partition::LedSharePartition;
 use super::persister::{StateCall, is_temporary};
 use crate::partition::{Isolation, OffsetQuery, OffsetsRequest, ReadFrom};
 
 /// The pause before a start offset is looked for again.
-const SEARCH_AGAIN: Duration = Duration::from_millis(200);
+const SEARCH_BACKOFF: Duration = Duration::from_millis(200);
 
 /// Locks are looked at so often, in milliseconds: a new one may end before the earlier ones if the setting was lowered.
 const LOCK_CHECK_MS: i64 = 1_000;
 
 impl ShareGroups {
-    pub(super) async fn drive(self: Arc<Self>, led: Arc<Led>) {
-        let Err(error) = self.serve(&led).await;
-        self.registry().remove(&led);
-        let is_settled = led.state().take().is_some_and(|partition| partition.is_settled());
-        if !is_settled {
-            tracing::debug!(share_partition = %led.key, %error, "a share partition ends before its state is read or written");
+    pub(super) async fn drive(self: Arc<Self>, share_partition: Arc<LedSharePartition>) {
+        let Err(error) = self.serve(&share_partition).await;
+        self.registry().remove(&share_partition);
+        let is_fully_written =
+            share_partition.state().take().is_some_and(|partition| partition.is_fully_written());
+        if !is_fully_written {
+            tracing::debug!(share_partition = %share_partition.key, %error, "a share partition ends before its state is read or written");
             let is_fenced = matches!(error, ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch);
-            led.written.send_modify(|written| {
+            share_partition.written.send_modify(|written| {
                 *written = Err(if is_fenced { ErrorCode::NotLeaderOrFollower } else { error })
             });
         }
-        self.wake(&led);
+        self.wake_fetches(&share_partition);
     }
 
     /// Returns why it has ended.
-    async fn serve(&self, led: &Led) -> Result<Infallible, ErrorCode> {
-        let state = self.load(led).await?;
+    async fn serve(&self, share_partition: &LedSharePartition) -> Result<Infallible, ErrorCode> {
+        let state = self.load(share_partition).await?;
         let stored = (state.state_epoch, state.start_offset);
-        *led.state() = Some(SharePartition::new(state, led.leader_epoch, &self.limits(&led.key.group_id)));
-        self.wake(led);
+        *share_partition.state() = Some(SharePartition::new(
+            state,
+            share_partition.leader_epoch,
+            &self.limits(&share_partition.key.group_id),
+        ));
+        self.wake_fetches(share_partition);
         tokio::select! {
             biased;
-            ended = self.write_changes(led, stored) => ended,
-            never = self.expire_locks(led) => match never {},
-            never = self.write_dead_letters(led) => match never {},
+            ended = self.write_changes(share_partition, stored) => ended,
+            never = self.expire_locks(share_partition) => match never {},
+            never = self.write_dead_letters(share_partition) => match never {},
         }
     }
 
     /// A start offset that `share.auto.offset.reset` decides is written before anything is delivered: otherwise the next leader would
     /// decide again, and skip records.
-    async fn load(&self, led: &Led) -> Result<ShareState, ErrorCode> {
-        let state = self.insisting(led, ReadState(led.leader_epoch)).await?;
+    async fn load(&self, share_partition: &LedSharePartition) -> Result<ShareState, ErrorCode> {
+        let state =
+            self.persist_while_needed(share_partition, ReadState(share_partition.leader_epoch)).await?;
         if state.start_offset.0 >= 0 {
             return Ok(state);
         }
-        let reset = self.parts.groups.config(&led.key.group_id).share_auto_offset_reset;
+        let reset = self.parts.groups.config(&share_partition.key.group_id).share_auto_offset_reset;
         let start_offset = loop {
-            match self.find_start(led.key.partition, reset).await {
+            match self.find_start(share_partition.key.partition, reset).await {
                 Some(offset) => break offset,
-                None if self.retire(led) => return Err(ErrorCode::NotLeaderOrFollower),
-                None => sleep(SEARCH_AGAIN).await,
+                None if self.remove_if_unused(share_partition) => return Err(ErrorCode::NotLeaderOrFollower),
+                None => sleep(SEARCH_BACKOFF).await,
             }
         };
-        let state =
-            ShareState { leader_epoch: led.leader_epoch, start_offset, delivery_complete_count: 0, ..state };
-        self.insisting(led, WriteState(state.clone())).await.map(|()| state)
+        let state = ShareState {
+            leader_epoch: share_partition.leader_epoch,
+            start_offset,
+            delivery_complete_count: 0,
+            ..state
+        };
+        self.persist_while_needed(share_partition, WriteState(state.clone())).await.map(|()| state)
     }
 
     /// `None` if it is not known now.
@@ -105,63 +115,76 @@ impl ShareGroups {
     }
 
     /// `stored` is the state epoch and the start offset that the share coordinator has.
-    async fn write_changes(&self, led: &Led, mut stored: (i32, Offset)) -> Result<Infallible, ErrorCode> {
+    async fn write_changes(
+        &self,
+        share_partition: &LedSharePartition,
+        mut stored: (i32, Offset),
+    ) -> Result<Infallible, ErrorCode> {
         loop {
-            self.check(led, stored).await?;
-            let next = led.state().as_ref().and_then(SharePartition::next_write);
+            self.check(share_partition, stored).await?;
+            let next = share_partition.state().as_ref().and_then(SharePartition::next_write);
             if let Some((change, ticket)) = next {
                 let start_offset = change.start_offset;
-                self.insisting(led, WriteState(change)).await?;
+                self.persist_while_needed(share_partition, WriteState(change)).await?;
                 stored.1 = start_offset;
-                led.change(|partition| partition.written(start_offset, ticket));
-                led.written.send_modify(|written| *written = Ok(ticket));
-                self.wake(led);
-            } else if self.retire(led) {
+                share_partition.change(|partition| partition.written(start_offset, ticket));
+                share_partition.written.send_modify(|written| *written = Ok(ticket));
+                self.wake_fetches(share_partition);
+            } else if self.remove_if_unused(share_partition) {
                 return Err(ErrorCode::NotLeaderOrFollower);
             } else {
-                led.changed.notified().await;
+                share_partition.changed.notified().await;
             }
         }
     }
 
     /// Makes the check that is due. The epoch alone does not tell: a group that is deleted and made again counts from the beginning.
-    async fn check(&self, led: &Led, stored: (i32, Offset)) -> Result<(), ErrorCode> {
-        let Some(check) = led.checks().due() else { return Ok(()) };
-        let state = self.insisting(led, ReadState(led.leader_epoch)).await?;
+    async fn check(
+        &self,
+        share_partition: &LedSharePartition,
+        stored: (i32, Offset),
+    ) -> Result<(), ErrorCode> {
+        let Some(check) = share_partition.checks().due() else { return Ok(()) };
+        let state =
+            self.persist_while_needed(share_partition, ReadState(share_partition.leader_epoch)).await?;
         if (state.state_epoch, state.start_offset) != stored {
             return Err(ErrorCode::FencedStateEpoch);
         }
-        led.checks().pass(check);
-        self.wake(led);
+        share_partition.checks().pass(check);
+        self.wake_fetches(share_partition);
         Ok(())
     }
 
-    async fn expire_locks(&self, led: &Led) -> Infallible {
+    async fn expire_locks(&self, share_partition: &LedSharePartition) -> Infallible {
         loop {
-            let deadline_ms = led.state().as_ref().and_then(SharePartition::next_deadline_ms);
+            let deadline_ms = share_partition.state().as_ref().and_then(SharePartition::next_deadline_ms);
             let now_ms = self.parts.ports.uptime_ms();
             match deadline_ms.map(|deadline_ms| deadline_ms - now_ms) {
-                None => led.locked.notified().await,
+                None => share_partition.locked.notified().await,
                 Some(left_ms @ 1..) => {
                     sleep(Duration::from_millis(left_ms.min(LOCK_CHECK_MS).unsigned_abs())).await
                 }
                 Some(_) => {
-                    let limits = self.limits(&led.key.group_id);
-                    led.change(|partition| partition.expire(&limits, now_ms));
+                    let limits = self.limits(&share_partition.key.group_id);
+                    share_partition.change(|partition| partition.expire(&limits, now_ms));
                 }
             }
         }
     }
 
     /// Calls the share coordinator until it answers, or the share partition is no longer needed.
-    async fn insisting<R: StateCall>(&self, led: &Led, request: R) -> Result<R::Answer, ErrorCode> {
+    async fn persist_while_needed<R: StateCall>(
+        &self,
+        share_partition: &LedSharePartition,
+        request: R,
+    ) -> Result<R::Answer, ErrorCode> {
         loop {
-            match self.persist(&led.key, &request).await {
-                Err(error) if is_temporary(error) && self.retire(led) => {
+            match self.persist(&share_partition.key, &request).await {
+                Err(error) if is_temporary(error) && self.remove_if_unused(share_partition) => {
                     return Err(ErrorCode::NotLeaderOrFollower);
                 }
                 Err(error) if is_temporary(error) => {
-                    tracing::warn!(share_partition = %led.key, %error, "deliveries wait for the share coordinator");
+                    tracing::warn!(share_partition = %share_partition.key, %error, "deliveries wait for the share coordinator");
                 }
                 answer => return answer,
             }
@@ -169,7 +192,7 @@ impl ShareGroups {
     }
 
     /// Lets the fetches that wait for the partition look again.
-    pub(super) fn wake(&self, led: &Led) {
-        self.parts.fetch.delayed().touch(&led.key.partition);
+    pub(super) fn wake_fetches(&self, share_partition: &LedSharePartition) {
+        self.parts.fetch.delayed().touch(&share_partition.key.partition);
     }
 }

@@ -22,7 +22,7 @@ use crate::coordinators::share::ShareCoordinator;
 use crate::coordinators::{Asked, Unavailable};
 
 /// How long a call is repeated. It is less than the default of `group.share.initialize.retry.interval.ms`.
-const PATIENCE: Duration = Duration::from_secs(15);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The first pause between two attempts; it doubles…
 const PAUSE_MIN: Duration = Duration::from_millis(10);
@@ -128,7 +128,7 @@ impl ShareGroups {
         key: &SharePartitionKey,
         request: &R,
     ) -> Result<R::Answer, ErrorCode> {
-        let (deadline, mut pause) = (Instant::now() + PATIENCE, PAUSE_MIN);
+        let (deadline, mut pause) = (Instant::now() + RETRY_TIMEOUT, PAUSE_MIN);
         loop {
             match timeout_at(deadline, self.attempt(key, request)).await {
                 Ok(Err(error)) if is_temporary(error) && Instant::now() + pause < deadline => {

@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout_at};
 use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
 
 use super::ShareGroups;
-use super::led::Led;
+use super::led_share_partition::LedSharePartition;
 
 /// How long an acknowledgement waits for the share coordinator: longer than its failover, and shorter than clients wait.
 const DURABLE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -25,31 +25,36 @@ const DURABLE_TIMEOUT: Duration = Duration::from_secs(20);
 pub(super) struct Registry {
     sessions: Sessions,
     /// By group.
-    led: BTreeMap<Arc<str>, BTreeMap<TopicIdPartition, Arc<Led>>>,
+    share_partitions: BTreeMap<Arc<str>, BTreeMap<TopicIdPartition, Arc<LedSharePartition>>>,
     /// Connections whose end a job waits for.
-    watched: BTreeSet<u64>,
+    watched_connections: BTreeSet<u64>,
 }
 
 impl Registry {
     pub(super) fn new(sessions_max: usize) -> Self {
-        Self { sessions: Sessions::new(sessions_max), led: BTreeMap::new(), watched: BTreeSet::new() }
+        Self {
+            sessions: Sessions::new(sessions_max),
+            share_partitions: BTreeMap::new(),
+            watched_connections: BTreeSet::new(),
+        }
     }
 
-    fn get(&self, group_id: &str, partition: &TopicIdPartition) -> Option<&Arc<Led>> {
-        self.led.get(group_id)?.get(partition)
+    fn get(&self, group_id: &str, partition: &TopicIdPartition) -> Option<&Arc<LedSharePartition>> {
+        self.share_partitions.get(group_id)?.get(partition)
     }
 
-    fn has(&self, led: &Led) -> bool {
-        self.get(&led.key.group_id, &led.key.partition).is_some_and(|known| std::ptr::eq(&**known, led))
+    fn has(&self, share_partition: &LedSharePartition) -> bool {
+        self.get(&share_partition.key.group_id, &share_partition.key.partition)
+            .is_some_and(|known| std::ptr::eq(&**known, share_partition))
     }
 
-    pub(super) fn remove(&mut self, led: &Led) {
-        if self.has(led)
-            && let Some(of_group) = self.led.get_mut(&led.key.group_id)
+    pub(super) fn remove(&mut self, share_partition: &LedSharePartition) {
+        if self.has(share_partition)
+            && let Some(of_group) = self.share_partitions.get_mut(&share_partition.key.group_id)
         {
-            of_group.remove(&led.key.partition);
+            of_group.remove(&share_partition.key.partition);
             if of_group.is_empty() {
-                self.led.remove(&led.key.group_id);
+                self.share_partitions.remove(&share_partition.key.group_id);
             }
         }
     }
@@ -86,15 +91,15 @@ impl ShareGroups {
             |partition: &_| epoch == OPEN_EPOCH || !registry.sessions.has_partition(member, partition);
         let new: Vec<_> = added.iter().copied().filter(is_new).collect();
         let partitions = registry.sessions.fetch(member, (epoch, connection.id), added, forgotten)?;
-        for led in new.iter().filter_map(|partition| registry.get(&member.group_id, partition)) {
-            led.doubt(self.parts.ports.uptime_ms());
+        for share_partition in new.iter().filter_map(|partition| registry.get(&member.group_id, partition)) {
+            share_partition.request_state_check(self.parts.ports.uptime_ms());
         }
-        if epoch == OPEN_EPOCH && registry.watched.insert(connection.id) {
+        if epoch == OPEN_EPOCH && registry.watched_connections.insert(connection.id) {
             let (service, connection) = (self.clone(), connection.clone());
             self.spawn(async move {
                 connection.closed().await;
                 let mut registry = service.registry();
-                registry.watched.remove(&connection.id);
+                registry.watched_connections.remove(&connection.id);
                 registry
                     .sessions
                     .of_connection(connection.id)
@@ -121,9 +126,11 @@ impl ShareGroups {
     fn close_in(&self, registry: &mut Registry, member: &ShareMember) {
         registry.sessions.close(member);
         let limits = self.limits(&member.group_id);
-        for led in registry.led.get(&member.group_id).into_iter().flat_map(BTreeMap::values) {
-            led.change(|partition| partition.release(&member.member_id, &limits));
-            led.changed.notify_one();
+        for share_partition in
+            registry.share_partitions.get(&member.group_id).into_iter().flat_map(BTreeMap::values)
+        {
+            share_partition.change(|partition| partition.release(&member.member_id, &limits));
+            share_partition.changed.notify_one();
         }
     }
 
@@ -138,19 +145,23 @@ impl ShareGroups {
         acknowledgements: &[Acknowledgement],
     ) -> impl Future<Output = Result<(), AcknowledgeFailure>> + Send + use<> {
         let (limits, now_ms) = (self.limits(&member.group_id), self.parts.ports.uptime_ms());
-        let led =
-            self.registry().get(&member.group_id, &partition).cloned().filter(|led| self.is_current(led));
+        let share_partition = self
+            .registry()
+            .get(&member.group_id, &partition)
+            .cloned()
+            .filter(|share_partition| self.is_current(share_partition));
         let acknowledge = |partition: &mut SharePartition| {
             // Records before the start are done with, but that may not be written yet.
             partition
                 .acknowledge(&member.member_id, acknowledgements, &limits, now_ms)
                 .map(|()| partition.ticket())
         };
-        let applied = led.and_then(|led| Some((led.change(acknowledge)?.0, led)));
+        let applied = share_partition
+            .and_then(|share_partition| Some((share_partition.change(acknowledge)?.0, share_partition)));
         let deadline = Instant::now() + DURABLE_TIMEOUT;
         async move {
-            let (ticket, led) = applied.ok_or(AcknowledgeFailure::NotLoaded)?;
-            let durable = timeout_at(deadline, led.durable(ticket?)).await;
+            let (ticket, share_partition) = applied.ok_or(AcknowledgeFailure::NotLoaded)?;
+            let durable = timeout_at(deadline, share_partition.durable(ticket?)).await;
             durable.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable)).map_err(AcknowledgeFailure::NotWritten)
         }
     }
@@ -166,39 +177,50 @@ impl ShareGroups {
         group_id: &Arc<str>,
         partition: TopicIdPartition,
         epoch: LeaderEpoch,
-    ) -> Arc<Led> {
+    ) -> Arc<LedSharePartition> {
         let mut registry = self.registry();
-        if let Some(led) = registry.get(group_id, &partition).filter(|led| led.is_current(Some(epoch))) {
-            return led.clone();
+        if let Some(share_partition) = registry
+            .get(group_id, &partition)
+            .filter(|share_partition| share_partition.is_current(Some(epoch)))
+        {
+            return share_partition.clone();
         }
-        let led = Arc::new(Led::new(
+        let share_partition = Arc::new(LedSharePartition::new(
             SharePartitionKey { group_id: group_id.clone(), partition },
             epoch,
             self.parts.ports.uptime_ms(),
         ));
-        if let Some(former) = registry.led.entry(group_id.clone()).or_default().insert(partition, led.clone())
+        if let Some(former) = registry
+            .share_partitions
+            .entry(group_id.clone())
+            .or_default()
+            .insert(partition, share_partition.clone())
         {
             former.changed.notify_one();
         }
-        self.spawn(self.clone().drive(led.clone()));
-        led
+        self.spawn(self.clone().drive(share_partition.clone()));
+        share_partition
     }
 
     /// Whether this broker has led the partition ever since the state was read.
-    pub(super) fn is_current(&self, led: &Led) -> bool {
-        led.is_current(
-            self.parts.leaders.partitions.get(&led.key.partition).and_then(|partition| partition.led_epoch()),
+    pub(super) fn is_current(&self, share_partition: &LedSharePartition) -> bool {
+        share_partition.is_current(
+            self.parts
+                .leaders
+                .partitions
+                .get(&share_partition.key.partition)
+                .and_then(|partition| partition.led_epoch()),
         )
     }
 
     /// Removes a share partition that nobody needs any longer. Returns whether it is gone.
-    pub(super) fn retire(&self, led: &Led) -> bool {
+    pub(super) fn remove_if_unused(&self, share_partition: &LedSharePartition) -> bool {
         let mut registry = self.registry();
-        let is_used = registry.sessions.has_group(&led.key.group_id)
-            || led.state().as_ref().is_some_and(|it| !it.is_settled());
-        let is_gone = !is_used || !registry.has(led) || !self.is_current(led);
+        let is_used = registry.sessions.has_group(&share_partition.key.group_id)
+            || share_partition.state().as_ref().is_some_and(|it| !it.is_fully_written());
+        let is_gone = !is_used || !registry.has(share_partition) || !self.is_current(share_partition);
         if is_gone {
-            registry.remove(led);
+            registry.remove(share_partition);
         }
         is_gone
     }

@@ -10,8 +10,8 @@ use storage::{ClosedSegment, SegmentCopy, SegmentIndexes};
 use tiering::{Change, Event, RemoteSegment, SegmentId, SegmentState};
 use types::LeaderEpoch;
 
+use super::inspection::{is_due, update_tiered_end};
 use super::ledger_topic::Shard;
-use super::look::{is_due, update_tiered_end};
 use super::{Counted, TieredStorage};
 use crate::partition::{Partition, TierError};
 
@@ -42,10 +42,10 @@ impl TieredStorage {
         let mut last: Option<ClosedSegment> = None;
         loop {
             let shard = self.ledger.current(partition.id()).await?;
-            let (looked_at, read, now_ms) = (partition.clone(), shard.clone(), self.ports.clock.now_ms());
+            let (inspected, read, now_ms) = (partition.clone(), shard.clone(), self.ports.clock.now_ms());
             let next = self.ports.blocking.run(move || {
-                update_tiered_end(&looked_at, &read);
-                looked_at.log().segments_to_copy()
+                update_tiered_end(&inspected, &read);
+                inspected.log().segments_to_copy()
             });
             let next = next.await?.first().copied().filter(|first| is_due(partition.log(), first, now_ms));
             let Some(closed) = next.filter(|_| may_copy(partition, epoch)) else { return Ok(()) };
@@ -56,14 +56,14 @@ impl TieredStorage {
                 )));
             }
             let config = self.config();
-            self.copies.attempt(config.backoff_max).await;
-            let _room = self
+            self.copies.wait_for_backoff(config.backoff_max).await;
+            let _permit = self
                 .copies
-                .enter(config.copies_max, closed.bytes.min(self.segments.settings().part_bytes))
+                .acquire_permit(config.copies_max, closed.bytes.min(self.segments.settings().part_bytes))
                 .await;
             let outcome = self.copy(partition, epoch, &shard, closed).await;
             if !may_copy(partition, epoch) {
-                self.copies.pass();
+                self.copies.skip_backoff();
                 return Ok(());
             }
             self.copies.note(&outcome, config.backoff);
@@ -99,26 +99,26 @@ impl TieredStorage {
         });
         self.counts.add(topic, Counted::Copies, 1);
         self.ledger.write(shard, vec![Event::Started(RemoteSegment::clone(&segment))]).await?;
-        let still_wanted = || {
+        let check_may_copy = || {
             may_copy(partition, epoch).then_some(()).ok_or_else(|| Cause::Other.because("it was given up"))
         };
         let rate = || self.config().copy_rate.min(self.segments.settings().upload_rate.unwrap_or(u64::MAX));
         let admit = |bytes: usize| async move {
-            self.copies.pace(bytes as u64, rate).await;
-            still_wanted()
+            self.copies.throttle(bytes as u64, rate).await;
+            check_may_copy()
         };
         let new =
             NewSegment { batches: Box::new(Batches(batches)), is_compressed, indexes: by_kind(indexes) };
         let copied = self.segments.copy(&segment, new, &partition.tier().meter, admit).await;
         // The next leader may have copied other bounds by now, and brokers of Kafka read only the copy that has finished last.
-        let (state, custom_metadata) = match copied.clone().and_then(|custom| still_wanted().map(|()| custom))
-        {
-            Ok(custom) => (
-                SegmentState::CopyFinished,
-                custom.filter(|it| it.len() <= self.config().custom_metadata_bytes_max),
-            ),
-            Err(_) => (SegmentState::DeleteStarted, None),
-        };
+        let (state, custom_metadata) =
+            match copied.clone().and_then(|custom| check_may_copy().map(|()| custom)) {
+                Ok(custom) => (
+                    SegmentState::CopyFinished,
+                    custom.filter(|it| it.len() <= self.config().custom_metadata_bytes_max),
+                ),
+                Err(_) => (SegmentState::DeleteStarted, None),
+            };
         let change = Change { custom_metadata, ..self.change(&segment, state) };
         let written = self.ledger.write(shard, vec![Event::Changed(change)]).await;
         let is_known = shard.state().ledger.tier(&partition.id()).entry(segment.id.id).is_some();

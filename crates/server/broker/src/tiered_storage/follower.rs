@@ -42,16 +42,16 @@ impl TieredStorage {
     ) -> Result<Option<TierStart>, TierError> {
         let follower = Some((self.partitions.metadata().node_id(), epoch));
         let ask = |query| self.ledger.leaders.list_offset(leader, partition.name(), query, follower);
-        let mut wanted = ask(EARLIEST_LOCAL).await.map_err(TierError::Leader)?;
+        let mut fetch_start = ask(EARLIEST_LOCAL).await.map_err(TierError::Leader)?;
         if self.config().follows_from_tiers_end && partition.log().is_empty() {
             // A leader that is older, or has not read the ledger yet, only costs time.
-            wanted = wanted.max(ask(EARLIEST_PENDING_UPLOAD).await.unwrap_or_default());
+            fetch_start = fetch_start.max(ask(EARLIEST_PENDING_UPLOAD).await.unwrap_or_default());
         }
         let log_start = ask(EARLIEST).await.map_err(TierError::Leader)?;
-        if wanted <= log_start.max(partition.log().log_end_offset()) {
+        if fetch_start <= log_start.max(partition.log().log_end_offset()) {
             return Ok(None);
         }
-        let (shard, last) = (self.ledger.current(partition.id()).await?, wanted.plus(-1));
+        let (shard, last) = (self.ledger.current(partition.id()).await?, fetch_start.plus(-1));
         let holding: Vec<Arc<RemoteSegment>> = {
             let state = shard.state();
             let segments =
@@ -59,15 +59,22 @@ impl TieredStorage {
             segments.take_while(|segment| segment.start <= last).collect()
         };
         for segment in holding.iter().rev() {
-            if self.has_all(partition, (leader, epoch), segment).await.map_err(TierError::Leader)? {
-                return self.reading(self.start_after(partition, segment, log_start)).await.map(Some);
+            if self
+                .leader_has_segment(partition, (leader, epoch), segment)
+                .await
+                .map_err(TierError::Leader)?
+            {
+                return self
+                    .read_with_backoff(self.start_after(partition, segment, log_start))
+                    .await
+                    .map(Some);
             }
         }
         Err(TierError::NoSegment(last))
     }
 
     /// Whether the log of the leader has the last record of a segment, and so all before it.
-    async fn has_all(
+    async fn leader_has_segment(
         &self,
         partition: &Partition,
         (leader, epoch): (NodeId, LeaderEpoch),
@@ -102,7 +109,7 @@ impl TieredStorage {
         segment: &Arc<RemoteSegment>,
         log_start: Offset,
     ) -> Result<TierStart, TierError> {
-        let _room = self.reads.enter(self.config().reads_max, 0).await;
+        let _permit = self.reads.acquire_permit(self.config().reads_max, 0).await;
         Ok(TierStart {
             log_start,
             local_start: segment.end,

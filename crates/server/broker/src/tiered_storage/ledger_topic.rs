@@ -172,7 +172,7 @@ impl LedgerTopic {
     /// As [`Self::shard`], with all that was committed to it before this call.
     pub(super) async fn current(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
         let shard = self.shard(of)?;
-        self.read_on(&shard).await.map(|()| shard)
+        self.read_to_end(&shard).await.map(|()| shard)
     }
 
     /// Reads all of them to their ends, by their numbers. Each leader is asked for one at a time.
@@ -187,7 +187,7 @@ impl LedgerTopic {
                 let began = tokio::time::Instant::now();
                 let outcome = match lost.clone() {
                     Some(error) => Err(error),
-                    None => self.read_on(&shard).await,
+                    None => self.read_to_end(&shard).await,
                 };
                 // One that takes long to fail has not answered, and would not for the next.
                 lost = lost.or(outcome.clone().err().filter(|_| began.elapsed().as_millis() > 400));
@@ -200,7 +200,7 @@ impl LedgerTopic {
         Ok(all.into_values().collect())
     }
 
-    async fn read_on(&self, shard: &Arc<Shard>) -> Result<(), TierError> {
+    async fn read_to_end(&self, shard: &Arc<Shard>) -> Result<(), TierError> {
         let _reading = shard.reading.lock().await;
         let (failed, next) = (|reason| shard.failed(reason), || shard.state().next);
         let end = self.leaders.offset(shard.id, OffsetQuery::Latest).await.map_err(failed)?;
@@ -237,7 +237,7 @@ impl LedgerTopic {
         };
         if let Some(batch) = batch().map_err(|error| shard.failed(error.to_string()))? {
             self.leaders.append(shard.id, batch).await.map_err(|reason| shard.failed(reason))?;
-            self.read_on(shard).await?;
+            self.read_to_end(shard).await?;
         }
         Ok(())
     }

@@ -3,7 +3,7 @@
 //! | file | what |
 //! |---|---|
 //! | `ledger_topic` | reads and writes the list of remote segments, `__remote_log_metadata` |
-//! | `rounds_driver`, `look` | looks at every tiered partition from time to time, and starts the work that is due |
+//! | `rounds_driver`, `inspection` | looks at every tiered partition from time to time, and starts the work that is due |
 //! | `copy`, `removal`, `sweep` | that work |
 //! | `cold` | Fetch and ListOffsets below the local start |
 //! | `follower` | where a follower goes on that is below the local start of its leader |
@@ -17,9 +17,9 @@ mod cold;
 mod copy;
 mod counts;
 mod follower;
+mod inspection;
 mod ledger_topic;
 mod limits;
-mod look;
 mod removal;
 mod rounds_driver;
 mod sweep;

@@ -90,8 +90,8 @@ impl TieredStorage {
     ) -> Result<(), TierError> {
         let Some(first) = segments.first() else { return Ok(()) };
         let config = self.config();
-        self.removals.attempt(config.backoff_max).await;
-        let _room = self.removals.enter(config.removals_max, 0).await;
+        self.removals.wait_for_backoff(config.backoff_max).await;
+        let _permit = self.removals.acquire_permit(config.removals_max, 0).await;
         let deleted = async {
             for segment in unfinished {
                 self.segments.abort_uploads(segment, meter).await?;

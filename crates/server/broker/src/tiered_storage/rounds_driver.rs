@@ -13,8 +13,8 @@ use types::{LeaderEpoch, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
 use waits::TierWork;
 
 use super::TieredStorage;
+use super::inspection::{DueWork, update_tiered_end};
 use super::ledger_topic::Shard;
-use super::look::{Due, update_tiered_end};
 use crate::TopicCreation;
 use crate::partition::{Partition, TierError};
 
@@ -99,12 +99,12 @@ impl Rounds {
             self.next_sweep = Instant::now() + tier.config().sweep_interval;
         }
         let current: Vec<Arc<Shard>> = shards.iter().flatten().flatten().cloned().collect();
-        self.look_after_orphans(&current, is_sweep_due);
+        self.remove_due_orphans(&current, is_sweep_due);
         self.led =
             hosted.iter().filter(|(_, epoch)| epoch.is_some()).map(|(partition, _)| partition.id()).collect();
-        let (looking, read) = (tier.clone(), shards.clone());
+        let (inspecting, read) = (tier.clone(), shards.clone());
         for (partition, epoch, shard, due) in
-            tier.ports.blocking.run(move || looking.look_at_all(hosted, &read)).await
+            tier.ports.blocking.run(move || inspecting.inspect_all(hosted, &read)).await
         {
             self.begin_work(partition, epoch, shard, due, is_sweep_due);
         }
@@ -118,7 +118,7 @@ impl Rounds {
         partition: Arc<Partition>,
         epoch: LeaderEpoch,
         shard: Arc<Shard>,
-        due: Due,
+        due: DueWork,
         sweeps: bool,
     ) {
         let (id, is_switched_off) = (partition.id(), due.is_switched_off);
@@ -152,11 +152,11 @@ impl Rounds {
     }
 
     /// The last leader deletes the segments of a deleted topic at once. In case it cannot, the other brokers follow, one after the other.
-    fn look_after_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
+    fn remove_due_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
         let (metadata, now) = (self.tier.partitions.metadata().clone(), Instant::now());
         let image = metadata.image();
         let before = image.cluster.unfenced_brokers().filter(|broker| broker.id < metadata.node_id()).count();
-        let patience = self.tier.config().interval.max(PAUSE).saturating_mul(1 + before as u32);
+        let takeover_delay = self.tier.config().interval.max(PAUSE).saturating_mul(1 + before as u32);
         let known = std::mem::take(&mut self.orphans);
         for shard in shards {
             shard.state_mut().ledger.tidy(self.tier.ports.clock.now_ms());
@@ -166,7 +166,7 @@ impl Rounds {
             drop(state);
             for (id, has_segments) in orphans {
                 let first =
-                    if self.led.contains(&id) { now } else { now.checked_add(patience).unwrap_or(now) };
+                    if self.led.contains(&id) { now } else { now.checked_add(takeover_delay).unwrap_or(now) };
                 let at = *self.orphans.entry(id).or_insert(known.get(&id).copied().unwrap_or(first));
                 if has_segments && at <= now || sweeps && !has_segments {
                     let (tier, shard) = (self.tier.clone(), shard.clone());
@@ -193,11 +193,11 @@ impl Rounds {
 
 impl TieredStorage {
     /// What is due for the partitions that this broker leads. May wait for the disk.
-    fn look_at_all(
+    fn inspect_all(
         &self,
         hosted: Vec<Hosted>,
         shards: &Shards,
-    ) -> Vec<(Arc<Partition>, LeaderEpoch, Arc<Shard>, Due)> {
+    ) -> Vec<(Arc<Partition>, LeaderEpoch, Arc<Shard>, DueWork)> {
         let mut all = Vec::new();
         for (partition, epoch) in hosted {
             if &*partition.name().topic == REMOTE_LOG_METADATA_TOPIC && partition.log().size() > 0 {
@@ -210,9 +210,9 @@ impl TieredStorage {
             }
             let due = match (epoch, &shard) {
                 (Some(epoch), Ok(shard)) if !is_tiered => {
-                    Ok(Self::look_at_switched_off(&partition, epoch, shard))
+                    Ok(Self::inspect_switched_off(&partition, epoch, shard))
                 }
-                (Some(epoch), Ok(shard)) => self.look(&partition, epoch, shard).map(Some),
+                (Some(epoch), Ok(shard)) => self.inspect(&partition, epoch, shard).map(Some),
                 (Some(_), Err(_)) if is_tiered => {
                     Self::report(&partition, TierWork::Ledger, &shard);
                     continue;
@@ -237,10 +237,10 @@ impl TieredStorage {
     }
 
     /// A partition that is not tiered has nothing in remote storage.
-    fn look_at_switched_off(partition: &Partition, epoch: LeaderEpoch, shard: &Shard) -> Option<Due> {
+    fn inspect_switched_off(partition: &Partition, epoch: LeaderEpoch, shard: &Shard) -> Option<DueWork> {
         let state = shard.state();
         let removals: Vec<_> =
             state.ledger.tier(&partition.id()).up_to_epoch(epoch).map(|it| it.segment.clone()).collect();
-        (!removals.is_empty()).then(|| Due { removals, is_switched_off: true, ..Due::default() })
+        (!removals.is_empty()).then(|| DueWork { removals, is_switched_off: true, ..DueWork::default() })
     }
 }

@@ -25,11 +25,11 @@ impl TieredStorage {
             entries.map(|entry| entry.segment.id.id).collect::<BTreeSet<Uuid>>()
         };
         let any = SegmentId { topic: partition.name().topic.clone(), partition: id, id: Uuid::ZERO };
-        self.removals.attempt(config.backoff_max).await;
-        let room = self.removals.enter(config.removals_max, 0).await;
+        self.removals.wait_for_backoff(config.backoff_max).await;
+        let permit = self.removals.acquire_permit(config.removals_max, 0).await;
         let listed = self.segments.list(&any, &status.meter).await.map_err(TierError::from);
         self.removals.note(&listed, config.backoff);
-        drop(room);
+        drop(permit);
         let mut listed = listed?;
         // Each listed object was preceded by its record.
         let shard = self.ledger.current(id).await?;

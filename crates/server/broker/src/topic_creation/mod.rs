@@ -18,7 +18,7 @@ use crate::{AppliedMetadata, BrokerSettings};
 pub use coordinator_topics::CoordinatorTopic;
 
 /// How long a client waits for a controller.
-const PATIENCE: Duration = Duration::from_secs(5);
+const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why a topic was not created; `None` if it was.
 pub type CreationRefused = Option<(ErrorCode, Option<String>)>;
@@ -94,11 +94,11 @@ impl TopicCreation {
         topics: Vec<CreatableTopic>,
         client: Option<&net::Request>,
     ) -> Result<Vec<(String, CreationRefused)>, ChannelError> {
-        let timeout_ms = i32::try_from(PATIENCE.as_millis()).unwrap_or(i32::MAX);
+        let timeout_ms = i32::try_from(CALL_TIMEOUT.as_millis()).unwrap_or(i32::MAX);
         let request = CreateTopicsRequest { topics, timeout_ms, ..Default::default() };
         let response = match client {
-            Some(client) => self.controller.call_for(client, &request, PATIENCE).await?,
-            None => self.controller.call(&request, PATIENCE).await?,
+            Some(client) => self.controller.call_for(client, &request, CALL_TIMEOUT).await?,
+            None => self.controller.call(&request, CALL_TIMEOUT).await?,
         };
         let outcomes = response
             .topics

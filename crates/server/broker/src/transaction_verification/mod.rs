@@ -34,13 +34,13 @@ pub struct TransactionVerifier {
     log_dirs: Arc<LogDirs>,
     transactions: Arc<TransactionCoordinator>,
     peers: Arc<Peers>,
-    patience: JoinPatience,
+    retries: JoinRetries,
     clock: Clock,
 }
 
 /// How long a partition that joins a transaction waits for the previous transaction, whose markers are being written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct JoinPatience {
+pub struct JoinRetries {
     /// Between two tries: `add.partitions.to.txn.retry.backoff.ms`.
     pub back_off: Duration,
     /// No try begins after it: `add.partitions.to.txn.retry.backoff.max.ms`.
@@ -90,14 +90,14 @@ impl TransactionVerifier {
         partitions: &Partitions,
         transactions: Arc<TransactionCoordinator>,
         peers: Arc<Peers>,
-        patience: JoinPatience,
+        retries: JoinRetries,
     ) -> Self {
         Self {
             metadata: partitions.metadata().clone(),
             log_dirs: partitions.log_dirs().clone(),
             transactions,
             peers,
-            patience,
+            retries,
             clock: partitions.clock().clone(),
         }
     }
@@ -120,12 +120,12 @@ impl TransactionVerifier {
                 matches!(one, Err(VerificationError::Refused(TransactionError::ConcurrentTransactions)))
             };
             if joining == Joining::Never
-                || began.elapsed() >= self.patience.longest
+                || began.elapsed() >= self.retries.longest
                 || !verified.iter().any(is_early)
             {
                 return verified;
             }
-            tokio::time::sleep(self.patience.back_off).await;
+            tokio::time::sleep(self.retries.back_off).await;
         }
     }
 

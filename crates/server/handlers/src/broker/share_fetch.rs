@@ -20,7 +20,7 @@ use broker::{ClientQuotas, FetchDecision};
 use net::Answer;
 use protocol::messages::share_fetch_request::ShareFetchRequest;
 use protocol::messages::share_fetch_response::ShareFetchResponse;
-use share_coordinator::partition::Wanted;
+use share_coordinator::partition::AcquireRequest;
 use share_coordinator::sessions::{CLOSE_EPOCH, OPEN_EPOCH, SessionError, ShareMember};
 use types::{PartitionIndex, TopicIdPartition};
 
@@ -82,7 +82,7 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
     Ok(Answer::Later(Box::pin(async move {
         // Locks begin as late as possible, and the room that the acknowledgements make is used.
         outcomes.acknowledged(acknowledged.await);
-        let is_wanted = !fetch.partitions.is_empty() && fetch.wanted.records_max > 0 && fetch.max_bytes > 0;
+        let is_wanted = !fetch.partitions.is_empty() && fetch.acquire.records_max > 0 && fetch.max_bytes > 0;
         let results = if is_wanted { share_groups.clone().fetch(fetch).await } else { Vec::new() };
         let bytes = results.iter().flat_map(|(_, result)| result).map(|read| read.records.length).sum();
         let (is_sent, wait) = match quota.as_ref().map(|quota| quota.record(bytes)) {
@@ -167,7 +167,7 @@ fn to_fetch(
 ) -> ShareFetch {
     let bytes = |bytes: i32| usize::try_from(bytes).unwrap_or(0);
     let max_bytes = bytes(body.max_bytes).min(quota_bytes.unwrap_or(usize::MAX).max(1));
-    let wanted = Wanted {
+    let acquire = AcquireRequest {
         member: member.member_id.clone(),
         records_max: body.max_records.into(),
         batch_records: body.batch_size.into(),
@@ -176,7 +176,7 @@ fn to_fetch(
     ShareFetch {
         member,
         partitions: Vec::new(),
-        wanted,
+        acquire,
         max_bytes,
         min_bytes: bytes(body.min_bytes).min(max_bytes),
         max_wait,

@@ -17,7 +17,7 @@ use super::{CleanError, Cleanable};
 use crate::segment::Segment;
 use crate::transactions::collect_aborted;
 use crate::view::View;
-use crate::{Log, Patience, limits};
+use crate::{IoMode, Log, limits};
 
 /// The memory limits of a cleaning.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -210,8 +210,8 @@ impl Cleaning {
             return Err(CleanError::Overtaken);
         }
         let first = self.view.floor(from).unwrap_or(0);
-        self.transactions.expect(collect_aborted(&self.view, first, from, end, Patience::Waits)?);
-        let position = self.view.segments[first].offset_index.lookup(from, Patience::Waits)?.position;
+        self.transactions.expect(collect_aborted(&self.view, first, from, end, IoMode::Blocking)?);
+        let position = self.view.segments[first].offset_index.lookup(from, IoMode::Blocking)?.position;
         self.phase = Phase::Map { segment: first, position };
         Ok(Progress::More { bytes: 0 })
     }
@@ -330,7 +330,7 @@ impl Cleaning {
             let from = source.base_offset;
             let number = self.view.floor(from).unwrap_or(0);
             let end = self.view.end_of_segment(number);
-            copy.transactions.expect(collect_aborted(&self.view, number, from, end, Patience::Waits)?);
+            copy.transactions.expect(collect_aborted(&self.view, number, from, end, IoMode::Blocking)?);
         }
         let config = self.log.config();
         let retention = Retention {

@@ -5,7 +5,7 @@ use record::{AnyBatch, Limits, RecordBatch};
 
 use super::CleanError;
 use crate::segment::Segment;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 /// A batch and its position.
 pub(super) struct Piece {
@@ -28,7 +28,7 @@ pub(super) fn batches(segment: &Segment, position: u64, read_bytes: usize) -> Re
             Some(bytes) => Bytes::copy_from_slice(bytes),
             None => {
                 let mut bytes = vec![0; usize::try_from(size).unwrap_or(usize::MAX)];
-                let read = segment.file(Patience::Waits)?.read_exact_at(&mut bytes, located.position);
+                let read = segment.file(IoMode::Blocking)?.read_exact_at(&mut bytes, located.position);
                 read.map_err(|error| LogError::io(segment.path())(error))?;
                 bytes.into()
             }

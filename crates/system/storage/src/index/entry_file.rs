@@ -14,7 +14,7 @@ use types::Offset;
 
 use crate::files::{FileKind, LogDirectory};
 use crate::segment_file::SegmentFile;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 /// Maximum number of entries in memory before they are written: 2 MB of log at the default distance of entries.
 const UNWRITTEN_MAX: usize = 512;
@@ -74,19 +74,19 @@ impl<const N: usize> EntryFile<N> {
     }
 
     pub(super) fn len(&self) -> Result<usize, LogError> {
-        Ok(self.read(Patience::Waits)?.len())
+        Ok(self.read(IoMode::Blocking)?.len())
     }
 
-    pub(super) fn entry(&self, number: usize, patience: Patience) -> Result<Option<[u8; N]>, LogError> {
-        let state = self.read(patience)?;
-        if number < state.len() { self.get(&state, number, patience).map(Some) } else { Ok(None) }
+    pub(super) fn entry(&self, number: usize, io_mode: IoMode) -> Result<Option<[u8; N]>, LogError> {
+        let state = self.read(io_mode)?;
+        if number < state.len() { self.get(&state, number, io_mode).map(Some) } else { Ok(None) }
     }
 
     pub(super) fn last(&self) -> Result<Option<[u8; N]>, LogError> {
-        let state = self.read(Patience::Waits)?;
+        let state = self.read(IoMode::Blocking)?;
         match state.len() {
             0 => Ok(None),
-            len => self.get(&state, len - 1, Patience::Waits).map(Some),
+            len => self.get(&state, len - 1, IoMode::Blocking).map(Some),
         }
     }
 
@@ -94,19 +94,19 @@ impl<const N: usize> EntryFile<N> {
     pub(super) fn partition_point(
         &self,
         is_in: impl Fn(&[u8; N]) -> bool,
-        patience: Patience,
+        io_mode: IoMode,
     ) -> Result<usize, LogError> {
-        let state = self.read(patience)?;
+        let state = self.read(io_mode)?;
         if state.cached.first().is_some_and(&is_in) || state.cached_from == 0 {
             return Ok(state.cached_from + state.cached.partition_point(is_in));
         }
         let (mut low, mut high) = (0, state.cached_from);
         while high - low > BLOCK {
             let middle = low + (high - low) / 2;
-            if is_in(&self.get(&state, middle, patience)?) { low = middle + 1 } else { high = middle }
+            if is_in(&self.get(&state, middle, io_mode)?) { low = middle + 1 } else { high = middle }
         }
         let mut block = vec![[0; N]; high - low];
-        self.read_entries(low, block.as_flattened_mut(), patience)?;
+        self.read_entries(low, block.as_flattened_mut(), io_mode)?;
         Ok(low + block.partition_point(is_in))
     }
 
@@ -156,7 +156,7 @@ impl<const N: usize> EntryFile<N> {
     /// Writes all entries to the file, syncs it and closes it: it accepts no more entries.
     pub(super) fn sync(&self) -> Result<(), LogError> {
         self.write_out()?;
-        let file = match self.file.get(Patience::Waits) {
+        let file = match self.file.get(IoMode::Blocking) {
             // The segment was deleted in the meantime.
             Err(LogError::Io { source, .. }) if source.kind() == io::ErrorKind::NotFound => return Ok(()),
             file => file?,
@@ -174,7 +174,7 @@ impl<const N: usize> EntryFile<N> {
         follows: impl Fn(&[u8; N], &[u8; N]) -> bool,
     ) -> Result<(), LogError> {
         let kept = {
-            let state = self.read(Patience::Waits)?;
+            let state = self.read(IoMode::Blocking)?;
             let mut block = vec![[0; N]; WALK.min(state.len())];
             let (mut kept, mut before) = (0, None);
             'walk: while kept < state.len() {
@@ -185,7 +185,7 @@ impl<const N: usize> EntryFile<N> {
                     }
                 }
                 let in_file = state.cached_from.saturating_sub(kept).min(count);
-                self.read_entries(kept, block[..in_file].as_flattened_mut(), Patience::Waits)?;
+                self.read_entries(kept, block[..in_file].as_flattened_mut(), IoMode::Blocking)?;
                 for entry in &block[..count] {
                     if before.is_some_and(|before| !follows(&before, entry)) {
                         break 'walk;
@@ -208,13 +208,13 @@ impl<const N: usize> EntryFile<N> {
         Ok(())
     }
 
-    fn read(&self, patience: Patience) -> Result<RwLockReadGuard<'_, State<N>>, LogError> {
-        let state = patience.read_lock(&self.state)?;
+    fn read(&self, io_mode: IoMode) -> Result<RwLockReadGuard<'_, State<N>>, LogError> {
+        let state = io_mode.read_lock(&self.state)?;
         if state.is_known {
             return Ok(state);
         }
         drop(state);
-        patience.check_open(false)?;
+        io_mode.check_open(false)?;
         drop(self.write()?);
         Ok(self.state.read().unwrap_or_else(PoisonError::into_inner))
     }
@@ -222,7 +222,7 @@ impl<const N: usize> EntryFile<N> {
     fn write(&self) -> Result<RwLockWriteGuard<'_, State<N>>, LogError> {
         let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
         if !state.is_known {
-            let file = self.file.get(Patience::Waits)?;
+            let file = self.file.get(IoMode::Blocking)?;
             let entries = valid_entries::<N>(&file).map_err(LogError::io(self.path()))?;
             *state = State {
                 is_known: true,
@@ -238,28 +238,28 @@ impl<const N: usize> EntryFile<N> {
 
     fn hold_last(&self, state: &mut State<N>) -> Result<(), LogError> {
         if state.cached.is_empty() && state.cached_from > 0 {
-            let last = self.get(state, state.cached_from - 1, Patience::Waits)?;
+            let last = self.get(state, state.cached_from - 1, IoMode::Blocking)?;
             state.cached_from -= 1;
             state.cached.push(last);
         }
         Ok(())
     }
 
-    fn get(&self, state: &State<N>, number: usize, patience: Patience) -> Result<[u8; N], LogError> {
+    fn get(&self, state: &State<N>, number: usize, io_mode: IoMode) -> Result<[u8; N], LogError> {
         if let Some(cached) = number.checked_sub(state.cached_from) {
             return Ok(state.cached[cached]);
         }
         let mut entry = [0; N];
-        self.read_entries(number, &mut entry, patience)?;
+        self.read_entries(number, &mut entry, io_mode)?;
         Ok(entry)
     }
 
-    fn read_entries(&self, number: usize, buffer: &mut [u8], patience: Patience) -> Result<(), LogError> {
+    fn read_entries(&self, number: usize, buffer: &mut [u8], io_mode: IoMode) -> Result<(), LogError> {
         if buffer.is_empty() {
             return Ok(());
         }
-        let file = self.file.get(patience)?;
-        let read = patience.read(&file, buffer, (number * N) as u64, || self.path())?;
+        let file = self.file.get(io_mode)?;
+        let read = io_mode.read(&file, buffer, (number * N) as u64, || self.path())?;
         if read < buffer.len() {
             return Err(LogError::io(self.path())(io::ErrorKind::UnexpectedEof.into()));
         }
@@ -269,7 +269,7 @@ impl<const N: usize> EntryFile<N> {
     fn write_entries(&self, state: &mut State<N>) -> Result<(), LogError> {
         if state.written < state.len() {
             let unwritten = state.cached[state.written - state.cached_from..].as_flattened();
-            let file = self.file.get(Patience::Waits)?;
+            let file = self.file.get(IoMode::Blocking)?;
             let appended = file.append(&mut [IoSlice::new(unwritten)], (state.written * N) as u64);
             // If this failed, some entries may have been written anyway.
             state.file_bytes = state.file_bytes.max((state.len() * N) as u64);
@@ -288,7 +288,7 @@ impl<const N: usize> EntryFile<N> {
     fn cut_file(&self, state: &mut State<N>) -> Result<(), LogError> {
         let length = (state.written * N) as u64;
         if state.file_bytes > length {
-            let file = self.file.get(Patience::Waits)?;
+            let file = self.file.get(IoMode::Blocking)?;
             file.set_len(length).map_err(LogError::io(self.path()))?;
             state.file_bytes = length;
         }

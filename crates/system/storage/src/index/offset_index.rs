@@ -4,7 +4,7 @@ use types::Offset;
 
 use super::sorted_index::{SortedEntry, SortedIndex};
 use crate::files::FileKind;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 const ENTRY: usize = 8;
 
@@ -54,13 +54,13 @@ impl OffsetIndex {
     }
 
     /// The last entry whose offset is not above `target`; the start of the segment if there is none.
-    pub(crate) fn lookup(&self, target: Offset, patience: Patience) -> Result<OffsetPosition, LogError> {
-        self.last_where(|entry| entry.offset <= target, patience)
+    pub(crate) fn lookup(&self, target: Offset, io_mode: IoMode) -> Result<OffsetPosition, LogError> {
+        self.last_where(|entry| entry.offset <= target, io_mode)
     }
 
     /// The last entry whose offset is below `target`; the start of the segment if there is none.
     pub(crate) fn lookup_below(&self, target: Offset) -> Result<OffsetPosition, LogError> {
-        self.last_where(|entry| entry.offset < target, Patience::Waits)
+        self.last_where(|entry| entry.offset < target, IoMode::Blocking)
     }
 
     /// The offset of the first entry at or after `position`: no batch that starts before `position` begins with a
@@ -68,10 +68,10 @@ impl OffsetIndex {
     pub(crate) fn first_offset_from(
         &self,
         position: u64,
-        patience: Patience,
+        io_mode: IoMode,
     ) -> Result<Option<Offset>, LogError> {
-        let below = self.count_where(|entry| entry.position < position, patience)?;
-        Ok(self.entries.entry(below, patience)?.map(|bytes| self.decode(&bytes).offset))
+        let below = self.count_where(|entry| entry.position < position, io_mode)?;
+        Ok(self.entries.entry(below, io_mode)?.map(|bytes| self.decode(&bytes).offset))
     }
 
     /// Adds an entry. Offsets that do not ascend or do not fit are refused.

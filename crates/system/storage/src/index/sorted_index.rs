@@ -8,7 +8,7 @@ use types::Offset;
 use super::entry_file::EntryFile;
 use crate::files::{FileKind, LogDirectory};
 use crate::segment_file::SegmentFile;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 /// An entry that takes `N` bytes of the file.
 pub(crate) trait SortedEntry<const N: usize>: Copy {
@@ -55,19 +55,15 @@ impl<E: SortedEntry<N>, const N: usize> SortedIndex<E, N> {
     }
 
     /// The last of the leading entries for which `is_in` is true; the initial value if there is none.
-    pub(super) fn last_where(&self, is_in: impl Fn(&E) -> bool, patience: Patience) -> Result<E, LogError> {
+    pub(super) fn last_where(&self, is_in: impl Fn(&E) -> bool, io_mode: IoMode) -> Result<E, LogError> {
         let before_all = E::before_all(self.base_offset);
-        let Some(number) = self.count_where(is_in, patience)?.checked_sub(1) else { return Ok(before_all) };
-        Ok(self.entries.entry(number, patience)?.map_or(before_all, |bytes| self.decode(&bytes)))
+        let Some(number) = self.count_where(is_in, io_mode)?.checked_sub(1) else { return Ok(before_all) };
+        Ok(self.entries.entry(number, io_mode)?.map_or(before_all, |bytes| self.decode(&bytes)))
     }
 
     /// The number of leading entries for which `is_in` is true.
-    pub(super) fn count_where(
-        &self,
-        is_in: impl Fn(&E) -> bool,
-        patience: Patience,
-    ) -> Result<usize, LogError> {
-        self.entries.partition_point(|bytes| is_in(&self.decode(bytes)), patience)
+    pub(super) fn count_where(&self, is_in: impl Fn(&E) -> bool, io_mode: IoMode) -> Result<usize, LogError> {
+        self.entries.partition_point(|bytes| is_in(&self.decode(bytes)), io_mode)
     }
 
     /// An offset in the format of entries.
@@ -87,7 +83,7 @@ impl<E: SortedEntry<N>, const N: usize> SortedIndex<E, N> {
 
     /// Removes entries at and above `offset`.
     pub(crate) fn truncate_to(&self, offset: Offset) -> Result<(), LogError> {
-        let kept = self.count_where(|entry| entry.offset() < offset, Patience::Waits)?;
+        let kept = self.count_where(|entry| entry.offset() < offset, IoMode::Blocking)?;
         self.entries.truncate(kept)
     }
 

@@ -4,7 +4,7 @@ use types::Offset;
 
 use super::sorted_index::{SortedEntry, SortedIndex};
 use crate::files::FileKind;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 const ENTRY: usize = 12;
 
@@ -53,12 +53,12 @@ impl TimeIndex {
 
     /// The last entry whose timestamp is not above `timestamp_ms`; "no timestamp" if there is none.
     pub(crate) fn lookup(&self, timestamp_ms: i64) -> Result<TimestampOffset, LogError> {
-        self.last_where(|entry| entry.timestamp_ms <= timestamp_ms, Patience::Waits)
+        self.last_where(|entry| entry.timestamp_ms <= timestamp_ms, IoMode::Blocking)
     }
 
     /// The last entry whose offset is not above `offset`.
     pub(crate) fn last_up_to(&self, offset: Offset) -> Result<TimestampOffset, LogError> {
-        self.last_where(|entry| entry.offset <= offset, Patience::Waits)
+        self.last_where(|entry| entry.offset <= offset, IoMode::Blocking)
     }
 
     /// Adds an entry if its timestamp is larger than the last one's.

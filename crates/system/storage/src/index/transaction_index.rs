@@ -9,7 +9,7 @@ use types::{Offset, ProducerId};
 
 use crate::files::{FileKind, LogDirectory};
 use crate::segment_file::SegmentFile;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 const ENTRY: usize = 34;
 const VERSION: i16 = 0;
@@ -76,7 +76,7 @@ impl TransactionIndex {
         let mut state = self.lock();
         let entries = self.known_entries(&mut state)?;
         if entries > 0
-            && self.read(entries, entries - 1, 1, Patience::Waits)?[0].last_offset >= transaction.last_offset
+            && self.read(entries, entries - 1, 1, IoMode::Blocking)?[0].last_offset >= transaction.last_offset
         {
             return Err(self.corrupt(entries, "markers that do not ascend"));
         }
@@ -94,15 +94,15 @@ impl TransactionIndex {
         &self,
         from: Offset,
         upper_bound: Offset,
-        patience: Patience,
+        io_mode: IoMode,
     ) -> Result<AbortedTransactions, LogError> {
-        let mut state = patience.lock(&self.state)?;
-        patience.check_open(state.entries.is_some())?;
+        let mut state = io_mode.lock(&self.state)?;
+        io_mode.check_open(state.entries.is_some())?;
         let entries = self.known_entries(&mut state)?;
         let mut found = Vec::new();
         let mut number = 0;
         while number < entries {
-            for transaction in self.read(entries, number, BLOCK, patience)? {
+            for transaction in self.read(entries, number, BLOCK, io_mode)? {
                 number += 1;
                 if transaction.last_offset >= from && transaction.first_offset < upper_bound {
                     found.push(transaction);
@@ -132,7 +132,7 @@ impl TransactionIndex {
         let entries = self.known_entries(&mut self.lock())?;
         let mut number = 0;
         while number < entries {
-            for transaction in self.read(entries, number, BLOCK, Patience::Waits)? {
+            for transaction in self.read(entries, number, BLOCK, IoMode::Blocking)? {
                 if transaction.last_offset < self.base_offset {
                     return Err(self.corrupt(number, "a transaction that ends before the segment begins"));
                 }
@@ -148,7 +148,7 @@ impl TransactionIndex {
         let entries = self.known_entries(&mut state)?;
         let mut kept = 0;
         while kept < entries {
-            if self.read(entries, kept, 1, Patience::Waits)?[0].last_offset >= offset {
+            if self.read(entries, kept, 1, IoMode::Blocking)?[0].last_offset >= offset {
                 break;
             }
             kept += 1;
@@ -201,7 +201,7 @@ impl TransactionIndex {
         if let Some(entries) = state.entries {
             return Ok(entries);
         }
-        let length = self.file.get(Patience::Waits)?.len().map_err(LogError::io(self.path()))?;
+        let length = self.file.get(IoMode::Blocking)?.len().map_err(LogError::io(self.path()))?;
         let entries = usize::try_from(length).unwrap_or(usize::MAX) / ENTRY;
         state.entries = Some(entries);
         Ok(entries)
@@ -209,7 +209,7 @@ impl TransactionIndex {
 
     fn set_entries(&self, state: &mut State, entries: usize) -> Result<(), LogError> {
         if state.exists {
-            let file = self.file.get(Patience::Waits)?;
+            let file = self.file.get(IoMode::Blocking)?;
             file.set_len((entries * ENTRY) as u64).map_err(LogError::io(self.path()))?;
             state.unsynced = Some(file);
         }
@@ -223,11 +223,11 @@ impl TransactionIndex {
         entries: usize,
         number: usize,
         count: usize,
-        patience: Patience,
+        io_mode: IoMode,
     ) -> Result<Vec<AbortedTransaction>, LogError> {
         let mut bytes = vec![0; count.min(entries - number) * ENTRY];
-        let file = self.file.get(patience)?;
-        let read = patience.read(&file, &mut bytes, (number * ENTRY) as u64, || self.path())?;
+        let file = self.file.get(io_mode)?;
+        let read = io_mode.read(&file, &mut bytes, (number * ENTRY) as u64, || self.path())?;
         if read < bytes.len() {
             return Err(LogError::io(self.path())(std::io::ErrorKind::UnexpectedEof.into()));
         }

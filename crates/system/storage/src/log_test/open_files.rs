@@ -11,7 +11,7 @@ use super::cleaning::{clean, plain};
 use super::fixture::*;
 use crate::read::read;
 use crate::timestamps::find_at_or_after;
-use crate::{AppendContext, AppendError, Log, OffsetQuery, OpenFiles, Patience, ReadRequest, ReadUpTo};
+use crate::{AppendContext, AppendError, IoMode, Log, OffsetQuery, OpenFiles, ReadRequest, ReadUpTo};
 
 /// With segments of one batch of two records each.
 fn place_with(open_files: &OpenFiles, mut place: Place) -> Place {
@@ -152,7 +152,7 @@ fn readers_go_on_in_segments_whose_files_were_renamed() {
                 up_to: ReadUpTo::LogEnd,
                 whole_first_batch: true,
             };
-            let slice = read(&before, request, Patience::Waits).expect("in range");
+            let slice = read(&before, request, IoMode::Blocking).expect("in range");
             let batch = slice.region.expect("bytes").read().expect("read");
             assert_eq!(
                 record::Batches::new(batch).next().expect("one").expect("whole").last_offset(),

@@ -6,7 +6,7 @@ use replication::LeaderEpochs;
 use types::{LeaderEpoch, Offset};
 
 use super::fixture::*;
-use crate::{Log, LogError, Patience, ReadError, TierStart};
+use crate::{IoMode, Log, LogError, ReadError, TierStart};
 
 fn tiered(place: &mut Place) {
     place.options.settings.has_remote_storage = true;
@@ -123,8 +123,10 @@ fn a_window_serves_whole_batches_and_notices_any_changed_bit() {
     };
     let cut = window(&bytes[..bytes.len() - 1]).expect("intact");
     assert_eq!((cut.offsets(), cut.whole_bytes()), (Offset(0)..Offset(2), bytes.len() as u64 / 2));
-    let second =
-        window(&bytes).expect("intact").read(Offset(3)..Offset(9), (1, true), Patience::Waits).expect("read");
+    let second = window(&bytes)
+        .expect("intact")
+        .read(Offset(3)..Offset(9), (1, true), IoMode::Blocking)
+        .expect("read");
     assert_eq!(second.expect("it is there").read().expect("read"), bytes[bytes.len() / 2..]);
     for bit in 0..8 * bytes.len() {
         let mut wrong = bytes.to_vec();

@@ -14,7 +14,7 @@ use crate::segment::header::BatchHeader;
 use crate::segment::scan::WALK_BYTES;
 use crate::segment::{Segment, marker};
 use crate::transactions::aborted_by;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 use replication::producer_state::EndTransactionMarker;
 
 /// Applies an existing batch to the producers' state. Returns the aborted transaction that it ends.
@@ -136,7 +136,7 @@ pub(crate) fn replay_segment(
     from: Offset,
     end: Offset,
 ) -> Result<(), LogError> {
-    let Some(first) = segment.find(from, Patience::Waits)? else { return Ok(()) };
+    let Some(first) = segment.find(from, IoMode::Blocking)? else { return Ok(()) };
     let mut scan = segment.scan(first.position, WALK_BYTES);
     while let Some(located) = scan.next()? {
         if located.header.base_offset >= end {

@@ -9,7 +9,7 @@ use types::Offset;
 use super::Segment;
 use super::header::BatchHeader;
 use crate::index::TimestampOffset;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 /// The rules of when a segment is full.
 #[derive(Clone, Copy, Debug)]
@@ -79,7 +79,7 @@ impl Segment {
         index_interval_bytes: u64,
     ) -> Result<(), LogError> {
         let start = self.size();
-        let file = self.file(Patience::Waits)?;
+        let file = self.file(IoMode::Blocking)?;
         let mut slices: SmallVec<[IoSlice<'_>; 4]> = chunks.iter().map(|chunk| IoSlice::new(chunk)).collect();
         if let Err(error) = file.append(&mut slices, start) {
             let path = self.path();

@@ -3,7 +3,7 @@
 use record::checksum::Checksum;
 
 use super::scan::{CHECK_BYTES, HeaderScan, Located};
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 /// The start of the bytes that a checksum covers, and the position of the checksum.
 const V2_COVERED: usize = 21;
@@ -23,7 +23,7 @@ impl HeaderScan<'_> {
             computed.update(&bytes[covered_at..]);
             return Ok(bytes[checksum_at..checksum_at + 4] == computed.get().to_be_bytes());
         }
-        let file = self.scanned().open(Patience::Waits)?;
+        let file = self.scanned().open(IoMode::Blocking)?;
         let read = |buffer: &mut [u8], position| {
             file.read_at(buffer, position).map_err(LogError::io(self.scanned().path()))
         };

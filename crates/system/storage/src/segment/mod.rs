@@ -17,7 +17,7 @@ use types::Offset;
 use crate::files::{DELETED, FileKind, LogDirectory};
 use crate::index::{OffsetIndex, TimeIndex, TimestampOffset, TransactionIndex};
 use crate::segment_file::SegmentFile;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 pub(crate) use append::{Incoming, RollRules};
 pub(crate) use read::BatchPosition;
@@ -121,7 +121,7 @@ impl Segment {
         roll_jitter_ms: i64,
     ) -> Result<Self, LogError> {
         let segment = Self::new(directory, base_offset, has_transaction_index, now_ms, roll_jitter_ms);
-        let size = segment.file(Patience::Waits)?.len().map_err(LogError::io(segment.path()))?;
+        let size = segment.file(IoMode::Blocking)?.len().map_err(LogError::io(segment.path()))?;
         segment.set_size(size);
         Ok(segment)
     }
@@ -137,7 +137,7 @@ impl Segment {
 
     /// Keeps the file of batches open until it is synced: recovery found batches that may not be durable.
     pub(crate) fn hold_until_synced(&self) -> Result<(), LogError> {
-        let file = self.file(Patience::Waits)?;
+        let file = self.file(IoMode::Blocking)?;
         self.progress().unsynced = Some(file);
         Ok(())
     }
@@ -184,8 +184,8 @@ impl Segment {
     }
 
     /// The file of batches; it stays readable even if the segment is closed or removed.
-    pub(crate) fn file(&self, patience: Patience) -> Result<DiskFile, LogError> {
-        self.file.get(patience)
+    pub(crate) fn file(&self, io_mode: IoMode) -> Result<DiskFile, LogError> {
+        self.file.get(io_mode)
     }
 
     pub(crate) fn path(&self) -> PathBuf {
@@ -198,7 +198,7 @@ impl Segment {
 
     /// Whether the file of batches is open, which means that it is in regular use.
     pub(crate) fn is_open(&self) -> bool {
-        self.file(Patience::Hurries).is_ok()
+        self.file(IoMode::NonBlocking).is_ok()
     }
 
     /// Closes files that are not in use; they are opened again on demand.
@@ -262,7 +262,7 @@ impl Segment {
     /// recovery creates again.
     pub(crate) fn sync(&self) -> Result<(), LogError> {
         let covered = self.size();
-        self.file(Patience::Waits)?.sync().map_err(LogError::io(self.path()))?;
+        self.file(IoMode::Blocking)?.sync().map_err(LogError::io(self.path()))?;
         let mut progress = self.progress();
         if self.size() == covered {
             progress.unsynced = None;
@@ -307,7 +307,7 @@ impl Segment {
 
     /// Sets the time when its batches were last written.
     pub(crate) fn set_modified_ms(&self, at_ms: i64) -> Result<(), LogError> {
-        self.file(Patience::Waits)?.set_modified_ms(at_ms).map_err(LogError::io(self.path()))
+        self.file(IoMode::Blocking)?.set_modified_ms(at_ms).map_err(LogError::io(self.path()))
     }
 
     /// Marks the files for removal; the segment stays readable. Returns the marked files.

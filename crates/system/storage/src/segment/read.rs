@@ -6,7 +6,7 @@ use super::Segment;
 use super::header::BatchHeader;
 use super::scan::{HeaderScan, LOOKUP_BYTES, Located, ScannedFile, WALK_BYTES};
 use crate::index::TimestampOffset;
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 /// The position of a batch.
 #[derive(Clone, Copy, Debug)]
@@ -23,9 +23,9 @@ impl From<Located> for BatchPosition {
 
 impl Segment {
     /// The first batch that ends at or after `offset`; `None` if the segment ends before.
-    pub(crate) fn find(&self, offset: Offset, patience: Patience) -> Result<Option<BatchPosition>, LogError> {
-        let entry = self.offset_index.lookup(offset, patience)?;
-        let mut scan = self.scan(entry.position, LOOKUP_BYTES).with(patience);
+    pub(crate) fn find(&self, offset: Offset, io_mode: IoMode) -> Result<Option<BatchPosition>, LogError> {
+        let entry = self.offset_index.lookup(offset, io_mode)?;
+        let mut scan = self.scan(entry.position, LOOKUP_BYTES).with(io_mode);
         if entry.position > 0 {
             match scan.next() {
                 Ok(Some(first)) if first.header.base_offset <= entry.offset => {
@@ -35,7 +35,7 @@ impl Segment {
                 }
                 Err(error @ (LogError::Io { .. } | LogError::NotInMemory)) => return Err(error),
                 // The entry points elsewhere: the index is damaged, or the batch was truncated in the meantime.
-                _ => scan = self.scan(0, WALK_BYTES).with(patience),
+                _ => scan = self.scan(0, WALK_BYTES).with(io_mode),
             }
         }
         while let Some(located) = scan.next()? {
@@ -69,7 +69,7 @@ impl Segment {
     /// Removes the batch with `offset` and all later ones. Returns the number of removed bytes.
     pub(crate) fn truncate_to(&self, offset: Offset, now_ms: i64) -> Result<u64, LogError> {
         self.truncations.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        let cut_at = self.find(offset, Patience::Waits)?.map(|batch| batch.position);
+        let cut_at = self.find(offset, IoMode::Blocking)?.map(|batch| batch.position);
         self.offset_index.truncate_to(offset)?;
         self.time_index.truncate_to(offset)?;
         self.transaction_index.truncate_to(offset)?;
@@ -78,7 +78,7 @@ impl Segment {
         // Readers must not use these bytes any more before they are removed.
         self.set_size(new_size);
         if new_size < size {
-            self.file(Patience::Waits)?.set_len(new_size).map_err(LogError::io(self.path()))?;
+            self.file(IoMode::Blocking)?.set_len(new_size).map_err(LogError::io(self.path()))?;
         }
         let largest =
             if self.max_timestamp()?.timestamp_ms >= 0 { Some(self.read_largest_timestamp()?) } else { None };
@@ -95,7 +95,7 @@ impl Segment {
     /// The largest timestamp from the last time-index entry and later batches.
     fn read_largest_timestamp(&self) -> Result<TimestampOffset, LogError> {
         let mut largest = self.time_index.last()?;
-        let from = self.offset_index.lookup(largest.offset, Patience::Waits)?;
+        let from = self.offset_index.lookup(largest.offset, IoMode::Blocking)?;
         let mut scan = self.scan(from.position, WALK_BYTES);
         while let Some(located) = scan.next()? {
             if located.header.max_timestamp_ms > largest.timestamp_ms {

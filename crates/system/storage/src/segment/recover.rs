@@ -8,7 +8,7 @@ use super::Segment;
 use super::header::{BatchHeader, LENGTH};
 use super::scan::{CHECK_BYTES, HeaderScan, Located, WALK_BYTES};
 use crate::index::{AbortedTransaction, TimestampOffset};
-use crate::{LogError, Patience, control};
+use crate::{IoMode, LogError, control};
 
 /// The last index entry below the recovery point, where checking begins.
 #[derive(Clone, Copy, Debug)]
@@ -220,7 +220,7 @@ impl Segment {
     }
 
     fn cut(&self, size: u64) -> Result<u64, LogError> {
-        let file = self.file(Patience::Waits)?;
+        let file = self.file(IoMode::Blocking)?;
         let surplus = file.len().map_err(LogError::io(self.path()))?.saturating_sub(size);
         if surplus > 0 {
             // Durably: if the next power failure restored the removed end, it might overlap with a newer segment.

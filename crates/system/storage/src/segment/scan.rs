@@ -7,7 +7,7 @@ use ::io::DiskFile;
 
 use super::Segment;
 use super::header::{BatchHeader, COMMON_LENGTH, Parsed};
-use crate::{LogError, Patience};
+use crate::{IoMode, LogError};
 
 /// A read for finding one batch from an index entry: covers the distance between two index entries twice.
 pub(crate) const LOOKUP_BYTES: usize = 8 * 1024;
@@ -38,9 +38,9 @@ impl ScannedFile<'_> {
         }
     }
 
-    pub(crate) fn open(self, patience: Patience) -> Result<DiskFile, LogError> {
+    pub(crate) fn open(self, io_mode: IoMode) -> Result<DiskFile, LogError> {
         match self {
-            Self::Segment(segment) => segment.file(patience),
+            Self::Segment(segment) => segment.file(io_mode),
             Self::Other(file, _) => Ok(file.clone()),
         }
     }
@@ -56,19 +56,19 @@ pub(crate) struct HeaderScan<'a> {
     buffer: Vec<u8>,
     buffer_start: u64,
     read_bytes: usize,
-    patience: Patience,
+    io_mode: IoMode,
 }
 
 impl<'a> HeaderScan<'a> {
     /// Batches that start at or after `position` and end at or before `end`.
     pub(crate) fn new(scanned: ScannedFile<'a>, position: u64, end: u64, read_bytes: usize) -> Self {
-        let (buffer, patience) = (Vec::new(), Patience::Waits);
-        Self { scanned, file: None, position, end, buffer, buffer_start: position, read_bytes, patience }
+        let (buffer, io_mode) = (Vec::new(), IoMode::Blocking);
+        Self { scanned, file: None, position, end, buffer, buffer_start: position, read_bytes, io_mode }
     }
 
     /// The same, with a choice of whether to wait for the disk.
-    pub(crate) fn with(self, patience: Patience) -> Self {
-        Self { patience, ..self }
+    pub(crate) fn with(self, io_mode: IoMode) -> Self {
+        Self { io_mode, ..self }
     }
 
     pub(crate) fn scanned(&self) -> ScannedFile<'a> {
@@ -139,8 +139,8 @@ impl<'a> HeaderScan<'a> {
     fn read(&mut self) -> Result<usize, LogError> {
         let file = match &self.file {
             Some(file) => file,
-            None => self.file.insert(self.scanned.open(self.patience)?),
+            None => self.file.insert(self.scanned.open(self.io_mode)?),
         };
-        self.patience.read(file, &mut self.buffer, self.position, || self.scanned.path())
+        self.io_mode.read(file, &mut self.buffer, self.position, || self.scanned.path())
     }
 }

@@ -11,7 +11,7 @@ use crate::producer_snapshot::{decode, encode};
 use crate::segment::Segment;
 use crate::segment::scan::CHECK_BYTES;
 use crate::view::View;
-use crate::{Log, LogError, Patience};
+use crate::{IoMode, Log, LogError};
 
 /// A segment that gets no more records, and has only records of decided transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,8 +113,11 @@ impl Log {
             epochs: all_epochs,
             transactions: segment.transaction_index.content()?,
         };
-        let batches =
-            FileRegion { file: segment.file(Patience::Waits)?, position: 0, length: segment.size() as usize };
+        let batches = FileRegion {
+            file: segment.file(IoMode::Blocking)?,
+            position: 0,
+            length: segment.size() as usize,
+        };
         let is_compressed = segment.first_batch()?.is_some_and(|first| first.header.is_compressed());
         segment.close_files();
         Ok(Some(SegmentCopy { batches, is_compressed, epochs: lineage.entries().collect(), indexes }))

@@ -23,7 +23,7 @@ use crate::index::AbortedTransaction;
 use crate::log::State;
 use crate::transactions::collect_aborted;
 use crate::view::View;
-use crate::{Log, LogError, LogOffsets, Patience, ReadError};
+use crate::{IoMode, Log, LogError, LogOffsets, ReadError};
 pub use closed::{ClosedSegment, SegmentCopy, SegmentIndexes};
 pub use copied::SparseIndex;
 pub use start::TierStart;
@@ -72,7 +72,7 @@ impl Log {
     ) -> Result<Vec<AbortedTransaction>, ReadError> {
         self.answer(|view| {
             let first = view.floor(from).ok_or(ReadError::InTier)?;
-            Ok(collect_aborted(view, first, from, upper_bound, Patience::Waits)?)
+            Ok(collect_aborted(view, first, from, upper_bound, IoMode::Blocking)?)
         })
     }
 
@@ -83,7 +83,7 @@ impl Log {
     pub fn reserve(&self, bytes: u64) -> Result<(), LogError> {
         let view = self.view();
         let (active, size) = (view.active(), view.active().size());
-        active.file(Patience::Waits)?.reserve(size..size + bytes).map_err(LogError::io(active.path()))
+        active.file(IoMode::Blocking)?.reserve(size..size + bytes).map_err(LogError::io(active.path()))
     }
 
     /// The space on its disk; `None` if that does not tell.

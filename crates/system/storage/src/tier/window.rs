@@ -11,7 +11,7 @@ use types::{LeaderEpoch, Offset};
 use crate::files::DELETED;
 use crate::segment::scan::{CHECK_BYTES, HeaderScan, LOOKUP_BYTES, Located, ScannedFile};
 use crate::timestamps::find_from;
-use crate::{FoundOffset, Log, LogError, Patience};
+use crate::{FoundOffset, IoMode, Log, LogError};
 
 /// The distance between the batches whose positions are kept.
 const MARK_BYTES: u64 = 4 << 10;
@@ -143,10 +143,10 @@ impl Window {
         &self,
         offsets: Range<Offset>,
         (bytes_max, whole_first_batch): (usize, bool),
-        patience: Patience,
+        io_mode: IoMode,
     ) -> Result<Option<FileRegion>, LogError> {
-        let end = self.find(offsets.end, patience)?.map_or(self.whole_bytes, |after| after.position);
-        let Some(first) = self.find(offsets.start, patience)?.filter(|first| first.position < end) else {
+        let end = self.find(offsets.end, io_mode)?.map_or(self.whole_bytes, |after| after.position);
+        let Some(first) = self.find(offsets.start, io_mode)?.filter(|first| first.position < end) else {
             return Ok(None);
         };
         let length = match first.header.size as usize {
@@ -166,11 +166,11 @@ impl Window {
     }
 
     /// The first batch that ends at or after `offset`.
-    fn find(&self, offset: Offset, patience: Patience) -> Result<Option<Located>, LogError> {
+    fn find(&self, offset: Offset, io_mode: IoMode) -> Result<Option<Located>, LogError> {
         if offset >= self.offsets.end {
             return Ok(None);
         }
-        let mut scan = self.scan_from(offset).with(patience);
+        let mut scan = self.scan_from(offset).with(io_mode);
         while let Some(located) = scan.next()? {
             if located.header.last_offset >= offset {
                 return Ok(Some(located));

@@ -18,7 +18,7 @@ use super::network::{CLIENTS, Place};
 use super::{Cluster, plan};
 
 /// The request timeout of clients.
-const PATIENCE: Duration = Duration::from_millis(2_000);
+const CALL_TIMEOUT: Duration = Duration::from_millis(2_000);
 
 /// No response, or a useless one: it is unknown whether the request took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,8 +60,8 @@ impl Client {
         let settings = ApiConnectionSettings {
             client_id: who.clone(),
             connection: ConnectionSettings {
-                connect_timeout: PATIENCE,
-                request_timeout: PATIENCE,
+                connect_timeout: CALL_TIMEOUT,
+                request_timeout: CALL_TIMEOUT,
                 ..ConnectionSettings::default()
             },
             connector: cluster.network.connector(CLIENTS, over),

@@ -77,12 +77,12 @@ pub(super) fn not_copied(cluster: &Cluster) -> Option<String> {
 }
 
 /// Waits until the store has the objects of the ledger's segments and no others, and these are what the logs need.
-pub(super) async fn store_equals_ledger(cluster: &Cluster, patience: Duration) -> Result<(), Violation> {
+pub(super) async fn store_equals_ledger(cluster: &Cluster, timeout: Duration) -> Result<(), Violation> {
     let began = Instant::now();
     loop {
         match compare(cluster).await {
             Ok(()) => return Ok(()),
-            Err(detail) if began.elapsed() > patience => {
+            Err(detail) if began.elapsed() > timeout => {
                 return Err(Violation::new("the_store_equals_its_ledger", detail));
             }
             Err(_) => sleep(4 * LOOK).await,

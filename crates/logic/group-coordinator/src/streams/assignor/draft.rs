@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::queue::Queue;
-use super::{Candidate, Item};
+use super::{Candidate, TaskPlacement};
 use crate::assignors::java_order::{HashOrder, hash_of_text};
 use crate::streams::{Role, Tasks};
 
@@ -12,8 +12,8 @@ pub(super) struct Draft {
     pub(super) processes: Vec<Process>,
     /// The process of each member.
     pub(super) process_of: Vec<usize>,
-    active: Share,
-    total: Share,
+    active: Quota,
+    total: Quota,
 }
 
 pub(super) struct Process {
@@ -24,12 +24,12 @@ pub(super) struct Process {
 }
 
 /// The tasks for the members that are not full yet. Only as many members get the rounded-up share as the remainder allows.
-struct Share {
+struct Quota {
     tasks: usize,
     members: usize,
 }
 
-impl Share {
+impl Quota {
     fn each(&self) -> usize {
         if self.members == 0 { 0 } else { self.tasks.div_ceil(self.members) }
     }
@@ -48,9 +48,9 @@ impl Draft {
         for (at, process) in processes.iter().enumerate() {
             process.members.iter().for_each(|member| process_of[*member] = at);
         }
-        let share = |tasks| Share { tasks, members: members.len() };
+        let quota = |tasks| Quota { tasks, members: members.len() };
         let targets = vec![Tasks::new(); members.len()];
-        Self { targets, processes, process_of, active: share(active), total: share(active + standbys) }
+        Self { targets, processes, process_of, active: quota(active), total: quota(active + standbys) }
     }
 
     pub(super) fn has_room(&self, member: usize, role: Role) -> bool {
@@ -58,19 +58,23 @@ impl Draft {
     }
 
     /// The member with the best copy of the state, unless another has less to do, and its process too.
-    pub(super) fn best_copy(&self, item: &Item, is_allowed: impl Fn(&usize) -> bool) -> Option<usize> {
-        item.copies.iter().map(|(_, member)| *member).filter(is_allowed).reduce(|best, other| {
+    pub(super) fn best_copy(
+        &self,
+        placement: &TaskPlacement,
+        is_allowed: impl Fn(&usize) -> bool,
+    ) -> Option<usize> {
+        placement.copies.iter().map(|(_, member)| *member).filter(is_allowed).reduce(|best, other| {
             let is_lighter = self.load(self.process_of[other]) < self.load(self.process_of[best])
                 && self.targets[other].len() < self.targets[best].len();
             if is_lighter { other } else { best }
         })
     }
 
-    pub(super) fn give(&mut self, member: usize, role: Role, item: &mut Item) {
+    pub(super) fn give(&mut self, member: usize, role: Role, placement: &mut TaskPlacement) {
         let process = &mut self.processes[self.process_of[member]];
         (process.tasks, process.queue) = (process.tasks + 1, None);
-        item.placed.push(self.process_of[member]);
-        self.targets[member].insert((role, item.task.clone()));
+        placement.placed.push(self.process_of[member]);
+        self.targets[member].insert((role, placement.task.clone()));
         if role == Role::Active {
             self.active.note(self.targets[member].len());
         }
@@ -82,24 +86,29 @@ impl Draft {
     }
 
     /// Gives the task to the first of these processes that does not have it.
-    pub(super) fn give_to_least_loaded(&mut self, processes: &mut Queue, role: Role, item: &mut Item) {
+    pub(super) fn give_to_least_loaded(
+        &mut self,
+        processes: &mut Queue,
+        role: Role,
+        placement: &mut TaskPlacement,
+    ) {
         let mut taken = Vec::new();
         while let Some(process) = processes.pop() {
             taken.push(process);
-            if !item.placed.contains(&process) {
-                self.give_to_process(process, role, item);
+            if !placement.placed.contains(&process) {
+                self.give_to_process(process, role, placement);
                 break;
             }
         }
         taken.into_iter().rev().for_each(|process| processes.push(self.load(process), process));
     }
 
-    fn give_to_process(&mut self, process: usize, role: Role, item: &mut Item) {
+    fn give_to_process(&mut self, process: usize, role: Role, placement: &mut TaskPlacement) {
         let Process { members, queue, .. } = &mut self.processes[process];
         let loads = members.iter().map(|member| (self.targets[*member].len() as f64, *member));
         let mut queue = queue.take().unwrap_or_else(|| Queue::of(loads));
         let member = queue.pop().expect("a process has members");
-        self.give(member, role, item);
+        self.give(member, role, placement);
         queue.push(self.targets[member].len() as f64, member);
         self.processes[process].queue = Some(queue);
     }

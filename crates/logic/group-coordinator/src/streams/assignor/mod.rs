@@ -34,7 +34,7 @@ pub(super) struct Candidate {
 }
 
 /// A task to place. Members and processes are indexes.
-struct Item {
+struct TaskPlacement {
     task: Task,
     is_stateful: bool,
     /// The member in which it is active.
@@ -52,23 +52,23 @@ pub(super) fn assign(members: &[Candidate], layout: &Layout, settings: &StreamsG
     }
     let order = HashOrder::of_map_grown_to(members.len())
         .order_by_hash(members.iter().map(|it| hash_of_text(&it.id)));
-    let mut items = items(members, &order, layout);
-    let standbys = items.iter().filter(|it| it.is_stateful).count() * settings.standby_replicas;
-    let mut draft = Draft::new(members, &order, items.len(), standbys);
+    let mut placements = placements(members, &order, layout);
+    let standbys = placements.iter().filter(|it| it.is_stateful).count() * settings.standby_replicas;
+    let mut draft = Draft::new(members, &order, placements.len(), standbys);
     // By partition first, so that a member keeps some tasks of each subtopology.
-    let mut across: Vec<_> = (0..items.len()).collect();
-    across.sort_by_key(|at| items[*at].task.partition);
-    place_active(&mut draft, &mut items, &across);
-    standbys::place(&mut draft, &mut items, &across, members, settings);
+    let mut by_partition: Vec<_> = (0..placements.len()).collect();
+    by_partition.sort_by_key(|at| placements[*at].task.partition);
+    place_active(&mut draft, &mut placements, &by_partition);
+    standbys::place(&mut draft, &mut placements, &by_partition, members, settings);
     draft.targets
 }
 
 /// All tasks, in order.
-fn items(members: &[Candidate], order: &[usize], layout: &Layout) -> Vec<Item> {
-    let (mut items, mut firsts) = (Vec::new(), BTreeMap::new());
+fn placements(members: &[Candidate], order: &[usize], layout: &Layout) -> Vec<TaskPlacement> {
+    let (mut placements, mut firsts) = (Vec::new(), BTreeMap::new());
     for (id, part) in &layout.parts {
-        firsts.insert(id, items.len());
-        items.extend((0..part.tasks).map(|partition| Item {
+        firsts.insert(id, placements.len());
+        placements.extend((0..part.tasks).map(|partition| TaskPlacement {
             task: Task { subtopology: id.clone(), partition },
             is_stateful: part.is_stateful,
             owner: None,
@@ -76,8 +76,9 @@ fn items(members: &[Candidate], order: &[usize], layout: &Layout) -> Vec<Item> {
             placed: Vec::new(),
         }));
     }
-    let index =
-        |task: &Task| layout.part_of(task).map(|_| firsts[&task.subtopology] + task.partition as usize);
+    let index = |task: &Task| {
+        layout.subtopology_of(task).map(|_| firsts[&task.subtopology] + task.partition as usize)
+    };
     for &member in order {
         let Candidate { current, offsets, .. } = &members[member];
         let mut copies: BTreeMap<_, _> =
@@ -85,31 +86,31 @@ fn items(members: &[Candidate], order: &[usize], layout: &Layout) -> Vec<Item> {
         for (role, task) in current.iter().flat_map(|it| it.assigned.keys()) {
             match (role, index(task)) {
                 (_, None) => {}
-                (Role::Active, Some(at)) => items[at].owner = Some(member),
+                (Role::Active, Some(at)) => placements[at].owner = Some(member),
                 (_, Some(at)) => copies.entry(at).or_default().0 = true,
             }
         }
-        copies.into_iter().for_each(|(at, rank)| items[at].copies.push((Reverse(rank), member)));
+        copies.into_iter().for_each(|(at, rank)| placements[at].copies.push((Reverse(rank), member)));
     }
-    items.iter_mut().for_each(|item| item.copies.sort_by_key(|(rank, _)| *rank));
-    items
+    placements.iter_mut().for_each(|placement| placement.copies.sort_by_key(|(rank, _)| *rank));
+    placements
 }
 
-fn place_active(draft: &mut Draft, items: &mut [Item], across: &[usize]) {
-    let choices: [fn(&Draft, &Item) -> Option<usize>; 2] =
-        [|_, item| item.owner, |draft, item| draft.best_copy(item, |_| true)];
+fn place_active(draft: &mut Draft, placements: &mut [TaskPlacement], by_partition: &[usize]) {
+    let choices: [fn(&Draft, &TaskPlacement) -> Option<usize>; 2] =
+        [|_, placement| placement.owner, |draft, placement| draft.best_copy(placement, |_| true)];
     for choose in choices {
-        for &at in across {
-            if items[at].placed.is_empty()
+        for &at in by_partition {
+            if placements[at].placed.is_empty()
                 && let Some(member) =
-                    choose(draft, &items[at]).filter(|member| draft.has_room(*member, Role::Active))
+                    choose(draft, &placements[at]).filter(|member| draft.has_room(*member, Role::Active))
             {
-                draft.give(member, Role::Active, &mut items[at]);
+                draft.give(member, Role::Active, &mut placements[at]);
             }
         }
     }
     let mut queue = draft.by_load(0..draft.processes.len());
-    for item in items.iter_mut().filter(|it| it.placed.is_empty()) {
-        draft.give_to_least_loaded(&mut queue, Role::Active, item);
+    for placement in placements.iter_mut().filter(|it| it.placed.is_empty()) {
+        draft.give_to_least_loaded(&mut queue, Role::Active, placement);
     }
 }

@@ -5,54 +5,57 @@
 use std::collections::BTreeMap;
 
 use super::draft::Draft;
-use super::{Candidate, Item};
+use super::{Candidate, TaskPlacement};
 use crate::streams::{Role, StreamsGroupSettings};
 
 /// Tasks are visited backwards: those that members had to give up as active come first, and can stay as standbys.
 pub(super) fn place(
     draft: &mut Draft,
-    items: &mut [Item],
-    across: &[usize],
+    placements: &mut [TaskPlacement],
+    by_partition: &[usize],
     members: &[Candidate],
     settings: &StreamsGroupSettings,
 ) {
     let racks = Racks::new(draft, members, &settings.rack_tags);
     let copies = draft.processes.len().min(1 + settings.standby_replicas);
-    let needs_more = |item: &Item| item.is_stateful && item.placed.len() < copies;
-    for &at in across.iter().rev() {
-        while needs_more(&items[at])
-            && let Some(member) = keeper(draft, &racks, &items[at])
+    let needs_more = |placement: &TaskPlacement| placement.is_stateful && placement.placed.len() < copies;
+    for &at in by_partition.iter().rev() {
+        while needs_more(&placements[at])
+            && let Some(member) = previous_holder(draft, &racks, &placements[at])
         {
-            draft.give(member, Role::Standby, &mut items[at]);
+            draft.give(member, Role::Standby, &mut placements[at]);
         }
     }
     let mut queues: Vec<_> =
         racks.all.iter().map(|rack| draft.by_load(rack.processes.iter().copied())).collect();
-    for item in items.iter_mut().rev() {
-        while needs_more(item) {
-            let ranked =
-                racks.open_to(item).map(|rack| (racks.overlap(rack, item), queues[rack].lowest_load(), rack));
+    for placement in placements.iter_mut().rev() {
+        while needs_more(placement) {
+            let ranked = racks
+                .open_to(placement)
+                .map(|rack| (racks.overlap(rack, placement), queues[rack].lowest_load(), rack));
             let (.., rack) = ranked
                 .reduce(|best, other| if other < best { other } else { best })
                 .expect("a process lacks the task");
-            draft.give_to_least_loaded(&mut queues[rack], Role::Standby, item);
+            draft.give_to_least_loaded(&mut queues[rack], Role::Standby, placement);
         }
     }
 }
 
 /// A member that has the state of the task already, and may keep it.
-fn keeper(draft: &Draft, racks: &Racks, item: &Item) -> Option<usize> {
+fn previous_holder(draft: &Draft, racks: &Racks, placement: &TaskPlacement) -> Option<usize> {
     let is_allowed = |member: &usize| {
         let process = draft.process_of[*member];
-        let overlap = racks.overlap(racks.of_process[process], item);
-        !item.placed.contains(&process)
-            && (overlap == 0 || racks.open_to(item).all(|rack| racks.overlap(rack, item) >= overlap))
+        let overlap = racks.overlap(racks.of_process[process], placement);
+        !placement.placed.contains(&process)
+            && (overlap == 0
+                || racks.open_to(placement).all(|rack| racks.overlap(rack, placement) >= overlap))
     };
     let has_room = |member: &usize| draft.has_room(*member, Role::Standby);
-    item.owner
+    placement
+        .owner
         .filter(is_allowed)
         .filter(has_room)
-        .or_else(|| draft.best_copy(item, is_allowed).filter(has_room))
+        .or_else(|| draft.best_copy(placement, is_allowed).filter(has_room))
 }
 
 struct Racks {
@@ -85,14 +88,15 @@ impl Racks {
     }
 
     /// The racks with a process that does not have the task.
-    fn open_to(&self, item: &Item) -> impl Iterator<Item = usize> {
-        (0..self.all.len())
-            .filter(|rack| self.all[*rack].processes.iter().any(|process| !item.placed.contains(process)))
+    fn open_to(&self, placement: &TaskPlacement) -> impl Iterator<Item = usize> {
+        (0..self.all.len()).filter(|rack| {
+            self.all[*rack].processes.iter().any(|process| !placement.placed.contains(process))
+        })
     }
 
     /// How many values of tags the rack shares with the processes that have the task.
-    fn overlap(&self, rack: usize, item: &Item) -> usize {
-        let pairs = item.placed.iter().flat_map(|process| {
+    fn overlap(&self, rack: usize, placement: &TaskPlacement) -> usize {
+        let pairs = placement.placed.iter().flat_map(|process| {
             self.all[self.of_process[*process]].values.iter().zip(&self.all[rack].values)
         });
         pairs.filter(|(theirs, own)| theirs == own).count()

@@ -159,7 +159,7 @@ impl Application {
                 (Some(job), _) if job.is_job() => self.jobs.push((token, job)),
                 (Some(GroupReply::StreamsHeartbeat(answer)), Some(thread)) => {
                     self.wanted.extend(answer.iter().flat_map(|it| it.create.clone()));
-                    thread.hear(answer);
+                    thread.apply_response(answer);
                 }
                 (reply, _) => other = reply,
             }

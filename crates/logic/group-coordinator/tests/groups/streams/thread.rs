@@ -59,7 +59,7 @@ impl Thread {
         }
     }
 
-    pub fn hear(&mut self, answer: Result<StreamsHeartbeatAnswer, Refusal>) {
+    pub fn apply_response(&mut self, answer: Result<StreamsHeartbeatAnswer, Refusal>) {
         match answer.map_err(|refusal| refusal.error) {
             Ok(answer) => {
                 self.epoch = answer.member_epoch;

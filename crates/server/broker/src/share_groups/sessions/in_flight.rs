@@ -37,49 +37,56 @@ impl ShareGroups {
 
     /// The groups with share partitions in memory.
     pub(crate) fn served_groups(&self) -> Vec<Arc<str>> {
-        self.registry().led.keys().cloned().collect()
+        self.registry().share_partitions.keys().cloned().collect()
     }
 
     /// The share partitions of a group, which list about `listed_max` ranges together.
     pub(crate) fn deliveries(&self, group_id: &str, listed_max: usize) -> impl Iterator<Item = Deliveries> {
-        let all: Vec<_> =
-            self.registry().led.get(group_id).into_iter().flat_map(|it| it.values().cloned()).collect();
+        let all: Vec<_> = self
+            .registry()
+            .share_partitions
+            .get(group_id)
+            .into_iter()
+            .flat_map(|it| it.values().cloned())
+            .collect();
         let listed_max = listed_max.div_ceil(all.len().max(1));
         let (config, now_ms) = (self.parts.groups.config(group_id), self.parts.ports.uptime_ms());
         let limits = self.limits_of(&config);
         let dropped = self.why_no_letters(&config).map(|reason| QueueWait::LettersAreDropped { reason });
-        all.into_iter().filter(|led| self.is_current(led)).filter_map(move |led| {
-            let source = self.parts.leaders.partitions.get(&led.key.partition)?;
-            let (partition, end) = (source.name().clone(), source.log().high_watermark());
-            let mut seen = Deliveries {
-                partition,
-                records: [0; 3],
-                listed: Vec::new(),
-                waits: Vec::from_iter(dropped.clone()),
-            };
-            let Some(state) = &*led.state() else {
-                seen.waits.push(QueueWait::ShareCoordinator);
-                return Some(seen);
-            };
-            seen.waits.extend(state.waits(&limits, end, now_ms));
-            for (offsets, delivery_count, state) in state.in_flight(now_ms) {
-                let [locked, released, given_up] = &mut seen.records;
-                let count = match state {
-                    FlightState::Locked { .. } => locked,
-                    FlightState::Released => released,
-                    FlightState::GivenUp => given_up,
+        all.into_iter().filter(|share_partition| self.is_current(share_partition)).filter_map(
+            move |share_partition| {
+                let source = self.parts.leaders.partitions.get(&share_partition.key.partition)?;
+                let (partition, end) = (source.name().clone(), source.log().high_watermark());
+                let mut seen = Deliveries {
+                    partition,
+                    records: [0; 3],
+                    listed: Vec::new(),
+                    waits: Vec::from_iter(dropped.clone()),
                 };
-                *count += offsets.end - offsets.start;
-                if seen.listed.len() < listed_max {
-                    seen.listed.push(RecordsInFlight {
-                        partition: seen.partition.clone(),
-                        offsets,
-                        delivery_count,
-                        state,
-                    });
+                let Some(state) = &*share_partition.state() else {
+                    seen.waits.push(QueueWait::ShareCoordinator);
+                    return Some(seen);
+                };
+                seen.waits.extend(state.waits(&limits, end, now_ms));
+                for (offsets, delivery_count, state) in state.in_flight(now_ms) {
+                    let [locked, released, given_up] = &mut seen.records;
+                    let count = match state {
+                        FlightState::Locked { .. } => locked,
+                        FlightState::Released => released,
+                        FlightState::GivenUp => given_up,
+                    };
+                    *count += offsets.end - offsets.start;
+                    if seen.listed.len() < listed_max {
+                        seen.listed.push(RecordsInFlight {
+                            partition: seen.partition.clone(),
+                            offsets,
+                            delivery_count,
+                            state,
+                        });
+                    }
                 }
-            }
-            Some(seen)
-        })
+                Some(seen)
+            },
+        )
     }
 }

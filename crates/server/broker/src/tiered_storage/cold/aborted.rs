@@ -23,7 +23,7 @@ impl TieredStorage {
         if partition.log().last_stable_offset() < end {
             return Ok(());
         }
-        let _room = self.reads.enter(self.config().reads_max, 0).await;
+        let _permit = self.reads.acquire_permit(self.config().reads_max, 0).await;
         let (mut aborted, mut span, mut from) = (Vec::new(), first.clone(), first.segment.start);
         loop {
             if !span.segment.has_no_aborts {
@@ -57,7 +57,7 @@ impl TieredStorage {
                 Ok(local) => break aborted.extend(local),
             }
         }
-        self.cold.cache().known(&first.segment).aborted = Some((end, aborted.into()));
+        self.cold.cache().segment_info(&first.segment).aborted = Some((end, aborted.into()));
         Ok(())
     }
 }

@@ -56,7 +56,9 @@ impl TieredStorage {
                 spans.find(|(_, span)| span.segment.max_timestamp_ms >= timestamp_ms)
             };
             let Some((from, span)) = next else { return Ok(None) };
-            if let Some(found) = self.reading(self.search_in(partition, &span, from, timestamp_ms)).await? {
+            if let Some(found) =
+                self.read_with_backoff(self.search_in(partition, &span, from, timestamp_ms)).await?
+            {
                 return Ok(Some(found));
             }
             offset = span.end;
@@ -71,14 +73,14 @@ impl TieredStorage {
         timestamp_ms: i64,
     ) -> Result<Option<FoundOffset>, TierError> {
         let decode = |content: &[u8]| copied::offset_before(content, segment.start, timestamp_ms);
-        let room = self.reads.enter(self.config().reads_max, 0).await;
+        let permit = self.reads.acquire_permit(self.config().reads_max, 0).await;
         let (mut offset, mut after) =
             (from.max(self.index(partition, segment, Index::Times, decode).await?), None);
-        drop(room);
+        drop(permit);
         while offset < *end {
             // The consumer that asks is about to read there.
-            let held = self.cold.cache().window(segment, offset);
-            let loaded = match held {
+            let entry = self.cold.cache().window(segment, offset);
+            let loaded = match entry {
                 Some(loaded) => loaded,
                 None => self.download(partition, segment, offset, after.take()).await?,
             };

@@ -19,15 +19,15 @@ const SEGMENTS_MAX: usize = 1024;
 /// With less, two readers would take the windows from each other.
 const BYTES_MIN: u64 = 128 << 20;
 /// How long something stays after its last use.
-const KEPT: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The same for a window that was read to its end, for others who read the same: it should be gone before it is written to the disk.
-const KEPT_WHEN_READ: Duration = Duration::from_secs(5);
+const IDLE_TIMEOUT_WHEN_READ: Duration = Duration::from_secs(5);
 /// A download that has failed is not tried again earlier.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// A window of a segment.
 #[derive(Debug)]
-pub(super) struct Loaded {
+pub(super) struct LoadedWindow {
     pub(super) window: Window,
     pub(super) segment: Uuid,
     /// Those for which it has all records of the segment.
@@ -35,24 +35,24 @@ pub(super) struct Loaded {
     /// The position in the segment at which its file ends.
     pub(super) next_position: u64,
     /// The bytes that were asked for.
-    pub(super) step: u64,
+    pub(super) window_bytes: u64,
     /// It follows another that was read.
     pub(super) is_sequential: bool,
 }
 
 /// A download.
 #[derive(Debug)]
-pub(super) struct Wanted {
+pub(super) struct DownloadRequest {
     pub(super) partition: Arc<Partition>,
     pub(super) offset: Offset,
     pub(super) needs_aborted: bool,
     /// The window that ends at the offset.
-    pub(super) after: Option<Arc<Loaded>>,
+    pub(super) after: Option<Arc<LoadedWindow>>,
 }
 
 /// What is known of a segment.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Known {
+pub(super) struct SegmentInfo {
     pub(super) open: Option<OpenSegment>,
     pub(super) index: Option<Arc<SparseIndex>>,
     /// The transactions that have records below this offset, and were aborted in the segment or after it.
@@ -60,101 +60,101 @@ pub(super) struct Known {
 }
 
 #[derive(Debug)]
-struct Held {
-    loaded: Arc<Loaded>,
+struct CacheEntry {
+    loaded: Arc<LoadedWindow>,
     until: Instant,
     has_successor: bool,
 }
 
-type Place = (TopicIdPartition, Offset);
+type DownloadKey = (TopicIdPartition, Offset);
 
 #[derive(Debug, Default)]
 pub(super) struct Cache {
     /// By their segments and ends.
-    windows: BTreeMap<(Uuid, Offset), Held>,
-    segments: BTreeMap<Uuid, (Known, Instant)>,
-    loading: BTreeSet<Place>,
+    windows: BTreeMap<(Uuid, Offset), CacheEntry>,
+    segments: BTreeMap<Uuid, (SegmentInfo, Instant)>,
+    loading: BTreeSet<DownloadKey>,
     /// Those of them that have no task yet.
-    wanted: Vec<Wanted>,
-    failures: BTreeMap<Place, (TierError, Instant)>,
+    queued: Vec<DownloadRequest>,
+    failures: BTreeMap<DownloadKey, (TierError, Instant)>,
 }
 
 impl Cache {
-    fn held(&mut self, segment: &RemoteSegment, offset: Offset) -> Option<&mut Held> {
+    fn entry_at(&mut self, segment: &RemoteSegment, offset: Offset) -> Option<&mut CacheEntry> {
         let ending_later =
             self.windows.range_mut((segment.id.id, offset.plus(1))..=(segment.id.id, Offset(i64::MAX)));
-        ending_later.map(|(_, held)| held).find(|held| held.loaded.offsets.contains(&offset))
+        ending_later.map(|(_, entry)| entry).find(|entry| entry.loaded.offsets.contains(&offset))
     }
 
     pub(super) fn has_window(&mut self, segment: &RemoteSegment, offset: Offset) -> bool {
-        self.held(segment, offset).is_some()
+        self.entry_at(segment, offset).is_some()
     }
 
     /// The window with an offset, which is kept longer for that.
-    pub(super) fn window(&mut self, segment: &RemoteSegment, offset: Offset) -> Option<Arc<Loaded>> {
-        let held = self.held(segment, offset)?;
-        held.until = Instant::now() + KEPT;
-        Some(held.loaded.clone())
+    pub(super) fn window(&mut self, segment: &RemoteSegment, offset: Offset) -> Option<Arc<LoadedWindow>> {
+        let entry = self.entry_at(segment, offset)?;
+        entry.until = Instant::now() + IDLE_TIMEOUT;
+        Some(entry.loaded.clone())
     }
 
     /// Notes that a window was read up to a position. Returns whether the next one is to be asked for now.
-    pub(super) fn note_read(&mut self, loaded: &Loaded, end: u64) -> bool {
-        let Some(held) = self.windows.get_mut(&(loaded.segment, loaded.offsets.end)) else { return false };
+    pub(super) fn note_read(&mut self, loaded: &LoadedWindow, end: u64) -> bool {
+        let Some(entry) = self.windows.get_mut(&(loaded.segment, loaded.offsets.end)) else { return false };
         if end >= loaded.window.whole_bytes() {
-            held.until = Instant::now() + KEPT_WHEN_READ;
+            entry.until = Instant::now() + IDLE_TIMEOUT_WHEN_READ;
         }
         (loaded.is_sequential || end > loaded.window.bytes() / 2)
-            && !std::mem::replace(&mut held.has_successor, true)
+            && !std::mem::replace(&mut entry.has_successor, true)
     }
 
     /// Adds a window, and returns those that have to go for it.
-    pub(super) fn insert(&mut self, loaded: Arc<Loaded>, bytes_max: u64) -> Vec<Arc<Loaded>> {
-        let (key, until) = ((loaded.segment, loaded.offsets.end), Instant::now() + KEPT);
+    pub(super) fn insert(&mut self, loaded: Arc<LoadedWindow>, bytes_max: u64) -> Vec<Arc<LoadedWindow>> {
+        let (key, until) = ((loaded.segment, loaded.offsets.end), Instant::now() + IDLE_TIMEOUT);
         let mut evicted =
-            Vec::from_iter(self.windows.insert(key, Held { loaded, until, has_successor: false }));
+            Vec::from_iter(self.windows.insert(key, CacheEntry { loaded, until, has_successor: false }));
         while self.windows.len() > WINDOWS_MAX || self.bytes() > bytes_max.max(BYTES_MIN) {
             let others = self.windows.iter().filter(|(other, _)| **other != key);
-            let Some((&first, _)) = others.min_by_key(|(_, held)| held.until) else { break };
+            let Some((&first, _)) = others.min_by_key(|(_, entry)| entry.until) else { break };
             evicted.extend(self.windows.remove(&first));
         }
-        evicted.into_iter().map(|held| held.loaded).collect()
+        evicted.into_iter().map(|entry| entry.loaded).collect()
     }
 
     /// The size of a window with which each segment that is being read has room for four.
-    pub(super) fn fair_step(&self, bytes_max: u64) -> u64 {
-        let fresh = Instant::now() + KEPT_WHEN_READ;
+    pub(super) fn fair_window_bytes(&self, bytes_max: u64) -> u64 {
+        let fresh = Instant::now() + IDLE_TIMEOUT_WHEN_READ;
         let read =
-            self.windows.iter().filter(|(_, held)| held.until > fresh).map(|((segment, _), _)| *segment);
+            self.windows.iter().filter(|(_, entry)| entry.until > fresh).map(|((segment, _), _)| *segment);
         bytes_max.max(BYTES_MIN)
             / (4 * read.collect::<BTreeSet<_>>().len().max(self.loading.len()).max(1) as u64)
     }
 
     pub(super) fn bytes(&self) -> u64 {
-        self.windows.values().map(|held| held.loaded.window.bytes()).sum()
+        self.windows.values().map(|entry| entry.loaded.window.bytes()).sum()
     }
 
     /// Forgets what is not used, and returns the windows among it.
-    pub(super) fn expire(&mut self) -> Vec<Arc<Loaded>> {
+    pub(super) fn expire(&mut self) -> Vec<Arc<LoadedWindow>> {
         let now = Instant::now();
-        self.segments.retain(|_, (_, used)| now < *used + KEPT);
-        self.failures.retain(|place, (_, at)| now < *at + KEPT_WHEN_READ || self.loading.contains(place));
-        self.windows.extract_if(.., |_, held| held.until <= now).map(|(_, held)| held.loaded).collect()
+        self.segments.retain(|_, (_, used)| now < *used + IDLE_TIMEOUT);
+        self.failures.retain(|key, (_, at)| now < *at + IDLE_TIMEOUT_WHEN_READ || self.loading.contains(key));
+        self.windows.extract_if(.., |_, entry| entry.until <= now).map(|(_, entry)| entry.loaded).collect()
     }
 
     /// What is known of a segment, which is kept longer for that.
-    pub(super) fn known(&mut self, segment: &RemoteSegment) -> &mut Known {
+    pub(super) fn segment_info(&mut self, segment: &RemoteSegment) -> &mut SegmentInfo {
         if self.segments.len() >= SEGMENTS_MAX && !self.segments.contains_key(&segment.id.id) {
             let oldest = self.segments.iter().min_by_key(|(_, (_, used))| *used).map(|(id, _)| *id);
             self.segments.remove(&oldest.unwrap_or(Uuid::ZERO));
         }
-        let (known, used) =
-            self.segments.entry(segment.id.id).or_insert_with(|| (Known::default(), Instant::now()));
+        let (info, used) =
+            self.segments.entry(segment.id.id).or_insert_with(|| (SegmentInfo::default(), Instant::now()));
         *used = Instant::now();
-        known
+        info
     }
 
     pub(super) fn aborted(&mut self, span: &Span) -> Option<Arc<[AbortedTransaction]>> {
-        self.known(&span.segment)
+        self.segment_info(&span.segment)
             .aborted
             .clone()
             .filter(|(end, _)| *end == span.end)
@@ -162,11 +162,11 @@ impl Cache {
     }
 
     /// Asks for a download, unless it is under way, has just failed, or `loading_max` others are. Returns whether it is a new one.
-    pub(super) fn want(&mut self, wanted: Wanted, loading_max: usize) -> bool {
-        let place = (wanted.partition.id(), wanted.offset);
-        let is_paused = self.failures.get(&place).is_some_and(|(_, at)| at.elapsed() < RETRY_PAUSE);
-        let is_new = !is_paused && self.loading.len() < loading_max && self.loading.insert(place);
-        self.wanted.extend(is_new.then_some(wanted));
+    pub(super) fn request_download(&mut self, request: DownloadRequest, loading_max: usize) -> bool {
+        let key = (request.partition.id(), request.offset);
+        let is_paused = self.failures.get(&key).is_some_and(|(_, at)| at.elapsed() < RETRY_PAUSE);
+        let is_new = !is_paused && self.loading.len() < loading_max && self.loading.insert(key);
+        self.queued.extend(is_new.then_some(request));
         is_new
     }
 
@@ -175,20 +175,20 @@ impl Cache {
         self.failures.get(&(partition.id(), offset)).map(|(error, _)| error.clone())
     }
 
-    pub(super) fn take_wanted(&mut self) -> Vec<Wanted> {
-        std::mem::take(&mut self.wanted)
+    pub(super) fn take_queued(&mut self) -> Vec<DownloadRequest> {
+        std::mem::take(&mut self.queued)
     }
 
     pub(super) fn loading(&self) -> usize {
         self.loading.len()
     }
 
-    pub(super) fn loaded(&mut self, wanted: &Wanted, outcome: Result<(), TierError>) {
-        let place = (wanted.partition.id(), wanted.offset);
-        self.loading.remove(&place);
+    pub(super) fn finish_download(&mut self, request: &DownloadRequest, outcome: Result<(), TierError>) {
+        let key = (request.partition.id(), request.offset);
+        self.loading.remove(&key);
         match outcome {
-            Ok(()) => self.failures.remove(&place),
-            Err(error) => self.failures.insert(place, (error, Instant::now())),
+            Ok(()) => self.failures.remove(&key),
+            Err(error) => self.failures.insert(key, (error, Instant::now())),
         };
     }
 }

@@ -8,13 +8,13 @@ use storage::{LogError, SparseIndex};
 use tiering::RemoteSegment;
 use types::Offset;
 
-use super::cache::{Known, Loaded};
+use super::cache::{LoadedWindow, SegmentInfo};
 use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 /// Each window of a reader is twice as large as the one before, between these sizes.
-const STEP_MIN: u64 = 1 << 20;
-const STEP_MAX: u64 = 32 << 20;
+const WINDOW_BYTES_MIN: u64 = 1 << 20;
+const WINDOW_BYTES_MAX: u64 = 32 << 20;
 /// Two downloads that agree may follow one that is damaged, and one that continues it.
 const ATTEMPTS: usize = 4;
 
@@ -35,28 +35,32 @@ impl TieredStorage {
         partition: &Arc<Partition>,
         segment: &Arc<RemoteSegment>,
         offset: Offset,
-        after: Option<Arc<Loaded>>,
-    ) -> Result<Arc<Loaded>, TierError> {
+        after: Option<Arc<LoadedWindow>>,
+    ) -> Result<Arc<LoadedWindow>, TierError> {
         let (config, is_sequential) = (self.config(), after.is_some());
-        let step_max = self.cold.cache().fair_step(config.cache_bytes).min(config.fetch_rate);
-        let step = after.as_ref().map_or(0, |after| 2 * after.step).min(step_max).clamp(STEP_MIN, STEP_MAX);
-        let _room = self.reads.enter(config.reads_max, step.min(segment.bytes)).await;
+        let window_bytes_max = self.cold.cache().fair_window_bytes(config.cache_bytes).min(config.fetch_rate);
+        let window_bytes = after
+            .as_ref()
+            .map_or(0, |after| 2 * after.window_bytes)
+            .min(window_bytes_max)
+            .clamp(WINDOW_BYTES_MIN, WINDOW_BYTES_MAX);
+        let _permit = self.reads.acquire_permit(config.reads_max, window_bytes.min(segment.bytes)).await;
         let mut after = after.filter(|after| after.segment == segment.id.id && after.offsets.end == offset);
         let (mut surprises, mut failure) =
             (None, damaged(segment, "each download has other offsets or epochs"));
         for _ in 0..ATTEMPTS {
-            match self.download_once(partition, segment, offset, after.take(), step).await {
+            match self.download_once(partition, segment, offset, after.take(), window_bytes).await {
                 Ok(loaded) if [None, surprises].contains(&loaded.window.surprises()) => {
-                    let loaded = Arc::new(Loaded { is_sequential, ..loaded });
+                    let loaded = Arc::new(LoadedWindow { is_sequential, ..loaded });
                     let evicted = self.cold.cache().insert(loaded.clone(), config.cache_bytes);
                     self.close(evicted);
                     return Ok(loaded);
                 }
                 Ok(loaded) => surprises = loaded.window.surprises(),
                 Err(error) if is_damage(&error) => failure = error,
-                Err(error) => return Err(self.doubt(segment, error)),
+                Err(error) => return Err(self.invalidate_segment(segment, error)),
             }
-            *self.cold.cache().known(segment) = Known::default();
+            *self.cold.cache().segment_info(segment) = SegmentInfo::default();
         }
         Err(failure)
     }
@@ -66,14 +70,14 @@ impl TieredStorage {
         partition: &Arc<Partition>,
         segment: &Arc<RemoteSegment>,
         offset: Offset,
-        after: Option<Arc<Loaded>>,
-        mut step: u64,
-    ) -> Result<Loaded, TierError> {
+        after: Option<Arc<LoadedWindow>>,
+        mut window_bytes: u64,
+    ) -> Result<LoadedWindow, TierError> {
         let (open, meter) = (self.open(partition, segment).await?, &partition.tier().meter);
         let (mut position, anchor) = match &after {
             Some(after) => (after.next_position, offset),
             // The index would cost more than it saves.
-            None if offset == segment.start || segment.bytes <= STEP_MIN => (0, segment.start),
+            None if offset == segment.start || segment.bytes <= WINDOW_BYTES_MIN => (0, segment.start),
             None => self.sparse_index(partition, segment).await?.before(offset),
         };
         let log = partition.log().clone();
@@ -83,8 +87,10 @@ impl TieredStorage {
         };
         let mut file = self.ports.blocking.run(begin).await?;
         loop {
-            self.reads.pace(step.min(segment.bytes - position), || self.config().fetch_rate).await;
-            let mut pieces = self.segments.read(&open, position..position + step, meter);
+            self.reads
+                .throttle(window_bytes.min(segment.bytes - position), || self.config().fetch_rate)
+                .await;
+            let mut pieces = self.segments.read(&open, position..position + window_bytes, meter);
             while let Some(piece) = pieces.try_next().await? {
                 position += piece.len() as u64;
                 file = self.ports.blocking.run(move || file.append(&piece).map(|()| file)).await?;
@@ -102,16 +108,16 @@ impl TieredStorage {
             if is_last || found.end > offset {
                 let offsets = found.start.min(offset)..if is_last { segment.end } else { found.end };
                 let segment = segment.id.id;
-                return Ok(Loaded {
+                return Ok(LoadedWindow {
                     window,
                     segment,
                     offsets,
                     next_position: position,
-                    step,
+                    window_bytes,
                     is_sequential: false,
                 });
             }
-            (file, step) = (window.into_file(), (2 * step).min(STEP_MAX));
+            (file, window_bytes) = (window.into_file(), (2 * window_bytes).min(WINDOW_BYTES_MAX));
         }
     }
 
@@ -133,12 +139,12 @@ impl TieredStorage {
                 .filter(|_| is_sound)
                 .ok_or_else(|| damaged(segment, format!("its index of {index:?}")))
         };
-        read.await.map_err(|error| self.doubt(segment, error))
+        read.await.map_err(|error| self.invalidate_segment(segment, error))
     }
 
     /// After an error, the manifest is read again, too.
-    fn doubt(&self, segment: &RemoteSegment, error: TierError) -> TierError {
-        *self.cold.cache().known(segment) = Known::default();
+    fn invalidate_segment(&self, segment: &RemoteSegment, error: TierError) -> TierError {
+        *self.cold.cache().segment_info(segment) = SegmentInfo::default();
         error
     }
 
@@ -147,11 +153,11 @@ impl TieredStorage {
         partition: &Partition,
         segment: &Arc<RemoteSegment>,
     ) -> Result<OpenSegment, TierError> {
-        if let Some(open) = self.cold.cache().known(segment).open.clone() {
+        if let Some(open) = self.cold.cache().segment_info(segment).open.clone() {
             return Ok(open);
         }
         let open = self.segments.open(segment, &partition.tier().meter).await?;
-        Ok(self.cold.cache().known(segment).open.insert(open).clone())
+        Ok(self.cold.cache().segment_info(segment).open.insert(open).clone())
     }
 
     async fn sparse_index(
@@ -159,11 +165,11 @@ impl TieredStorage {
         partition: &Partition,
         segment: &Arc<RemoteSegment>,
     ) -> Result<Arc<SparseIndex>, TierError> {
-        if let Some(index) = self.cold.cache().known(segment).index.clone() {
+        if let Some(index) = self.cold.cache().segment_info(segment).index.clone() {
             return Ok(index);
         }
         let decode = |content: &[u8]| SparseIndex::new(content, segment.start, segment.bytes);
         let index = Arc::new(self.index(partition, segment, Index::Offsets, decode).await?);
-        Ok(self.cold.cache().known(segment).index.insert(index).clone())
+        Ok(self.cold.cache().segment_info(segment).index.insert(index).clone())
     }
 }

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use storage::{Patience, ReadError};
+use storage::{IoMode, ReadError};
 use types::Offset;
 
-use super::cache::Wanted;
+use super::cache::DownloadRequest;
 use super::span_of;
 use crate::partition::{
     FetchResult, Isolation, Partition, PartitionRead, PartitionReadError, ReadRequest, Source,
@@ -19,14 +19,14 @@ impl TieredStorage {
         &self,
         partition: &Arc<Partition>,
         mut request: ReadRequest,
-        patience: Patience,
+        io_mode: IoMode,
     ) -> FetchResult {
         loop {
-            let mut read = partition.read(&request, patience)?;
+            let mut read = partition.read(&request, io_mode)?;
             if read.source != Source::Tier || request.max_bytes == 0 && !request.first_batch_always {
                 return Ok(read);
             }
-            match self.read_window(partition, &request, &mut read, patience)? {
+            match self.read_window(partition, &request, &mut read, io_mode)? {
                 Some(later) => request.partition.fetch_offset = later,
                 None => return Ok(read),
             }
@@ -44,7 +44,7 @@ impl TieredStorage {
         partition: &Arc<Partition>,
         request: &ReadRequest,
         read: &mut PartitionRead,
-        patience: Patience,
+        io_mode: IoMode,
     ) -> Result<Option<Offset>, PartitionReadError> {
         let (offset, needs_aborted) =
             (request.partition.fetch_offset, request.isolation == Isolation::ReadCommitted);
@@ -54,26 +54,27 @@ impl TieredStorage {
         if needs_aborted && span.as_ref().is_some_and(|span| span.end > visible_end) {
             return Ok(None);
         }
-        let wanted = |offset, after| Wanted { partition: partition.clone(), offset, needs_aborted, after };
+        let download_at =
+            |offset, after| DownloadRequest { partition: partition.clone(), offset, needs_aborted, after };
         let found = span.and_then(|span| {
             let mut cache = self.cold.cache();
             let aborted = if needs_aborted { Some(cache.aborted(&span)?) } else { None };
             Some((cache.window(&span.segment, offset)?, aborted, span.end))
         });
         let Some((loaded, aborted, span_end)) = found else {
-            self.want(wanted(offset, None));
+            self.request_download(download_at(offset, None));
             return self.cold.cache().failure(partition, offset).map_or(Ok(None), |error| Err(error.into()));
         };
         let end = loaded.offsets.end.min(span_end);
         let sizes = (request.max_bytes, request.first_batch_always);
         let Some(region) =
-            loaded.window.read(offset..end.min(visible_end), sizes, patience).map_err(ReadError::Log)?
+            loaded.window.read(offset..end.min(visible_end), sizes, io_mode).map_err(ReadError::Log)?
         else {
             return Ok(Some(end).filter(|end| *end <= visible_end));
         };
         let is_next_due = self.cold.cache().note_read(&loaded, region.position + region.length as u64);
         if is_next_due && end < partition.log().offsets().local_start {
-            self.want(wanted(end, Some(loaded)));
+            self.request_download(download_at(end, Some(loaded)));
         }
         read.records = Some(region).filter(|region| region.length > 0);
         read.aborted_transactions = aborted.map(|all| {
@@ -82,10 +83,11 @@ impl TieredStorage {
         Ok(None)
     }
 
-    fn want(&self, wanted: Wanted) {
+    fn request_download(&self, download: DownloadRequest) {
         let config = self.config();
-        if self.cold.cache().want(wanted, config.waiting_reads_max + config.reads_max as usize) {
-            self.cold.is_wanted.notify_one();
+        if self.cold.cache().request_download(download, config.waiting_reads_max + config.reads_max as usize)
+        {
+            self.cold.download_requested.notify_one();
         }
     }
 }

@@ -28,7 +28,7 @@ use waits::TierWork;
 use super::ledger_topic::Shard;
 use super::{Counted, TieredStorage};
 use crate::partition::{Partition, TierError};
-use cache::{Cache, Wanted};
+use cache::{Cache, DownloadRequest};
 
 /// Consumers do not wait longer than this for a store that is back.
 const PAUSE_MAX: Duration = Duration::from_secs(5);
@@ -38,7 +38,7 @@ const TIDY_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(super) struct ColdReads {
     cache: Mutex<Cache>,
-    is_wanted: Notify,
+    download_requested: Notify,
 }
 
 impl ColdReads {
@@ -62,9 +62,9 @@ pub async fn run(tier: Arc<TieredStorage>) {
                 let expired = tier.cold.cache().expire();
                 tier.close(expired);
             }
-            () = tier.cold.is_wanted.notified() => {
-                for wanted in tier.cold.cache().take_wanted() {
-                    downloads.spawn(tier.clone().load(wanted));
+            () = tier.cold.download_requested.notified() => {
+                for request in tier.cold.cache().take_queued() {
+                    downloads.spawn(tier.clone().load(request));
                 }
             }
         }
@@ -85,15 +85,21 @@ impl TieredStorage {
         (cache.loading(), cache.bytes())
     }
 
-    async fn load(self: Arc<Self>, wanted: Wanted) {
-        let Wanted { partition, offset, .. } = &wanted;
+    async fn load(self: Arc<Self>, request: DownloadRequest) {
+        let DownloadRequest { partition, offset, .. } = &request;
         let outcome = async {
             let span = self.span(partition, *offset).await?;
             if !self.cold.cache().has_window(&span.segment, *offset) {
-                self.reading(self.download(partition, &span.segment, *offset, wanted.after.clone())).await?;
+                self.read_with_backoff(self.download(
+                    partition,
+                    &span.segment,
+                    *offset,
+                    request.after.clone(),
+                ))
+                .await?;
             }
-            if wanted.needs_aborted && self.cold.cache().aborted(&span).is_none() {
-                self.reading(self.load_aborted(partition, &span)).await?;
+            if request.needs_aborted && self.cold.cache().aborted(&span).is_none() {
+                self.read_with_backoff(self.load_aborted(partition, &span)).await?;
             }
             Ok(())
         };
@@ -104,7 +110,7 @@ impl TieredStorage {
         self.counts.add(&partition.name().topic, Counted::Reads, 1);
         self.counts.add(&partition.name().topic, Counted::FailedReads, outcome.is_err().into());
         Self::report(partition, TierWork::Read, &outcome);
-        self.cold.cache().loaded(&wanted, outcome);
+        self.cold.cache().finish_download(&request, outcome);
         self.partitions.listeners().delayed_fetches().touch(&partition.id());
     }
 
@@ -118,19 +124,19 @@ impl TieredStorage {
     }
 
     /// Reads from the store, after the pause that its failures ask for.
-    pub(super) async fn reading<T>(
+    pub(super) async fn read_with_backoff<T>(
         &self,
         read: impl Future<Output = Result<T, TierError>>,
     ) -> Result<T, TierError> {
         let config = self.config();
-        self.reads.attempt(config.backoff_max.min(PAUSE_MAX)).await;
+        self.reads.wait_for_backoff(config.backoff_max.min(PAUSE_MAX)).await;
         let outcome = read.await;
         self.reads.note(&outcome, config.backoff.min(PAUSE_MAX));
         outcome
     }
 
     /// The end of a large file takes its time.
-    fn close(&self, windows: Vec<Arc<cache::Loaded>>) {
+    fn close(&self, windows: Vec<Arc<cache::LoadedWindow>>) {
         if !windows.is_empty() {
             self.ports.blocking.spawn(move || drop(windows));
         }

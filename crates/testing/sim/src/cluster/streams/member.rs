@@ -127,7 +127,7 @@ impl Member {
             ErrorCode::None => {
                 let epochs = [before, coordinator_epoch(&cluster, node)];
                 cluster.check(self.owners.borrow_mut().is_in(&self.id(), asked_at, epochs));
-                self.hear(&response);
+                self.apply_response(&response);
                 return Ok(Duration::from_millis(response.heartbeat_interval_ms as u64));
             }
             ErrorCode::UnknownMemberId | ErrorCode::FencedMemberEpoch => {
@@ -145,7 +145,7 @@ impl Member {
         Err(Lost)
     }
 
-    fn hear(&mut self, response: &StreamsGroupHeartbeatResponse) {
+    fn apply_response(&mut self, response: &StreamsGroupHeartbeatResponse) {
         let (id, membership, now) = (self.id(), &mut self.membership, self.client.cluster.now());
         (membership.epoch, membership.reported) = (response.member_epoch, Some(membership.owned.clone()));
         let (Some(active), Some(standby), Some(warmup)) =

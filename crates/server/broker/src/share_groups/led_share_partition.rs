@@ -10,7 +10,7 @@ use types::{ErrorCode, LeaderEpoch};
 
 /// What its requests and its task share.
 #[derive(Debug)]
-pub(super) struct Led {
+pub(super) struct LedSharePartition {
     pub(super) key: SharePartitionKey,
     /// The epoch in which its state is read and written.
     pub(super) leader_epoch: LeaderEpoch,
@@ -28,7 +28,7 @@ pub(super) struct Led {
     pub(super) locked: Notify,
 }
 
-impl Led {
+impl LedSharePartition {
     pub(super) fn new(key: SharePartitionKey, leader_epoch: LeaderEpoch, now_ms: i64) -> Self {
         Self {
             key,
@@ -60,8 +60,8 @@ impl Led {
     }
 
     /// Lets the task compare the state with the share coordinator's.
-    pub(super) fn doubt(&self, now_ms: i64) {
-        self.checks().ask(now_ms);
+    pub(super) fn request_state_check(&self, now_ms: i64) {
+        self.checks().request(now_ms);
         self.changed.notify_one();
     }
 

@@ -9,14 +9,14 @@ use crate::LogError;
 
 /// What a reader does if the data is not in memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Patience {
-    /// It waits for the disk.
-    Waits,
-    /// It fails with [`LogError::NotInMemory`]: its thread also serves other connections.
-    Hurries,
+pub enum IoMode {
+    /// The reader waits for the disk.
+    Blocking,
+    /// The read fails with [`LogError::NotInMemory`], because its thread also serves other connections.
+    NonBlocking,
 }
 
-impl Patience {
+impl IoMode {
     /// Fills the buffer up to the end of the file, and returns the number of bytes.
     pub(crate) fn read(
         self,
@@ -26,8 +26,8 @@ impl Patience {
         path: impl FnOnce() -> PathBuf,
     ) -> Result<usize, LogError> {
         let read = match self {
-            Self::Waits => file.read_at(buffer, position),
-            Self::Hurries => match file.read_held(buffer, position) {
+            Self::Blocking => file.read_at(buffer, position),
+            Self::NonBlocking => match file.read_held(buffer, position) {
                 Ok(false) => return Err(LogError::NotInMemory),
                 held => held.map(|_| buffer.len()),
             },
@@ -38,22 +38,22 @@ impl Patience {
     /// Locks for reading; the holder of the lock may be waiting for the disk.
     pub(crate) fn read_lock<T>(self, lock: &RwLock<T>) -> Result<RwLockReadGuard<'_, T>, LogError> {
         match self {
-            Self::Waits => Ok(lock.read().unwrap_or_else(PoisonError::into_inner)),
-            Self::Hurries => held(lock.try_read()),
+            Self::Blocking => Ok(lock.read().unwrap_or_else(PoisonError::into_inner)),
+            Self::NonBlocking => held(lock.try_read()),
         }
     }
 
     /// As [`Self::read_lock`].
     pub(crate) fn lock<T>(self, mutex: &Mutex<T>) -> Result<MutexGuard<'_, T>, LogError> {
         match self {
-            Self::Waits => Ok(mutex.lock().unwrap_or_else(PoisonError::into_inner)),
-            Self::Hurries => held(mutex.try_lock()),
+            Self::Blocking => Ok(mutex.lock().unwrap_or_else(PoisonError::into_inner)),
+            Self::NonBlocking => held(mutex.try_lock()),
         }
     }
 
     /// Whether a closed file may be opened.
     pub(crate) fn check_open(self, is_open: bool) -> Result<(), LogError> {
-        if is_open || self == Self::Waits { Ok(()) } else { Err(LogError::NotInMemory) }
+        if is_open || self == Self::Blocking { Ok(()) } else { Err(LogError::NotInMemory) }
     }
 }
 

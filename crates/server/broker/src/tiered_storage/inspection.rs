@@ -16,7 +16,7 @@ const FREE_PERCENT_MIN: u64 = 15;
 
 /// The work that a leader has to do.
 #[derive(Debug, Default)]
-pub(super) struct Due {
+pub(super) struct DueWork {
     pub(super) copies: bool,
     /// The segments to delete.
     pub(super) removals: Vec<Arc<RemoteSegment>>,
@@ -45,12 +45,12 @@ pub(super) fn is_due(log: &Log, segment: &ClosedSegment, now_ms: i64) -> bool {
 
 impl TieredStorage {
     /// For a partition that this broker has led in `epoch` since before the shard was read. May wait for the disk.
-    pub(super) fn look(
+    pub(super) fn inspect(
         &self,
         partition: &Partition,
         epoch: LeaderEpoch,
         shard: &Shard,
-    ) -> Result<Due, TierError> {
+    ) -> Result<DueWork, TierError> {
         let (log, now_ms) = (partition.log(), self.ports.clock.now_ms());
         let (config, offsets, epochs) = (log.config(), log.offsets(), log.leader_epochs());
         let leader = LeaderLog {
@@ -74,7 +74,7 @@ impl TieredStorage {
                 .expire_below(epoch, log_start)
                 .map_err(|error| TierError::Disk(error.to_string()))?
             {
-                return Ok(Due::default());
+                return Ok(DueWork::default());
             }
             self.partitions.listeners().delayed_fetches().touch(&partition.id());
         }
@@ -93,7 +93,7 @@ impl TieredStorage {
                 .first()
                 .map_or_else(Vec::new, |first| self.waits(partition, first, to_copy, copies)),
         });
-        Ok(Due { copies, removals: segments, is_switched_off: false, has_new_start })
+        Ok(DueWork { copies, removals: segments, is_switched_off: false, has_new_start })
     }
 
     /// Only a segment that has been due since the look before is a reason to warn: each is closed at some time between two.

@@ -5,17 +5,17 @@ use ::io::disk::SimulatedDisk;
 use types::Offset;
 
 use super::fixture::*;
-use crate::{Log, LogError, LogSettings, Patience, ReadError, ReadRequest, ReadSlice, ReadUpTo};
+use crate::{IoMode, Log, LogError, LogSettings, ReadError, ReadRequest, ReadSlice, ReadUpTo};
 
-fn read(log: &Log, from: i64, patience: Patience) -> Result<ReadSlice, ReadError> {
+fn read(log: &Log, from: i64, io_mode: IoMode) -> Result<ReadSlice, ReadError> {
     let up_to = ReadUpTo::LogEnd;
     let request = ReadRequest { from: Offset(from), bytes_max: 100, up_to, whole_first_batch: true };
-    log.read_with(request, patience)
+    log.read_with(request, io_mode)
 }
 
 /// The position of the records; `None`: the read would have to wait for the disk.
 fn found(log: &Log, from: i64) -> Option<(u64, usize)> {
-    match read(log, from, Patience::Hurries) {
+    match read(log, from, IoMode::NonBlocking) {
         Ok(slice) => slice.region.map(|region| (region.position, region.length)),
         Err(ReadError::Log(LogError::NotInMemory)) => None,
         Err(other) => panic!("{other}"),
@@ -31,11 +31,11 @@ fn what_is_in_memory_is_found_and_what_is_not_is_not_waited_for() {
     for _ in 0..50 {
         append(&log, 3);
     }
-    let region = read(&log, 77, Patience::Waits).expect("in range").region.expect("bytes");
+    let region = read(&log, 77, IoMode::Blocking).expect("in range").region.expect("bytes");
     assert_eq!(found(&log, 77), Some((region.position, region.length)));
     let held = disk.hold_reads();
     assert_eq!(found(&log, 77), None);
-    assert!(read(&log, 150, Patience::Hurries).is_ok(), "at the end there is nothing to look at");
+    assert!(read(&log, 150, IoMode::NonBlocking).is_ok(), "at the end there is nothing to look at");
     drop(held);
     assert!(found(&log, 77).is_some());
 }
@@ -52,7 +52,7 @@ fn an_index_that_is_not_open_is_opened_by_who_waits() {
         log.close().expect("closed");
         let log = place.open();
         assert_eq!(found(&log, 5), None);
-        let region = read(&log, 5, Patience::Waits).expect("in range").region.expect("bytes");
+        let region = read(&log, 5, IoMode::Blocking).expect("in range").region.expect("bytes");
         assert_eq!(found(&log, 5), Some((region.position, region.length)));
     });
 }
