@@ -68,7 +68,8 @@ impl StateRecord {
             }
         };
         // The keys of both types have the same fields.
-        let (group_id, TopicIdPartition { topic_id, partition }) = (key.group_id.to_string(), key.partition);
+        let group_id = key.group_id.to_string();
+        let TopicIdPartition { topic_id, partition } = key.partition;
         CoordinatorRecord {
             key: encode(number, &ShareSnapshotKey { group_id, topic_id, partition: partition.0 }),
             value,
@@ -96,7 +97,8 @@ impl StateRecord {
                     delivery_complete_count: value.delivery_complete_count,
                     batches: state_batches!(value.state_batches),
                 };
-                let (created_at_ms, written_at_ms) = (value.create_timestamp, value.write_timestamp);
+                let created_at_ms = value.create_timestamp;
+                let written_at_ms = value.write_timestamp;
                 Self::Snapshot(Snapshot { state, epoch: value.snapshot_epoch, created_at_ms, written_at_ms })
             }
             (UPDATE, Some(value)) => {

@@ -61,7 +61,8 @@ struct Call<'a> {
 impl ShareShard {
     /// An empty shard.
     pub fn new(settings: ShareSettings) -> Self {
-        let (entries, previous) = (BTreeMap::new(), Uncommitted::default());
+        let entries = BTreeMap::new();
+        let previous = Uncommitted::default();
         Self { settings, entries, previous, end: Offset(0), has_grown: false, batch_bytes_max: usize::MAX }
     }
 

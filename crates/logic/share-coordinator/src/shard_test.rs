@@ -30,7 +30,8 @@ fn accept(index: i32, (state_epoch, leader_epoch): (i32, i32), offset: i64) -> O
         delivery_state: StateBatch::ACKNOWLEDGED,
         delivery_count: 1,
     };
-    let (leader_epoch, batches) = (LeaderEpoch(leader_epoch), vec![batch]);
+    let leader_epoch = LeaderEpoch(leader_epoch);
+    let batches = vec![batch];
     of(
         index,
         WriteState(ShareState {
@@ -72,7 +73,8 @@ fn earlier_leaders_and_earlier_states_are_fenced() {
 
 #[test]
 fn the_pruned_log_has_the_same_state() {
-    let (mut coordinator, from) = (leading(), |offset| Maintained::NeededFrom(Offset(offset)));
+    let mut coordinator = leading();
+    let from = |offset| Maintained::NeededFrom(Offset(offset));
     (0..2).for_each(|index| coordinator.ask(initialize(index, 1)).unwrap());
     (1..10).for_each(|offset| coordinator.ask(accept(1, (1, 0), offset * 2)).unwrap());
     assert_eq!(coordinator.ask(Maintain::default()), from(0), "the idle partition holds the log");
@@ -114,8 +116,11 @@ impl Known {
 #[test]
 fn what_was_answered_survives_failed_appends_lost_leaders_and_pruning() {
     testkit::seeds::each(30, |seed| {
-        let (dice, mut coordinator) = (Entropy::from_seed(seed), leading());
-        let (mut known, mut waiting, mut pruned) = (<[Known; 3]>::default(), BTreeMap::new(), Offset(0));
+        let dice = Entropy::from_seed(seed);
+        let mut coordinator = leading();
+        let mut known = <[Known; 3]>::default();
+        let mut waiting = BTreeMap::new();
+        let mut pruned = Offset(0);
         (0..3).for_each(|index| coordinator.ask(initialize(index, 0)).unwrap());
         for step in 1..=500 {
             // The last partition is seldom written, so that its snapshot becomes cold.

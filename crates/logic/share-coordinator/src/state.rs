@@ -92,14 +92,16 @@ pub(crate) fn combine(batches: impl IntoIterator<Item = StateBatch>, start: Offs
     // At each offset, the batches that begin (1) or have ended (−1).
     let mut borders = Vec::new();
     for batch in batches {
-        let (first, end) = (batch.first_offset.max(start.0), batch.last_offset.saturating_add(1));
+        let first = batch.first_offset.max(start.0);
+        let end = batch.last_offset.saturating_add(1);
         if first < end {
             let rank = (batch.delivery_count, batch.delivery_state);
             borders.extend([(first, rank, 1), (end, rank, -1)]);
         }
     }
     borders.sort_unstable();
-    let (mut open, mut combined) = (BTreeMap::<(i16, i8), i32>::new(), Vec::<StateBatch>::new());
+    let mut open = BTreeMap::<(i16, i8), i32>::new();
+    let mut combined = Vec::<StateBatch>::new();
     for (&(offset, rank, step), &(next, ..)) in borders.iter().zip(borders.iter().skip(1)) {
         let count = open.entry(rank).or_default();
         *count += step;

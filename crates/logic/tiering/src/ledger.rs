@@ -116,7 +116,8 @@ impl Tier {
         }
         self.longest = self.longest.max(segment.end.0 - segment.start.0);
         self.starts.insert(segment.id.id, segment.start);
-        let (key, state) = ((segment.start, segment.id.id), SegmentState::CopyStarted);
+        let key = (segment.start, segment.id.id);
+        let state = SegmentState::CopyStarted;
         self.entries
             .insert(key, Entry { segment: Arc::new(segment), state, custom_metadata: None, finished: None });
     }
@@ -127,7 +128,8 @@ impl Tier {
         else {
             return;
         };
-        (entry.state, entry.custom_metadata) = (change.state, change.custom_metadata);
+        entry.state = change.state;
+        entry.custom_metadata = change.custom_metadata;
         match change.state {
             SegmentState::CopyFinished => entry.finished = Some(finished),
             SegmentState::DeleteFinished => {

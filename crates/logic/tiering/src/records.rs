@@ -50,7 +50,8 @@ impl From<DecodeError> for UnknownRecord {
 /// The partition that has the events of a partition, in a topic with so many; these must not be 0.
 pub fn ledger_partition(of: TopicIdPartition, partitions: usize) -> PartitionIndex {
     // Java's hash of two longs and an int.
-    let (id, fold) = (u128::from_be_bytes(*of.topic_id.as_bytes()), |half: u64| (half ^ half >> 32) as i32);
+    let id = u128::from_be_bytes(*of.topic_id.as_bytes());
+    let fold = |half: u64| (half ^ half >> 32) as i32;
     let fields = [fold(id as u64), fold((id >> 64) as u64), of.partition.0];
     let hash = fields.into_iter().fold(1_i32, |hash, field| hash.wrapping_mul(31).wrapping_add(field));
     PartitionIndex(((murmur2(&hash.to_be_bytes()) & 0x7fff_ffff) as usize % partitions) as i32)

@@ -171,7 +171,8 @@ fn the_tier_ends_at_the_first_gap_in_the_local_log() {
 
 #[test]
 fn retention_counts_remote_bytes_and_those_that_are_only_local() {
-    let (world, kept) = (World::three(), |bytes, ms| Extent { bytes, ms });
+    let world = World::three();
+    let kept = |bytes, ms| Extent { bytes, ms };
     for (retention, expected) in [
         (FOREVER, (0, vec![])),
         (kept(251, -1), (0, vec![])),

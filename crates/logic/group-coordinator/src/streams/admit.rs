@@ -79,7 +79,8 @@ impl StreamsGroup {
 
     /// The previous epoch is allowed if the member has only missed a response that gave it more.
     fn validate_epoch(&self, id: &str, request: &StreamsHeartbeat) -> Result<(), GroupError> {
-        let (current, owned) = (self.assignment_of(id), request.owned.as_ref());
+        let current = self.assignment_of(id);
+        let owned = request.owned.as_ref();
         let has_missed_a_response = request.member_epoch < current.epoch
             && request.member_epoch == current.previous_epoch
             && owned.is_some_and(|owned| owned.iter().all(|it| current.assigned.contains_key(it)));

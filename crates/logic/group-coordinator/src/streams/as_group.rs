@@ -49,7 +49,8 @@ impl Group for StreamsGroup {
     }
 
     fn not_written(&mut self, context: &mut EventContext<'_>) {
-        (self.layout, self.assigning) = (None, None);
+        self.layout = None;
+        self.assigning = None;
         self.restore_alarms(context);
     }
 

@@ -63,8 +63,8 @@ impl StreamsGroup {
             }
         }
         let members = self.members.iter().map(|(id, member)| {
-            let (current, session) =
-                (self.assignment_of(id), self.sessions.get(id).cloned().unwrap_or_default());
+            let current = self.assignment_of(id);
+            let session = self.sessions.get(id).cloned().unwrap_or_default();
             StreamsMemberDescription {
                 member_id: id.to_string(),
                 member_epoch: current.epoch,

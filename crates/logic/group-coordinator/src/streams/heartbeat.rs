@@ -65,7 +65,8 @@ impl StreamsGroup {
 
     /// A static member returns under a new id, and finds its tasks.
     fn replace(&mut self, away: &MemberId, id: &MemberId, context: &mut EventContext<'_>) {
-        let (member, target) = (self.members.get(away).cloned(), self.target_of(away));
+        let member = self.members.get(away).cloned();
+        let target = self.target_of(away);
         let current = TaskAssignment { epoch: 0, previous_epoch: 0, ..self.assignment_of(away).clone() };
         self.remove(away, context);
         self.write(StreamsRecord::Member(id.clone(), member), context);

@@ -109,7 +109,8 @@ impl PartitionCounts<'_> {
             self.decided
                 .extend(it.changelog_topics.iter().map(|topic| (topic.name.clone(), parts[&it.id].tasks)));
         }
-        let (mut partitions, mut missing) = (BTreeMap::new(), BTreeMap::new());
+        let mut partitions = BTreeMap::new();
+        let mut missing = BTreeMap::new();
         for topic in all.iter().flat_map(|it| it.internal_topics()) {
             let needed = if topic.partitions == 0 { self.decided[&topic.name] } else { topic.partitions };
             partitions.insert(topic.name.clone(), needed);

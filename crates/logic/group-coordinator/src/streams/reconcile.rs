@@ -43,7 +43,8 @@ impl StreamsGroup {
         owned: Option<&Tasks>,
         revoking_epoch: i32,
     ) -> TaskAssignment {
-        let (before, target_epoch) = (self.assignment_of(id), self.target_epoch.epoch);
+        let before = self.assignment_of(id);
+        let target_epoch = self.target_epoch.epoch;
         let (mut assigned, mut revoking): (HeldTasks, HeldTasks) =
             before.assigned.clone().into_iter().partition(|(it, _)| {
                 // A copy stays until it becomes the active task.

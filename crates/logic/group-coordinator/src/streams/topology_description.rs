@@ -60,8 +60,8 @@ impl StreamsGroup {
         if Some(request.topology_epoch) != self.topology_epoch() {
             return Err(Refusal::new(GroupError::InvalidRequest, "the group has another topology epoch"));
         }
-        let (bytes, room) =
-            (request.description.len(), BYTES_MAX.min(SHARD_BYTES_MAX.saturating_sub(others_bytes)));
+        let bytes = request.description.len();
+        let room = BYTES_MAX.min(SHARD_BYTES_MAX.saturating_sub(others_bytes));
         if bytes > room {
             let reason =
                 format!("the description has {bytes} bytes, and the coordinator has room for {room}");

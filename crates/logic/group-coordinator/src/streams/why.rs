@@ -15,7 +15,8 @@ use crate::timers::MemberId;
 
 impl StreamsGroup {
     pub(super) fn explain(&self, cluster: &ClusterView, now: Now, last_commit: LastCommits<'_>) -> GroupWhy {
-        let (layout, state) = (self.layout_in(cluster).unwrap_or_default(), self.state_name());
+        let layout = self.layout_in(cluster).unwrap_or_default();
+        let state = self.state_name();
         let assigned = |id: &MemberId| {
             let active = self.assignment_of(id).assigned.keys().filter(|it| it.0 == Role::Active);
             let partitions = active.flat_map(|(_, task)| partitions_of(task, &layout));
@@ -50,7 +51,8 @@ impl StreamsGroup {
             })
         }));
         let mut waits: Vec<_> = own.into_iter().map(GroupWait::Streams).collect();
-        let (group_epoch, assignment_epoch) = (self.epoch.epoch, self.target_epoch.epoch);
+        let group_epoch = self.epoch.epoch;
+        let assignment_epoch = self.target_epoch.epoch;
         if now.uptime_ms < self.delayed_until_ms {
             waits.push(GroupWait::Streams(StreamsWait::InitialDelay {
                 left_ms: self.delayed_until_ms - now.uptime_ms,
@@ -70,8 +72,10 @@ impl StreamsGroup {
     }
 
     fn wait_of(&self, id: &MemberId, layout: &Layout, now: Now) -> Option<GroupWait> {
-        let (member, current) = (self.waiting(id, now), self.assignment_of(id));
-        let (epoch, assignment_epoch) = (current.epoch, self.target_epoch.epoch);
+        let member = self.waiting(id, now);
+        let current = self.assignment_of(id);
+        let epoch = current.epoch;
+        let assignment_epoch = self.target_epoch.epoch;
         match current.state {
             _ if epoch == LEAVE_STATIC_EPOCH => Some(GroupWait::StaticMemberIsAway { member }),
             TaskState::Unrevoked => {

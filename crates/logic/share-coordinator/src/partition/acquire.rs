@@ -57,7 +57,8 @@ impl SharePartition {
         now_ms: i64,
     ) -> Vec<AcquiredRecords> {
         let mut selection = Selection { request: request.clone(), limits, selected: Vec::new() };
-        let (mut position, window_end) = (from.0, self.window_end(limits).max(self.runs.end()));
+        let mut position = from.0;
+        let window_end = self.window_end(limits).max(self.runs.end());
         for batch in batches {
             self.skip(position..if batch.is_aborted { batch.offsets.end } else { batch.offsets.start });
             let end = if request.is_exact { batch.offsets.end.min(window_end) } else { batch.offsets.end };
@@ -89,7 +90,8 @@ impl SharePartition {
         for records in acquired {
             self.runs.change(records.offsets.clone(), |_, delivery| {
                 if delivery.is_held_by(member) {
-                    (delivery.state, delivery.count) = (State::Available, delivery.count - 1);
+                    delivery.state = State::Available;
+                    delivery.count -= 1;
                 }
             });
         }
@@ -114,8 +116,8 @@ impl Selection<'_> {
         let delivery_count = delivery.count.saturating_add(1);
         match (self.selected.first(), self.delivery_size_max(delivery.count, delivery.batch_records)) {
             (None, Some(size_max)) => {
-                (self.request.records_max, self.request.is_exact) =
-                    (self.request.records_max.min(size_max), true)
+                self.request.records_max = self.request.records_max.min(size_max);
+                self.request.is_exact = true;
             }
             (Some(first), size_max)
                 if first.delivery_count != delivery_count

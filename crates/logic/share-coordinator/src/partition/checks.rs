@@ -24,7 +24,8 @@ impl Checks {
 
     /// Asks for a check that begins after this moment.
     pub fn request(&mut self, now_ms: i64) {
-        (self.requested, self.requested_at_ms) = (Check(self.requested.0 + 1), now_ms);
+        self.requested = Check(self.requested.0 + 1);
+        self.requested_at_ms = now_ms;
     }
 
     /// The last one that was asked for.
@@ -62,7 +63,8 @@ mod tests {
         let mut checks = Checks::new(0);
         assert_eq!((checks.due(), checks.has_passed(checks.last())), (None, true));
         checks.request(5);
-        let (early, under_way) = (checks.last(), checks.due().unwrap());
+        let early = checks.last();
+        let under_way = checks.due().unwrap();
         checks.request(7);
         checks.pass(under_way);
         assert!(checks.has_passed(early) && !checks.has_passed(checks.last()));

@@ -103,7 +103,8 @@ impl SharePartition {
             let loaded = Delivery { state, count, batch_records: length(&offsets) };
             runs.change(offsets, |_, delivery| *delivery = loaded.clone());
         }
-        let (state_epoch, written_start) = (state.state_epoch, runs.start());
+        let state_epoch = state.state_epoch;
+        let written_start = runs.start();
         Self {
             state_epoch,
             leader_epoch,
@@ -140,7 +141,8 @@ impl SharePartition {
     /// The result of [`Self::next_write`] is durable; it had this start offset.
     pub fn written(&mut self, start_offset: Offset, ticket: Ticket) {
         self.unwritten.drain(..(ticket.0 - self.written.0) as usize);
-        (self.written, self.written_start) = (ticket, start_offset.0);
+        self.written = ticket;
+        self.written_start = start_offset.0;
     }
 
     /// These offsets have no records to deliver: retention or compaction has removed them, or their transaction was aborted.
@@ -179,7 +181,8 @@ impl SharePartition {
                 State::Archived => StateBatch::ARCHIVED,
             };
             delivery.state = state;
-            let (first_offset, last_offset) = (offsets.start, offsets.end - 1);
+            let first_offset = offsets.start;
+            let last_offset = offsets.end - 1;
             self.unwritten.push_back(StateBatch {
                 first_offset,
                 last_offset,

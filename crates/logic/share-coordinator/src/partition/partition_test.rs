@@ -47,7 +47,9 @@ fn acquired(offsets: Range<i64>, delivery_count: i16) -> Vec<AcquiredRecords> {
 
 #[test]
 fn deliveries_wait_until_the_start_is_written() {
-    let (mut partition, log, all) = (starting_at(0, &LIMITS), batches_of_ten(), request("a", 100, false));
+    let mut partition = starting_at(0, &LIMITS);
+    let log = batches_of_ten();
+    let all = request("a", 100, false);
     assert_eq!(fetch(&mut partition, &log, &all, &LIMITS, 0), acquired(0..40, 1));
     partition.acknowledge("a", &[one(0..20, Accept)], &LIMITS, 0).unwrap();
     assert_eq!(partition.next_offset(&LIMITS), None);
@@ -58,7 +60,8 @@ fn deliveries_wait_until_the_start_is_written() {
 
 #[test]
 fn a_refused_acknowledgement_changes_nothing() {
-    let (mut partition, log) = (starting_at(0, &LIMITS), batches_of_ten());
+    let mut partition = starting_at(0, &LIMITS);
+    let log = batches_of_ten();
     fetch(&mut partition, &log, &request("a", 10, false), &LIMITS, 0);
     fetch(&mut partition, &log, &request("b", 10, false), &LIMITS, 0);
     let mut refused =
@@ -74,7 +77,8 @@ fn a_refused_acknowledgement_changes_nothing() {
 
 #[test]
 fn a_renewed_lock_outlasts_the_others() {
-    let (mut partition, log) = (starting_at(0, &LIMITS), batches_of_ten()[..1].to_vec());
+    let mut partition = starting_at(0, &LIMITS);
+    let log = batches_of_ten()[..1].to_vec();
     fetch(&mut partition, &log, &request("a", 10, false), &LIMITS, 0);
     partition.acknowledge("a", &[one(0..4, Renew)], &LIMITS, 60).unwrap();
     partition.expire(&LIMITS, 100);
@@ -84,7 +88,8 @@ fn a_renewed_lock_outlasts_the_others() {
 
 #[test]
 fn the_last_delivery_of_a_record_is_alone() {
-    let (mut partition, log) = (starting_at(0, &LIMITS), batches_of_ten()[..1].to_vec());
+    let mut partition = starting_at(0, &LIMITS);
+    let log = batches_of_ten()[..1].to_vec();
     let mut deliveries = Vec::new();
     for _ in 0..6 {
         deliveries.extend(fetch(&mut partition, &log, &request("a", 10, false), &LIMITS, 0));
@@ -115,7 +120,9 @@ struct World {
 
 impl World {
     fn new(seed: u64) -> Self {
-        let (dice, mut log, mut end) = (Entropy::from_seed(seed), Vec::new(), 0);
+        let dice = Entropy::from_seed(seed);
+        let mut log = Vec::new();
+        let mut end = 0;
         for _ in 0..40 {
             let first = end + if dice.below(6) == 0 { dice.below(100) as i64 } else { 0 };
             end = first + 1 + dice.below(12) as i64;

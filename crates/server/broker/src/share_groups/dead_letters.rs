@@ -94,10 +94,8 @@ impl ShareGroups {
             .partitions
             .get(&share_partition.key.partition)
             .ok_or("the partition is not here")?;
-        let (first, mut end) = (
-            letters.offsets.start,
-            letters.offsets.end.min(letters.offsets.start.saturating_add(LETTERS_MAX)),
-        );
+        let first = letters.offsets.start;
+        let mut end = letters.offsets.end.min(letters.offsets.start.saturating_add(LETTERS_MAX));
         let mut originals = Originals::new();
         if config.errors_deadletterqueue_copy_record_enable {
             (originals, end) = self.originals(&source, first, end, bytes_max).await?;
@@ -106,9 +104,10 @@ impl ShareGroups {
             Cause::Rejected => "Offset rejected by client.",
             Cause::DeliveryLimitReached => "Offset delivery count exceeded the threshold.",
         };
-        let (index, count) = (source.name().partition.to_string(), letters.delivery_count.to_string());
-        let (mut batch, now_ms) =
-            (BatchBuilder::new(BatchOptions::default())?, self.parts.ports.clock.now_ms());
+        let index = source.name().partition.to_string();
+        let count = letters.delivery_count.to_string();
+        let mut batch = BatchBuilder::new(BatchOptions::default())?;
+        let now_ms = self.parts.ports.clock.now_ms();
         for offset in first..end {
             let number = offset.to_string();
             let headers = [
@@ -141,8 +140,8 @@ impl ShareGroups {
         config: &GroupConfig,
         source: PartitionIndex,
     ) -> Result<(TopicIdPartition, usize), Failure> {
-        let (name, metadata) =
-            (&config.errors_deadletterqueue_topic_name, self.parts.leaders.partitions.metadata());
+        let name = &config.errors_deadletterqueue_topic_name;
+        let metadata = self.parts.leaders.partitions.metadata();
         if Self::why_topic_is_unusable(config, &metadata.image()).is_none()
             && metadata.image().topics.by_name(name).is_none()
         {
@@ -236,7 +235,8 @@ impl ShareGroups {
                 if first < offsets.log_start.0 { end.min(offsets.log_start.0) } else { end },
             ));
         }
-        let (fetch, source) = (self.parts.fetch.clone(), source.clone());
+        let fetch = self.parts.fetch.clone();
+        let source = source.clone();
         let read = move || {
             let request = ReadRequest::of_consumer(Offset(first), READ_BYTES, Isolation::ReadUncommitted);
             let read = fetch.read(&source, request, IoMode::Blocking).map_err(|error| error.to_string())?;
@@ -256,7 +256,9 @@ impl ShareGroups {
 
 /// Records that cannot be decoded get letters without copies: they may be the reason for them.
 fn decoded(batches: Bytes, first: i64, end: i64, bytes_max: usize) -> (Originals, i64) {
-    let (mut originals, mut bytes, mut covered) = (Originals::new(), 0, first + 1);
+    let mut originals = Originals::new();
+    let mut bytes = 0;
+    let mut covered = first + 1;
     for batch in Batches::new(batches).map_while(Result::ok) {
         let is_control = matches!(batch.header(), AnyHeader::Batch(header) if header.attributes.is_control());
         let mut records = batch.records(Limits::default()).ok().filter(|_| !is_control);

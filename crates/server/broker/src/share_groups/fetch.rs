@@ -112,8 +112,8 @@ impl ShareGroups {
         }
         loop {
             // The wait begins before the attempt, so that no change is missed. Its first check is not a change.
-            let (keys, mut is_first) =
-                (pending.request.partitions.iter().map(|partition| partition.id()), true);
+            let keys = pending.request.partitions.iter().map(|partition| partition.id());
+            let mut is_first = true;
             let mut changed = pin!(
                 self.parts
                     .fetch
@@ -181,8 +181,9 @@ impl PendingFetch {
     fn read_all(&self, is_last: bool, io_mode: IoMode) -> Results {
         let has_enough =
             is_last || self.request.min_bytes <= 1 || self.available_bytes(io_mode) >= self.request.min_bytes;
-        let (mut acquire, mut bytes_left, mut results) =
-            (self.request.acquire.clone(), self.request.max_bytes, Vec::new());
+        let mut acquire = self.request.acquire.clone();
+        let mut bytes_left = self.request.max_bytes;
+        let mut results = Vec::new();
         for ((partition, share_partition), check) in
             self.request.partitions.iter().zip(&self.share_partitions).zip(&self.checks)
         {
@@ -324,7 +325,8 @@ fn containing(
     places: &[BatchPlace],
     acquired: &[AcquiredRecords],
 ) -> Option<FileRegion> {
-    let (first, end) = (acquired.first()?.offsets.start, acquired.last()?.offsets.end);
+    let first = acquired.first()?.offsets.start;
+    let end = acquired.last()?.offsets.end;
     let position = places.iter().find(|place| place.offsets.end > first)?.bytes.start;
     let length = places.iter().find(|place| place.offsets.end >= end)?.bytes.end - position;
     Some(FileRegion { file: region.file.clone(), position, length: length as usize })

@@ -55,7 +55,8 @@ impl ShareGroups {
         self: &Arc<Self>,
         request: ShareHeartbeat,
     ) -> Asked<Result<ShareHeartbeatAnswer, GroupError>> {
-        let (service, group_id) = (self.clone(), request.group_id.clone());
+        let service = self.clone();
+        let group_id = request.group_id.clone();
         let asked = self.parts.groups.ask(&group_id, request);
         let begin_job = move |mut answer: Result<ShareHeartbeatAnswer, GroupError>| {
             if let Some(initialization) = answer.as_mut().ok().and_then(|answer| answer.initialize.take()) {
@@ -88,7 +89,8 @@ impl ShareGroups {
         self: &Arc<Self>,
         request: AlterShareOffsets,
     ) -> impl Future<Output = Result<Results<()>, ShareOffsetsError>> + use<> {
-        let (service, group_id) = (self.clone(), request.group_id.clone());
+        let service = self.clone();
+        let group_id = request.group_id.clone();
         let asked = self.parts.groups.ask(&group_id, request);
         or_stopped(self.detached(async move { service.initialize(&group_id, asked.answer().await??).await }))
     }
@@ -101,7 +103,8 @@ impl ShareGroups {
         self: &Arc<Self>,
         request: DeleteShareOffsets,
     ) -> impl Future<Output = Result<BTreeMap<Uuid, Result<(), ErrorCode>>, ShareOffsetsError>> + use<> {
-        let (service, group_id) = (self.clone(), request.group_id.clone());
+        let service = self.clone();
+        let group_id = request.group_id.clone();
         let asked = self.parts.groups.ask(&group_id, request);
         or_stopped(self.detached(async move {
             let calls =
@@ -127,8 +130,8 @@ impl ShareGroups {
         self: &Arc<Self>,
         group_id: String,
     ) -> impl Future<Output = Result<(), ShareOffsetsError>> + use<> {
-        let (service, asked) =
-            (self.clone(), self.parts.groups.ask(&group_id, DeleteGroup(group_id.clone())));
+        let service = self.clone();
+        let asked = self.parts.groups.ask(&group_id, DeleteGroup(group_id.clone()));
         async move {
             match asked.answer().await? {
                 Err(GroupError::HasShareState) => {}

@@ -128,7 +128,8 @@ impl ShareGroups {
         key: &SharePartitionKey,
         request: &R,
     ) -> Result<R::Answer, ErrorCode> {
-        let (deadline, mut pause) = (Instant::now() + RETRY_TIMEOUT, PAUSE_MIN);
+        let deadline = Instant::now() + RETRY_TIMEOUT;
+        let mut pause = PAUSE_MIN;
         loop {
             match timeout_at(deadline, self.attempt(key, request)).await {
                 Ok(Err(error)) if is_temporary(error) && Instant::now() + pause < deadline => {
@@ -155,7 +156,8 @@ impl ShareGroups {
         key: &SharePartitionKey,
         request: &R,
     ) -> Result<R::Answer, ErrorCode> {
-        let (coordinator, leaders) = (&self.parts.coordinator, &self.parts.leaders);
+        let coordinator = &self.parts.coordinator;
+        let leaders = &self.parts.leaders;
         let node = coordinator.node_of(key).ok_or(ErrorCode::CoordinatorNotAvailable)?;
         if node == leaders.partitions.metadata().node_id() {
             return match request.ask_here(coordinator, key).answer().await {

@@ -95,7 +95,8 @@ impl ShareGroups {
             share_partition.request_state_check(self.parts.ports.uptime_ms());
         }
         if epoch == OPEN_EPOCH && registry.watched_connections.insert(connection.id) {
-            let (service, connection) = (self.clone(), connection.clone());
+            let service = self.clone();
+            let connection = connection.clone();
             self.spawn(async move {
                 connection.closed().await;
                 let mut registry = service.registry();
@@ -144,7 +145,8 @@ impl ShareGroups {
         partition: TopicIdPartition,
         acknowledgements: &[Acknowledgement],
     ) -> impl Future<Output = Result<(), AcknowledgeFailure>> + Send + use<> {
-        let (limits, now_ms) = (self.limits(&member.group_id), self.parts.ports.uptime_ms());
+        let limits = self.limits(&member.group_id);
+        let now_ms = self.parts.ports.uptime_ms();
         let share_partition = self
             .registry()
             .get(&member.group_id, &partition)

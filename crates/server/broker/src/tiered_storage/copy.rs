@@ -22,7 +22,8 @@ impl Read for Batches {
     fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
         let wanted = buffer.len().min(self.0.length);
         let read = self.0.file.read_at(&mut buffer[..wanted], self.0.position)?;
-        (self.0.position, self.0.length) = (self.0.position + read as u64, self.0.length - read);
+        self.0.position += read as u64;
+        self.0.length -= read;
         Ok(read)
     }
 }
@@ -42,7 +43,9 @@ impl TieredStorage {
         let mut last: Option<ClosedSegment> = None;
         loop {
             let shard = self.ledger.current(partition.id()).await?;
-            let (inspected, read, now_ms) = (partition.clone(), shard.clone(), self.ports.clock.now_ms());
+            let inspected = partition.clone();
+            let read = shard.clone();
+            let now_ms = self.ports.clock.now_ms();
             let next = self.ports.blocking.run(move || {
                 update_tiered_end(&inspected, &read);
                 inspected.log().segments_to_copy()
@@ -79,7 +82,8 @@ impl TieredStorage {
         shard: &Arc<Shard>,
         closed: ClosedSegment,
     ) -> Result<(), TierError> {
-        let (log, topic) = (partition.log().clone(), &partition.name().topic);
+        let log = partition.log().clone();
+        let topic = &partition.name().topic;
         let copy = self.ports.blocking.run(move || log.segment_copy(closed)).await?;
         let Some(SegmentCopy { batches, is_compressed, epochs, indexes }) =
             copy.filter(|_| may_copy(partition, epoch))

@@ -51,7 +51,8 @@ impl TieredStorage {
         if fetch_start <= log_start.max(partition.log().log_end_offset()) {
             return Ok(None);
         }
-        let (shard, last) = (self.ledger.current(partition.id()).await?, fetch_start.plus(-1));
+        let shard = self.ledger.current(partition.id()).await?;
+        let last = fetch_start.plus(-1);
         let holding: Vec<Arc<RemoteSegment>> = {
             let state = shard.state();
             let segments =
@@ -80,8 +81,8 @@ impl TieredStorage {
         (leader, epoch): (NodeId, LeaderEpoch),
         segment: &RemoteSegment,
     ) -> Result<bool, String> {
-        let (name, last_epoch) =
-            (partition.name(), segment.epoch_at(segment.end.plus(-1)).unwrap_or(LeaderEpoch::NONE));
+        let name = partition.name();
+        let last_epoch = segment.epoch_at(segment.end.plus(-1)).unwrap_or(LeaderEpoch::NONE);
         let asked = OffsetForLeaderPartition {
             partition: name.partition.0,
             current_leader_epoch: epoch.0,

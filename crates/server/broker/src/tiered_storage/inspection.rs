@@ -37,7 +37,8 @@ pub(super) fn update_tiered_end(partition: &Partition, shard: &Shard) {
 
 /// Whether the first segment that remote storage lacks is to be copied now.
 pub(super) fn is_due(log: &Log, segment: &ClosedSegment, now_ms: i64) -> bool {
-    let (config, age_ms) = (log.config(), now_ms.saturating_sub(segment.max_timestamp_ms));
+    let config = log.config();
+    let age_ms = now_ms.saturating_sub(segment.max_timestamp_ms);
     log.is_tiered()
         && !config.remote_log_copy_disable
         && is_copy_due(config.remote_copy_lag(), age_ms, segment.newer_bytes)
@@ -51,8 +52,11 @@ impl TieredStorage {
         epoch: LeaderEpoch,
         shard: &Shard,
     ) -> Result<DueWork, TierError> {
-        let (log, now_ms) = (partition.log(), self.ports.clock.now_ms());
-        let (config, offsets, epochs) = (log.config(), log.offsets(), log.leader_epochs());
+        let log = partition.log();
+        let now_ms = self.ports.clock.now_ms();
+        let config = log.config();
+        let offsets = log.offsets();
+        let epochs = log.leader_epochs();
         let leader = LeaderLog {
             leader_epoch: epoch,
             log_start: offsets.log_start,
@@ -80,7 +84,8 @@ impl TieredStorage {
         }
         let closed = if config.remote_log_copy_disable { Vec::new() } else { log.segments_to_copy()? };
         let copies = closed.first().is_some_and(|first| is_due(log, first, now_ms));
-        let (status, to_copy) = (partition.tier(), closed.iter().map(|segment| segment.bytes).sum());
+        let status = partition.tier();
+        let to_copy = closed.iter().map(|segment| segment.bytes).sum();
         let requests = status.meter.requests();
         let monthly_cost = requests.monthly_cost(status.since.elapsed(), stored.bytes, self.config().prices);
         status.set_summary(TierSummary {
@@ -107,7 +112,8 @@ impl TieredStorage {
         let Amount { segments, bytes } = to_copy;
         let mut waits = vec![TierWait::NotCopied { segments, bytes, is_held_back: !is_due }];
         if partition.tier().note_due(is_due.then_some(first.start)) {
-            let (log, retention) = (partition.log(), partition.log().config().retention());
+            let log = partition.log();
+            let retention = partition.log().config().retention();
             let is_old = retention.ms >= 0
                 && self.ports.clock.now_ms().saturating_sub(first.max_timestamp_ms) > retention.ms;
             if is_old || u64::try_from(retention.bytes).is_ok_and(|bytes_max| first.newer_bytes >= bytes_max)

@@ -64,8 +64,8 @@ impl Shard {
         for batch in Batches::new(batches).map_while(Result::ok) {
             batch.verify_crc().map_err(|error| error.to_string())?;
             let is_control = matches!(&batch, AnyBatch::Batch(it) if it.header().attributes.is_control());
-            let (mut records, mut state) =
-                (batch.records(Limits::default()).map_err(|it| it.to_string())?, self.state_mut());
+            let mut records = batch.records(Limits::default()).map_err(|it| it.to_string())?;
+            let mut state = self.state_mut();
             while let Some(record) = records.next().map_err(|error| error.to_string())? {
                 if is_control || record.offset < state.next {
                     continue;
@@ -75,7 +75,8 @@ impl Shard {
                     Err(_) if state.has_unknown => {}
                     Err(error) => {
                         state.has_unknown = true;
-                        let (partition, offset) = (self.id.partition, record.offset);
+                        let partition = self.id.partition;
+                        let offset = record.offset;
                         tracing::warn!(code = "remote-storage", %partition, %offset, %error, "unknown records of __remote_log_metadata are skipped");
                     }
                 }
@@ -125,7 +126,8 @@ impl LedgerTopic {
             value: Some(value),
             ..Default::default()
         };
-        let (name, configs) = (REMOTE_LOG_METADATA_TOPIC.to_owned(), configs.map(config).into());
+        let name = REMOTE_LOG_METADATA_TOPIC.to_owned();
+        let configs = configs.map(config).into();
         let topic =
             CreatableTopic { name, num_partitions, replication_factor, configs, ..Default::default() };
         let outcomes =
@@ -145,7 +147,8 @@ impl LedgerTopic {
         let image = self.partitions().metadata().image();
         let topic = image.topics.by_name(REMOTE_LOG_METADATA_TOPIC);
         let topic = topic.ok_or_else(|| TierError::Ledger("it does not exist".to_owned()))?;
-        let (found, expected) = (topic.partitions.len(), self.config.num_partitions);
+        let found = topic.partitions.len();
+        let expected = self.config.num_partitions;
         if usize::try_from(expected) != Ok(found) {
             // Events would be looked for in other partitions than they are in.
             let reason = format!(
@@ -182,7 +185,8 @@ impl LedgerTopic {
             by_leader.entry(self.leaders.node_of(shard.id)).or_default().push(shard.clone());
         }
         let of_leader = |shards: Vec<Arc<Shard>>| async move {
-            let (mut outcomes, mut lost) = (Vec::new(), None);
+            let mut outcomes = Vec::new();
+            let mut lost = None;
             for shard in shards {
                 let began = tokio::time::Instant::now();
                 let outcome = match lost.clone() {
@@ -202,7 +206,8 @@ impl LedgerTopic {
 
     async fn read_to_end(&self, shard: &Arc<Shard>) -> Result<(), TierError> {
         let _reading = shard.reading.lock().await;
-        let (failed, next) = (|reason| shard.failed(reason), || shard.state().next);
+        let failed = |reason| shard.failed(reason);
+        let next = || shard.state().next;
         let end = self.leaders.offset(shard.id, OffsetQuery::Latest).await.map_err(failed)?;
         while next() < end {
             let batches = match self.leaders.read(shard.id, next()).await {
@@ -215,7 +220,8 @@ impl LedgerTopic {
                     continue;
                 }
             };
-            let (before, applying) = (next(), shard.clone());
+            let before = next();
+            let applying = shard.clone();
             self.partitions().blocking().run(move || applying.apply(batches)).await.map_err(failed)?;
             if next() == before {
                 return Err(failed(format!("its leader has no batch at offset {before}")));

@@ -48,7 +48,8 @@ impl Limits {
     pub(super) async fn throttle(&self, bytes: u64, rate: impl Fn() -> u64) {
         let mut debt = self.debt.lock().await;
         loop {
-            let (rate, now) = (rate() as f64, Instant::now());
+            let rate = rate() as f64;
+            let now = Instant::now();
             // It is paid within the resolution of timers.
             let left = debt.0 - rate * (now - debt.1 + Duration::from_millis(1)).as_secs_f64();
             if left <= 0.0 {
@@ -62,7 +63,8 @@ impl Limits {
 
     /// Waits until an attempt may be made: while the store fails, there is one after each pause, which doubles up to `backoff_max`.
     pub(super) async fn wait_for_backoff(&self, backoff_max: Duration) {
-        let (_next, mut backoff) = (self.next_attempt.lock().await, self.backoff.subscribe());
+        let _next = self.next_attempt.lock().await;
+        let mut backoff = self.backoff.subscribe();
         loop {
             let Some((length, at)) = *backoff.borrow_and_update() else { return };
             if timeout_at(at, backoff.changed()).await.is_err() {
@@ -102,7 +104,9 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn pauses_double_and_an_attempt_that_is_given_up_costs_none() {
-        let (limits, began, second) = (Limits::default(), Instant::now(), Duration::from_secs(1));
+        let limits = Limits::default();
+        let began = Instant::now();
+        let second = Duration::from_secs(1);
         limits.note::<()>(&Err(Cause::Away.because("a test").into()), second);
         let mut seconds = Vec::new();
         for is_given_up in [false, false, true, true, false, false] {

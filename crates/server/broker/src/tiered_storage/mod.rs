@@ -69,19 +69,18 @@ impl TieredStorage {
         controller: ControllerChannel,
         ports: Ports,
     ) -> Self {
-        let (copies, removals, reads, cold, counts) = Default::default();
-        let (partitions, config) = (ledger.partitions().clone(), (of_file, config.node()));
+        let partitions = ledger.partitions().clone();
         Self {
             segments,
             ledger,
             partitions,
             controller,
-            config,
-            copies,
-            removals,
-            reads,
-            cold,
-            counts,
+            config: (of_file, config.node()),
+            copies: Limits::default(),
+            removals: Limits::default(),
+            reads: Limits::default(),
+            cold: ColdReads::default(),
+            counts: Counts::default(),
             ports,
         }
     }

@@ -59,11 +59,14 @@ impl TieredStorage {
 
     /// Deletes what a partition has left whose topic is not in the metadata.
     pub(super) async fn remove_orphan(&self, id: TopicIdPartition, shard: &Arc<Shard>) {
-        let (segments, abandoned): (Vec<_>, Vec<_>) = {
+        let segments: Vec<_>;
+        let abandoned: Vec<_>;
+        {
             let state = shard.state();
             let tier = state.ledger.tier(&id);
-            (tier.entries().map(|entry| entry.segment.clone()).collect(), tier.abandoned().cloned().collect())
-        };
+            segments = tier.entries().map(|entry| entry.segment.clone()).collect();
+            abandoned = tier.abandoned().cloned().collect();
+        }
         // The topic may be so new that only other brokers know it.
         let metadata = self.partitions.metadata();
         if !metadata.catch_up(&self.controller).await || metadata.image().topics.by_id(id.topic_id).is_some()
@@ -76,7 +79,8 @@ impl TieredStorage {
             false => self.remove(shard, &segments, &meter).await,
         };
         if let (Err(error), Some(segment)) = (removed, segments.first()) {
-            let (topic, partition) = (&*segment.id.topic, id.partition);
+            let topic = &*segment.id.topic;
+            let partition = id.partition;
             tracing::warn!(code = "remote-storage", topic, %partition, %error, "the segments of a deleted topic are not deleted yet");
         }
     }
@@ -98,7 +102,8 @@ impl TieredStorage {
             }
             Ok(self.segments.delete(segments).await?)
         };
-        let (outcome, count) = (deleted.await, segments.len() as u64);
+        let outcome = deleted.await;
+        let count = segments.len() as u64;
         self.removals.note(&outcome, config.backoff);
         self.counts.add(&first.id.topic, Counted::Deletions, count);
         self.counts.add(&first.id.topic, Counted::FailedDeletions, if outcome.is_err() { count } else { 0 });
@@ -129,7 +134,8 @@ impl TieredStorage {
 
     /// A change by this broker, now.
     pub(super) fn change(&self, segment: &RemoteSegment, state: SegmentState) -> Change {
-        let (broker, at_ms) = (self.partitions.metadata().node_id(), self.ports.clock.now_ms());
+        let broker = self.partitions.metadata().node_id();
+        let at_ms = self.ports.clock.now_ms();
         Change { id: segment.id.clone(), state, custom_metadata: None, broker, at_ms }
     }
 }

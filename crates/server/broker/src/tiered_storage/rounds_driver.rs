@@ -43,14 +43,14 @@ struct Rounds {
 /// # Panics
 /// Where one of its tasks does.
 pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
-    let (config, metadata) = (tier.config(), tier.partitions.metadata().clone());
-    let (tasks, under_way, orphans, led) = Default::default();
+    let config = tier.config();
+    let metadata = tier.partitions.metadata().clone();
     let mut rounds = Rounds {
         tier,
-        tasks,
-        under_way,
-        orphans,
-        led,
+        tasks: JoinSet::new(),
+        under_way: BTreeSet::new(),
+        orphans: BTreeMap::new(),
+        led: BTreeSet::new(),
         next_sweep: Instant::now() + config.sweep_interval / 10,
     };
     loop {
@@ -102,7 +102,8 @@ impl Rounds {
         self.remove_due_orphans(&current, is_sweep_due);
         self.led =
             hosted.iter().filter(|(_, epoch)| epoch.is_some()).map(|(partition, _)| partition.id()).collect();
-        let (inspecting, read) = (tier.clone(), shards.clone());
+        let inspecting = tier.clone();
+        let read = shards.clone();
         for (partition, epoch, shard, due) in
             tier.ports.blocking.run(move || inspecting.inspect_all(hosted, &read)).await
         {
@@ -121,7 +122,8 @@ impl Rounds {
         due: DueWork,
         sweeps: bool,
     ) {
-        let (id, is_switched_off) = (partition.id(), due.is_switched_off);
+        let id = partition.id();
+        let is_switched_off = due.is_switched_off;
         for (work, is_due) in [
             (TierWork::Copy, due.copies),
             (TierWork::Removal, !due.removals.is_empty()),
@@ -134,7 +136,9 @@ impl Rounds {
                 }
                 continue;
             }
-            let (tier, partition, shard) = (self.tier.clone(), partition.clone(), shard.clone());
+            let tier = self.tier.clone();
+            let partition = partition.clone();
+            let shard = shard.clone();
             let removals = if work == TierWork::Removal { due.removals.clone() } else { Vec::new() };
             self.begin(id, work, async move {
                 let meter = &partition.tier().meter;
@@ -153,7 +157,8 @@ impl Rounds {
 
     /// The last leader deletes the segments of a deleted topic at once. In case it cannot, the other brokers follow, one after the other.
     fn remove_due_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
-        let (metadata, now) = (self.tier.partitions.metadata().clone(), Instant::now());
+        let metadata = self.tier.partitions.metadata().clone();
+        let now = Instant::now();
         let image = metadata.image();
         let before = image.cluster.unfenced_brokers().filter(|broker| broker.id < metadata.node_id()).count();
         let takeover_delay = self.tier.config().interval.max(PAUSE).saturating_mul(1 + before as u32);
@@ -169,7 +174,8 @@ impl Rounds {
                     if self.led.contains(&id) { now } else { now.checked_add(takeover_delay).unwrap_or(now) };
                 let at = *self.orphans.entry(id).or_insert(known.get(&id).copied().unwrap_or(first));
                 if has_segments && at <= now || sweeps && !has_segments {
-                    let (tier, shard) = (self.tier.clone(), shard.clone());
+                    let tier = self.tier.clone();
+                    let shard = shard.clone();
                     self.begin(id, TierWork::Removal, async move { tier.remove_orphan(id, &shard).await });
                 }
             }
@@ -204,7 +210,8 @@ impl TieredStorage {
                 // Without it, a full disk has to get some room from its operator.
                 _ = partition.log().reserve(LEDGER_RESERVE_BYTES);
             }
-            let (shard, is_tiered) = (shard_in(shards, partition.id()), partition.log().is_tiered());
+            let shard = shard_in(shards, partition.id());
+            let is_tiered = partition.log().is_tiered();
             if let Ok(shard) = &shard {
                 update_tiered_end(&partition, shard);
             }

@@ -16,7 +16,9 @@ const NAMED_MAX: usize = 10;
 
 impl TieredStorage {
     pub(super) async fn sweep(&self, partition: &Partition) -> Result<(), TierError> {
-        let (id, status, config) = (partition.id(), partition.tier(), self.config());
+        let id = partition.id();
+        let status = partition.tier();
+        let config = self.config();
         let finished = {
             let shard = self.ledger.shard(id)?;
             let state = shard.state();
@@ -48,7 +50,8 @@ impl TieredStorage {
         };
         let Findings { strays, missing } = status.note_sweep(found);
         if !strays.is_empty() || !missing.is_empty() {
-            let (unknown, incomplete) = (named(strays.keys()), named(missing.iter()));
+            let unknown = named(strays.keys());
+            let incomplete = named(missing.iter());
             tracing::warn!(code = "remote-storage", partition = %partition.name(), unknown, incomplete, "the segments in remote storage are not those of __remote_log_metadata");
         }
         // Listings do not show unfinished uploads.

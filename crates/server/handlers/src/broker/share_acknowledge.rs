@@ -59,7 +59,8 @@ pub(crate) fn handle(call: ShareCall<'_>) -> Handled {
         share_groups.close_session(&member);
     }
     let acquisition_lock_timeout_ms = share_groups.lock_duration_ms(&member.group_id);
-    let (metadata, listener) = (call.partitions.metadata().clone(), request.connection.listener.clone());
+    let metadata = call.partitions.metadata().clone();
+    let listener = request.connection.listener.clone();
     shard_replies::answer_later(&request.header, async move {
         ShareAcknowledgeResponse {
             acquisition_lock_timeout_ms,
@@ -73,7 +74,8 @@ fn to_response(
     metadata: &AppliedMetadata,
     listener: &str,
 ) -> ShareAcknowledgeResponse {
-    let (mut topics, mut leaders) = (BTreeMap::<Uuid, Vec<_>>::new(), ShareLeaders::default());
+    let mut topics = BTreeMap::<Uuid, Vec<_>>::new();
+    let mut leaders = ShareLeaders::default();
     for (id, result) in results {
         let (error, error_message) = result.err().unwrap_or((ErrorCode::None, None));
         let (leader_id, leader_epoch) = leaders.after(error, id, metadata, listener);

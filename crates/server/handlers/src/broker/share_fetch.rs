@@ -77,8 +77,10 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
             Err(refusal) => outcomes.refused(id, refusal),
         }
     }
-    let (share_groups, metadata) = (share_groups.clone(), call.partitions.metadata().clone());
-    let (header, listener) = (request.header.clone(), request.connection.listener.clone());
+    let share_groups = share_groups.clone();
+    let metadata = call.partitions.metadata().clone();
+    let header = request.header.clone();
+    let listener = request.connection.listener.clone();
     Ok(Answer::Later(Box::pin(async move {
         // Locks begin as late as possible, and the room that the acknowledgements make is used.
         outcomes.acknowledged(acknowledged.await);
@@ -114,7 +116,8 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
 fn take_partitions(
     body: &mut ShareFetchRequest,
 ) -> (Vec<TopicIdPartition>, BTreeMap<TopicIdPartition, Vec<Batch>>) {
-    let (mut named, mut batches) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+    let mut named = Vec::new();
+    let mut batches = BTreeMap::<_, Vec<_>>::new();
     for topic in std::mem::take(&mut body.topics) {
         for partition in topic.partitions {
             let id = TopicIdPartition {

@@ -72,7 +72,8 @@ impl Draft {
 
     pub(super) fn give(&mut self, member: usize, role: Role, placement: &mut TaskPlacement) {
         let process = &mut self.processes[self.process_of[member]];
-        (process.tasks, process.queue) = (process.tasks + 1, None);
+        process.tasks += 1;
+        process.queue = None;
         placement.placed.push(self.process_of[member]);
         self.targets[member].insert((role, placement.task.clone()));
         if role == Role::Active {
@@ -122,7 +123,8 @@ impl Draft {
 /// The processes and their members, in the order of Kafka's maps. That of processes grows before an insertion, and has the newest
 /// key of a place first.
 fn processes(members: &[Candidate], order: &[usize]) -> Vec<Process> {
-    let (mut table, mut by_id) = (HashOrder::with_capacity(members.len()), BTreeMap::new());
+    let mut table = HashOrder::with_capacity(members.len());
+    let mut by_id = BTreeMap::new();
     for (age, &member) in order.iter().enumerate() {
         table.grow_to(by_id.len());
         by_id.entry(&members[member].member.process_id).or_insert((age, Vec::new())).1.push(member);

@@ -65,7 +65,8 @@ pub(super) fn assign(members: &[Candidate], layout: &Layout, settings: &StreamsG
 
 /// All tasks, in order.
 fn placements(members: &[Candidate], order: &[usize], layout: &Layout) -> Vec<TaskPlacement> {
-    let (mut placements, mut firsts) = (Vec::new(), BTreeMap::new());
+    let mut placements = Vec::new();
+    let mut firsts = BTreeMap::new();
     for (id, part) in &layout.parts {
         firsts.insert(id, placements.len());
         placements.extend((0..part.tasks).map(|partition| TaskPlacement {

@@ -71,7 +71,8 @@ struct Rack {
 
 impl Racks {
     fn new(draft: &Draft, members: &[Candidate], tags: &[String]) -> Self {
-        let (mut numbers, mut by_values) = (BTreeMap::new(), BTreeMap::<Vec<usize>, Vec<usize>>::new());
+        let mut numbers = BTreeMap::new();
+        let mut by_values = BTreeMap::<Vec<usize>, Vec<usize>>::new();
         for (at, process) in draft.processes.iter().enumerate() {
             let own = &members[process.members[0]].member.client_tags;
             let values = tags.iter().map(|tag| *numbers.entry((tag, own.get(tag))).or_insert(at));

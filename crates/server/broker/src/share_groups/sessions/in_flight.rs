@@ -24,7 +24,8 @@ pub(crate) struct Deliveries {
 impl ShareGroups {
     /// A group in those partitions led here whose topics the client may see. It is empty while no member has a session here.
     pub fn why(&self, group_id: &str, may_see: impl Fn(&str) -> bool) -> QueueReport {
-        let (mut report, mut waits) = (QueueReport::default(), Vec::new());
+        let mut report = QueueReport::default();
+        let mut waits = Vec::new();
         for it in self.deliveries(group_id, LISTED_MAX).filter(|it| may_see(&it.partition.topic)) {
             let listed: i64 =
                 it.listed.iter().map(|records| records.offsets.end - records.offsets.start).sum();
@@ -50,13 +51,15 @@ impl ShareGroups {
             .flat_map(|it| it.values().cloned())
             .collect();
         let listed_max = listed_max.div_ceil(all.len().max(1));
-        let (config, now_ms) = (self.parts.groups.config(group_id), self.parts.ports.uptime_ms());
+        let config = self.parts.groups.config(group_id);
+        let now_ms = self.parts.ports.uptime_ms();
         let limits = self.limits_of(&config);
         let dropped = self.why_no_letters(&config).map(|reason| QueueWait::LettersAreDropped { reason });
         all.into_iter().filter(|share_partition| self.is_current(share_partition)).filter_map(
             move |share_partition| {
                 let source = self.parts.leaders.partitions.get(&share_partition.key.partition)?;
-                let (partition, end) = (source.name().clone(), source.log().high_watermark());
+                let partition = source.name().clone();
+                let end = source.log().high_watermark();
                 let mut seen = Deliveries {
                     partition,
                     records: [0; 3],

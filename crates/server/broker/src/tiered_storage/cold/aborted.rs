@@ -24,7 +24,9 @@ impl TieredStorage {
             return Ok(());
         }
         let _permit = self.reads.acquire_permit(self.config().reads_max, 0).await;
-        let (mut aborted, mut span, mut from) = (Vec::new(), first.clone(), first.segment.start);
+        let mut aborted = Vec::new();
+        let mut span = first.clone();
+        let mut from = first.segment.start;
         loop {
             if !span.segment.has_no_aborts {
                 let found = self

@@ -39,10 +39,13 @@ impl TieredStorage {
         partition: &Arc<Partition>,
         timestamp_ms: i64,
     ) -> Result<Option<FoundOffset>, TierError> {
-        let (log, local_start) = (partition.log(), partition.log().offsets().local_start);
-        let (shard, mut offset) = (self.ledger.current(partition.id()).await?, Offset(0));
+        let log = partition.log();
+        let local_start = partition.log().offsets().local_start;
+        let shard = self.ledger.current(partition.id()).await?;
+        let mut offset = Offset(0);
         loop {
-            let (offsets, epochs) = (log.offsets(), log.leader_epochs());
+            let offsets = log.offsets();
+            let epochs = log.leader_epochs();
             let next = {
                 let state = shard.state();
                 let lineage = Lineage {
@@ -74,8 +77,8 @@ impl TieredStorage {
     ) -> Result<Option<FoundOffset>, TierError> {
         let decode = |content: &[u8]| copied::offset_before(content, segment.start, timestamp_ms);
         let permit = self.reads.acquire_permit(self.config().reads_max, 0).await;
-        let (mut offset, mut after) =
-            (from.max(self.index(partition, segment, Index::Times, decode).await?), None);
+        let mut offset = from.max(self.index(partition, segment, Index::Times, decode).await?);
+        let mut after = None;
         drop(permit);
         while offset < *end {
             // The consumer that asks is about to read there.
@@ -90,7 +93,8 @@ impl TieredStorage {
             {
                 return Ok(Some(found).filter(|found| found.offset < *end));
             }
-            (offset, after) = (loaded.offsets.end, Some(loaded));
+            offset = loaded.offsets.end;
+            after = Some(loaded);
         }
         Ok(None)
     }

@@ -109,7 +109,8 @@ impl Cache {
 
     /// Adds a window, and returns those that have to go for it.
     pub(super) fn insert(&mut self, loaded: Arc<LoadedWindow>, bytes_max: u64) -> Vec<Arc<LoadedWindow>> {
-        let (key, until) = ((loaded.segment, loaded.offsets.end), Instant::now() + IDLE_TIMEOUT);
+        let key = (loaded.segment, loaded.offsets.end);
+        let until = Instant::now() + IDLE_TIMEOUT;
         let mut evicted =
             Vec::from_iter(self.windows.insert(key, CacheEntry { loaded, until, has_successor: false }));
         while self.windows.len() > WINDOWS_MAX || self.bytes() > bytes_max.max(BYTES_MIN) {

@@ -37,7 +37,8 @@ impl TieredStorage {
         offset: Offset,
         after: Option<Arc<LoadedWindow>>,
     ) -> Result<Arc<LoadedWindow>, TierError> {
-        let (config, is_sequential) = (self.config(), after.is_some());
+        let config = self.config();
+        let is_sequential = after.is_some();
         let window_bytes_max = self.cold.cache().fair_window_bytes(config.cache_bytes).min(config.fetch_rate);
         let window_bytes = after
             .as_ref()
@@ -46,8 +47,8 @@ impl TieredStorage {
             .clamp(WINDOW_BYTES_MIN, WINDOW_BYTES_MAX);
         let _permit = self.reads.acquire_permit(config.reads_max, window_bytes.min(segment.bytes)).await;
         let mut after = after.filter(|after| after.segment == segment.id.id && after.offsets.end == offset);
-        let (mut surprises, mut failure) =
-            (None, damaged(segment, "each download has other offsets or epochs"));
+        let mut surprises = None;
+        let mut failure = damaged(segment, "each download has other offsets or epochs");
         for _ in 0..ATTEMPTS {
             match self.download_once(partition, segment, offset, after.take(), window_bytes).await {
                 Ok(loaded) if [None, surprises].contains(&loaded.window.surprises()) => {
@@ -73,7 +74,8 @@ impl TieredStorage {
         after: Option<Arc<LoadedWindow>>,
         mut window_bytes: u64,
     ) -> Result<LoadedWindow, TierError> {
-        let (open, meter) = (self.open(partition, segment).await?, &partition.tier().meter);
+        let open = self.open(partition, segment).await?;
+        let meter = &partition.tier().meter;
         let (mut position, anchor) = match &after {
             Some(after) => (after.next_position, offset),
             // The index would cost more than it saves.
@@ -82,7 +84,8 @@ impl TieredStorage {
         };
         let log = partition.log().clone();
         let begin = move || {
-            let (mut file, rest) = (log.window_file()?, after.map(|after| after.window.rest()).transpose()?);
+            let mut file = log.window_file()?;
+            let rest = after.map(|after| after.window.rest()).transpose()?;
             file.append(&rest.unwrap_or_default()).map(|()| file)
         };
         let mut file = self.ports.blocking.run(begin).await?;
@@ -101,7 +104,8 @@ impl TieredStorage {
                 LogError::Corrupt { reason, .. } => damaged(segment, reason),
                 error => error.into(),
             })?;
-            let (is_last, found) = (position >= segment.bytes, window.offsets());
+            let is_last = position >= segment.bytes;
+            let found = window.offsets();
             if is_last && window.whole_bytes() < window.bytes() {
                 return Err(damaged(segment, "it ends within a batch"));
             }
@@ -117,7 +121,8 @@ impl TieredStorage {
                     is_sequential: false,
                 });
             }
-            (file, window_bytes) = (window.into_file(), (2 * window_bytes).min(WINDOW_BYTES_MAX));
+            file = window.into_file();
+            window_bytes = (2 * window_bytes).min(WINDOW_BYTES_MAX);
         }
     }
 
@@ -130,7 +135,8 @@ impl TieredStorage {
         decode: impl Fn(&[u8]) -> Option<T>,
     ) -> Result<T, TierError> {
         let read = async {
-            let (open, meter) = (self.open(partition, segment).await?, &partition.tier().meter);
+            let open = self.open(partition, segment).await?;
+            let meter = &partition.tier().meter;
             let content = self.segments.index(&open, index, meter).await?;
             // A snapshot has a checksum, and a wrong position leads to a batch that is not expected there.
             let is_verified_later = matches!(index, Index::Producers | Index::Offsets);

@@ -46,8 +46,8 @@ impl TieredStorage {
         read: &mut PartitionRead,
         io_mode: IoMode,
     ) -> Result<Option<Offset>, PartitionReadError> {
-        let (offset, needs_aborted) =
-            (request.partition.fetch_offset, request.isolation == Isolation::ReadCommitted);
+        let offset = request.partition.fetch_offset;
+        let needs_aborted = request.isolation == Isolation::ReadCommitted;
         let span = span_of(partition, &*self.ledger.shard(partition.id())?, offset);
         let visible_end = if needs_aborted { read.last_stable_offset } else { read.high_watermark };
         // A replica that has just begun after a segment may not have the ends of its transactions yet.

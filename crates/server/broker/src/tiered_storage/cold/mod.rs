@@ -52,7 +52,8 @@ impl ColdReads {
 /// # Panics
 /// Where one of them does.
 pub async fn run(tier: Arc<TieredStorage>) {
-    let (mut downloads, mut ticks) = (JoinSet::new(), interval(TIDY_INTERVAL));
+    let mut downloads = JoinSet::new();
+    let mut ticks = interval(TIDY_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         tokio::select! {
@@ -73,7 +74,8 @@ pub async fn run(tier: Arc<TieredStorage>) {
 
 /// The segment from which a replica reads an offset; `None` also if the shard is not loaded.
 fn span_of(partition: &Partition, shard: &Shard, offset: Offset) -> Option<Span> {
-    let (log_end, epochs) = (partition.log().log_end_offset(), partition.log().leader_epochs());
+    let log_end = partition.log().log_end_offset();
+    let epochs = partition.log().leader_epochs();
     let state = Some(shard.state()).filter(|state| state.is_loaded)?;
     Lineage { tier: state.ledger.tier(&partition.id()), epochs: &epochs, log_end }.find(offset)
 }

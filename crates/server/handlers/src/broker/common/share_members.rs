@@ -94,7 +94,8 @@ pub(crate) fn invalid(words: &str) -> Refusal {
 
 /// One for each run of equal types.
 fn acknowledgements(batches: &[Batch], may_renew: bool) -> Result<Vec<Acknowledgement>, Refusal> {
-    let (mut all, mut previous) = (Vec::new(), -1);
+    let mut all = Vec::new();
+    let mut previous = -1;
     for (first, last, types) in batches {
         if first > last || *first < previous {
             return Err(invalid("the offsets of acknowledgements have to ascend"));

@@ -31,13 +31,16 @@ impl Outcomes {
 
     pub(super) fn refused(&mut self, id: TopicIdPartition, (error, words): Refusal) {
         let data = self.of(id);
-        (data.error_code, data.error_message) = (error.code(), words);
+        data.error_code = error.code();
+        data.error_message = words;
     }
 
     pub(super) fn acknowledged(&mut self, results: BTreeMap<TopicIdPartition, Result<(), Refusal>>) {
         for (id, result) in results {
-            let (data, (error, words)) = (self.of(id), result.err().unwrap_or((ErrorCode::None, None)));
-            (data.acknowledge_error_code, data.acknowledge_error_message) = (error.code(), words);
+            let (error, words) = result.err().unwrap_or((ErrorCode::None, None));
+            let data = self.of(id);
+            data.acknowledge_error_code = error.code();
+            data.acknowledge_error_message = words;
         }
     }
 
@@ -52,7 +55,8 @@ impl Outcomes {
             ..Default::default()
         });
         let data = self.of(id);
-        (data.records, data.acquired_records) = (records, acquired.collect());
+        data.records = records;
+        data.acquired_records = acquired.collect();
     }
 
     pub(super) fn into_response(
@@ -61,7 +65,8 @@ impl Outcomes {
         metadata: &AppliedMetadata,
         listener: &str,
     ) -> Response {
-        let (mut topics, mut leaders) = (BTreeMap::<Uuid, Vec<_>>::new(), ShareLeaders::default());
+        let mut topics = BTreeMap::<Uuid, Vec<_>>::new();
+        let mut leaders = ShareLeaders::default();
         for (id, data) in self.partitions {
             let error = ErrorCode::from_code(data.error_code).unwrap_or(ErrorCode::None);
             let (leader_id, leader_epoch) = leaders.after(error, id, metadata, listener);
