@@ -76,7 +76,7 @@ struct PendingFetch {
 
 impl ShareGroups {
     /// Locks records, as soon as there are enough or `max_wait` has passed. Partitions without records and errors are omitted.
-    pub async fn fetch(self: Arc<Self>, mut request: ShareFetch) -> Results {
+    pub(super) async fn fetch(self: Arc<Self>, mut request: ShareFetch) -> Results {
         let deadline = Instant::now() + request.max_wait;
         request.max_bytes = request.max_bytes.min(usize::try_from(self.parts.fetch.max_bytes()).unwrap_or(0));
         let config = self.parts.groups.config(&request.member.group_id);
@@ -129,7 +129,7 @@ impl ShareGroups {
     }
 
     /// Counts what is sent to the member.
-    pub fn note_sent(&self, read: &ShareRead) {
+    pub(super) fn note_sent(&self, read: &ShareRead) {
         read.partition.traffic().note_sent(read.records.length, false);
         if let Some(tier) = self.parts.fetch.tiered_storage().filter(|_| read.source == Source::Tier) {
             tier.note_sent(&read.partition, read.records.length);
@@ -137,7 +137,7 @@ impl ShareGroups {
     }
 
     /// Undoes the locks on records that are not sent.
-    pub fn give_back(&self, member: &ShareMember, read: &ShareRead) {
+    pub(super) fn give_back(&self, member: &ShareMember, read: &ShareRead) {
         read.share_partition.change(|partition| partition.give_back(&member.member_id, &read.acquired));
         self.wake_fetches(&read.share_partition);
     }

@@ -3,6 +3,7 @@
 //!
 //! | file | what |
 //! |---|---|
+//! | `requests` | the order of acknowledging, fetching and giving back in ShareAcknowledge and ShareFetch |
 //! | `sessions` | share sessions, acknowledgements, and which share partitions are in memory |
 //! | `fetch` | ShareFetch: reads, locks, and waits |
 //! | `share_partition` | one share partition, as requests and its task share it |
@@ -19,6 +20,7 @@ mod led_share_partition;
 mod offsets;
 mod partition_driver;
 mod persister;
+mod requests;
 mod sessions;
 
 use std::pin::Pin;
@@ -39,6 +41,7 @@ use sessions::Registry;
 
 pub use fetch::{ShareFetch, ShareFetchError, ShareRead};
 pub use offsets::{ShareOffset, ShareOffsetsError};
+pub use requests::{AcknowledgeResults, ChargeQuota, ShareAcknowledge, ShareFetchOutcome};
 pub use sessions::AcknowledgeFailure;
 
 /// The feature that enables share groups at level 1, and dead letters at level 2.

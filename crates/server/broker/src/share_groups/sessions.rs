@@ -120,7 +120,7 @@ impl ShareGroups {
     }
 
     /// Ends the session of a member, and releases its records.
-    pub fn close_session(&self, member: &ShareMember) {
+    pub(super) fn close_session(&self, member: &ShareMember) {
         self.close_in(&mut self.registry(), member);
     }
 
@@ -139,7 +139,7 @@ impl ShareGroups {
     ///
     /// # Errors
     /// See [`AcknowledgeFailure`].
-    pub fn acknowledge(
+    pub(super) fn acknowledge_partition(
         &self,
         member: &ShareMember,
         partition: TopicIdPartition,

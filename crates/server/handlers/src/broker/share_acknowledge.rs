@@ -16,11 +16,10 @@ use protocol::messages::share_acknowledge_request::ShareAcknowledgeRequest;
 use protocol::messages::share_acknowledge_response::{
     LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareAcknowledgeResponse, ShareAcknowledgeTopicResponse,
 };
-use share_coordinator::sessions::CLOSE_EPOCH;
 use types::{ErrorCode, PartitionIndex, TopicIdPartition, Uuid};
 
 use crate::broker::common::node_endpoints::ShareLeaders;
-use crate::broker::common::share_members::{Batch, Refusal, ShareCall};
+use crate::broker::common::share_members::{Acknowledged, Batch, ShareCall, merge_results};
 use crate::broker::common::{errors, shard_replies};
 use crate::exchange::{self, Handled};
 
@@ -54,23 +53,22 @@ pub(crate) fn handle(call: ShareCall<'_>) -> Handled {
                 .extend(of_partition.map(|it| (it.first_offset, it.last_offset, it.acknowledge_types)));
         }
     }
-    let results = call.acknowledge(&member, batches, body.is_renew_ack);
-    if body.share_session_epoch == CLOSE_EPOCH {
-        share_groups.close_session(&member);
-    }
-    let acquisition_lock_timeout_ms = share_groups.lock_duration_ms(&member.group_id);
+    let (acknowledge, refused) =
+        call.admit_acknowledgements(member, body.share_session_epoch, batches, body.is_renew_ack);
+    let results = share_groups.acknowledge(&acknowledge);
+    let acquisition_lock_timeout_ms = share_groups.lock_duration_ms(&acknowledge.member.group_id);
     let metadata = call.partitions.metadata().clone();
     let listener = request.connection.listener.clone();
     shard_replies::answer_later(&request.header, async move {
         ShareAcknowledgeResponse {
             acquisition_lock_timeout_ms,
-            ..to_response(results.await, &metadata, &listener)
+            ..to_response(merge_results(refused, results.await), &metadata, &listener)
         }
     })
 }
 
 fn to_response(
-    results: BTreeMap<TopicIdPartition, Result<(), Refusal>>,
+    results: Acknowledged,
     metadata: &AppliedMetadata,
     listener: &str,
 ) -> ShareAcknowledgeResponse {

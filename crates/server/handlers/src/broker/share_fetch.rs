@@ -15,18 +15,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use broker::fetch_sessions::TopicKey;
-use broker::share_groups::ShareFetch;
+use broker::share_groups::{ChargeQuota, ShareFetch};
 use broker::{ClientQuotas, FetchDecision};
 use net::Answer;
 use protocol::messages::share_fetch_request::ShareFetchRequest;
 use protocol::messages::share_fetch_response::ShareFetchResponse;
 use share_coordinator::partition::AcquireRequest;
-use share_coordinator::sessions::{CLOSE_EPOCH, OPEN_EPOCH, SessionError, ShareMember};
+use share_coordinator::sessions::{OPEN_EPOCH, SessionError, ShareMember};
 use types::{PartitionIndex, TopicIdPartition};
 
 use self::answer::Outcomes;
 use crate::broker::common::consumer_quota::ConsumerQuota;
-use crate::broker::common::share_members::{Batch, Refusal, ShareCall, invalid};
+use crate::broker::common::share_members::{Batch, Refusal, ShareCall, invalid, merge_results};
 use crate::broker::common::{errors, shard_replies};
 use crate::exchange::{self, Handled};
 
@@ -57,15 +57,11 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
             });
         }
     };
-    let acknowledged = call.acknowledge(&member, batches, body.is_renew_ack);
-    if body.share_session_epoch == CLOSE_EPOCH {
-        share_groups.close_session(&member);
-    }
-
-    let quota = ConsumerQuota::of(quotas, request);
+    let (acknowledge, refused_acknowledgements) =
+        call.admit_acknowledgements(member.clone(), body.share_session_epoch, batches, body.is_renew_ack);
+    let quota = ConsumerQuota::of(quotas, request).map(Arc::new);
     let mut outcomes = Outcomes::new(share_groups.lock_duration_ms(&member.group_id));
-    let mut fetch =
-        to_fetch(&body, member.clone(), max_wait, quota.as_ref().and_then(ConsumerQuota::bytes_max));
+    let mut fetch = to_fetch(&body, member, max_wait, quota.as_deref().and_then(ConsumerQuota::bytes_max));
     for id in in_session {
         let find = || {
             call.partitions
@@ -77,28 +73,16 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
             Err(refusal) => outcomes.refused(id, refusal),
         }
     }
-    let share_groups = share_groups.clone();
+    let served = share_groups.acknowledge_and_fetch(&acknowledge, fetch, charge(quota.clone()));
     let metadata = call.partitions.metadata().clone();
     let header = request.header.clone();
     let listener = request.connection.listener.clone();
     Ok(Answer::Later(Box::pin(async move {
-        // Locks begin as late as possible, and the room that the acknowledgements make is used.
-        outcomes.acknowledged(acknowledged.await);
-        let is_wanted = !fetch.partitions.is_empty() && fetch.acquire.records_max > 0 && fetch.max_bytes > 0;
-        let results = if is_wanted { share_groups.clone().fetch(fetch).await } else { Vec::new() };
-        let bytes = results.iter().flat_map(|(_, result)| result).map(|read| read.records.length).sum();
-        let (is_sent, wait) = match quota.as_ref().map(|quota| quota.record(bytes)) {
-            None => (true, Duration::ZERO),
-            Some(FetchDecision::Send { wait }) => (true, wait),
-            Some(FetchDecision::Withhold { wait }) => (false, wait),
-        };
-        for (id, result) in results {
+        let served = served.await;
+        outcomes.acknowledged(merge_results(refused_acknowledgements, served.acknowledged));
+        for (id, result) in served.fetched {
             match result {
-                Ok(read) if is_sent => {
-                    share_groups.note_sent(&read);
-                    outcomes.read(id, read);
-                }
-                Ok(read) => share_groups.give_back(&member, &read),
+                Ok(read) => outcomes.read(id, read),
                 Err(error) => {
                     outcomes.refused(id, (errors::share_fetch_error(&error), Some(error.to_string())))
                 }
@@ -106,10 +90,17 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
         }
         let response = outcomes.into_response(&header, &metadata, &listener);
         match quota {
-            Some(quota) => quota.delayed(response, wait, Duration::ZERO),
+            Some(quota) => quota.delayed(response, served.throttle_time, Duration::ZERO),
             None => response,
         }
     })))
+}
+
+/// Without a quota, the records are always sent, and the client does not wait.
+fn charge(quota: Option<Arc<ConsumerQuota>>) -> ChargeQuota {
+    Box::new(move |bytes| {
+        quota.map_or(FetchDecision::Send { wait: Duration::ZERO }, |quota| quota.record(bytes))
+    })
 }
 
 /// The partitions that the request names, and the acknowledgements of those that have some.

@@ -1,14 +1,13 @@
 //! What ShareFetch and ShareAcknowledge have in common: who asks, and its acknowledgements.
 
 use std::collections::BTreeMap;
-use std::pin::Pin;
 use std::sync::Arc;
 
 use broker::Partitions;
-use broker::share_groups::ShareGroups;
+use broker::share_groups::{AcknowledgeResults, ShareAcknowledge, ShareGroups};
 use net::Request;
 use share_coordinator::partition::{AcknowledgeType, Acknowledgement};
-use share_coordinator::sessions::ShareMember;
+use share_coordinator::sessions::{CLOSE_EPOCH, ShareMember};
 use types::{ErrorCode, TopicIdPartition};
 
 use super::errors;
@@ -23,7 +22,8 @@ pub(crate) type Refusal = (ErrorCode, Option<String>);
 /// First offset, last offset, and one type for all of them or one for each.
 pub(crate) type Batch = (i64, i64, Vec<i8>);
 
-type Durable = Pin<Box<dyn Future<Output = Result<(), Refusal>> + Send>>;
+/// The result of the acknowledgements of each partition, as the response reports it.
+pub(crate) type Acknowledged = BTreeMap<TopicIdPartition, Result<(), Refusal>>;
 
 /// The services of both requests, and one request.
 #[derive(Clone, Copy)]
@@ -63,29 +63,36 @@ impl ShareCall<'_> {
         topic.partition(id.partition).map(drop).ok_or((ErrorCode::UnknownTopicOrPartition, None))
     }
 
-    /// Applies the acknowledgements of each partition at once. The future waits until they are durable.
-    pub(crate) fn acknowledge(
+    /// Authorizes and validates the acknowledgements of each partition. Returns the valid acknowledgements as a request for the service,
+    /// and the errors of the other partitions.
+    pub(crate) fn admit_acknowledgements(
         self,
-        member: &ShareMember,
+        member: ShareMember,
+        session_epoch: i32,
         batches: BTreeMap<TopicIdPartition, Vec<Batch>>,
         may_renew: bool,
-    ) -> impl Future<Output = BTreeMap<TopicIdPartition, Result<(), Refusal>>> + Send + use<> {
-        let apply = |id, batches: Vec<Batch>| -> Result<Durable, Refusal> {
-            self.admit(id)?;
-            let durable = self.share_groups.acknowledge(member, id, &acknowledgements(&batches, may_renew)?);
-            Ok(Box::pin(async {
-                durable.await.map_err(|error| (errors::acknowledge_failure(&error), Some(error.to_string())))
-            }))
-        };
-        let applied: Vec<_> = batches.into_iter().map(|(id, batches)| (id, apply(id, batches))).collect();
-        async move {
-            let mut results = BTreeMap::new();
-            for (id, applied) in applied {
-                results.insert(id, async { applied?.await }.await);
+    ) -> (ShareAcknowledge, Acknowledged) {
+        let mut partitions = Vec::new();
+        let mut refused = Acknowledged::new();
+        for (id, batches) in batches {
+            match self.admit(id).and_then(|()| acknowledgements(&batches, may_renew)) {
+                Ok(valid) => partitions.push((id, valid)),
+                Err(refusal) => _ = refused.insert(id, Err(refusal)),
             }
-            results
         }
+        (ShareAcknowledge { member, partitions, closes_session: session_epoch == CLOSE_EPOCH }, refused)
     }
+}
+
+/// Adds the results of the service, with Kafka's error codes, to the partitions that were `refused` before the service was called.
+pub(crate) fn merge_results(mut refused: Acknowledged, results: AcknowledgeResults) -> Acknowledged {
+    for (id, result) in results {
+        refused.insert(
+            id,
+            result.map_err(|error| (errors::acknowledge_failure(&error), Some(error.to_string()))),
+        );
+    }
+    refused
 }
 
 pub(crate) fn invalid(words: &str) -> Refusal {

@@ -14,7 +14,7 @@ use protocol::messages::share_fetch_response::{
 use types::{ErrorCode, TopicIdPartition, Uuid};
 
 use crate::broker::common::node_endpoints::ShareLeaders;
-use crate::broker::common::share_members::Refusal;
+use crate::broker::common::share_members::{Acknowledged, Refusal};
 use crate::exchange;
 
 /// The answer as it grows.
@@ -29,18 +29,18 @@ impl Outcomes {
         Self { lock_duration_ms, partitions: BTreeMap::new(), regions: Vec::new() }
     }
 
-    pub(super) fn refused(&mut self, id: TopicIdPartition, (error, words): Refusal) {
+    pub(super) fn refused(&mut self, id: TopicIdPartition, (error, message): Refusal) {
         let data = self.of(id);
         data.error_code = error.code();
-        data.error_message = words;
+        data.error_message = message;
     }
 
-    pub(super) fn acknowledged(&mut self, results: BTreeMap<TopicIdPartition, Result<(), Refusal>>) {
+    pub(super) fn acknowledged(&mut self, results: Acknowledged) {
         for (id, result) in results {
-            let (error, words) = result.err().unwrap_or((ErrorCode::None, None));
+            let (error, message) = result.err().unwrap_or((ErrorCode::None, None));
             let data = self.of(id);
             data.acknowledge_error_code = error.code();
-            data.acknowledge_error_message = words;
+            data.acknowledge_error_message = message;
         }
     }
 

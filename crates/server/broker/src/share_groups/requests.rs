@@ -1,0 +1,103 @@
+//! The order of the steps of ShareAcknowledge and ShareFetch, after the request was checked against its share session.
+//!
+//! 1. The acknowledgements are applied, before the call returns.
+//! 2. If the request closes the session, the records that the member still holds are released, also before the call returns.
+//! 3. The returned future waits until the acknowledgements are durable. ShareAcknowledge ends here.
+//! 4. Records are read and locked. After step 3, the locks begin as late as possible, and the fetch can use the room for records in flight
+//!    that the acknowledgements have made.
+//! 5. If the client's quota withholds the records, their locks are undone.
+//!
+//! A client that disconnects drops the future, which does not undo steps 1 and 2.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use share_coordinator::partition::Acknowledgement;
+use share_coordinator::sessions::ShareMember;
+use types::TopicIdPartition;
+
+use super::ShareGroups;
+use super::fetch::{ShareFetch, ShareFetchError, ShareRead};
+use super::sessions::AcknowledgeFailure;
+use crate::FetchDecision;
+
+/// The acknowledgements of a ShareAcknowledge or ShareFetch request.
+#[derive(Clone, Debug)]
+pub struct ShareAcknowledge {
+    /// The member that has sent the request.
+    pub member: ShareMember,
+    /// The acknowledgements of each partition, in the order of their offsets.
+    pub partitions: Vec<(TopicIdPartition, Vec<Acknowledgement>)>,
+    /// Whether the request closes the member's share session.
+    pub closes_session: bool,
+}
+
+/// For each partition of a [`ShareAcknowledge`], whether the partition's acknowledgements are durable.
+pub type AcknowledgeResults = Vec<(TopicIdPartition, Result<(), AcknowledgeFailure>)>;
+
+/// Charges the fetched bytes to the client's quota, and decides whether the records are sent.
+pub type ChargeQuota = Box<dyn FnOnce(usize) -> FetchDecision + Send>;
+
+/// The result of a ShareFetch request.
+#[derive(Debug)]
+pub struct ShareFetchOutcome {
+    /// The results of the acknowledgements.
+    pub acknowledged: AcknowledgeResults,
+    /// The partitions that have records to send, or an error.
+    pub fetched: Vec<(TopicIdPartition, Result<ShareRead, ShareFetchError>)>,
+    /// How long the quota makes the client wait before its next request.
+    pub throttle_time: Duration,
+}
+
+impl ShareGroups {
+    /// ShareAcknowledge: applies the acknowledgements at once. The future waits until the acknowledgements are durable.
+    pub fn acknowledge(&self, request: &ShareAcknowledge) -> BoxFuture<'static, AcknowledgeResults> {
+        let mut applied = Vec::new();
+        for (id, acknowledgements) in &request.partitions {
+            applied.push((*id, self.acknowledge_partition(&request.member, *id, acknowledgements)));
+        }
+        if request.closes_session {
+            self.close_session(&request.member);
+        }
+        Box::pin(async move {
+            let mut results = Vec::new();
+            for (id, durable) in applied {
+                results.push((id, durable.await));
+            }
+            results
+        })
+    }
+
+    /// ShareFetch: applies the acknowledgements at once. The future waits until the acknowledgements are durable, and then fetches.
+    /// `charge_quota` is called even if no records were fetched.
+    pub fn acknowledge_and_fetch(
+        self: &Arc<Self>,
+        acknowledge: &ShareAcknowledge,
+        fetch: ShareFetch,
+        charge_quota: ChargeQuota,
+    ) -> BoxFuture<'static, ShareFetchOutcome> {
+        let durable = self.acknowledge(acknowledge);
+        let service = self.clone();
+        Box::pin(async move {
+            let acknowledged = durable.await;
+            let member = fetch.member.clone();
+            let asks_for_records =
+                !fetch.partitions.is_empty() && fetch.acquire.records_max > 0 && fetch.max_bytes > 0;
+            let mut fetched = if asks_for_records { service.clone().fetch(fetch).await } else { Vec::new() };
+            let reads = || fetched.iter().flat_map(|(_, result)| result);
+            let throttle_time = match charge_quota(reads().map(|read| read.records.length).sum()) {
+                FetchDecision::Send { wait } => {
+                    reads().for_each(|read| service.note_sent(read));
+                    wait
+                }
+                FetchDecision::Withhold { wait } => {
+                    reads().for_each(|read| service.give_back(&member, read));
+                    fetched.retain(|(_, result)| result.is_err());
+                    wait
+                }
+            };
+            ShareFetchOutcome { acknowledged, fetched, throttle_time }
+        })
+    }
+}
