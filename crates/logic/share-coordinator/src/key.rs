@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use types::{PartitionIndex, TopicIdPartition};
 
-/// One partition as one share group reads it. Its text, `group:topicId:partition`, decides which shard has its state.
+/// One partition as one share group reads it. The key's text, `group:topicId:partition`, decides which shard stores the state.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SharePartitionKey {
     /// The group.
@@ -15,7 +15,7 @@ pub struct SharePartitionKey {
 }
 
 impl SharePartitionKey {
-    /// The key with this text, as in FindCoordinator. The group id may contain colons.
+    /// Parses the text of a key, as FindCoordinator has it. The group id may contain colons.
     pub fn parse(text: &str) -> Option<Self> {
         let (rest, index) = text.rsplit_once(':')?;
         let (group_id, topic_id) =

@@ -5,8 +5,8 @@
 //!                                            [`sessions`], [`partition`]                             [`ShareShard`]
 //! ```
 //!
-//! The leader keeps the locks in memory, and writes only the ends of deliveries. So after a change of leader, the records that were
-//! locked are delivered again. The members and their partitions are the group coordinator's.
+//! The leader keeps the locks in memory, and writes only the outcome of each delivery. So after a change of leader, the records that were
+//! locked are delivered again. The group coordinator, not this crate, manages the members and assigns their partitions.
 //!
 //! *Invariant:* a record is locked by one member at most.
 //! *Invariant:* a record whose acknowledgement is written is not delivered again, until the state is initialized again.

@@ -1,5 +1,6 @@
-//! The records of `__share_group_state`. A snapshot (key type 0) has the whole state of a share partition, and its tombstone deletes it;
-//! an update (key type 1) has a change. The log is not compacted: it is cut before the oldest snapshot that is still needed.
+//! The records of `__share_group_state`. A snapshot (key type 0) has the whole state of a share partition, and a tombstone with that key
+//! deletes the state. An update (key type 1) has a change. The log is not compacted; instead, the records before the oldest snapshot that
+//! is still needed are deleted.
 
 use bytes::Bytes;
 use coordinator::{CoordinatorRecord, MalformedRecord};
@@ -18,9 +19,9 @@ const UPDATE: i16 = 1;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Snapshot {
     pub(crate) state: ShareState,
-    /// Counts the snapshots of the share partition.
+    /// The snapshot epoch, which rises with each snapshot of the share partition.
     pub(crate) epoch: i32,
-    /// Wall-clock time of the snapshot with which this state was first written.
+    /// The wall-clock time of the first snapshot with this state. A snapshot that is only repeated keeps this time.
     pub(crate) created_at_ms: i64,
     pub(crate) written_at_ms: i64,
 }
@@ -29,7 +30,7 @@ pub(crate) struct Snapshot {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum StateRecord {
     Snapshot(Snapshot),
-    /// The batches are added, the other fields replace those of the state. The state epoch is not written.
+    /// A change: its batches are added to the state, and its other fields replace the state's fields. An update has no state epoch.
     Update {
         snapshot_epoch: i32,
         change: ShareState,
@@ -67,7 +68,7 @@ impl StateRecord {
                 (UPDATE, Some(encode(0, &value)))
             }
         };
-        // The keys of both types have the same fields.
+        // The keys of snapshots and updates have the same fields.
         let group_id = key.group_id.to_string();
         let TopicIdPartition { topic_id, partition } = key.partition;
         CoordinatorRecord {
@@ -76,7 +77,7 @@ impl StateRecord {
         }
     }
 
-    /// `None` for a type that Kafka 4.4 does not know.
+    /// Decodes a record of the log; `None` for a record type that Kafka 4.4 does not know.
     pub(crate) fn read(
         record: &CoordinatorRecord,
     ) -> Result<Option<(SharePartitionKey, Self)>, MalformedRecord> {
@@ -120,7 +121,7 @@ impl StateRecord {
     }
 }
 
-/// Version 0 of a key or a value, after its type or version.
+/// Encodes a key or a value in version 0, after the number `first`: the record type for a key, the version for a value.
 fn encode(first: i16, message: &impl Message) -> Bytes {
     let mut writer = Writer::new();
     writer.i16(first);

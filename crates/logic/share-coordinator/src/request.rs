@@ -1,4 +1,4 @@
-//! Requests to a shard, and its replies.
+//! The requests to a shard of the share coordinator, and the replies.
 
 use std::collections::BTreeSet;
 
@@ -20,17 +20,17 @@ pub struct OfPartition<T> {
 /// InitializeShareGroupState: replaces the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct InitializeState {
-    /// Not below that of the state so far.
+    /// The new state epoch, which must not be below the current state epoch.
     pub state_epoch: i32,
-    /// −1 for `share.auto.offset.reset`.
+    /// The new start offset; −1 leaves the decision to `share.auto.offset.reset`.
     pub start_offset: Offset,
 }
 
-/// ReadShareGroupState, by the partition's leader of this epoch. It fences earlier leaders.
+/// ReadShareGroupState, sent by the partition's leader with its leader epoch. The read fences leaders of earlier epochs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReadState(pub LeaderEpoch);
 
-/// WriteShareGroupState: the batches are added to the state. The epochs are those of the writer.
+/// WriteShareGroupState: adds batches to the state. The state epoch and the leader epoch are the writer's, and may be fenced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WriteState(pub ShareState);
 
@@ -42,7 +42,7 @@ pub struct DeleteState;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReadSummary;
 
-/// Makes old records of the log unnecessary: deletes the state of these topics, and repeats snapshots that are old.
+/// Prepares the pruning of the log: deletes the state of deleted topics, and writes old snapshots again at the end of the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Maintain {
     /// Topics that no longer exist.
@@ -52,7 +52,7 @@ pub struct Maintain {
 /// The answer to [`Maintain`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Maintained {
-    /// The rest did not fit into a batch: the request has to be repeated.
+    /// The remaining work did not fit into one batch, so the request has to be repeated.
     Partly,
     /// The records before this offset may be deleted.
     NeededFrom(Offset),
@@ -108,7 +108,7 @@ coordinator::requests! {
         Delete(OfPartition<DeleteState>) -> Result<(), StateError>;
         /// ReadShareGroupStateSummary.
         Summary(OfPartition<ReadSummary>) -> Result<ShareState, StateError>;
-        /// Before the log is pruned.
+        /// Sent before the log is pruned.
         Maintain(Maintain) -> Maintained;
     }
 }

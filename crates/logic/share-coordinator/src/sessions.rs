@@ -11,15 +11,15 @@ pub const OPEN_EPOCH: i32 = 0;
 /// The epoch of the request that closes a session.
 pub const CLOSE_EPOCH: i32 = -1;
 
-/// Partitions in all sessions together. A client may name any that it likes.
+/// The most partitions in all sessions together. The limit is needed because a client may name partitions that do not exist.
 const PARTITIONS_MAX: usize = 1_000_000;
 
 /// A member of a share group.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ShareMember {
-    /// Its group.
+    /// The group id.
     pub group_id: Arc<str>,
-    /// Its id.
+    /// The member id.
     pub member_id: Arc<str>,
 }
 
@@ -39,12 +39,12 @@ pub enum SessionError {
 
 #[derive(Debug)]
 struct Session {
-    /// Of the next request.
+    /// The epoch that the next request must have.
     epoch: i32,
-    /// The connection that has opened it.
+    /// The id of the connection that has opened the session.
     connection: u64,
     partitions: BTreeSet<TopicIdPartition>,
-    /// Counts its fetches.
+    /// The number of fetches so far, which decides the partition that is read first.
     turn: usize,
 }
 
@@ -62,7 +62,7 @@ impl Sessions {
         Self { sessions: BTreeMap::new(), sessions_max, partitions: 0 }
     }
 
-    /// A ShareFetch, which may open a session or replace one. Returns the partitions to read, each time beginning with another one.
+    /// Opens, replaces or continues a session for a ShareFetch. Returns the partitions to read; the list is rotated by one with each fetch.
     ///
     /// # Errors
     /// See [`SessionError`].
@@ -101,7 +101,7 @@ impl Sessions {
         Ok(partitions)
     }
 
-    /// A ShareAcknowledge.
+    /// Continues a session for a ShareAcknowledge.
     ///
     /// # Errors
     /// `NotFound`, `InvalidEpoch`.
@@ -112,12 +112,12 @@ impl Sessions {
         advanced(&mut self.sessions, member, epoch).map(drop)
     }
 
-    /// Ends the member's session, if it has one.
+    /// Ends the member's session, if there is a session.
     pub fn close(&mut self, member: &ShareMember) {
         self.partitions -= self.sessions.remove(member).map_or(0, |session| session.partitions.len());
     }
 
-    /// The members whose sessions a connection has opened.
+    /// The members whose sessions were opened on this connection.
     pub fn of_connection(&self, connection: u64) -> Vec<ShareMember> {
         self.sessions
             .iter()
@@ -137,13 +137,13 @@ impl Sessions {
         self.sessions.get(member).is_some_and(|session| session.partitions.contains(partition))
     }
 
-    /// The number of sessions, and of the partitions in them.
+    /// The number of sessions, and the number of partitions in all sessions.
     pub fn counts(&self) -> (usize, usize) {
         (self.sessions.len(), self.partitions)
     }
 }
 
-/// The session of a request, in its next epoch.
+/// Checks the epoch of a request, and advances the member's session to the next epoch.
 fn advanced<'a>(
     sessions: &'a mut BTreeMap<ShareMember, Session>,
     member: &ShareMember,

@@ -16,7 +16,7 @@ use crate::{
     SharePartitionKey, ShareReply, ShareRequest, ShareState, StateError, WriteState,
 };
 
-/// Records that one step of [`Maintain`] writes at most, so that other requests do not wait long.
+/// The most records that one [`Maintain`] request writes, so that other requests do not wait long.
 const MAINTAINED_MAX: usize = 100;
 
 /// The broker's settings of the share coordinator.
@@ -24,18 +24,18 @@ const MAINTAINED_MAX: usize = 100;
 pub struct ShareSettings {
     /// `share.coordinator.snapshot.update.records.per.snapshot`.
     pub updates_per_snapshot: u32,
-    /// `share.coordinator.cold.partition.snapshot.interval.ms`: a snapshot of this age is repeated, so that the log can be pruned.
+    /// `share.coordinator.cold.partition.snapshot.interval.ms`: a snapshot of this age is written again, so that the log can be pruned.
     pub cold_ms: i64,
 }
 
 #[derive(Clone, Debug)]
 struct Entry {
-    /// The last snapshot, with the updates after it.
+    /// The last snapshot, with all later updates applied.
     snapshot: Snapshot,
     updates: u32,
-    /// The highest leader epoch, also of the state before the last initialization.
+    /// The highest leader epoch so far. Unlike the epoch in `snapshot`, this epoch survives a new initialization.
     leader_epoch: LeaderEpoch,
-    /// The snapshot is at this offset or after it.
+    /// The last snapshot is at this log offset or later, so the log is needed from here.
     needed_from: Offset,
 }
 
@@ -47,7 +47,7 @@ pub struct ShareShard {
     previous: Uncommitted<(SharePartitionKey, Option<Entry>)>,
     /// The end of the log.
     end: Offset,
-    /// Whether the log has records that later ones made unnecessary since the last complete [`Maintain`].
+    /// Whether the log may have obsolete records that the last complete [`Maintain`] has not released for pruning.
     has_grown: bool,
     batch_bytes_max: usize,
 }
@@ -66,7 +66,7 @@ impl ShareShard {
         Self { settings, entries, previous, end: Offset(0), has_grown: false, batch_bytes_max: usize::MAX }
     }
 
-    /// The topics of which it has state.
+    /// The topics for which the shard has state.
     pub fn topics(&self) -> BTreeSet<Uuid> {
         self.entries.keys().map(|key| key.partition.topic_id).collect()
     }
@@ -116,7 +116,7 @@ impl ShareShard {
         let state = &entry.snapshot.state;
         check(state.state_epoch <= asked.state_epoch, StateError::FencedStateEpoch)?;
         of.check_partition()?;
-        // Writes may arrive out of order.
+        // Writes may arrive out of order, so the progress never moves backwards.
         let progress = |it: &ShareState| (it.start_offset, it.delivery_complete_count);
         let (start_offset, delivery_complete_count) = progress(asked).max(progress(state));
         let batches = combine(asked.batches.iter().copied(), start_offset);
@@ -146,7 +146,8 @@ impl ShareShard {
             .map_or(ShareState::NONE, |it| ShareState { batches: Vec::new(), ..it.snapshot.state }))
     }
 
-    /// An idle shard repeats no snapshots: that would free nothing.
+    /// Writes tombstones for deleted topics, and repeats cold snapshots. An idle shard repeats no snapshots, because that would free no
+    /// space.
     fn maintain(&mut self, request: &Maintain, call: &mut Call<'_>) -> Maintained {
         let due = self.entries.iter().filter_map(|(key, Entry { snapshot, .. })| {
             if request.deleted_topics.contains(&key.partition.topic_id) {
@@ -170,7 +171,7 @@ impl ShareShard {
             }
             self.write(&key, record, call);
         }
-        // Updates are unnecessary only after the next snapshot.
+        // Updates become obsolete only with the next snapshot, so a shard with updates is not idle yet.
         self.has_grown = self.entries.values().any(|entry| entry.updates > 0);
         Maintained::NeededFrom(self.entries.values().map(|entry| entry.needed_from).min().unwrap_or(self.end))
     }
@@ -181,7 +182,7 @@ impl ShareShard {
         check(entry.leader_epoch <= leader_epoch, StateError::FencedLeaderEpoch).map(|()| entry)
     }
 
-    /// A snapshot if one is due and fits into a batch, else an update.
+    /// The record for a change: a snapshot if a snapshot is due and fits into a batch, otherwise an update.
     fn record_for(
         &self,
         key: &SharePartitionKey,
@@ -207,7 +208,7 @@ impl ShareShard {
         self.apply(key.clone(), record, self.end);
     }
 
-    /// The only function that changes the state. The record is at `offset` or after it.
+    /// Applies a record that is at `offset` or later in the log. Apart from `undo`, no other function changes the entries.
     fn apply(&mut self, key: SharePartitionKey, record: StateRecord, offset: Offset) {
         let before = self.entries.remove(&key);
         let fence = |state: &ShareState| {
@@ -226,7 +227,8 @@ impl ShareShard {
                 updates: before.updates.saturating_add(1),
                 needed_from: before.needed_from,
             }),
-            // The snapshot of this update is pruned, so that a later snapshot or a tombstone follows.
+            // An update without an entry is ignored: its snapshot was pruned, which happens only if a later snapshot or a tombstone
+            // follows.
             (StateRecord::Update { .. }, None) | (StateRecord::Tombstone, _) => None,
         };
         self.has_grown = true;
@@ -235,7 +237,7 @@ impl ShareShard {
     }
 }
 
-/// The state after an update, in which −1 means no change.
+/// The state after an update. A start offset or leader epoch of −1 in the update leaves that field unchanged.
 fn changed(state: &ShareState, change: ShareState) -> ShareState {
     let start_offset =
         if change.start_offset == Offset(-1) { state.start_offset } else { change.start_offset };

@@ -7,11 +7,11 @@ use types::{LeaderEpoch, Offset};
 /// Adjacent records in the same state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StateBatch {
-    /// The first record.
+    /// The offset of the first record.
     pub first_offset: i64,
-    /// The last record.
+    /// The offset of the last record.
     pub last_offset: i64,
-    /// One of the constants of this type.
+    /// The state of the records: a constant of this type, such as [`Self::AVAILABLE`].
     pub delivery_state: i8,
     /// How often the records were delivered.
     pub delivery_count: i16,
@@ -20,15 +20,15 @@ pub struct StateBatch {
 impl StateBatch {
     /// The records may be delivered.
     pub const AVAILABLE: i8 = 0;
-    /// A member has accepted them.
+    /// A member has accepted the records.
     pub const ACKNOWLEDGED: i8 = 2;
-    /// They wait to be written as dead letters (KIP-1191).
+    /// The records wait to be written as dead letters (KIP-1191).
     pub const ARCHIVING: i8 = 3;
-    /// They are never delivered again.
+    /// The records are never delivered again.
     pub const ARCHIVED: i8 = 4;
 }
 
-/// Converts a list of [`StateBatch`] into one of a type with the same fields, as in messages and records, or the other way round.
+/// Converts between a list of [`StateBatch`] and a list of a generated type with the same fields, as used in messages and records.
 #[macro_export]
 macro_rules! state_batches {
     ($batches:expr => $other:ident) => {
@@ -56,20 +56,20 @@ macro_rules! state_batches {
 /// What the share coordinator knows about a share partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShareState {
-    /// Rises when the group initializes the state again; writers of an earlier one are fenced.
+    /// The state epoch, which rises when the group initializes the state again. Writers with an earlier state epoch are fenced.
     pub state_epoch: i32,
-    /// The epoch of the partition's leader that has read the state last.
+    /// The leader epoch of the last leader that has read the state.
     pub leader_epoch: LeaderEpoch,
-    /// All records before it are done with; −1 if `share.auto.offset.reset` still has to decide.
+    /// All records before this offset are acknowledged or archived; −1 if `share.auto.offset.reset` still has to decide.
     pub start_offset: Offset,
-    /// How many records from `start_offset` on are done with; −1 if that is not known (KIP-1226).
+    /// How many records from `start_offset` on are acknowledged or archived; −1 if the number is not known (KIP-1226).
     pub delivery_complete_count: i32,
-    /// In order. Records in no batch are available and were never delivered.
+    /// The batches, in offset order. Records that are in no batch are available, and were never delivered.
     pub batches: Vec<StateBatch>,
 }
 
 impl ShareState {
-    /// Of a share partition without state.
+    /// The value for a share partition that has no state.
     pub const NONE: Self = Self {
         state_epoch: 0,
         leader_epoch: LeaderEpoch(0),
@@ -78,7 +78,7 @@ impl ShareState {
         batches: Vec::new(),
     };
 
-    /// How many records before `end` are not done with; `None` if that is not known.
+    /// How many records before `end` are neither acknowledged nor archived; `None` if the number is not known.
     pub fn lag(&self, end: Offset) -> Option<i64> {
         let complete = i64::from(self.delivery_complete_count);
         (self.start_offset.0 >= 0 && complete >= 0)
@@ -86,10 +86,10 @@ impl ShareState {
     }
 }
 
-/// Batches in order, without overlaps and without what is before `start`. The higher delivery count wins, then the higher state, so
-/// that the order of writes does not matter.
+/// Merges batches into a sorted list without overlaps, and drops the offsets before `start`. Where batches overlap, the higher delivery
+/// count wins, and then the higher state, so that the order of writes does not matter.
 pub(crate) fn combine(batches: impl IntoIterator<Item = StateBatch>, start: Offset) -> Vec<StateBatch> {
-    // At each offset, the batches that begin (1) or have ended (−1).
+    // Each batch adds two borders: +1 at its first offset, and −1 after its last offset.
     let mut borders = Vec::new();
     for batch in batches {
         let first = batch.first_offset.max(start.0);

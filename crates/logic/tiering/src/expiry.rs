@@ -9,34 +9,35 @@ use crate::ledger::{Entry, Tier};
 use crate::lineage::Lineage;
 use crate::segment::{RemoteSegment, SegmentState};
 
-/// The log of a leader, and how long its records are kept.
+/// The offsets and the retention of a leader's log.
 #[derive(Clone, Copy, Debug)]
 pub struct LeaderLog {
-    /// The epoch in which it leads. Segments with later ones are not its business.
+    /// The leader's epoch. The leader does not delete segments with later epochs.
     pub leader_epoch: LeaderEpoch,
     /// The first offset that can be read.
     pub log_start: Offset,
-    /// The first one on its disk.
+    /// The first offset on the leader's disk.
     pub local_start: Offset,
-    /// Its start does not go beyond this.
+    /// The high watermark. Retention does not move the log start beyond this offset.
     pub high_watermark: Offset,
-    /// Bytes of the local segments of which remote storage has nothing.
+    /// The size of the local segments that have no records in remote storage.
     pub only_local_bytes: u64,
-    /// `retention.*`.
+    /// `retention.ms` and `retention.bytes`.
     pub retention: Extent,
 }
 
-/// What is to be done, in this order.
+/// The result of retention. The leader first moves the log start, and then deletes the segments.
 #[derive(Clone, Debug)]
 pub struct Expiry {
-    /// The log starts here from now on.
+    /// The new log start offset.
     pub log_start: Offset,
-    /// These are deleted.
+    /// The remote segments to delete.
     pub segments: Vec<Arc<RemoteSegment>>,
 }
 
 impl Lineage<'_> {
-    /// Applies retention, and finds what no reader needs. `is_complete`: no record of the ledger was unknown.
+    /// Applies retention, and finds the segments that no reader needs. `is_complete` says that no record of the ledger was skipped as
+    /// unknown.
     pub fn expiry(&self, log: &LeaderLog, is_complete: bool, now_ms: i64) -> Expiry {
         let log_start =
             self.retained_from(log, is_complete, now_ms).min(log.high_watermark).max(log.log_start);
@@ -46,11 +47,12 @@ impl Lineage<'_> {
     }
 
     fn retained_from(&self, log: &LeaderLog, is_complete: bool, now_ms: i64) -> Offset {
-        // What is not copied yet outlives retention, and so does all that follows it.
+        // Retention stops at the first record that is not copied yet: that record and all later records stay.
         let copied_end = self.covered_until(log.local_start);
         let spans: Vec<_> =
             self.spans_from(log.log_start).take_while(|(from, _)| *from < copied_end).collect();
-        // Another leader may have deleted segments, and ended before this replica learned the new start.
+        // The log start moves up to the first offset that still exists: another leader may have deleted segments, and stopped before this
+        // replica learned the new log start.
         let first = spans.first().map_or(log.local_start, |(from, _)| log.local_start.min(*from));
         let mut start = if is_complete { first } else { log.log_start };
         let mut bytes = log.only_local_bytes + spans.iter().map(|(_, span)| span.segment.bytes).sum::<u64>();
@@ -74,16 +76,18 @@ impl Lineage<'_> {
         }
         match entry.state {
             SegmentState::DeleteStarted | SegmentState::DeleteFinished => true,
-            // Its copier may still finish it, and then rely on it: so its records have to be there in any case.
+            // The copying broker may still finish this copy and then rely on it. So the copy is deleted only if finished copies have all
+            // its records.
             SegmentState::CopyStarted => self.covers(segment.start.max(log_start)..segment.end),
-            // Also if another has the same records: an earlier leader may be deleting that, which was unfinished when it looked.
+            // A finished copy stays even if another copy has the same records: an earlier leader may have seen that other copy unfinished,
+            // and may be deleting that copy now.
             SegmentState::CopyFinished => false,
         }
     }
 }
 
 impl Tier {
-    /// The segments that a leader in this epoch may delete. Later leaders may have copied the others.
+    /// The segments that a leader in this epoch may delete. Segments with later epochs were copied by later leaders.
     pub fn up_to_epoch(&self, leader_epoch: LeaderEpoch) -> impl Iterator<Item = &Entry> {
         self.entries().filter(move |entry| entry.segment.last_epoch() <= leader_epoch)
     }

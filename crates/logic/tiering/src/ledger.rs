@@ -1,4 +1,4 @@
-//! The segments in remote storage, as they result from the events of one partition of `__remote_log_metadata`.
+//! The ledger: the segments in remote storage, built from the events of one partition of `__remote_log_metadata`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,25 +9,25 @@ use types::{Offset, TopicIdPartition, Uuid};
 use crate::records::{Change, Event};
 use crate::segment::{RemoteSegment, SegmentState};
 
-/// For so long after a copy was given up, its objects may still arrive.
+/// For this long after a copy was abandoned, objects of the copy may still arrive in the store.
 const LATE_MS_MAX: i64 = 7 * 24 * 3_600_000;
 
-/// The tiers of partitions.
+/// The remote segments of all partitions whose events are in one partition of `__remote_log_metadata`.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
     tiers: BTreeMap<TopicIdPartition, Tier>,
-    /// Counts the finished copies.
+    /// The number of finished copies so far.
     finished: u64,
 }
 
-/// The segments of one partition. They may overlap, and belong to logs that have diverged.
+/// The remote segments of one partition. Segments may overlap, and may belong to logs that have diverged.
 #[derive(Clone, Debug, Default)]
 pub struct Tier {
     entries: BTreeMap<(Offset, Uuid), Entry>,
     starts: BTreeMap<Uuid, Offset>,
-    /// No segment has had more offsets.
+    /// The most offsets that any segment of the partition has spanned. Bounds the search for the segments with an offset.
     longest: i64,
-    /// Segments that were deleted before their copy had finished, and when.
+    /// Segments that were deleted before their copy had finished, each with the time of the deletion.
     abandoned: Vec<(Arc<RemoteSegment>, i64)>,
 }
 
@@ -36,11 +36,11 @@ pub struct Tier {
 pub struct Entry {
     /// The segment.
     pub segment: Arc<RemoteSegment>,
-    /// Its state.
+    /// The state of the segment.
     pub state: SegmentState,
-    /// Of the last change.
+    /// The custom metadata of the segment's last change.
     pub custom_metadata: Option<Bytes>,
-    /// Its place in the order in which copies have finished; `None` if it never has.
+    /// The position of this copy in the order in which copies have finished; `None` if the copy has not finished.
     pub finished: Option<u64>,
 }
 
@@ -48,7 +48,7 @@ static NO_TIER: Tier =
     Tier { entries: BTreeMap::new(), starts: BTreeMap::new(), longest: 0, abandoned: Vec::new() };
 
 impl Ledger {
-    /// Applies the next event. One that repeats a state, or that the state does not allow, changes nothing.
+    /// Applies the next event. An event that repeats the segment's state, or that the state does not allow, is ignored.
     pub fn apply(&mut self, event: Event) {
         match event {
             Event::Started(segment) => self.tiers.entry(segment.id.partition).or_default().add(segment),
@@ -61,17 +61,17 @@ impl Ledger {
         }
     }
 
-    /// That of a partition; empty if it has no segments.
+    /// The remote segments of a partition; an empty tier if the partition has no segments.
     pub fn tier(&self, partition: &TopicIdPartition) -> &Tier {
         self.tiers.get(partition).unwrap_or(&NO_TIER)
     }
 
-    /// All that are known.
+    /// All partitions in the ledger, with their remote segments.
     pub fn tiers(&self) -> impl Iterator<Item = (TopicIdPartition, &Tier)> {
         self.tiers.iter().map(|(partition, tier)| (*partition, tier))
     }
 
-    /// Forgets what has left nothing behind by now.
+    /// Forgets abandoned segments after 7 days, and partitions that have no segments left.
     pub fn tidy(&mut self, now_ms: i64) {
         self.tiers.retain(|_, tier| {
             tier.abandoned.retain(|(_, at_ms)| now_ms.saturating_sub(*at_ms) < LATE_MS_MAX);
@@ -81,22 +81,22 @@ impl Ledger {
 }
 
 impl Tier {
-    /// By their first offsets.
+    /// The segments, sorted by their first offsets.
     pub fn entries(&self) -> impl Iterator<Item = &Entry> {
         self.entries.values()
     }
 
-    /// That of a segment; `None` if it is deleted, or has never begun.
+    /// The entry of a segment; `None` if the segment is deleted, or if its copy has never begun.
     pub fn entry(&self, id: Uuid) -> Option<&Entry> {
         self.entries.get(&(*self.starts.get(&id)?, id))
     }
 
-    /// Segments that were deleted before their copy had finished: their copier may have written objects afterwards.
+    /// Segments that were deleted before their copy had finished. The copying broker may have written objects after the deletion.
     pub fn abandoned(&self) -> impl Iterator<Item = &Arc<RemoteSegment>> {
         self.abandoned.iter().map(|(segment, _)| segment)
     }
 
-    /// The finished copies that end after `offset`, by their first offsets.
+    /// The finished copies that end after `offset`, sorted by their first offsets.
     pub fn finished_after(&self, offset: Offset) -> impl Iterator<Item = &Entry> {
         let entries = self.entries.range((Offset(offset.0.saturating_sub(self.longest)), Uuid::ZERO)..);
         let is_wanted =
@@ -108,7 +108,7 @@ impl Tier {
         if self.starts.contains_key(&segment.id.id) {
             return;
         }
-        // One name serves all.
+        // All segments of the partition share one allocation of the topic name.
         if let Some(other) =
             self.entries.values().next().filter(|other| other.segment.id.topic == segment.id.topic)
         {

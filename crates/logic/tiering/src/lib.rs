@@ -1,18 +1,19 @@
 //! The rules of tiered storage (KIP-405): which segments are in remote storage, which of them belong to a log, and which have to go.
 //!
-//! The *ledger* is the list of these segments with their states. Brokers write its changes to the topic `__remote_log_metadata`.
+//! The *ledger* is the list of the remote segments with their states. Brokers write each change of the ledger to the topic
+//! `__remote_log_metadata`.
 //!
 //! | file | content |
 //! |---|---|
 //! | `segment` | a segment in remote storage, and its states |
-//! | `records` | the records of the topic, and their partitions |
-//! | `ledger` | what results from them |
-//! | `lineage` | the segments that have the records of a log, by its leader epochs |
+//! | `records` | the records of `__remote_log_metadata`, and the partition that each record goes to |
+//! | `ledger` | the list of segments that results from the records |
+//! | `lineage` | which segments have the records of a log, judged by leader epochs |
 //! | `copy_lag` | when a segment is copied |
-//! | `expiry` | when one is deleted |
-//! | `usage` | what remote storage is used for, and what that costs |
+//! | `expiry` | when a segment is deleted |
+//! | `usage` | the requests to remote storage, and their cost |
 //!
-//! *Invariant:* only records of the types 0 and 1 are written, as brokers of Apache Kafka need it.
+//! *Invariant:* only records of type 0 (a copy begins) and type 1 (a state changes) are written, as brokers of Apache Kafka require.
 
 mod copy_lag;
 mod expiry;

@@ -1,6 +1,7 @@
-//! The segments in remote storage that have the records of a log. After an unclean election, others have the same offsets.
+//! Finds the remote segments that have the records of a log. After an unclean election, segments of a diverged log may have other records
+//! at the same offsets.
 //!
-//! Two logs that have a record of the same leader epoch at an offset are equal up to there (KIP-101).
+//! If two logs have a record with the same leader epoch at the same offset, the logs are equal up to that offset (KIP-101).
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,37 +12,37 @@ use types::Offset;
 use crate::ledger::Tier;
 use crate::segment::RemoteSegment;
 
-/// A tier as one replica sees it.
+/// The remote segments of a partition, compared with the log of one replica.
 #[derive(Clone, Copy, Debug)]
 pub struct Lineage<'a> {
-    /// The segments of its partition.
+    /// The remote segments of the partition.
     pub tier: &'a Tier,
-    /// The epochs of its log.
+    /// The leader epochs of the replica's log.
     pub epochs: &'a LeaderEpochs,
-    /// The end of its log.
+    /// The end offset of the replica's log.
     pub log_end: Offset,
 }
 
-/// A segment, as far as it has the records of the log.
+/// The part of a remote segment that has the same records as the replica's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Span {
-    /// Its copy has finished.
+    /// The segment, whose copy has finished.
     pub segment: Arc<RemoteSegment>,
-    /// Its end, or the offset from which the log has other records, or none.
+    /// The end of the segment, or the earlier offset at which the log diverges from the segment or ends.
     pub end: Offset,
 }
 
 impl Lineage<'_> {
-    /// The segment with the record at `offset`, and with the most after it.
+    /// The segment that has the record at `offset`. Among several such segments, the segment that matches the log furthest is chosen.
     pub fn find(&self, offset: Offset) -> Option<Span> {
         let holding = self.tier.finished_after(offset).take_while(|entry| entry.segment.start <= offset);
         let ranked = holding.map(|entry| (self.common_end(&entry.segment), entry));
-        // Of equal ones the later, as in Kafka.
+        // As in Kafka, a tie goes to the copy that has finished last.
         let (end, entry) = ranked.max_by_key(|(end, entry)| (*end, entry.finished))?;
         (end > offset).then(|| Span { segment: entry.segment.clone(), end })
     }
 
-    /// The segments from `offset` on, each with the first offset that is read from it. Gaps between them are skipped.
+    /// The segments from `offset` on, each with the first offset to read from that segment. Gaps between segments are skipped.
     pub fn spans_from(&self, mut offset: Offset) -> impl Iterator<Item = (Offset, Span)> {
         std::iter::from_fn(move || {
             let later = self
@@ -56,27 +57,28 @@ impl Lineage<'_> {
         })
     }
 
-    /// The first offset from `from` on that no segment has.
+    /// The first offset at or after `from` that is in no remote segment.
     pub fn covered_until(&self, from: Offset) -> Offset {
         self.ends_from(from).last().unwrap_or(from)
     }
 
-    /// Whether segments have all records with these offsets.
+    /// Whether remote segments have all records with these offsets.
     pub fn covers(&self, offsets: Range<Offset>) -> bool {
         self.ends_from(offsets.start).any(|end| end >= offsets.end)
     }
 
-    /// `from`, and the ends of the segments that follow each other from there.
+    /// Yields `from`, and then the end of each segment that continues the log from there without a gap.
     fn ends_from(&self, from: Offset) -> impl Iterator<Item = Offset> {
         std::iter::successors(Some(from), |offset| Some(self.find(*offset)?.end))
     }
 
-    /// Up to where the records of a local log are in remote storage; `None` if no part of the log is.
+    /// The offset up to which remote storage has the records of a local log; `None` if remote storage has no part of the log.
     pub fn tiered_end(&self, log_start: Offset, local_start: Offset) -> Option<Offset> {
         Some(self.covered_until(local_start)).filter(|end| *end > log_start)
     }
 
-    /// The offset from which a segment differs from the log. The log does not tell below its first epoch.
+    /// The first offset at which a segment differs from the log. Offsets below the log's first known epoch count as equal, unless the
+    /// segment has a later epoch there.
     pub(crate) fn common_end(&self, segment: &RemoteSegment) -> Offset {
         let Some((first_epoch, known_from)) = self.epochs.first_entry() else {
             return segment.end.min(self.log_end);

@@ -1,4 +1,4 @@
-//! The records of `__remote_log_metadata`, and their partitions.
+//! The records of `__remote_log_metadata`, and the partition that each record goes to.
 
 use bytes::Bytes;
 use protocol::records::remote_log_segment_metadata_record as started;
@@ -12,7 +12,7 @@ const FRAME_VERSION: u32 = 1;
 const STARTED: u32 = 0;
 const CHANGED: u32 = 1;
 
-/// The value of a record.
+/// An event of the ledger: the value of a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// The copy of a segment begins.
@@ -26,13 +26,13 @@ pub enum Event {
 pub struct Change {
     /// The segment.
     pub id: SegmentId,
-    /// Its state from now on.
+    /// The segment's state from now on.
     pub state: SegmentState,
-    /// What the plug-in that has copied it wants to remember; it replaces what earlier changes had.
+    /// Data that the storage plug-in keeps about the segment. Replaces the data of earlier changes.
     pub custom_metadata: Option<Bytes>,
-    /// Who writes this.
+    /// The broker that writes the change.
     pub broker: NodeId,
-    /// Milliseconds since 1970.
+    /// The time of the change, in milliseconds since 1970.
     pub at_ms: i64,
 }
 
@@ -47,7 +47,8 @@ impl From<DecodeError> for UnknownRecord {
     }
 }
 
-/// The partition that has the events of a partition, in a topic with so many; these must not be 0.
+/// The partition of `__remote_log_metadata` that has the events of the partition `of`. `partitions` is the partition count of
+/// `__remote_log_metadata`, and must not be 0.
 pub fn ledger_partition(of: TopicIdPartition, partitions: usize) -> PartitionIndex {
     // Java's hash of two longs and an int.
     let id = u128::from_be_bytes(*of.topic_id.as_bytes());
@@ -57,7 +58,7 @@ pub fn ledger_partition(of: TopicIdPartition, partitions: usize) -> PartitionInd
     PartitionIndex(((murmur2(&hash.to_be_bytes()) & 0x7fff_ffff) as usize % partitions) as i32)
 }
 
-/// Both records have types of their own for the same fields.
+/// Converts segment ids for one record type. The two record types have separate generated types with the same fields.
 macro_rules! ids_of {
     ($record:ident) => {
         impl From<&SegmentId> for $record::RemoteLogSegmentIdEntry {
@@ -85,14 +86,14 @@ ids_of!(started);
 ids_of!(changed);
 
 impl Event {
-    /// The segment that it is about.
+    /// The segment that the event is about.
     pub fn id(&self) -> &SegmentId {
         match self {
             Self::Started(RemoteSegment { id, .. }) | Self::Changed(Change { id, .. }) => id,
         }
     }
 
-    /// Its value.
+    /// Encodes the event as the value of a record.
     pub fn encode(&self) -> Bytes {
         let mut writer = Writer::new();
         let record_type = if matches!(self, Self::Started(_)) { STARTED } else { CHANGED };
@@ -113,10 +114,10 @@ impl Event {
         writer.into_bytes()
     }
 
-    /// The event in a value.
+    /// Decodes the value of a record.
     ///
     /// # Errors
-    /// For other types and versions, and for fields that describe no segment.
+    /// If the type or the version is unknown, or if the fields describe no valid segment.
     pub fn decode(value: Bytes) -> Result<Self, UnknownRecord> {
         let mut reader = Reader::new(value);
         let event = match [reader.unsigned_varint()?, reader.unsigned_varint()?, reader.unsigned_varint()?] {
@@ -184,7 +185,7 @@ fn change_of(record: changed::RemoteLogSegmentMetadataUpdateRecord) -> Option<Ev
     Some(Event::Changed(Change {
         id: record.remote_log_segment_id.into(),
         state: SegmentState::of(record.remote_log_segment_state)?,
-        // Or it would keep all of the response that it came in.
+        // A copy, because a slice would keep the whole Fetch response in memory.
         custom_metadata: record.custom_metadata.as_deref().map(Bytes::copy_from_slice),
         broker: NodeId(record.broker_id),
         at_ms: record.event_timestamp_ms,

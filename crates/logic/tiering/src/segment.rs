@@ -4,52 +4,52 @@ use std::ops::Range;
 
 use types::{LeaderEpoch, NodeId, Offset, TopicIdPartition, TopicName, Uuid};
 
-/// The name of one attempt to copy a segment.
+/// The id of one attempt to copy a segment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SegmentId {
-    /// The name of its topic.
+    /// The topic name.
     pub topic: TopicName,
-    /// Its partition.
+    /// The partition.
     pub partition: TopicIdPartition,
-    /// Random.
+    /// A random id, which is new for each attempt.
     pub id: Uuid,
 }
 
-/// What is known of a segment before it is copied.
+/// The metadata of a segment, which is written to the ledger before the segment is copied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoteSegment {
-    /// Its name.
+    /// The id of this copy.
     pub id: SegmentId,
-    /// Its base offset.
+    /// The base offset.
     pub start: Offset,
-    /// The offset after its last one.
+    /// The offset after the segment's last offset.
     pub end: Offset,
-    /// Bytes of its batches, as they are on a local disk.
+    /// The size of the segment's batches on a local disk.
     pub bytes: u64,
-    /// The largest timestamp of its records.
+    /// The largest timestamp of the segment's records.
     pub max_timestamp_ms: i64,
-    /// The epochs of its records in ascending order, each with its first offset in the segment.
+    /// The leader epochs of the segment's records in ascending order, each with its first offset in the segment.
     pub epochs: Vec<(LeaderEpoch, Offset)>,
-    /// It is known that no transaction is aborted in it (KIP-1058).
+    /// Whether the segment is known to contain no abort of a transaction (KIP-1058).
     pub has_no_aborts: bool,
-    /// Who has copied it.
+    /// The broker that has copied the segment.
     pub broker: NodeId,
     /// When the copy began: milliseconds since 1970.
     pub started_ms: i64,
 }
 
 impl RemoteSegment {
-    /// The epoch of the record at an offset; `None` below the log start that its copier had.
+    /// The leader epoch of the record at `offset`; `None` below the log start that the copying broker had.
     pub fn epoch_at(&self, offset: Offset) -> Option<LeaderEpoch> {
         self.epochs.iter().rev().find(|(_, start)| *start <= offset).map(|(epoch, _)| *epoch)
     }
 
-    /// The epoch of its last record.
+    /// The leader epoch of the segment's last record.
     pub fn last_epoch(&self) -> LeaderEpoch {
         self.epochs.last().map_or(LeaderEpoch::NONE, |(epoch, _)| *epoch)
     }
 
-    /// The epochs that have records, with the offsets of these.
+    /// The leader epochs that have records in the segment, each with its range of offsets.
     pub(crate) fn epoch_ranges(&self) -> impl Iterator<Item = (LeaderEpoch, Range<Offset>)> {
         let ends = self.epochs.iter().skip(1).map(|(_, start)| *start).chain([self.end]);
         let ranges = self.epochs.iter().zip(ends).map(|((epoch, start), end)| (*epoch, *start..end));
@@ -57,16 +57,16 @@ impl RemoteSegment {
     }
 }
 
-/// The states, with their numbers in records.
+/// The states of a remote segment. The numbers are stored in the records of the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SegmentState {
-    /// Some of its objects may exist.
+    /// The copy has begun, and some objects of the segment may exist.
     CopyStarted = 0,
-    /// The only state in which it is read.
+    /// The copy is complete. A segment is read only in this state.
     CopyFinished = 1,
-    /// Some of its objects may be left.
+    /// The deletion has begun, and some objects of the segment may be left.
     DeleteStarted = 2,
-    /// It is forgotten.
+    /// The objects are deleted, and the ledger forgets the segment.
     DeleteFinished = 3,
 }
 

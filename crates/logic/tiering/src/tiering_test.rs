@@ -20,7 +20,7 @@ fn epochs_of(epochs: &[(i32, i64)]) -> impl Iterator<Item = (LeaderEpoch, Offset
     epochs.iter().map(|(epoch, start)| (LeaderEpoch(*epoch), Offset(*start)))
 }
 
-/// A segment of 100 bytes whose timestamp is its end.
+/// A segment of 100 bytes whose largest timestamp equals its end offset.
 fn segment(number: u8, end: i64, epochs: &[(i32, i64)]) -> RemoteSegment {
     RemoteSegment {
         id: SegmentId { topic: "t".into(), partition: partition(), id: Uuid::from_bytes([number; 16]) },
@@ -66,7 +66,7 @@ impl World {
         self.lineage().find(Offset(offset)).map(|span| (span.segment.id.id.as_bytes()[0], span.end.0))
     }
 
-    /// At the time 100, with 50 bytes that are only local.
+    /// The new log start and the numbers of the expired segments, at the time 100, for a log with 50 bytes that are only local.
     fn expiry(&self, [log_start, local_start]: [i64; 2], retention: Extent) -> (i64, Vec<u8>) {
         let log = LeaderLog {
             leader_epoch: LeaderEpoch(5),

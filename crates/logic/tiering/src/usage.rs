@@ -1,4 +1,4 @@
-//! What remote storage is used for, and what that costs.
+//! The requests to remote storage, and their cost.
 
 use std::ops::AddAssign;
 use std::time::Duration;
@@ -7,15 +7,15 @@ use config::Prices;
 
 const GIB: f64 = (1 << 30) as f64;
 const MONTH: Duration = Duration::from_secs(30 * 24 * 3600);
-/// Requests count as those of at least this time: a burst after a start is no rate.
+/// Requests are averaged over at least this time, so that a burst after a start is not mistaken for a steady rate.
 const OBSERVED_MIN: Duration = Duration::from_secs(3600);
 
-/// Requests to a store, as a bill tells them apart. Deletions are free.
+/// Counts of the requests to a store, in the categories of a provider's bill. Deletions are free.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Requests {
-    /// Those that write or list.
+    /// Requests that write or list objects.
     pub writes: u64,
-    /// Those that read.
+    /// Requests that read objects.
     pub reads: u64,
     /// Bytes that were written.
     pub uploaded_bytes: u64,
@@ -33,7 +33,7 @@ impl AddAssign for Requests {
 }
 
 impl Requests {
-    /// The cost of 30 days with `stored_bytes`, if requests go on as they have during the time that was `observed`.
+    /// The cost of 30 days with `stored_bytes` in the store, if requests continue at the rate of the time `observed`.
     pub fn monthly_cost(&self, observed: Duration, stored_bytes: u64, prices: Prices) -> f64 {
         let requests = (self.writes as f64 * prices.writes + self.reads as f64 * prices.reads) / 1000.0;
         let so_far = requests + self.downloaded_bytes as f64 / GIB * prices.download;

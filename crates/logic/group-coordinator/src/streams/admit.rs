@@ -1,4 +1,4 @@
-//! The checks of a heartbeat. They change nothing, so a refused heartbeat leaves no trace.
+//! The checks of a heartbeat. The checks change nothing, so a refused heartbeat leaves the group as it was.
 
 use std::sync::Arc;
 
@@ -10,9 +10,9 @@ use crate::consumer::LEAVE_STATIC_EPOCH;
 use crate::records::StreamsRecord;
 use crate::timers::MemberId;
 
-/// What the checks have found.
+/// The result of the checks of a heartbeat that is accepted.
 pub(super) struct Admitted {
-    /// The static member whose place the sender takes.
+    /// The static member that has left, and whose place the sender takes.
     pub(super) replaces: Option<MemberId>,
     pub(super) topology: Arc<Topology>,
     pub(super) layout: Arc<Layout>,
@@ -21,7 +21,7 @@ pub(super) struct Admitted {
 impl StreamsGroup {
     /// # Errors
     /// `GroupMaxSizeReached`, `UnreleasedInstanceId`, `UnknownMemberId`, `FencedInstanceId`, `FencedMemberEpoch`, `InvalidTopology`,
-    /// `TooLarge`; `InvalidRequest` for another topology than the group's, and for tasks that it does not have.
+    /// `TooLarge`. `InvalidRequest` if the topology conflicts with the group's topology, or if the member reports an unknown task.
     pub(super) fn admit(
         &self,
         request: &StreamsHeartbeat,
@@ -38,7 +38,8 @@ impl StreamsGroup {
             Some(layout) => layout.clone(),
             None => Arc::new(Layout::of(&topology, context.topics.cluster())?),
         };
-        // A topic may have been created again with fewer partitions: a member can still report the tasks that it was given.
+        // A task that a member still holds is known even if the layout lacks the task: a topic may have been created again with fewer
+        // partitions.
         let is_unknown =
             |task| layout.subtopology_of(task).is_none() && self.holders_of(task).next().is_none();
         if layout.is_ready()
@@ -50,7 +51,7 @@ impl StreamsGroup {
         Ok(Admitted { replaces, topology, layout })
     }
 
-    /// The member that has sent a heartbeat after its first.
+    /// Finds the member that has sent a heartbeat with an epoch other than 0.
     pub(super) fn sender(&self, request: &StreamsHeartbeat) -> Result<&MemberId, GroupError> {
         let found = match &request.instance_id {
             Some(instance_id) => self.static_member(instance_id, &request.member_id),
@@ -60,7 +61,7 @@ impl StreamsGroup {
         if **id == *request.member_id { Ok(id) } else { Err(GroupError::FencedInstanceId) }
     }
 
-    /// Returns the static member that is replaced.
+    /// Checks a heartbeat that joins the group. Returns the static member that the sender replaces, if any.
     fn validate_join(
         &self,
         request: &StreamsHeartbeat,
@@ -77,7 +78,8 @@ impl StreamsGroup {
         }
     }
 
-    /// The previous epoch is allowed if the member has only missed a response that gave it more.
+    /// Checks the member epoch of a heartbeat. The previous epoch is accepted if all tasks that the member reports are still assigned to
+    /// the member: then the member has only missed a response.
     fn validate_epoch(&self, id: &str, request: &StreamsHeartbeat) -> Result<(), GroupError> {
         let current = self.assignment_of(id);
         let owned = request.owned.as_ref();
@@ -111,7 +113,7 @@ impl StreamsGroup {
                 Ok(sent.clone())
             }
             (None, Some(_)) => Err(GroupError::TooLarge.into()),
-            // The log has lost the topology, and the member brings it when it joins again.
+            // The log has lost the topology. The fenced member joins again, and sends the topology with that heartbeat.
             (None, None) => Err(GroupError::FencedMemberEpoch.into()),
         }
     }

@@ -1,4 +1,4 @@
-//! The second half of a heartbeat: the member makes a step towards its target, and learns what it needs to know.
+//! The second half of a heartbeat: the member makes a step towards its target assignment, and the response is built.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use super::{
 use crate::classic::EventContext;
 use crate::timers::MemberId;
 
-/// However many members there are, the controller is asked for internal topics only once in this time.
+/// A group asks the controller to create its internal topics at most once in this interval, however many members the group has.
 const CREATION_INTERVAL_MS: i32 = 1_000;
 
-/// A heartbeat after its first half.
+/// A heartbeat whose changes to the member and the group are applied, and which is not answered yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct AppliedHeartbeat {
     pub(super) token: Token,
@@ -39,7 +39,8 @@ impl StreamsGroup {
         let AppliedHeartbeat { id, member, layout, request, .. } = heartbeat;
         let settings = context.streams_settings(&self.id);
         let known = self.assignment_of(id);
-        // It joins, or has missed the response with its tasks. Those would never be run, or never be revoked.
+        // A member that joins, or has missed the response with its tasks, is sent its tasks even without a change. Otherwise the member
+        // would never start or revoke these tasks.
         let may_not_know = request.member_epoch == 0
             || request.member_epoch != known.epoch
             || request.owned.as_ref().is_some_and(|owned| !owned.iter().eq(known.assigned.keys()));
@@ -106,7 +107,7 @@ impl StreamsGroup {
         statuses
     }
 
-    /// The topics because of which no tasks are assigned.
+    /// The missing or wrongly partitioned topics that prevent the assignment of tasks.
     pub(super) fn unfit_topics(&self, layout: &Layout) -> Option<UnfitTopics> {
         let (fault, topics) = layout.fault.as_ref()?;
         let reason = |topic| self.not_created.get(topic).filter(|_| *fault == TopicsFault::InternalMissing);

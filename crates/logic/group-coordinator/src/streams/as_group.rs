@@ -1,4 +1,4 @@
-//! A streams group as one of the groups of a shard.
+//! The implementation of the trait `Group`, through which a shard handles streams groups like groups of other kinds.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,7 +43,8 @@ impl Group for StreamsGroup {
     }
 
     fn loaded(&mut self, context: &mut EventContext<'_>) {
-        // Members may have any small number from the last coordinator, for another list.
+        // Members may still have a small endpoints epoch from the previous coordinator, for a different list of endpoints. An epoch that
+        // starts from the clock is unlikely to equal that number.
         self.endpoints_epoch = context.now.clock_ms.rem_euclid(1 << 30) as i32;
         self.restore_alarms(context);
     }
@@ -136,7 +137,8 @@ impl Group for StreamsGroup {
 }
 
 impl StreamsGroup {
-    /// With an earlier epoch than its own, a member may commit for the tasks that it has had since then (KIP-1251).
+    /// Checks the member epoch of an offset commit. An earlier epoch than the member's current epoch is accepted for active tasks that the
+    /// member has held since that earlier epoch (KIP-1251).
     fn validate_offsets(
         &self,
         id: &str,

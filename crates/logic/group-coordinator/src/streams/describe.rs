@@ -18,34 +18,34 @@ pub struct DescribeStreamsGroup(pub String);
 pub struct StreamsGroupDescription {
     /// `Empty`, `NotReady`, `Assigning`, `Reconciling` or `Stable`.
     pub state: &'static str,
-    /// Rises with each change that needs a new assignment.
+    /// The group epoch, which rises with each change that needs a new assignment.
     pub group_epoch: i32,
-    /// The group epoch of the target assignment.
+    /// The group epoch for which the target assignment was computed.
     pub assignment_epoch: i32,
-    /// With the partitions of internal topics, once all topics are right.
+    /// The topology. Once all topics exist with the right partitions, the internal topics have their actual partition counts here.
     pub topology: Option<Topology>,
-    /// What a member has sent to this coordinator as the description of the topology.
+    /// The description of the topology that a member has sent to this coordinator (KIP-1331).
     pub topology_description: Option<Bytes>,
-    /// By id.
+    /// The members, sorted by id.
     pub members: Vec<StreamsMemberDescription>,
 }
 
 /// A member of a streams group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamsMemberDescription {
-    /// Its id.
+    /// The member id.
     pub member_id: String,
-    /// Its epoch; −2 while a static member is away.
+    /// The member epoch; −2 while a static member is away.
     pub member_epoch: i32,
-    /// What it says about itself.
+    /// The metadata from the member's heartbeats.
     pub member: Arc<StreamsMember>,
-    /// How far its copies of state have come.
+    /// For each task, the sum of the changelog offsets that the member's local state has reached.
     pub offsets: Arc<TaskOffsets>,
-    /// Where their changelogs end.
+    /// For each task, the sum of the end offsets of the task's changelogs.
     pub end_offsets: Arc<TaskOffsets>,
-    /// Its tasks.
+    /// The tasks that are assigned to the member now.
     pub assignment: Tasks,
-    /// The tasks that it will have.
+    /// The member's tasks in the target assignment.
     pub target: Arc<Tasks>,
 }
 

@@ -1,4 +1,4 @@
-//! The state of one streams group. [`StreamsGroup::apply`] is the only function that changes what is in the log.
+//! The state of one streams group. Only [`StreamsGroup::apply`] changes the fields that are stored in the log.
 
 use std::collections::BTreeMap;
 use std::mem::replace;
@@ -19,15 +19,15 @@ use crate::records::StreamsRecord;
 use crate::timers::{GroupId, MemberId};
 use crate::uncommitted::Previous;
 
-/// The group epoch, and what it was raised for.
+/// The group epoch, and the inputs of the assignment in that epoch. A change of an input raises the epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct StreamsEpoch {
     pub(crate) epoch: i32,
     pub(crate) metadata_hash: i64,
-    /// The epoch of the topology if all its topics are right, else −1.
+    /// The topology epoch if all topics of the topology exist with the right partitions; otherwise −1.
     pub(crate) validated_topology_epoch: i32,
     pub(crate) assignment_configs: BTreeMap<String, String>,
-    /// Which description Kafka's plug-in has stored, and which it has refused. They are only preserved.
+    /// The topology epochs whose descriptions Kafka's plug-in has stored and has refused. Milena only preserves both numbers.
     pub(crate) description_epochs: (i32, i32),
 }
 
@@ -55,24 +55,24 @@ pub struct StreamsGroup {
     pub(super) target_epoch: TargetEpoch,
     pub(super) targets: BTreeMap<MemberId, Arc<Tasks>>,
     pub(super) assignments: BTreeMap<MemberId, Arc<TaskAssignment>>,
-    /// The index of `assignments`, including tasks that are being revoked.
+    /// For each task, the members that hold the task, including members that are revoking the task. Derived from `assignments`.
     holders: BTreeMap<Task, Vec<(Role, MemberId)>>,
     // The fields below are not in the log. Times are `uptime_ms`.
     pub(super) sessions: BTreeMap<MemberId, Session>,
-    /// The layout, until the topics change.
+    /// The cached layout; cleared when a topic of the topology changes.
     pub(super) layout: Option<Arc<Layout>>,
     /// When the creation of internal topics may be tried again.
     pub(super) create_at_ms: i64,
-    /// Why it failed the last time.
+    /// For each internal topic that could not be created, the reason of the last failure.
     pub(super) not_created: BTreeMap<TopicName, String>,
-    /// Until when a group that was empty waits for more members.
+    /// The end of the initial rebalance delay, during which a group that was empty waits for more members.
     pub(super) delayed_until_ms: i64,
-    /// The heartbeat that computes the target assignment, and since when.
+    /// The heartbeat whose job is computing the target assignment, and the time at which the job began.
     pub(super) assigning: Option<(Token, i64)>,
     pub(super) moves: Moves,
-    /// Rises when the tasks or the endpoint of a member with an endpoint change.
+    /// The version of the list of endpoints. Rises when a member's endpoint changes, or the tasks of a member that has an endpoint.
     pub(super) endpoints_epoch: i32,
-    /// The member that has asked all to stop; it applies until the group is empty.
+    /// The member that has asked the whole application to stop. The request stays in force until the group is empty.
     pub(super) shut_down_by: Option<String>,
     pub(super) description: TopologyDescription,
 }
@@ -102,7 +102,7 @@ impl StreamsGroup {
         }
     }
 
-    /// Applies a record, and returns the one that undoes it. After the tombstone of the group, the caller removes it.
+    /// Applies a record, and returns the record that undoes the change. After the group's tombstone, the caller removes the group.
     pub(crate) fn apply(&mut self, record: StreamsRecord) -> StreamsRecord {
         use StreamsRecord::{Current, Group, Member, Target, Topology};
         self.moves.is_current &= !matches!(record, Member(..) | Target(..));
@@ -130,7 +130,8 @@ impl StreamsGroup {
         }
     }
 
-    /// Applies a record, and writes it. If the records of a step do not fit into a batch, the append fails and undoes them.
+    /// Applies a record, and adds the record to the step for the log. If the records of a step do not fit into a batch, the append fails
+    /// and all changes of the step are undone.
     pub(super) fn write(&mut self, record: StreamsRecord, context: &mut EventContext<'_>) {
         context.step.records.push(record.encode(&self.id));
         let before = self.apply(record);
@@ -154,7 +155,7 @@ impl StreamsGroup {
         process(one) == process(other)
     }
 
-    /// The member with this `group.instance.id`. The search begins at the member that claims it.
+    /// Finds the member with this `group.instance.id`. The member `claimant` is tried first, which usually saves the search.
     pub(super) fn static_member(&self, instance_id: &str, claimant: &str) -> Option<&MemberId> {
         let mut members = self.members.get_key_value(claimant).into_iter().chain(&self.members);
         members.find(|(_, member)| member.instance_id.as_deref() == Some(instance_id)).map(|(id, _)| id)

@@ -1,4 +1,4 @@
-//! What a heartbeat changes before the target assignment is looked at: the member, the topology, and the group epoch.
+//! The first half of a heartbeat: updates the member, the topology and the group epoch, before the target assignment is used.
 
 use std::sync::Arc;
 
@@ -63,7 +63,7 @@ impl StreamsGroup {
         }
     }
 
-    /// A static member returns under a new id, and finds its tasks.
+    /// Gives the metadata and the tasks of the static member `away` to its successor, which has joined with the member id `id`.
     fn replace(&mut self, away: &MemberId, id: &MemberId, context: &mut EventContext<'_>) {
         let member = self.members.get(away).cloned();
         let target = self.target_of(away);
@@ -74,7 +74,7 @@ impl StreamsGroup {
         self.write(StreamsRecord::Current(id.clone(), Some(Arc::new(current))), context);
     }
 
-    /// Raises the epoch if a member, the topics or the settings have changed.
+    /// Raises the group epoch if a member, the topics or the settings have changed.
     fn refresh(
         &mut self,
         has_changed: bool,
@@ -114,7 +114,7 @@ fn updated(before: Option<&StreamsMember>, request: &StreamsHeartbeat) -> Stream
     }
 }
 
-/// Other changes of a static member, such as a new address, cause no rebalance.
+/// Whether a change of a static member needs a rebalance. A new address, for example, does not.
 fn matters_to_assignor(before: &StreamsMember, after: &StreamsMember) -> bool {
     before.topology_epoch != after.topology_epoch
         || before.rack_id != after.rack_id

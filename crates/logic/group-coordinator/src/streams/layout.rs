@@ -1,11 +1,12 @@
-//! A topology in a cluster: how many partitions its internal topics need, and how many tasks it has.
+//! The layout of a topology in a cluster: how many partitions each internal topic needs, and how many tasks each subtopology has.
 //!
-//! 1. A repartition topic has the number that the application gives it, or that of the widest input of its writer.
-//! 2. Topics that are joined get equal numbers. Those of the user cannot be changed, so they decide.
-//! 3. A subtopology has a task for each partition of its widest input, and its changelogs have a partition for each task.
+//! 1. A repartition topic has the partition count that the application sets, or else the largest count among the inputs of the subtopology
+//!    that writes the topic.
+//! 2. Topics that are joined get equal partition counts. The user's topics cannot be changed, so their count decides.
+//! 3. A subtopology has a task for each partition of its largest input topic. Each changelog topic has a partition for each task.
 //!
-//! The result depends on the order in which subtopologies are visited. It has to be Kafka's, because a coordinator that expects other
-//! numbers than the one that created the topics assigns nothing.
+//! The result depends on the order in which subtopologies are visited. That order has to be Kafka's order: a coordinator assigns no tasks
+//! if the internal topics were created with other partition counts than the coordinator expects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,14 +21,15 @@ use crate::GroupError;
 use crate::assignors::java_order::{HashOrder, hash_of_text};
 use crate::cluster::ClusterView;
 
-/// The input partitions of all subtopologies together. It bounds the work for an assignment, and the list of endpoints.
+/// The limit on tasks times input topics, summed over all subtopologies. The limit bounds the work for an assignment, and the size of the
+/// list of endpoints.
 const INPUTS_MAX: i64 = 1_000_000;
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Layout {
-    /// Empty if the numbers cannot be decided.
+    /// The layout of each subtopology, by id. Empty if source topics are missing or partition counts conflict.
     pub(super) parts: BTreeMap<Arc<str>, SubtopologyLayout>,
-    /// The partitions of each internal topic.
+    /// The partition count of each internal topic.
     pub(super) partitions: BTreeMap<TopicName, i32>,
     /// The internal topics to create.
     pub(super) missing: Vec<InternalTopic>,
@@ -40,7 +42,7 @@ pub(super) struct Layout {
 pub(super) struct SubtopologyLayout {
     pub(super) tasks: i32,
     pub(super) is_stateful: bool,
-    /// The partitions of each topic that it reads.
+    /// The partition count of each topic that the subtopology reads.
     pub(super) inputs: BTreeMap<TopicName, i32>,
 }
 
@@ -70,19 +72,19 @@ impl Layout {
         self.fault.is_none()
     }
 
-    /// The subtopology of a task, if the task exists.
+    /// The layout of the subtopology of a task; `None` if the task does not exist.
     pub(super) fn subtopology_of(&self, task: &Task) -> Option<&SubtopologyLayout> {
         self.parts.get(&task.subtopology).filter(|part| (0..part.tasks).contains(&task.partition))
     }
 
-    /// The topics of which a task reads its partition.
+    /// The input topics that have a partition with the task's index.
     pub(super) fn inputs_of(&self, task: &Task) -> impl Iterator<Item = &TopicName> {
         let inputs = self.subtopology_of(task).into_iter().flat_map(|part| &part.inputs);
         inputs.filter(|(_, partitions)| task.partition < **partitions).map(|(topic, _)| topic)
     }
 }
 
-/// Numbers of partitions: those that exist, and those that internal topics should have.
+/// The partition counts of existing topics, and the counts decided so far for internal topics.
 struct PartitionCounts<'a> {
     cluster: &'a ClusterView,
     decided: BTreeMap<TopicName, i32>,
@@ -130,7 +132,8 @@ impl PartitionCounts<'_> {
         Ok(Layout { parts, partitions, missing: missing.into_values().collect(), fault })
     }
 
-    /// Step 1. Subtopologies are visited in rounds, and each decides at its first visit with a known input.
+    /// Step 1. Subtopologies are visited in rounds. A subtopology decides the partition counts of its sink topics at the first visit at
+    /// which the count of any of its inputs is known.
     fn size_repartition_topics(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let mut readers = BTreeMap::<_, Vec<_>>::new();
         for (at, subtopology) in all.iter().enumerate() {
@@ -166,7 +169,8 @@ impl PartitionCounts<'_> {
         }
     }
 
-    /// Step 2. As in Kafka, repartition topics that are joined only with each other follow the fixed ones of the whole topology.
+    /// Step 2. As in Kafka, repartition topics that are joined only with each other take the partition count that the application has set
+    /// for repartition topics anywhere in the topology, if there is such a count.
     fn copartition(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let internal = || all.iter().flat_map(|it| &it.repartition_source_topics);
         let repartitions: BTreeSet<_> = internal().map(|it| &it.name).collect();
@@ -191,7 +195,7 @@ impl PartitionCounts<'_> {
         Ok(())
     }
 
-    /// The number that all these topics have; `None` without topics.
+    /// The partition count that all `topics` have in common; `None` if `topics` is empty. Different counts are a fault.
     fn common(&self, topics: &BTreeSet<&TopicName>) -> Result<Option<i32>, Undecided> {
         let first = topics.first().map(|topic| self.of(topic));
         if topics.iter().all(|topic| Some(self.of(topic)) == first) {

@@ -1,4 +1,4 @@
-//! How a member ends: it leaves, its session expires, or it does not revoke tasks in time.
+//! How a membership ends: the member leaves, its session expires, or the member does not revoke tasks in time.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::timers::{MemberId, TimerKey};
 
 impl StreamsGroup {
     /// # Errors
-    /// `UnknownMemberId`, `FencedInstanceId`. A request to stop the application counts nevertheless.
+    /// `UnknownMemberId`, `FencedInstanceId`. A request to stop the application takes effect even after these errors.
     pub(super) fn apply_leave(
         &mut self,
         request: &StreamsHeartbeat,
@@ -22,7 +22,7 @@ impl StreamsGroup {
         let id = self.sender(request)?.clone();
         if request.member_epoch == LEAVE_STATIC_EPOCH {
             let before = self.assignment_of(&id);
-            // Its successor may commit for these tasks in any epoch.
+            // With epoch 0 on each task, the member's successor may commit offsets for these tasks in any epoch.
             let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).collect();
             let away =
                 TaskAssignment { epoch: LEAVE_STATIC_EPOCH, assigned, revoking: HeldTasks::new(), ..*before };
@@ -35,12 +35,12 @@ impl StreamsGroup {
         Ok(StreamsHeartbeatAnswer { member_epoch: request.member_epoch, ..Default::default() })
     }
 
-    /// Removes a member, and raises the epoch.
+    /// Removes a member, and raises the group epoch.
     pub(super) fn fence(&mut self, id: &MemberId, context: &mut EventContext<'_>) {
         self.remove(id, context);
         self.write(StreamsRecord::Group(Some(self.epoch.clone().raised())), context);
         if self.members.is_empty() {
-            // Nothing is left to assign. Without a time, the next member does not wait for the interval.
+            // An empty group needs no assignment. With `made_at_ms: 0`, the next member does not wait for the assignment interval.
             let target = TargetEpoch { epoch: self.epoch.epoch, made_at_ms: 0 };
             self.write(StreamsRecord::TargetEpoch(Some(target)), context);
         }
@@ -63,7 +63,7 @@ impl StreamsGroup {
         session
     }
 
-    /// Starts the rebalance timeout if the member has to revoke tasks, and ends it otherwise.
+    /// Starts the rebalance timeout if the member has to revoke tasks, and cancels the timeout otherwise.
     pub(super) fn set_rebalance_alarm(&mut self, id: &MemberId, context: &mut EventContext<'_>) {
         let revoking = self.members.get(id).filter(|_| !self.assignment_of(id).revoking.is_empty());
         let at_ms = revoking.map(|member| context.after_ms(member.rebalance_timeout_ms));
@@ -76,7 +76,7 @@ impl StreamsGroup {
         }
     }
 
-    /// Gives each member the alarms that its records call for. Those that are running keep their times.
+    /// Starts the session and rebalance timeouts that are missing after a load or a failed append. Running timeouts keep their deadlines.
     pub(super) fn restore_alarms(&mut self, context: &mut EventContext<'_>) {
         self.sessions.retain(|id, _| self.members.contains_key(id));
         for id in self.members.keys().cloned().collect::<Vec<_>>() {

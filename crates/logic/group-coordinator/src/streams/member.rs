@@ -8,50 +8,50 @@ use coordinator::Token;
 use super::task::{Role, Task, TaskOffsets};
 use crate::timers::Alarm;
 
-/// What a member says about itself.
+/// The metadata that a member sends in its heartbeats.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamsMember {
-    /// Its `group.instance.id`, if it is a static member.
+    /// The `group.instance.id` of a static member.
     pub instance_id: Option<String>,
-    /// Its `client.rack`.
+    /// The member's `client.rack`.
     pub rack_id: Option<String>,
-    /// Its `client.id`.
+    /// The member's `client.id`.
     pub client_id: String,
-    /// Its address, such as `/127.0.0.1`.
+    /// The member's address, such as `/127.0.0.1`.
     pub client_host: String,
-    /// How long it may take to revoke tasks.
+    /// How long the member may take to revoke tasks.
     pub rebalance_timeout_ms: i32,
-    /// The epoch of the topology that it runs.
+    /// The epoch of the topology that the member runs.
     pub topology_epoch: i32,
-    /// The members of one process share a directory for state, so only one of them can have a task.
+    /// The id of the member's process. The members of a process share a state directory, so no two of these members can have the same task.
     pub process_id: String,
-    /// Its `application.server`.
+    /// The member's `application.server`.
     pub endpoint: Option<Endpoint>,
-    /// Its `client.tag.*`.
+    /// The member's `client.tag.*` settings.
     pub client_tags: BTreeMap<String, String>,
 }
 
 /// Where an instance answers interactive queries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Endpoint {
-    /// The name or address.
+    /// The host name or IP address.
     pub host: String,
     /// The port.
     pub port: u16,
 }
 
-/// Tasks, each with the member epoch since which it is active; 0 for other roles.
+/// The tasks of a member. The value is the member epoch in which an active task was assigned, and 0 for standby and warm-up tasks.
 pub(crate) type HeldTasks = BTreeMap<(Role, Task), i32>;
 
-/// How far a member has come towards its target, with the numbers of the log.
+/// How far a member has come towards its target assignment. The numbers are stored in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TaskState {
     Stable = 1,
-    /// It has to give tasks up.
+    /// The member has to revoke tasks.
     Unrevoked = 2,
-    /// It waits for tasks that others have.
+    /// The member waits for tasks that are not released yet.
     Unreleased = 3,
-    /// Written by a later version.
+    /// A state that a later version has written to the log.
     Unknown = 127,
 }
 
@@ -62,7 +62,7 @@ pub(crate) struct TaskAssignment {
     pub(crate) previous_epoch: i32,
     pub(crate) state: TaskState,
     pub(crate) assigned: HeldTasks,
-    /// Nobody else gets these before the member has confirmed that it stopped them.
+    /// Tasks that no other member gets until this member has confirmed that the tasks are stopped.
     pub(crate) revoking: HeldTasks,
 }
 
@@ -84,29 +84,29 @@ impl TaskAssignment {
         self.assigned.contains_key(&(role, task.clone()))
     }
 
-    /// What the member may be running.
+    /// All tasks that the member may be running: assigned tasks, and tasks that are being revoked.
     pub(super) fn held(&self) -> impl Iterator<Item = &(Role, Task)> {
         self.assigned.keys().chain(self.revoking.keys())
     }
 }
 
-/// What is known about a member beside the log.
+/// The state of a member that is kept only in memory, not in the log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Session {
     /// Expires if the member is silent for its session timeout.
     pub(super) silence: Alarm,
-    /// Expires if it does not revoke tasks in time.
+    /// Expires if the member does not revoke tasks in time.
     pub(super) rebalance: Alarm,
-    /// Its latest heartbeat.
+    /// The member's latest heartbeat.
     pub(super) request: Option<Token>,
-    /// How far its copies of state have come.
+    /// For each task, the sum of the changelog offsets that the member's local state has reached.
     pub(super) offsets: Arc<TaskOffsets>,
-    /// Where their changelogs end.
+    /// For each task, the sum of the end offsets of the task's changelogs.
     pub(super) end_offsets: Arc<TaskOffsets>,
 }
 
 impl Session {
-    /// How many records its copy of the task's state lacks, if it knows.
+    /// How many changelog records the member's copy of the task's state lacks; `None` if the member has not reported both offsets.
     pub(super) fn lag(&self, task: &Task) -> Option<i64> {
         let known = |offsets: &TaskOffsets| offsets.get(task).copied().filter(|sum| *sum != i64::MAX);
         Some(known(&self.end_offsets)?.saturating_sub(known(&self.offsets)?))

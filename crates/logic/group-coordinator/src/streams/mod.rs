@@ -1,16 +1,17 @@
 //! Streams groups (KIP-1071): the members run the tasks of one application of Kafka Streams, and the coordinator assigns them.
 //!
-//! The first member brings the topology. With the topics of the cluster, it gives the tasks and the internal topics. A change raises
-//! the group epoch, a job computes the target assignment for that epoch, and each member approaches its target by its heartbeats.
+//! The first member sends the topology. The topology and the topics of the cluster determine the tasks and the internal topics. A change
+//! raises the group epoch, a job computes the target assignment for that epoch, and each member moves towards its target with each
+//! heartbeat.
 //!
 //! | file | what |
 //! |---|---|
-//! | `task`, `topology`, `member`, `settings`, `request` | the nouns |
-//! | `group` | the state, and how records change it |
+//! | `task`, `topology`, `member`, `settings`, `request` | the data types |
+//! | `group` | the state of a group, and how records change the state |
 //! | `layout` | the partitions of internal topics, and the number of tasks |
 //! | `admit`, `heartbeat`, `answer`, `leave` | StreamsGroupHeartbeat: checks, changes, the response, and the end of a member |
 //! | `target`, `assignor` | the target assignment: its job, and the assignor `sticky` |
-//! | `warm_ups` | tasks that stay with their owners while their state is copied |
+//! | `warm_ups` | tasks that stay with their owners while the next owners copy the state |
 //! | `reconcile` | one step of a member towards its target |
 //! | `describe`, `topology_description`, `why` | what operators see |
 //! | `verbs`, `as_group` | the entry points |

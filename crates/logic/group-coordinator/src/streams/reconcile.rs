@@ -1,8 +1,9 @@
-//! One step of a member towards its goal.
+//! One step of a member towards its goal: the target assignment without the moves that `warm_ups` holds back.
 //!
-//! A member first gives up what it should not have, and stays in its epoch until it has confirmed that. Then it gets the tasks that
-//! are free. Two rules decide what is free: a task is active in one member at most, and one member of a process has it at most.
-//! A task that only changes its role stays with the member all the time, so that its state is not closed.
+//! A member first revokes the tasks that are not in its goal, and stays in its epoch until the member has confirmed the revocation. Then
+//! the member gets the tasks of its goal that are free. Two rules decide whether a task is free: at most one member runs the task as
+//! active, and at most one member of each process has the task. A task that only changes its role is never revoked, so that the task's
+//! state stores stay open.
 
 use std::sync::Arc;
 
@@ -12,7 +13,8 @@ use crate::records::StreamsRecord;
 use crate::timers::MemberId;
 
 impl StreamsGroup {
-    /// Returns whether the assigned tasks have changed. `owned` is what the member reports.
+    /// Moves a member one step towards `goal`, and returns whether its assigned tasks have changed. `owned` has the tasks that the member
+    /// reports.
     pub(super) fn reconcile(
         &mut self,
         id: &MemberId,
@@ -47,7 +49,7 @@ impl StreamsGroup {
         let target_epoch = self.target_epoch.epoch;
         let (mut assigned, mut revoking): (HeldTasks, HeldTasks) =
             before.assigned.clone().into_iter().partition(|(it, _)| {
-                // A copy stays until it becomes the active task.
+                // A standby or warm-up task that is to become active is kept until then.
                 goal.contains(it) || goal.contains(&(Role::Active, it.1.clone()))
             });
         let wanted = goal.iter().filter(|it| !before.assigned.contains_key(it));
@@ -77,7 +79,8 @@ impl StreamsGroup {
         TaskAssignment { epoch: target_epoch, previous_epoch, state, assigned, revoking: HeldTasks::new() }
     }
 
-    /// The member because of which `id` cannot get the task in this role yet. That may be `id` itself, while it revokes the task.
+    /// The member that prevents the member `id` from getting the task in this role. The blocker may be `id` itself, while `id` revokes the
+    /// task.
     pub(super) fn blocker(&self, id: &MemberId, role: Role, task: &Task) -> Option<&MemberId> {
         let blocks = |held: Role, holder: &MemberId| {
             let changes_role = holder == id && self.assignment_of(id).has(held, task);
@@ -88,7 +91,7 @@ impl StreamsGroup {
     }
 }
 
-/// A member that reports nothing may run anything.
+/// Whether the member may still run any of `tasks`. A member that has not reported its tasks may run any task.
 fn may_run_any(owned: Option<&Tasks>, tasks: &HeldTasks) -> bool {
     owned.is_none_or(|owned| tasks.keys().any(|it| owned.contains(it)))
 }

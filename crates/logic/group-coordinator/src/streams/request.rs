@@ -10,42 +10,42 @@ use super::task::{TaskOffsets, Tasks};
 use super::topology::{InternalTopic, Topology};
 use crate::GroupError;
 
-/// StreamsGroupHeartbeat. What is `None` has not changed since the last one.
+/// StreamsGroupHeartbeat. A field that is `None` has not changed since the member's last heartbeat.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamsHeartbeat {
     /// The `application.id`.
     pub group_id: String,
-    /// Chosen by the member.
+    /// The member id, which the member chooses.
     pub member_id: String,
-    /// 0 joins, −1 leaves, and −2 leaves but keeps the tasks of a static member.
+    /// The member epoch. 0 joins the group, −1 leaves, and −2 leaves but keeps the tasks of a static member.
     pub member_epoch: i32,
     /// The version of the list of endpoints that the member has.
     pub endpoints_epoch: i32,
-    /// Its `group.instance.id`.
+    /// The member's `group.instance.id`.
     pub instance_id: Option<String>,
-    /// Its `client.rack`.
+    /// The member's `client.rack`.
     pub rack_id: Option<String>,
-    /// Its `client.id`.
+    /// The member's `client.id`.
     pub client_id: String,
-    /// Its address.
+    /// The member's address.
     pub client_host: String,
-    /// How long it may take to revoke tasks.
+    /// How long the member may take to revoke tasks.
     pub rebalance_timeout_ms: Option<i32>,
-    /// Only when it joins, and without a [`Topology::mistake`].
+    /// The topology, sent only when the member joins. The caller has checked that there is no [`Topology::mistake`].
     pub topology: Option<Arc<Topology>>,
-    /// The tasks that it runs.
+    /// The tasks that the member runs.
     pub owned: Option<Tasks>,
-    /// Its process.
+    /// The id of the member's process.
     pub process_id: Option<String>,
-    /// Its `application.server`.
+    /// The member's `application.server`.
     pub endpoint: Option<Endpoint>,
-    /// Its `client.tag.*`.
+    /// The member's `client.tag.*` settings.
     pub client_tags: Option<BTreeMap<String, String>>,
-    /// How far its copies of state have come.
+    /// For each task, the sum of the changelog offsets that the member's local state has reached.
     pub offsets: Option<Arc<TaskOffsets>>,
-    /// Where their changelogs end.
+    /// For each task, the sum of the end offsets of the task's changelogs.
     pub end_offsets: Option<Arc<TaskOffsets>>,
-    /// Asks all members to stop.
+    /// Whether the member asks all members to stop.
     pub shuts_down: bool,
     /// Whether the version of the request knows topology descriptions and [`StatusCode::MissingClientTags`] (v1+).
     pub knows_descriptions: bool,
@@ -54,25 +54,26 @@ pub struct StreamsHeartbeat {
 /// The answer to a [`StreamsHeartbeat`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamsHeartbeatAnswer {
-    /// The epoch for the next heartbeat.
+    /// The member epoch for the next heartbeat.
     pub member_epoch: i32,
-    /// When to send it.
+    /// The time until the next heartbeat.
     pub heartbeat_interval_ms: i32,
-    /// How often to report offsets.
+    /// How often the member reports its task offsets.
     pub task_offset_interval_ms: i32,
-    /// The lag at which a warm-up task reports them at once, in records; `None` for a member that has left.
+    /// The lag, in records, at which a warm-up task reports its offsets at once; `None` for a member that has left.
     pub acceptable_recovery_lag: Option<i64>,
-    /// What the application should know.
+    /// Conditions of the group that the application should know.
     pub statuses: Vec<Status>,
-    /// The tasks that the member has to run, unless it knows them.
+    /// The tasks that the member has to run; `None` if the member already knows these tasks.
     pub tasks: Option<Tasks>,
     /// Whether the member should send the description of the topology (KIP-1331).
     pub wants_description: bool,
     /// The version of the list of endpoints.
     pub endpoints_epoch: i32,
-    /// That list, if the member has another version.
+    /// The list of endpoints; `None` if the member already has this version.
     pub endpoints: Option<Vec<EndpointPartitions>>,
-    /// The caller creates these topics with the rights of the member, and reports failures by [`TopicsNotCreated`].
+    /// Missing internal topics. The caller creates these topics with the rights of the member, and reports failures by
+    /// [`TopicsNotCreated`].
     pub create: Vec<InternalTopic>,
 }
 
@@ -81,18 +82,18 @@ pub struct StreamsHeartbeatAnswer {
 pub struct EndpointPartitions {
     /// The member's endpoint.
     pub endpoint: Endpoint,
-    /// Of its active tasks.
+    /// The input partitions of the member's active tasks.
     pub active: Vec<(TopicName, Vec<i32>)>,
-    /// Of its other tasks.
+    /// The input partitions of the member's standby and warm-up tasks.
     pub standby: Vec<(TopicName, Vec<i32>)>,
 }
 
 /// A condition of the group that is no error of the heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// For programs.
+    /// The kind of condition, for programs.
     pub code: StatusCode,
-    /// For the log of the application.
+    /// A text for the log of the application.
     pub detail: String,
 }
 
@@ -107,7 +108,7 @@ pub enum StatusCode {
     IncorrectlyPartitionedTopics = 2,
     /// No tasks are assigned until internal topics are created.
     MissingInternalTopics = 3,
-    /// A member has asked all to stop.
+    /// A member has asked all members to stop.
     ShutdownApplication = 4,
     /// The next target assignment is not computed yet.
     AssignmentDelayed = 5,
@@ -120,27 +121,27 @@ pub enum StatusCode {
 pub struct TopicsNotCreated {
     /// The group.
     pub group_id: String,
-    /// The reason for each.
+    /// For each topic, why the topic was not created.
     pub reasons: BTreeMap<TopicName, String>,
 }
 
 /// Why a request to a streams group is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// For programs.
+    /// The error, for programs.
     pub error: GroupError,
-    /// For the log of the application.
+    /// A text for the log of the application.
     pub reason: String,
 }
 
 impl Refusal {
-    /// A refusal with more to say than its error.
+    /// A refusal whose reason says more than the standard text of `error`.
     pub fn new(error: GroupError, reason: impl AsRef<str>) -> Self {
         Self { error, reason: bounded(reason.as_ref()) }
     }
 }
 
-/// A text may quote ids of any length, and has to fit into a string of a response.
+/// Cuts a text to 8,000 characters. A text may quote ids of any length, but has to fit into a string of a response.
 pub(super) fn bounded(text: &str) -> String {
     text.chars().take(8_000).collect()
 }

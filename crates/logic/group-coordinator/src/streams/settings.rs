@@ -28,7 +28,7 @@ pub struct StreamsGroupSettings {
 }
 
 impl StreamsGroupSettings {
-    /// If nothing is set.
+    /// The default settings.
     pub const DEFAULT: Self = Self {
         session_timeout_ms: 45_000,
         heartbeat_interval_ms: 5_000,
@@ -42,7 +42,7 @@ impl StreamsGroupSettings {
         members_max: i32::MAX as usize,
     };
 
-    /// The input of the assignor, as the log has it.
+    /// The settings that affect the assignor, as keys and values for the log.
     pub(super) fn assignment_configs(&self) -> BTreeMap<String, String> {
         let standbys = ("num.standby.replicas".to_owned(), self.standby_replicas.to_string());
         let tags = (!self.rack_tags.is_empty())

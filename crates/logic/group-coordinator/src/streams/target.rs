@@ -1,5 +1,5 @@
-//! The target assignment: when it is computed, and how the result is applied. The heartbeat that finds it outdated pauses for a job
-//! outside the coordinator's loop, as in consumer groups; other members get the old target meanwhile.
+//! The target assignment: when a new target is computed, and how the result is applied. As in consumer groups, the heartbeat that finds the
+//! target outdated waits for a job outside the coordinator's loop. Meanwhile, other members get the old target.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ pub struct TaskJob {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TasksAssigned {
     job: TaskJob,
-    /// In the order of the job's members.
+    /// The target of each member, in the order of the job's members.
     targets: Vec<Tasks>,
 }
 
@@ -61,7 +61,7 @@ impl StreamsGroup {
             .max(self.delayed_until_ms - now.uptime_ms)
     }
 
-    /// For how long a job has been running, unless it is considered lost.
+    /// How long the assignment job has been running; `None` if there is no job, or if the job has timed out.
     pub(super) fn assigning_for_ms(&self, now: Now) -> Option<i64> {
         self.assigning.map(|(_, since_ms)| now.uptime_ms - since_ms).filter(|for_ms| *for_ms < JOB_TIMEOUT_MS)
     }
@@ -71,7 +71,8 @@ impl StreamsGroup {
         heartbeat: AppliedHeartbeat,
         context: &mut EventContext<'_>,
     ) -> TaskJob {
-        // The log may end after this step, and Kafka cannot serve a member without an assignment.
+        // A new member gets an empty assignment now: the log may end after this step, and Kafka cannot serve a member that has no
+        // assignment.
         if !self.assignments.contains_key(&heartbeat.id) {
             let empty = Arc::new(self.assignment_of(&heartbeat.id).clone());
             self.write(StreamsRecord::Current(heartbeat.id.clone(), Some(empty)), context);
@@ -92,11 +93,12 @@ impl StreamsGroup {
         }
     }
 
-    /// Applies the result of the latest job, and answers its heartbeat. Members that have come or gone since it began have raised the
-    /// group epoch, except static ones that returned.
+    /// Applies the result of a job if the job is the latest, and answers the heartbeat that waits for the job. Members that have joined or
+    /// left meanwhile have raised the group epoch, so another job follows. A static member that has returned meanwhile gets the target of
+    /// its former member id.
     ///
     /// # Errors
-    /// `NotFinished` if the member has sent another heartbeat or has gone: what this one reports is outdated.
+    /// `NotFinished` if the member has sent another heartbeat or has left, so that the waiting heartbeat is outdated.
     pub(super) fn end_job(
         &mut self,
         assigned: TasksAssigned,

@@ -1,4 +1,4 @@
-//! Tasks, and the roles in which members have them.
+//! Tasks, and the roles in which a member can have a task.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,23 +8,23 @@ use std::sync::Arc;
 pub struct Task {
     /// The id of the subtopology.
     pub subtopology: Arc<str>,
-    /// The index of the partitions.
+    /// The partition index that the task reads in each input topic.
     pub partition: i32,
 }
 
 /// What a member does with a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
-    /// It processes the records.
+    /// The member processes the records of the task.
     Active,
-    /// It keeps a copy of the state, in case the active member fails.
+    /// The member keeps a copy of the task's state, in case the active member fails.
     Standby,
-    /// It copies the state, to take the task over.
+    /// The member copies the task's state, in order to take the task over.
     Warmup,
 }
 
 impl Role {
-    /// In the order of the lists in requests and records.
+    /// All roles, in the order of their lists in requests and records.
     pub const ALL: [Self; 3] = [Self::Active, Self::Standby, Self::Warmup];
 }
 
@@ -34,7 +34,7 @@ pub type Tasks = BTreeSet<(Role, Task)>;
 /// For each task, the sum of offsets in its changelog topics.
 pub type TaskOffsets = BTreeMap<Task, i64>;
 
-/// The tasks with this role, as lists of partitions for each subtopology. `tasks` are sorted.
+/// The tasks with this role, as a list of partitions for each subtopology. `tasks` has to be sorted.
 pub fn by_subtopology<'a>(
     tasks: impl IntoIterator<Item = &'a (Role, Task)>,
     role: Role,
@@ -49,7 +49,7 @@ pub fn by_subtopology<'a>(
     lists.into_iter()
 }
 
-/// The tasks in one list of [`by_subtopology`].
+/// The inverse of [`by_subtopology`], for the list of one subtopology.
 pub fn tasks_of(role: Role, subtopology: String, partitions: Vec<i32>) -> impl Iterator<Item = (Role, Task)> {
     let subtopology = Arc::<str>::from(subtopology);
     partitions.into_iter().map(move |partition| (role, Task { subtopology: subtopology.clone(), partition }))

@@ -1,50 +1,50 @@
-//! What the coordinator knows about an application: the topics that its parts read and write.
+//! The topology of an application: the topics that each subtopology reads and writes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use types::TopicName;
 
-/// The topology, in the order in which the client sent it.
+/// A topology. All lists keep the order in which the client has sent them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Topology {
-    /// The version that the application gives it.
+    /// The version of the topology, which the application sets.
     pub epoch: i32,
-    /// Its parts.
+    /// The subtopologies.
     pub subtopologies: Vec<Subtopology>,
 }
 
-/// A part of a topology that is connected to the others only by topics.
+/// A part of a topology that is connected to the other parts only by topics.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subtopology {
-    /// Unique in the topology.
+    /// The id, which is unique in the topology.
     pub id: Arc<str>,
-    /// The topics of the user that it reads.
+    /// The user's topics that the subtopology reads.
     pub source_topics: Vec<TopicName>,
-    /// The internal topics that it reads.
+    /// The internal topics that the subtopology reads.
     pub repartition_source_topics: Vec<InternalTopic>,
-    /// The internal topics that it writes for other subtopologies.
+    /// The internal topics that the subtopology writes for other subtopologies.
     pub repartition_sink_topics: Vec<TopicName>,
-    /// The logs of its state stores.
+    /// The changelogs of the subtopology's state stores.
     pub changelog_topics: Vec<InternalTopic>,
-    /// Its inputs that need equal numbers of partitions, because they are joined.
+    /// Groups of input topics that are joined, and therefore need equal partition counts.
     pub copartition_groups: Vec<CopartitionGroup>,
 }
 
 /// A topic that is created for the application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InternalTopic {
-    /// Its name.
+    /// The topic name.
     pub name: TopicName,
-    /// 0 if the coordinator decides.
+    /// The partition count; 0 if the coordinator decides.
     pub partitions: i32,
-    /// 0 or −1 for the default of the cluster.
+    /// The replication factor; 0 or −1 for the default of the cluster.
     pub replication_factor: i16,
-    /// Its settings.
+    /// The topic's settings.
     pub configs: Vec<(String, String)>,
 }
 
-/// Indexes into the lists of the same names in a [`Subtopology`].
+/// Topics that need equal partition counts, as indexes into the lists of the same names in a [`Subtopology`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopartitionGroup {
     /// Topics of the user.
@@ -54,7 +54,7 @@ pub struct CopartitionGroup {
 }
 
 impl Topology {
-    /// Every topic that it names, possibly more than once.
+    /// Every topic that the topology names, possibly more than once.
     pub fn topics(&self) -> impl Iterator<Item = &TopicName> {
         self.required_topics().chain(self.subtopologies.iter().flat_map(|it| &it.repartition_sink_topics))
     }
@@ -71,7 +71,7 @@ impl Topology {
         self.subtopologies.iter().map(|it| (&*it.id, it)).collect()
     }
 
-    /// What is wrong with it in any cluster.
+    /// Why the topology is invalid, whatever topics the cluster has; `None` for a valid topology.
     pub fn mistake(&self) -> Option<String> {
         if self.epoch < 0 {
             return Some("the epoch of the topology is negative".to_owned());
@@ -84,7 +84,7 @@ impl Topology {
 }
 
 impl Subtopology {
-    /// The topics that it reads.
+    /// The topics that the subtopology reads.
     pub(super) fn inputs(&self) -> impl Iterator<Item = &TopicName> {
         self.source_topics.iter().chain(self.repartition_source_topics.iter().map(|it| &it.name))
     }
@@ -93,7 +93,7 @@ impl Subtopology {
         self.repartition_source_topics.iter().chain(&self.changelog_topics)
     }
 
-    /// The topics of a group; `None` if an index is out of range.
+    /// The topics of a copartition group; `None` if an index is out of range.
     pub(super) fn copartitioned(&self, group: &CopartitionGroup) -> Option<BTreeSet<&TopicName>> {
         let source = |at: &i16| self.source_topics.get(usize::try_from(*at).ok()?);
         let internal = |at: &i16| Some(&self.repartition_source_topics.get(usize::try_from(*at).ok()?)?.name);

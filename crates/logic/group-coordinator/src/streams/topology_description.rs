@@ -1,15 +1,15 @@
 //! The processors and stores of an application, for people to look at (KIP-1331).
 //!
-//! Descriptions are only in memory. A coordinator that lacks one asks a member for it, with growing pauses.
+//! Descriptions are kept only in memory. A coordinator that lacks a description asks a member, with growing pauses between the requests.
 
 use bytes::Bytes;
 
 use super::{Refusal, StreamsGroup};
 use crate::GroupError;
 
-/// The size of one description.
+/// The maximum size of one description.
 const BYTES_MAX: usize = 1 << 20;
-/// The size of all descriptions of a shard.
+/// The maximum size of all descriptions of a shard together.
 const SHARD_BYTES_MAX: usize = 4 << 20;
 const PAUSE_MS_MIN: i64 = 30_000;
 const PAUSE_MS_MAX: i64 = 3_600_000;
@@ -19,11 +19,11 @@ const PAUSE_MS_MAX: i64 = 3_600_000;
 pub struct UpdateTopologyDescription {
     /// The group.
     pub group_id: String,
-    /// The sender.
+    /// The member that sends the description.
     pub member_id: String,
     /// The epoch of the topology that is described.
     pub topology_epoch: i32,
-    /// The description, in any form: the coordinator only keeps it.
+    /// The description, in any format: the coordinator stores the bytes without reading them.
     pub description: Bytes,
 }
 
@@ -35,7 +35,7 @@ pub(super) struct TopologyDescription {
 }
 
 impl TopologyDescription {
-    /// Whether a member is asked for it now.
+    /// Whether to ask a member for the description now. Each request doubles the pause before the next request.
     pub(super) fn ask(&mut self, now_ms: i64) -> bool {
         let asks = self.stored.is_none() && now_ms >= self.ask_at_ms;
         if asks {
@@ -47,7 +47,7 @@ impl TopologyDescription {
 }
 
 impl StreamsGroup {
-    /// `others_bytes` is the size of the other descriptions of the shard.
+    /// Stores the description of the topology. `others_bytes` is the size of the descriptions of all other groups of the shard.
     ///
     /// # Errors
     /// `UnknownMemberId`, `InvalidRequest`, `DescriptionNotStored`.

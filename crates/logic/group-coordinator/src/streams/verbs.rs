@@ -13,7 +13,7 @@ use crate::timers::GroupId;
 use crate::{GroupError, GroupReply};
 
 impl Groups {
-    /// StreamsGroupHeartbeat: returns its answer, or the job that it waits for.
+    /// StreamsGroupHeartbeat: returns the answer, or the assignment job for which the answer has to wait.
     pub(crate) fn streams_heartbeat(
         &mut self,
         token: Token,
@@ -35,14 +35,14 @@ impl Groups {
         })
     }
 
-    /// The result of an assignment job.
+    /// Applies the result of an assignment job, and answers the heartbeat that has waited for the job.
     pub(crate) fn tasks_assigned(
         &mut self,
         assigned: TasksAssigned,
         now: Now,
         step: &mut GroupStep,
     ) -> Result<StreamsHeartbeatAnswer, Refusal> {
-        // If the group is gone, the member joins again.
+        // If the group is gone, `UnknownMemberId` makes the member join again.
         let (group, mut context) =
             self.streams_group(assigned.group_id(), now, step).or(Err(GroupError::UnknownMemberId))?;
         group.end_job(assigned, &mut context)
@@ -69,7 +69,7 @@ impl Groups {
         self.streams_group(&request.group_id, now, step)?.0.store_description(request, others_bytes)
     }
 
-    /// StreamsGroupDescribe, for one group: as committed, or with uncommitted changes.
+    /// StreamsGroupDescribe for one group. The caller passes either the committed or the latest state of the group.
     pub(crate) fn streams_describe(
         &self,
         group: Option<&AnyGroup>,
@@ -80,8 +80,8 @@ impl Groups {
         }
     }
 
-    /// Creates the group for a member that joins, if the name is free, or belongs to an empty classic group, whose offsets stay.
-    /// Returns what the checks of that member have found.
+    /// Creates the group for a member that joins, if the group id is unused or belongs to an empty classic group. The offsets of the
+    /// classic group stay. Returns the result of the member's checks, or `None` if no group was created.
     fn create_streams_group(
         &mut self,
         request: &StreamsHeartbeat,

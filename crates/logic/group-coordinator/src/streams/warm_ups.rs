@@ -1,8 +1,8 @@
-//! Tasks with state that stay with their owners until their next owners have copied the state.
+//! Warm-up: a stateful task stays with its owner until the next owner has copied the task's state.
 //!
-//! The target assignment says where tasks end up. A member's *goal* is its target, corrected by the moves that are held back. Moves
-//! are not in the log: the next coordinator finds them by comparing the target with what members have. When a goal changes after
-//! its member has reached it, both epochs rise without a new target, so that all members reconcile again.
+//! The target assignment says where tasks end up. A member's *goal* is its target without the moves that are held back. Moves are not in
+//! the log: the next coordinator finds the moves by comparing the target with the current assignments. If the goal of a stable member
+//! changes, the group epoch and the assignment epoch both rise without a new target, so that all members reconcile again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,11 +15,11 @@ use crate::consumer::{LEAVE_STATIC_EPOCH, TargetEpoch};
 use crate::records::StreamsRecord;
 use crate::timers::MemberId;
 
-/// The tasks with state whose target is in another process than their owner.
+/// The stateful tasks that the target assignment moves to another process.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Moves {
     pub(super) by_task: BTreeMap<Task, Move>,
-    /// No member and no target has changed since they were found.
+    /// Whether `by_task` is up to date: no member and no target has changed since `find_moves` ran.
     pub(super) is_current: bool,
 }
 
@@ -32,17 +32,17 @@ pub(super) struct Move {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// As many other tasks are warming up as may.
+    /// The move waits, because `streams.num.warmup.replicas` other tasks are warming up.
     Queued,
     WarmingUp {
         since_ms: i64,
     },
-    /// No longer held back.
+    /// The warm-up has ended, and the task may move.
     Warm,
 }
 
 impl StreamsGroup {
-    /// Lets the moves advance, and returns the goal of a member.
+    /// Advances the warm-ups, and returns the goal of a member.
     pub(super) fn next_goal(
         &mut self,
         id: &MemberId,
@@ -99,7 +99,7 @@ impl StreamsGroup {
             {
                 return None;
             }
-            // A copy that exists needs no place in the queue.
+            // If the new process already has a copy of the state, the warm-up skips the queue.
             let has_copy = self.holders_of(task).any(|(_, holder)| self.share_a_process(holder, to));
             let first = if has_copy { Phase::WarmingUp { since_ms: now_ms } } else { Phase::Queued };
             let phase = self
@@ -119,7 +119,8 @@ impl StreamsGroup {
         Moves { by_task, is_current: true }
     }
 
-    /// A member that misses two reports gets its task anyway: clients before Kafka 4.4 send none.
+    /// Ends the warm-ups that have caught up, and starts queued warm-ups in their place. A warm-up whose member reports no lag ends after
+    /// two task offset intervals, because clients before Kafka 4.4 report no offsets.
     fn advance_moves(&mut self, settings: &StreamsGroupSettings, now_ms: i64) {
         let mut places = settings.warmup_replicas;
         for (task, it) in &mut self.moves.by_task {

@@ -1,4 +1,4 @@
-//! Why a streams group is not stable. Tasks are named by the partitions that they read.
+//! Explains why a streams group is not stable. The explanation names tasks by their input partitions.
 
 use coordinator::Now;
 use types::TopicPartition;

@@ -1,4 +1,4 @@
-//! The end of a lock: an acknowledgement, its expiry, or the end of the member's session.
+//! The ways in which a lock ends: the member acknowledges the record, the lock expires, or the member's session ends.
 
 use std::ops::RangeInclusive;
 
@@ -10,31 +10,31 @@ use super::{Cause, Limits, SharePartition};
 pub enum AcknowledgeType {
     /// The offsets have no records for consumers.
     Gap,
-    /// They are processed.
+    /// The records are processed.
     Accept,
-    /// They are to be delivered again.
+    /// The records are to be delivered again.
     Release,
-    /// They cannot be processed.
+    /// The records cannot be processed.
     Reject,
-    /// They take longer: the lock begins again (KIP-1222).
+    /// The member needs more time: the lock duration begins again (KIP-1222).
     Renew,
 }
 
 impl AcknowledgeType {
-    /// In the order of their numbers on the wire.
+    /// All types, in the order of their numbers on the wire.
     pub const ALL: [Self; 5] = [Self::Gap, Self::Accept, Self::Release, Self::Reject, Self::Renew];
 }
 
-/// Adjacent records, and what a member says about them.
+/// A member's acknowledgement of adjacent records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Acknowledgement {
-    /// Their offsets.
+    /// The offsets of the records.
     pub offsets: RangeInclusive<i64>,
-    /// What it says.
+    /// What the member says about the records.
     pub kind: AcknowledgeType,
 }
 
-/// Why acknowledgements are refused. None of them has an effect.
+/// Why the acknowledgements of a partition are refused. After an error, none of the acknowledgements has taken effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AcknowledgeError {
     /// INVALID_RECORD_STATE.
@@ -49,7 +49,7 @@ pub enum AcknowledgeError {
 }
 
 impl SharePartition {
-    /// Applies acknowledgements, which are in the order of their offsets. Records before the start are ignored.
+    /// Applies acknowledgements, which have to be in the order of their offsets. Records before the start offset are ignored.
     ///
     /// # Errors
     /// See [`AcknowledgeError`].
@@ -104,7 +104,7 @@ impl SharePartition {
         self.release_if(limits, |delivery| delivery.is_held_by(member));
     }
 
-    /// When the first lock expires.
+    /// The time at which the next lock expires.
     pub fn next_deadline_ms(&self) -> Option<i64> {
         self.runs.iter().filter_map(|(_, delivery)| deadline_ms(delivery)).min()
     }

@@ -11,43 +11,44 @@ use super::{Limits, SharePartition, length};
 /// A batch of the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogBatch {
-    /// The offsets that it spans.
+    /// The offsets that the batch spans.
     pub offsets: Range<i64>,
-    /// It belongs to an aborted transaction, and the group reads only committed ones.
+    /// Whether the batch belongs to an aborted transaction, and the group reads only committed records.
     pub is_aborted: bool,
 }
 
-/// What a member asks for.
+/// How many records a member asks for, and in which mode.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AcquireRequest {
-    /// The member.
+    /// The member id.
     pub member: Arc<str>,
-    /// How many records; it gets the rest of the last batch, too, unless `is_exact`.
+    /// The maximum number of records. Unless `is_exact` is set, the member also gets the rest of the last batch.
     pub records_max: i64,
-    /// New records are listed in ranges of about so many.
+    /// Records that are delivered for the first time are reported in ranges of about this many records.
     pub batch_records: i64,
-    /// The mode `record_limit` (KIP-1206).
+    /// Whether `records_max` is a strict limit: the mode `record_limit` (KIP-1206).
     pub is_exact: bool,
 }
 
 /// Records that are locked for a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AcquiredRecords {
-    /// Their offsets.
+    /// The offsets of the records.
     pub offsets: Range<i64>,
-    /// How often they are delivered, including this time.
+    /// How often the records have been delivered, including this delivery.
     pub delivery_count: i16,
 }
 
 impl SharePartition {
-    /// From where the log has to be read for the next delivery; `None` if too many records are in flight.
+    /// The offset from which the log has to be read for the next delivery; `None` if too many records are in flight.
     pub fn next_offset(&self, limits: &Limits) -> Option<Offset> {
         let available = self.runs.iter().find(|(_, delivery)| delivery.state == State::Available);
         let new = Some(self.runs.end()).filter(|end| *end < self.window_end(limits));
         available.map(|(offsets, _)| offsets.start).or(new).map(Offset)
     }
 
-    /// Locks available records of `batches`, which the log has from an earlier [`Self::next_offset`] on.
+    /// Locks the available records of `batches`. The caller has read `batches` from the log at `from`, an earlier result of
+    /// [`Self::next_offset`].
     pub fn acquire(
         &mut self,
         from: Offset,
@@ -102,9 +103,9 @@ impl SharePartition {
     }
 }
 
-/// The records that a member gets.
+/// The records that are selected for a member during one call of `acquire`.
 struct Selection<'a> {
-    /// What is still wanted.
+    /// The request; `records_max` counts down as records are selected.
     request: AcquireRequest,
     limits: &'a Limits,
     selected: Vec<AcquiredRecords>,
@@ -149,8 +150,10 @@ impl Selection<'_> {
         !*is_exact || *records_max > 0
     }
 
-    /// Records that have used half of their deliveries come apart from others, each time half as many, and the last time alone. So a
-    /// record that kills its consumers takes no others with it. `None` for other records.
+    /// The most records in one delivery, for records that were already delivered `count` times; `None` while there is no such limit. After
+    /// half of the allowed deliveries, the size halves with each delivery, and the last delivery has a single record. So a record that
+    /// crashes its consumers does not use up the deliveries of its neighbours. For example, with a limit of 5, a batch of 10 records is
+    /// delivered in sizes of 10, 10, 10, 5 and 1.
     fn delivery_size_max(&self, count: i16, batch_records: u32) -> Option<i64> {
         let limit = self.limits.deliveries_max;
         let halvings = u32::try_from(count - ((limit + 1) / 2).max(2)).ok()? + 1;

@@ -1,10 +1,11 @@
-//! When a leader compares its state with the share coordinator's.
+//! State checks: when a leader compares its state of a share partition with the share coordinator's state.
 //!
-//! Nobody tells a leader that a group was reset or deleted, and the session of a former member keeps the old state in its memory. Both
-//! need an empty group. So the leader checks when a session begins to read the partition, and after the time in which a member may have
-//! been removed and have joined again. A fetch waits only for the checks that were asked for before it.
+//! Nobody tells a leader that a group was reset or deleted, and the session of a former member keeps the old state in the leader's memory.
+//! Only an empty group can be reset or deleted. So the leader checks when a session adds the partition, and again after each session
+//! timeout, in which a member may have been removed and have joined again. A fetch waits only for the checks that were requested up to the
+//! beginning of the fetch.
 
-/// One comparison. A later one is greater.
+/// The sequence number of a check. A later check has a greater number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Check(u64);
 
@@ -17,38 +18,38 @@ pub struct Checks {
 }
 
 impl Checks {
-    /// For a state that is about to be read.
+    /// No check is due at first, because the state is about to be read.
     pub fn new(now_ms: i64) -> Self {
         Self { requested: Check::default(), requested_at_ms: now_ms, passed: Check::default() }
     }
 
-    /// Asks for a check that begins after this moment.
+    /// Requests a new check. A check that is already under way does not satisfy the request.
     pub fn request(&mut self, now_ms: i64) {
         self.requested = Check(self.requested.0 + 1);
         self.requested_at_ms = now_ms;
     }
 
-    /// The last one that was asked for.
+    /// The last check that was requested.
     pub fn last(&self) -> Check {
         self.requested
     }
 
-    /// The time since then.
+    /// The time since the last request for a check, or since the state was first read.
     pub fn age_ms(&self, now_ms: i64) -> i64 {
         now_ms - self.requested_at_ms
     }
 
-    /// The check to make, which stands for all earlier ones.
+    /// The check to make next, if any. That check also satisfies all earlier requests.
     pub fn due(&self) -> Option<Check> {
         (self.passed < self.requested).then_some(self.requested)
     }
 
-    /// The check from [`Self::due`] has found the same state.
+    /// Notes that the check from [`Self::due`] has found the state unchanged.
     pub fn pass(&mut self, check: Check) {
         self.passed = check;
     }
 
-    /// Whether this check or a later one has found the same state.
+    /// Whether `check` or a later check has found the state unchanged.
     pub fn has_passed(&self, check: Check) -> bool {
         check <= self.passed
     }

@@ -1,4 +1,4 @@
-//! What people see of a share partition: its records in flight, and what holds it back.
+//! What operators see of a share partition: the records in flight, and the reasons why deliveries wait.
 
 use std::ops::Range;
 
@@ -9,7 +9,7 @@ use super::runs::State;
 use super::{Limits, SharePartition};
 
 impl SharePartition {
-    /// The records that were delivered and are not done with, in order, with their delivery counts.
+    /// The records that were delivered but are not acknowledged or archived yet, in offset order, with their delivery counts.
     pub fn in_flight(&self, now_ms: i64) -> impl Iterator<Item = (Range<i64>, i16, FlightState)> {
         self.runs.iter().filter_map(move |(offsets, delivery)| {
             let state = match &delivery.state {
@@ -24,7 +24,7 @@ impl SharePartition {
         })
     }
 
-    /// What holds it back, if its log has records up to `end`.
+    /// The reasons why deliveries wait, if the log has records up to `end`.
     pub fn waits(
         &self,
         limits: &Limits,
@@ -63,7 +63,7 @@ mod tests {
     const LIMITS: Limits =
         Limits { deliveries_max: 5, locks_max: 4, lock_ms: 30, may_renew: true, has_dead_letters: true };
 
-    /// A member has locked the whole window, and has said this about its last records.
+    /// A partition in which a member has locked all four records that may be in flight, and has acknowledged the last records as `said`.
     fn after(said: &[AcknowledgeType]) -> SharePartition {
         let state = ShareState { start_offset: Offset(0), ..ShareState::NONE };
         let mut partition = SharePartition::new(state, LeaderEpoch(0), &LIMITS);

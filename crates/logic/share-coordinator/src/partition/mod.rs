@@ -1,4 +1,4 @@
-//! A share partition on the leader of its partition: which records are locked, by whom, and how often they were delivered.
+//! A share partition on the partition's leader: which records are locked, by which member, and how often each record was delivered.
 //!
 //! ```text
 //!   Available --acquire--> Acquired --accept--> Acknowledged
@@ -6,9 +6,9 @@
 //!       +--release, expiry--+  +--reject, or released too often--> (Archiving, with dead letters) --> Archived
 //! ```
 //!
-//! A change takes effect at once, and is queued for the share coordinator. The caller answers an acknowledgement when its
-//! [`Ticket`] is written. New records are delivered only up to `locks_max` after the *written* start, so that a coordinator that cannot
-//! write stops the deliveries, and a new leader repeats no more than that.
+//! A change takes effect at once, and is queued for the share coordinator. The caller answers an acknowledgement when the changes up to its
+//! [`Ticket`] are written. New records are delivered only up to `locks_max` offsets after the *written* start offset. So deliveries stop
+//! while the coordinator cannot write, and a new leader repeats no more than these records.
 
 mod acknowledge;
 mod acquire;
@@ -31,7 +31,7 @@ pub use acknowledge::{AcknowledgeError, AcknowledgeType, Acknowledgement};
 pub use acquire::{AcquireRequest, AcquiredRecords, LogBatch};
 pub use checks::{Check, Checks};
 
-/// State batches in one write; they take 20 bytes each.
+/// The most state batches in one write. Each batch takes 20 bytes.
 const WRITE_BATCHES_MAX: usize = 5_000;
 
 /// The settings of the group, which may change at any time.
@@ -52,24 +52,24 @@ pub struct Limits {
 /// Why a record becomes a dead letter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// A member has rejected it.
+    /// A member has rejected the record.
     Rejected,
-    /// It was delivered as often as the limit allows.
+    /// The record was delivered as often as `share.delivery.count.limit` allows.
     DeliveryLimitReached,
 }
 
 /// Records that wait to be written as dead letters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetters {
-    /// Their offsets.
+    /// The offsets of the records.
     pub offsets: Range<i64>,
-    /// How often they were delivered.
+    /// How often the records were delivered.
     pub delivery_count: i16,
-    /// Why.
+    /// Why the records become dead letters.
     pub cause: Cause,
 }
 
-/// Stands for the changes up to some moment. A later one is greater.
+/// A position in the sequence of changes of a share partition. A ticket is written when all changes up to that position are durable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(u64);
 
@@ -85,7 +85,7 @@ pub struct SharePartition {
 }
 
 impl SharePartition {
-    /// From the state in the share coordinator, which has a start offset, for the leader of this epoch.
+    /// Builds the share partition from the share coordinator's `state`, for the leader in `leader_epoch`. `state` must have a start offset.
     pub fn new(state: ShareState, leader_epoch: LeaderEpoch, limits: &Limits) -> Self {
         let mut runs = Runs::starting_at(state.start_offset.0);
         for batch in combine(state.batches, state.start_offset) {
@@ -115,12 +115,12 @@ impl SharePartition {
         }
     }
 
-    /// The changes so far.
+    /// The ticket that covers all changes so far.
     pub fn ticket(&self) -> Ticket {
         Ticket(self.written.0 + self.unwritten.len() as u64)
     }
 
-    /// What has to be written next, and the changes that it contains. Only one write may be under way.
+    /// The next write for the share coordinator, and the ticket that the write completes. Only one write may be under way at a time.
     pub fn next_write(&self) -> Option<(ShareState, Ticket)> {
         let count = self.unwritten.len().min(WRITE_BATCHES_MAX);
         (count > 0).then(|| {
@@ -138,14 +138,14 @@ impl SharePartition {
         })
     }
 
-    /// The result of [`Self::next_write`] is durable; it had this start offset.
+    /// Notes that a write from [`Self::next_write`] is durable. `start_offset` and `ticket` belong to that write.
     pub fn written(&mut self, start_offset: Offset, ticket: Ticket) {
         self.unwritten.drain(..(ticket.0 - self.written.0) as usize);
         self.written = ticket;
         self.written_start = start_offset.0;
     }
 
-    /// These offsets have no records to deliver: retention or compaction has removed them, or their transaction was aborted.
+    /// Archives offsets that have no records to deliver: retention or compaction has removed the records, or their transaction was aborted.
     pub fn skip(&mut self, offsets: Range<i64>) {
         self.transition(offsets, |delivery| (delivery.state == State::Available).then_some(State::Archived));
     }
@@ -158,7 +158,7 @@ impl SharePartition {
         })
     }
 
-    /// These dead letters are written.
+    /// Archives the records whose dead letters have been written.
     pub fn archive(&mut self, offsets: Range<i64>) {
         self.transition(offsets, |delivery| {
             matches!(delivery.state, State::Archiving(_)).then_some(State::Archived)
@@ -170,7 +170,7 @@ impl SharePartition {
         self.unwritten.is_empty() && self.dead_letters().is_none()
     }
 
-    /// Gives records the state that `next` returns, and queues that for the share coordinator.
+    /// Gives records the state that `next` returns, and queues the change for the share coordinator. `None` leaves a record unchanged.
     fn transition(&mut self, offsets: Range<i64>, next: impl Fn(&Delivery) -> Option<State>) {
         self.runs.change(offsets, |offsets, delivery| {
             let Some(state) = next(delivery) else { return };

@@ -99,7 +99,7 @@ fn the_last_delivery_of_a_record_is_alone() {
     assert_eq!(sizes, [(0..10, 1), (0..10, 2), (0..10, 3), (0..5, 4), (0..1, 5), (1..2, 5)]);
 }
 
-/// A queue with members, a log with holes, and a share coordinator whose answers get lost with their leader.
+/// A simulated queue: members, a log with gaps, and a share coordinator. A change of leader loses the changes that are not written.
 struct World {
     dice: Entropy,
     limits: Limits,
@@ -108,11 +108,11 @@ struct World {
     partition: SharePartition,
     durable: ShareState,
     now_ms: i64,
-    /// The holder of each record, and when its lock expires.
+    /// For each locked record, the member that holds the lock, and the time at which the lock expires.
     locks: BTreeMap<i64, (&'static str, i64)>,
     /// Records that were accepted or rejected, with the ticket that their member waits for.
     pending: Vec<(i64, Ticket)>,
-    /// Records whose members were told that they are accepted or rejected.
+    /// Records whose acceptance or rejection was confirmed to the member.
     confirmed: Vec<i64>,
     /// Records that were accepted, rejected, or delivered for the last time.
     ended: Vec<i64>,

@@ -1,4 +1,5 @@
-//! The states of the records in flight, as runs of equal states: memory and time follow the changes, not the number of offsets.
+//! The states of the records in flight, stored as runs of adjacent records with the same state. Memory and time grow with the number of
+//! runs, not with the number of offsets.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,7 +11,7 @@ use super::Cause;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum State {
     Available,
-    /// Locked until this time.
+    /// Locked by `member` until `until_ms`.
     Acquired {
         member: Arc<str>,
         until_ms: i64,
@@ -20,17 +21,17 @@ pub(super) enum State {
     Archived,
 }
 
-/// What is known about a record.
+/// The state and the delivery count of a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Delivery {
     pub(super) state: State,
     pub(super) count: i16,
-    /// With how many records it was first delivered.
+    /// The number of records in the range in which the record was first delivered.
     pub(super) batch_records: u32,
 }
 
 impl Delivery {
-    /// Of a record that was never delivered.
+    /// A record that was never delivered.
     pub(super) const NEW: Self = Self { state: State::Available, count: 0, batch_records: 0 };
 
     pub(super) fn is_complete(&self) -> bool {
@@ -42,11 +43,12 @@ impl Delivery {
     }
 }
 
-/// The records from the first one that is not complete up to the last one that is not new, without holes.
+/// The states of all records from the start offset to the last offset that has changed, without gaps. The start offset is the first record
+/// that is neither acknowledged nor archived.
 #[derive(Debug)]
 pub(super) struct Runs {
     start: i64,
-    /// By the offset after each run.
+    /// The runs, keyed by their exclusive end offsets.
     by_end: BTreeMap<i64, Delivery>,
 }
 
@@ -67,7 +69,8 @@ impl Runs {
         self.within(self.start..self.end())
     }
 
-    /// The parts of `offsets` from the start on. Those after the end are new.
+    /// The runs within `offsets`, cut to that range. Offsets before the start are left out, and offsets after the end count as never
+    /// delivered.
     pub(super) fn within(&self, offsets: Range<i64>) -> impl Iterator<Item = (Range<i64>, &Delivery)> {
         let mut first = offsets.start.max(self.start);
         let runs = self.by_end.range(first.saturating_add(1)..).chain([(&i64::MAX, &Delivery::NEW)]);
@@ -78,7 +81,7 @@ impl Runs {
         })
     }
 
-    /// Changes each part of `offsets`, and moves the start past complete records.
+    /// Calls `change` for each run within `offsets`, merges equal neighbours, and moves the start past acknowledged and archived records.
     pub(super) fn change(&mut self, offsets: Range<i64>, mut change: impl FnMut(Range<i64>, &mut Delivery)) {
         let Range { start: mut first, end } = offsets.start.max(self.start)..offsets.end;
         if first >= end {

@@ -1,4 +1,4 @@
-//! How far the groups of a shard are, for the metrics.
+//! The progress of the share groups of a shard, for the metrics.
 
 use super::ShareShard;
 use crate::{SharePartitionKey, ShareState};

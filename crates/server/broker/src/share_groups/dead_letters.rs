@@ -1,6 +1,7 @@
 //! Dead letters (KIP-1191): a record in another topic for each record that is rejected or delivered too often.
 //!
-//! The state "archiving" is durable before the letter is written, and ends after that. So a crash may double a letter, but loses none.
+//! A record's state "archiving" is durable before its dead letter is written, and the record is archived only afterwards. So a crash may
+//! duplicate a dead letter, but never loses a dead letter.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -20,23 +21,23 @@ use super::ShareGroups;
 use super::led_share_partition::LedSharePartition;
 use crate::partition::{Isolation, Partition, ReadRequest, Source};
 
-/// The setting that allows share groups to write to a topic.
+/// The topic setting that allows share groups to write dead letters to the topic.
 const ENABLE: &str = "errors.deadletterqueue.group.enable";
 
-/// Letters in one batch at most.
+/// The most dead letters in one batch.
 const LETTERS_MAX: i64 = 1_000;
 
-/// Bytes of originals that are read at once.
+/// How many bytes of the source partition are read at once, to copy the original records.
 const READ_BYTES: usize = 1 << 20;
 
 /// The pause after a failure.
 const RETRY_BACKOFF: Duration = Duration::from_secs(1);
 
-/// Why letters are not written.
+/// Why dead letters are not written.
 enum Failure {
-    /// The settings allow none: the records are archived without them, as in Kafka.
+    /// The settings allow no dead letters. As in Kafka, the records are archived without dead letters.
     Refused(String),
-    /// It is tried again.
+    /// A failure that may pass; the write is tried again.
     Temporary(String),
 }
 
@@ -46,7 +47,7 @@ impl<E: ToString> From<E> for Failure {
     }
 }
 
-/// Keys and values by offset.
+/// The keys and values of the original records, by offset.
 type Originals = BTreeMap<i64, (Option<Vec<u8>>, Option<Vec<u8>>)>;
 
 impl ShareGroups {
@@ -63,7 +64,7 @@ impl ShareGroups {
                 let _ = written.changed().await;
                 continue;
             };
-            // Cannot fail: this task is still running.
+            // Cannot fail: `written` gets an error only after the task that runs this loop has ended.
             let _ = share_partition.durable(ticket).await;
             let end = match self.send(share_partition, &letters).await {
                 Ok(end) => end,
@@ -73,7 +74,7 @@ impl ShareGroups {
                 }
                 Err(Failure::Temporary(reason)) => {
                     tracing::warn!(share_partition = %share_partition.key, reason, "dead letters are not written yet");
-                    // The share partition may no longer be led here.
+                    // Lets the task check whether this broker still leads the partition.
                     share_partition.changed.notify_one();
                     tokio::time::sleep(RETRY_BACKOFF).await;
                     continue;
@@ -83,7 +84,7 @@ impl ShareGroups {
         }
     }
 
-    /// Writes one batch of letters, and returns the offset after its last original.
+    /// Writes one batch of dead letters, and returns the offset after the last source record that the batch covers.
     async fn send(&self, share_partition: &LedSharePartition, letters: &DeadLetters) -> Result<i64, Failure> {
         let config = self.parts.groups.config(&share_partition.key.group_id);
         let (destination, bytes_max) =
@@ -120,7 +121,7 @@ impl ShareGroups {
             ]
             .map(|(key, value)| HeaderRef { key: key.as_bytes(), value: Some(value.as_bytes()) });
             let size = |key, value| BatchBuilder::record_size(0, batch.count(), key, value, &headers);
-            // A record that is too large for the topic gets a letter without a copy.
+            // If a record is too large for the dead-letter topic, its dead letter has no key and no value.
             let copy = originals.get(&offset).map(|(key, value)| (key.as_deref(), value.as_deref()));
             let (key, value) =
                 copy.filter(|(key, value)| HEADER_SIZE + size(*key, *value) <= bytes_max).unwrap_or_default();
@@ -134,7 +135,8 @@ impl ShareGroups {
         Ok(end)
     }
 
-    /// The partition for the letters of a source partition, and its `max.message.bytes`. The topic is created if that is allowed.
+    /// The partition that receives the dead letters of a source partition, and its `max.message.bytes`. A missing topic is created if the
+    /// settings allow that.
     async fn destination(
         &self,
         config: &GroupConfig,
@@ -161,7 +163,7 @@ impl ShareGroups {
         Ok((TopicIdPartition { topic_id: topic.id, partition }, bytes_max.unsigned_abs() as usize))
     }
 
-    /// Whether share groups may write to a topic.
+    /// Whether share groups may write dead letters to a topic.
     pub(crate) fn takes_letters(image: &MetadataImage, topic: &str) -> bool {
         image
             .configs
@@ -170,7 +172,7 @@ impl ShareGroups {
             .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
     }
 
-    /// Why a group that names a topic for dead letters gets none.
+    /// Why a group gets no dead letters although its settings name a dead-letter topic.
     pub(super) fn why_no_letters(&self, config: &GroupConfig) -> Option<&'static str> {
         if config.errors_deadletterqueue_topic_name.is_empty() {
             None
@@ -181,7 +183,8 @@ impl ShareGroups {
         }
     }
 
-    /// Why the topic that a group names cannot be used. The text does not name the topic, which a client may not see.
+    /// Why a group's dead-letter topic cannot be used. The text omits the topic name, because the client may not be allowed to see the
+    /// topic.
     fn why_topic_is_unusable(config: &GroupConfig, image: &MetadataImage) -> Option<&'static str> {
         let name = &config.errors_deadletterqueue_topic_name;
         if name.is_empty() || !name.starts_with(&config.errors_deadletterqueue_topic_name_prefix) {
@@ -220,7 +223,8 @@ impl ShareGroups {
         }
     }
 
-    /// The records from `first` on that the log still has, up to about `bytes_max`, and the offset up to which that is all of them.
+    /// Reads about `bytes_max` bytes of the records in `first..end` that the log still has. Also returns the offset up to which the log was
+    /// searched.
     async fn originals(
         &self,
         source: &Arc<Partition>,
@@ -254,7 +258,8 @@ impl ShareGroups {
     }
 }
 
-/// Records that cannot be decoded get letters without copies: they may be the reason for them.
+/// Decodes the keys and values for [`ShareGroups::originals`]. Records that cannot be decoded are left out, and get dead letters without a
+/// copy: the damage may be the reason why consumers have failed on these records.
 fn decoded(batches: Bytes, first: i64, end: i64, bytes_max: usize) -> (Originals, i64) {
     let mut originals = Originals::new();
     let mut bytes = 0;

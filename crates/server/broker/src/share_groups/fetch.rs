@@ -1,6 +1,7 @@
-//! ShareFetch: reads the log from the first available record, and locks what the member gets.
+//! ShareFetch: reads the log from the first available record, and locks the records that the member gets.
 //!
-//! No lock is held while the log is read. If another member was faster, the read is repeated at the next available record.
+//! No mutex is held while the log is read. If another member has acquired the records meanwhile, the read is repeated at the next available
+//! record.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -20,18 +21,18 @@ use crate::partition::{
     Isolation, Partition, PartitionRead, PartitionReadError, ReadError, ReadFrom, ReadRequest, Source,
 };
 
-/// What a member asks for.
+/// The records that a ShareFetch request asks for.
 #[derive(Clone, Debug)]
 pub struct ShareFetch {
     /// The member.
     pub member: ShareMember,
     /// The partitions, in the order in which they are read.
     pub partitions: Vec<Arc<Partition>>,
-    /// Records of all partitions together.
+    /// The limit on the records of all partitions together.
     pub acquire: AcquireRequest,
-    /// Bytes of all partitions together; the last batch may exceed it.
+    /// The limit on the bytes of all partitions together. The last batch may exceed the limit.
     pub max_bytes: usize,
-    /// Bytes that are worth answering before `max_wait` has passed.
+    /// The fetch is answered before `max_wait` has passed once this many bytes are available.
     pub min_bytes: usize,
     /// How long to wait for `min_bytes`.
     pub max_wait: Duration,
@@ -40,9 +41,9 @@ pub struct ShareFetch {
 /// Records of one partition that are locked for the member.
 #[derive(Debug)]
 pub struct ShareRead {
-    /// The batches that contain them, and those in between.
+    /// The batches of the log from the first acquired record to the last acquired record.
     pub records: FileRegion,
-    /// Which records are the member's.
+    /// The records in these batches that are locked for the member.
     pub acquired: Vec<AcquiredRecords>,
     source: Source,
     partition: Arc<Partition>,
@@ -52,30 +53,31 @@ pub struct ShareRead {
 /// Why a partition delivers nothing.
 #[derive(Debug, thiserror::Error)]
 pub enum ShareFetchError {
-    /// Its log cannot be read here.
+    /// The partition's log cannot be read on this broker.
     #[error(transparent)]
     Read(#[from] PartitionReadError),
-    /// The share coordinator has refused to read or to write its state.
+    /// The share coordinator has refused to read or to write the state of the share partition.
     #[error("the state of the share partition is not available: {0}")]
     State(ErrorCode),
 }
 
 type Results = Vec<(TopicIdPartition, Result<ShareRead, ShareFetchError>)>;
 
-/// One fetch on its way to an answer.
+/// A fetch that is not answered yet.
 struct PendingFetch {
     service: Arc<ShareGroups>,
     request: ShareFetch,
-    /// For each partition of the request; `None` if this broker does not lead it.
+    /// The share partition for each partition of the request; `None` if this broker does not lead the partition.
     share_partitions: Vec<Option<Arc<LedSharePartition>>>,
-    /// For each of them, the check that its deliveries wait for.
+    /// For each partition of the request, the state check that has to pass before records are delivered.
     checks: Vec<Check>,
     limits: Limits,
     isolation: Isolation,
 }
 
 impl ShareGroups {
-    /// Locks records, as soon as there are enough or `max_wait` has passed. Partitions without records and errors are omitted.
+    /// Locks records as soon as `min_bytes` are available or `max_wait` has passed. The result omits partitions with neither records nor an
+    /// error.
     pub(super) async fn fetch(self: Arc<Self>, mut request: ShareFetch) -> Results {
         let deadline = Instant::now() + request.max_wait;
         request.max_bytes = request.max_bytes.min(usize::try_from(self.parts.fetch.max_bytes()).unwrap_or(0));
@@ -111,7 +113,8 @@ impl ShareGroups {
             return results;
         }
         loop {
-            // The wait begins before the attempt, so that no change is missed. Its first check is not a change.
+            // The wait is registered before the attempt, so that no change is missed. The purgatory calls the closure at the first poll;
+            // `is_first` keeps that call from counting as a change.
             let keys = pending.request.partitions.iter().map(|partition| partition.id());
             let mut is_first = true;
             let mut changed = pin!(
@@ -128,7 +131,7 @@ impl ShareGroups {
         }
     }
 
-    /// Counts what is sent to the member.
+    /// Counts the bytes that are sent to the member, for the metrics.
     pub(super) fn note_sent(&self, read: &ShareRead) {
         read.partition.traffic().note_sent(read.records.length, false);
         if let Some(tier) = self.parts.fetch.tiered_storage().filter(|_| read.source == Source::Tier) {
@@ -144,7 +147,7 @@ impl ShareGroups {
 }
 
 impl PendingFetch {
-    /// The answer, if there is one now. The last attempt always has one.
+    /// Tries to acquire records. Returns `None` if the fetch has to wait longer, which never happens with `is_last`.
     async fn attempt(self: &Arc<Self>, is_last: bool) -> Option<Results> {
         let mut results = self.read_all(is_last, IoMode::NonBlocking);
         if !results.iter().any(|(_, result)| result.is_ok())
@@ -160,7 +163,7 @@ impl PendingFetch {
                 .await;
         }
         results.retain(|(_, result)| !needs_disk(result));
-        // Other errors wait, because clients ask again at once.
+        // Records and errors of leadership end the wait. Other errors do not, because a client would repeat its request at once.
         let ends_wait = |result: &_| {
             matches!(result, Ok(_) | Err(ShareFetchError::Read(PartitionReadError::Leadership(_))))
         };
@@ -190,7 +193,7 @@ impl PendingFetch {
             let may_acquire = has_enough && acquire.records_max > 0 && bytes_left > 0;
             let result = match (partition.check_readable(None, ReadFrom::Leader), share_partition) {
                 (Err(error), _) => {
-                    // Its task ends, too.
+                    // Wakes the share partition's task, which ends if this broker no longer leads the partition.
                     share_partition.iter().for_each(|share_partition| share_partition.changed.notify_one());
                     Err(PartitionReadError::from(error).into())
                 }
@@ -211,7 +214,8 @@ impl PendingFetch {
         results
     }
 
-    /// What cannot be measured now counts as enough.
+    /// The bytes that the fetch could deliver now. A partition that is read from remote storage, or whose read fails, counts as
+    /// `min_bytes`.
     fn available_bytes(&self, io_mode: IoMode) -> usize {
         let of_partition =
             |(partition, share_partition): (&Arc<Partition>, &Option<Arc<LedSharePartition>>)| {
@@ -279,7 +283,7 @@ impl PendingFetch {
         Ok(None)
     }
 
-    /// The first available record that the log has. Those before its start are skipped.
+    /// The offset of the first available record that the member may read. Archives the records before the log start.
     fn next_offset(&self, partition: &Partition, share_partition: &LedSharePartition) -> Option<Offset> {
         let offsets = partition.log().offsets();
         let (next, _) = share_partition.change(|it| {
@@ -319,7 +323,8 @@ fn is_aborted(batch: &BatchPlace, read: &PartitionRead) -> bool {
     })
 }
 
-/// The part of a read from the batch of the first acquired record to that of the last; `None` if none is acquired.
+/// The part of `region` from the batch of the first acquired record to the batch of the last acquired record; `None` if no record is
+/// acquired.
 fn containing(
     region: &FileRegion,
     places: &[BatchPlace],

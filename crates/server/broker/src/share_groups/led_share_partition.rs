@@ -8,23 +8,23 @@ use share_coordinator::partition::{Checks, SharePartition, Ticket};
 use tokio::sync::{Notify, watch};
 use types::{ErrorCode, LeaderEpoch};
 
-/// What its requests and its task share.
+/// The state of a share partition, which requests and the partition's task (`partition_driver`) use together.
 #[derive(Debug)]
 pub(super) struct LedSharePartition {
     pub(super) key: SharePartitionKey,
-    /// The epoch in which its state is read and written.
+    /// The leader epoch with which the state is read from the share coordinator, and written.
     pub(super) leader_epoch: LeaderEpoch,
-    /// The last epoch up to which no other broker has led the partition.
+    /// The latest leader epoch up to which this broker is known to have led the partition without interruption.
     led_until: AtomicI32,
-    /// `None` while the state is read, and after the end.
+    /// The locks and delivery counts; `None` while the state is being loaded, and after the task has ended.
     state: Mutex<Option<SharePartition>>,
-    /// Whether the state may have been reset since it was read.
+    /// The checks that detect whether the group's state was reset after this broker loaded the state.
     checks: Mutex<Checks>,
-    /// The changes that are durable, or why the task has ended.
+    /// The ticket up to which changes are durable, or the error with which the task has ended.
     pub(super) written: watch::Sender<Result<Ticket, ErrorCode>>,
-    /// There may be something to write or to check, or no reason to stay in memory.
+    /// Wakes the task: there may be changes to write or a check to make, or the share partition may no longer be needed.
     pub(super) changed: Notify,
-    /// Records were locked.
+    /// Wakes the expiry of locks after records were locked.
     pub(super) locked: Notify,
 }
 
@@ -42,7 +42,8 @@ impl LedSharePartition {
         }
     }
 
-    /// Whether its state still holds if this broker leads the partition in `epoch`. To and from another broker, the epoch rises by two.
+    /// Whether the state is still valid if this broker now leads the partition in `epoch`. The state stays valid if the epoch has risen by
+    /// at most one, because a move to another broker and back raises the epoch by at least two.
     pub(super) fn is_current(&self, epoch: Option<LeaderEpoch>) -> bool {
         let follows = |LeaderEpoch(epoch)| {
             let next = |until: i32| (epoch <= until.saturating_add(1)).then_some(until.max(epoch));
@@ -59,13 +60,14 @@ impl LedSharePartition {
         self.checks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Lets the task compare the state with the share coordinator's.
+    /// Asks the task to compare the state in memory with the share coordinator's state.
     pub(super) fn request_state_check(&self, now_ms: i64) {
         self.checks().request(now_ms);
         self.changed.notify_one();
     }
 
-    /// Changes the state, if it is there. Returns the result, and the ticket if something has to be written.
+    /// Calls `change` on the state; `None` if the state is not loaded. Returns the result of `change`, and a ticket if there are new
+    /// changes to write.
     pub(super) fn change<T>(
         &self,
         change: impl FnOnce(&mut SharePartition) -> T,
@@ -81,10 +83,10 @@ impl LedSharePartition {
         Some((result, ticket))
     }
 
-    /// Waits until the changes of a ticket are durable.
+    /// Waits until all changes up to `ticket` are durable.
     ///
     /// # Errors
-    /// Why the task has ended. The changes may be durable anyway.
+    /// The error with which the task has ended. The changes may be durable anyway.
     pub(super) async fn durable(&self, ticket: Ticket) -> Result<(), ErrorCode> {
         let mut written = self.written.subscribe();
         let reached = written.wait_for(|written| written.map_or(true, |written| written >= ticket)).await;

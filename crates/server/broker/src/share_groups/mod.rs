@@ -1,4 +1,4 @@
-//! Share groups on this broker (KIP-932): the sessions of their members, the share partitions that it leads, and the calls of the share
+//! Share groups on this broker (KIP-932): the sessions of members, the share partitions that this broker leads, and the calls to the share
 //! coordinator. The rules are in the crates `share-coordinator` and `group-coordinator`.
 //!
 //! | file | what |
@@ -6,13 +6,13 @@
 //! | `requests` | the order of acknowledging, fetching and giving back in ShareAcknowledge and ShareFetch |
 //! | `sessions` | share sessions, acknowledgements, and which share partitions are in memory |
 //! | `fetch` | ShareFetch: reads, locks, and waits |
-//! | `share_partition` | one share partition, as requests and its task share it |
-//! | `partition_driver` | that task: reads its state, writes its changes, and lets its locks expire |
+//! | `led_share_partition` | the state of a share partition that this broker leads |
+//! | `partition_driver` | the task of each share partition: loads the state, writes changes, and expires locks |
 //! | `dead_letters` | records that cannot be delivered (KIP-1191) |
-//! | `offsets` | what needs both coordinators: heartbeats, and describing, altering and deleting offsets |
-//! | `persister` | calls of the share coordinator, on this broker or on another |
+//! | `offsets` | requests that need both the group coordinator and the share coordinator: heartbeats, and describing, altering and deleting offsets |
+//! | `persister` | calls to the share coordinator, on this broker or on another broker |
 //!
-//! *Locks:* the registry, then a share partition. No lock is held over `.await`.
+//! *Lock order:* the registry, then a share partition. No lock is held over `.await`.
 
 mod dead_letters;
 mod fetch;
@@ -49,7 +49,7 @@ const SHARE_VERSION: &str = "share.version";
 
 type Job = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// What the service is assembled from.
+/// The services and settings from which [`ShareGroups`] is assembled.
 #[derive(Debug)]
 pub(crate) struct ShareParts {
     pub(crate) groups: Arc<GroupCoordinator>,
@@ -67,7 +67,7 @@ pub struct ShareGroups {
     parts: ShareParts,
     registry: Mutex<Registry>,
     jobs: mpsc::UnboundedSender<Job>,
-    /// [`Self::run`] takes it.
+    /// The receiver of `jobs`, until [`Self::run`] takes the receiver.
     waiting_jobs: Mutex<Option<mpsc::UnboundedReceiver<Job>>>,
 }
 
@@ -82,10 +82,10 @@ impl ShareGroups {
         }
     }
 
-    /// Runs the tasks of share partitions and the jobs of requests, until it is dropped.
+    /// Runs the tasks of share partitions and the jobs of requests, until the future is dropped.
     ///
     /// # Panics
-    /// If one of them does.
+    /// If a task or a job panics.
     pub async fn run(self: Arc<Self>) {
         let Some(mut waiting) = self.waiting_jobs.lock().unwrap_or_else(PoisonError::into_inner).take()
         else {
@@ -139,7 +139,7 @@ impl ShareGroups {
         let _ = self.jobs.send(Box::pin(job));
     }
 
-    /// As [`Self::spawn`], with a result; `None` if the node stops.
+    /// Like [`Self::spawn`], but returns a future with the job's result; `None` if the node stops.
     fn detached<T: Send + 'static, J: Future<Output = T> + Send + 'static>(
         &self,
         job: J,

@@ -1,4 +1,4 @@
-//! Requests that need the coordinator of the group and the share coordinator. A change continues if its client goes away.
+//! Requests that need both the group coordinator and the share coordinator. A change continues even if its client disconnects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use super::persister::StateCall;
 use crate::coordinators::share::SHARE_STATE_TOPIC;
 use crate::coordinators::{Asked, Unavailable};
 
-/// Calls for one request that are under way at the same time.
+/// The most calls that one request has under way at the same time.
 const CALLS_MAX: usize = 256;
 
 /// The result for each partition.
@@ -27,30 +27,31 @@ type Results<T> = BTreeMap<TopicIdPartition, Result<T, ErrorCode>>;
 /// Why a whole request is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ShareOffsetsError {
-    /// By the group.
+    /// The group has refused the request.
     #[error(transparent)]
     Group(#[from] GroupError),
     /// The coordinator of the group does not answer.
     #[error(transparent)]
     Unavailable(#[from] Unavailable),
-    /// By the share coordinator.
+    /// The share coordinator has not deleted the offsets.
     #[error("the share coordinator has not deleted the offsets: {0}")]
     State(ErrorCode),
 }
 
-/// How far a share group is in a partition.
+/// The progress of a share group in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShareOffset {
-    /// All records before it are done with; −1 if the group has not read the partition.
+    /// All records before this offset are acknowledged or archived; −1 if the group has not read the partition.
     pub start_offset: Offset,
-    /// The epoch of the leader that has read the state last.
+    /// The leader epoch of the last leader that has read the state.
     pub leader_epoch: LeaderEpoch,
-    /// The number of records that are not done with (KIP-1226), if it is known.
+    /// The number of records that are neither acknowledged nor archived (KIP-1226); `None` if the number is not known.
     pub lag: Option<i64>,
 }
 
 impl ShareGroups {
-    /// ShareGroupHeartbeat. The answer does not wait for the initialization of partitions: they come with a later one.
+    /// ShareGroupHeartbeat. The answer does not wait until the state of new partitions is initialized; a later heartbeat assigns these
+    /// partitions.
     pub fn heartbeat(
         self: &Arc<Self>,
         request: ShareHeartbeat,
@@ -95,7 +96,7 @@ impl ShareGroups {
         or_stopped(self.detached(async move { service.initialize(&group_id, asked.answer().await??).await }))
     }
 
-    /// DeleteShareGroupOffsets. Returns the result for each topic of which the group had offsets.
+    /// DeleteShareGroupOffsets. Returns the result for each topic in which the group had offsets.
     ///
     /// # Errors
     /// See [`ShareOffsetsError`].
@@ -122,7 +123,7 @@ impl ShareGroups {
         }))
     }
 
-    /// DeleteGroups, for a group of any kind. A share group loses its offsets first.
+    /// DeleteGroups, for a group of any kind. The offsets of a share group are deleted before the group.
     ///
     /// # Errors
     /// See [`ShareOffsetsError`].

@@ -1,4 +1,5 @@
-//! The task of a share partition. It is the only writer of its state, so that changes of several requests share a write.
+//! The task of a share partition. Only this task writes the state to the share coordinator, so one write can carry the changes of several
+//! requests.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -15,10 +16,10 @@ use super::led_share_partition::LedSharePartition;
 use super::persister::{StateCall, is_temporary};
 use crate::partition::{Isolation, OffsetQuery, OffsetsRequest, ReadFrom};
 
-/// The pause before a start offset is looked for again.
+/// The pause before the search for a start offset is repeated.
 const SEARCH_BACKOFF: Duration = Duration::from_millis(200);
 
-/// Locks are looked at so often, in milliseconds: a new one may end before the earlier ones if the setting was lowered.
+/// The longest sleep between two checks for expired locks. If the lock duration was lowered, a new lock may expire before the older locks.
 const LOCK_CHECK_MS: i64 = 1_000;
 
 impl ShareGroups {
@@ -37,7 +38,7 @@ impl ShareGroups {
         self.wake_fetches(&share_partition);
     }
 
-    /// Returns why it has ended.
+    /// Loads the state, and then writes changes, expires locks and writes dead letters. Returns the error that ends the task.
     async fn serve(&self, share_partition: &LedSharePartition) -> Result<Infallible, ErrorCode> {
         let state = self.load(share_partition).await?;
         let stored = (state.state_epoch, state.start_offset);
@@ -55,8 +56,8 @@ impl ShareGroups {
         }
     }
 
-    /// A start offset that `share.auto.offset.reset` decides is written before anything is delivered: otherwise the next leader would
-    /// decide again, and skip records.
+    /// Reads the state from the share coordinator. If `share.auto.offset.reset` has to decide the start offset, that offset is written
+    /// before any record is delivered. Otherwise the next leader would decide again, and might skip records.
     async fn load(&self, share_partition: &LedSharePartition) -> Result<ShareState, ErrorCode> {
         let state =
             self.persist_while_needed(share_partition, ReadState(share_partition.leader_epoch)).await?;
@@ -80,7 +81,7 @@ impl ShareGroups {
         self.persist_while_needed(share_partition, WriteState(state.clone())).await.map(|()| state)
     }
 
-    /// `None` if it is not known now.
+    /// The start offset according to `share.auto.offset.reset`; `None` if the offset cannot be found now.
     async fn find_start(&self, id: TopicIdPartition, reset: OffsetReset) -> Option<Offset> {
         let partition = self.parts.leaders.partitions.get(&id)?;
         let find = |query| {
@@ -114,7 +115,7 @@ impl ShareGroups {
         remote.map(|found| found.offset).or(local).or(end)
     }
 
-    /// `stored` is the state epoch and the start offset that the share coordinator has.
+    /// Writes changes as they come. `stored` is the state epoch and the start offset that the share coordinator has.
     async fn write_changes(
         &self,
         share_partition: &LedSharePartition,
@@ -138,7 +139,8 @@ impl ShareGroups {
         }
     }
 
-    /// Makes the check that is due. The epoch alone does not tell: a group that is deleted and made again counts from the beginning.
+    /// Makes a state check, if a check is due. The start offsets are compared as well as the state epochs, because the epochs of a group
+    /// that is deleted and created again start from the beginning.
     async fn check(
         &self,
         share_partition: &LedSharePartition,
@@ -172,7 +174,7 @@ impl ShareGroups {
         }
     }
 
-    /// Calls the share coordinator until it answers, or the share partition is no longer needed.
+    /// Repeats a call until the share coordinator answers, or until the share partition is no longer needed.
     async fn persist_while_needed<R: StateCall>(
         &self,
         share_partition: &LedSharePartition,
@@ -191,7 +193,7 @@ impl ShareGroups {
         }
     }
 
-    /// Lets the fetches that wait for the partition look again.
+    /// Wakes the fetches that wait for the partition.
     pub(super) fn wake_fetches(&self, share_partition: &LedSharePartition) {
         self.parts.fetch.delayed().touch(&share_partition.key.partition);
     }

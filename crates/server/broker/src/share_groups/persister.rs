@@ -1,4 +1,4 @@
-//! Calls of the share coordinator, wherever it is. Errors are Kafka's codes, because most come over the wire.
+//! Calls to the share coordinator, on this broker or on another broker. Errors are Kafka's codes, because most errors come over the wire.
 
 use std::time::Duration;
 
@@ -21,13 +21,13 @@ use crate::CoordinatorTopic;
 use crate::coordinators::share::ShareCoordinator;
 use crate::coordinators::{Asked, Unavailable};
 
-/// How long a call is repeated. It is less than the default of `group.share.initialize.retry.interval.ms`.
+/// How long a call is repeated. The time is below the default of `group.share.initialize.retry.interval.ms`.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The first pause between two attempts; it doubles…
+/// The first pause between two attempts. The pause doubles with each attempt.
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 
-/// …up to this.
+/// The longest pause between two attempts.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// Whether a later call may succeed.
@@ -36,7 +36,7 @@ pub(super) fn is_temporary(error: ErrorCode) -> bool {
     matches!(error, CoordinatorLoadInProgress | CoordinatorNotAvailable | NotCoordinator | RequestTimedOut)
 }
 
-/// A request to the share coordinator, in its two forms.
+/// A request to the share coordinator, as a direct call on this broker and as a message to another broker.
 pub(super) trait StateCall: Sync {
     type Answer: Send;
     type Message: Request<Response: Send> + Send + Sync;
@@ -49,11 +49,11 @@ pub(super) trait StateCall: Sync {
 
     fn message(&self, key: &SharePartitionKey) -> Self::Message;
 
-    /// The error code and the answer of the response's partition.
+    /// The error code and the answer for the only partition in the response.
     fn answer(response: <Self::Message as Request>::Response) -> Option<(i16, Self::Answer)>;
 }
 
-/// Implements [`StateCall`]: the messages differ only in the fields of their partitions.
+/// Implements [`StateCall`] for one request. The messages of all these requests differ only in the fields of their partitions.
 macro_rules! state_call {
     ($call:ty => $answer:ty, $module:ident::$message:ident, $topic:ident, |$this:pat_param| { $($fields:tt)* }, |$result:ident| $read:expr) => {
         impl StateCall for $call {
@@ -119,10 +119,10 @@ state_call!(ReadSummary => ShareState, summary::ReadShareGroupStateSummaryReques
 );
 
 impl ShareGroups {
-    /// Calls the coordinator of a share partition, for some seconds if it moves or loads.
+    /// Calls the coordinator of a share partition. While the coordinator moves or loads, the call is repeated for up to [`RETRY_TIMEOUT`].
     ///
     /// # Errors
-    /// The coordinator's. After a temporary one, the request may take effect anyway.
+    /// The coordinator's error. After a temporary error, the request may still take effect.
     pub(super) async fn persist<R: StateCall>(
         &self,
         key: &SharePartitionKey,
@@ -141,7 +141,7 @@ impl ShareGroups {
         }
     }
 
-    /// Creates the coordinator's topic if it does not exist.
+    /// Creates `__share_group_state` if the topic does not exist.
     pub(super) async fn ensure_coordinator(&self) -> Result<(), ErrorCode> {
         self.parts
             .creation

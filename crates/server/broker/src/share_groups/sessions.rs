@@ -1,6 +1,6 @@
-//! Share sessions, and the share partitions that are in memory for them.
+//! Share sessions, and the share partitions that are kept in memory for these sessions.
 //!
-//! A share partition stays while a member of its group has a session on this broker, and until all its changes are written.
+//! A share partition stays in memory while a member of the group has a session on this broker, and until all changes are written.
 
 mod in_flight;
 
@@ -18,15 +18,15 @@ use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
 use super::ShareGroups;
 use super::led_share_partition::LedSharePartition;
 
-/// How long an acknowledgement waits for the share coordinator: longer than its failover, and shorter than clients wait.
+/// How long an acknowledgement waits for the share coordinator: longer than a failover of the coordinator, and shorter than clients wait.
 const DURABLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[derive(Debug)]
 pub(super) struct Registry {
     sessions: Sessions,
-    /// By group.
+    /// The share partitions in memory, by group id.
     share_partitions: BTreeMap<Arc<str>, BTreeMap<TopicIdPartition, Arc<LedSharePartition>>>,
-    /// Connections whose end a job waits for.
+    /// The connections for which a job waits, in order to end their sessions when the connection closes.
     watched_connections: BTreeSet<u64>,
 }
 
@@ -63,19 +63,20 @@ impl Registry {
 /// Why acknowledgements are not known to be durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AcknowledgeFailure {
-    /// Nothing of this partition was delivered by this broker since it leads it.
+    /// This broker has no state of the share partition in memory for its current leadership, and so holds no locks.
     #[error("the broker has no locks on records of the partition")]
     NotLoaded,
-    /// They had no effect.
+    /// The acknowledgements were refused, and had no effect.
     #[error(transparent)]
     Refused(#[from] AcknowledgeError),
-    /// They may take effect anyway.
+    /// The write has failed or timed out. The acknowledgements may take effect anyway.
     #[error("the share coordinator has not written the acknowledgements: {0}")]
     NotWritten(ErrorCode),
 }
 
 impl ShareGroups {
-    /// The session of a ShareFetch. Returns the partitions to read. A session ends with the connection that has opened it.
+    /// Opens or continues the session of a ShareFetch, and returns the partitions to read. A session ends when the connection that has
+    /// opened the session closes.
     ///
     /// # Errors
     /// See [`SessionError`].
@@ -111,7 +112,7 @@ impl ShareGroups {
         Ok(partitions)
     }
 
-    /// The session of a ShareAcknowledge.
+    /// Continues the session of a ShareAcknowledge.
     ///
     /// # Errors
     /// See [`SessionError`].
@@ -119,7 +120,7 @@ impl ShareGroups {
         self.registry().sessions.acknowledge(member, epoch)
     }
 
-    /// Ends the session of a member, and releases its records.
+    /// Ends the session of a member, and releases the records that the member holds.
     pub(super) fn close_session(&self, member: &ShareMember) {
         self.close_in(&mut self.registry(), member);
     }
@@ -135,7 +136,7 @@ impl ShareGroups {
         }
     }
 
-    /// Applies acknowledgements of one partition at once. The future waits until they are durable.
+    /// Applies the acknowledgements of one partition at once. The future waits until the acknowledgements are durable.
     ///
     /// # Errors
     /// See [`AcknowledgeFailure`].
@@ -153,7 +154,8 @@ impl ShareGroups {
             .cloned()
             .filter(|share_partition| self.is_current(share_partition));
         let acknowledge = |partition: &mut SharePartition| {
-            // Records before the start are done with, but that may not be written yet.
+            // The wait covers all earlier changes, too: acknowledgements before the start offset change nothing, but that start offset may
+            // not be written yet.
             partition
                 .acknowledge(&member.member_id, acknowledgements, &limits, now_ms)
                 .map(|()| partition.ticket())
@@ -168,12 +170,13 @@ impl ShareGroups {
         }
     }
 
-    /// The number of share sessions, and of the partitions in them.
+    /// The number of share sessions, and the number of partitions in all sessions.
     pub(crate) fn session_counts(&self) -> (usize, usize) {
         self.registry().sessions.counts()
     }
 
-    /// The share partition of a partition that this broker leads in `epoch`. Its state is read if it is not in memory.
+    /// The share partition for a partition that this broker leads in `epoch`. If no current share partition is in memory, a new task loads
+    /// the state.
     pub(super) fn open(
         self: &Arc<Self>,
         group_id: &Arc<str>,
@@ -204,7 +207,7 @@ impl ShareGroups {
         share_partition
     }
 
-    /// Whether this broker has led the partition ever since the state was read.
+    /// Whether this broker has led the partition without interruption since the state was loaded.
     pub(super) fn is_current(&self, share_partition: &LedSharePartition) -> bool {
         share_partition.is_current(
             self.parts
@@ -215,7 +218,8 @@ impl ShareGroups {
         )
     }
 
-    /// Removes a share partition that nobody needs any longer. Returns whether it is gone.
+    /// Removes a share partition from the registry if the partition is unused, replaced, or no longer led by this broker. Returns whether
+    /// the share partition is gone.
     pub(super) fn remove_if_unused(&self, share_partition: &LedSharePartition) -> bool {
         let mut registry = self.registry();
         let is_used = registry.sessions.has_group(&share_partition.key.group_id)

@@ -1,4 +1,4 @@
-//! Copies the closed segments of a partition to remote storage, one after the other.
+//! Copies the closed segments of a partition to remote storage, one segment at a time.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -34,7 +34,7 @@ fn may_copy(partition: &Partition, epoch: LeaderEpoch) -> bool {
 }
 
 impl TieredStorage {
-    /// Ends with the first failure, or when this broker no longer leads in `epoch`.
+    /// Copies all segments that are due. Stops at the first failure, or when this broker no longer leads the partition in `epoch`.
     pub(super) async fn copy_due(
         &self,
         partition: &Arc<Partition>,
@@ -114,7 +114,8 @@ impl TieredStorage {
         let new =
             NewSegment { batches: Box::new(Batches(batches)), is_compressed, indexes: by_kind(indexes) };
         let copied = self.segments.copy(&segment, new, &partition.tier().meter, admit).await;
-        // The next leader may have copied other bounds by now, and brokers of Kafka read only the copy that has finished last.
+        // A broker that may no longer copy does not finish its copy. The next leader may have copied a segment with other bounds by now,
+        // and Kafka's brokers read only the copy that has finished last.
         let (state, custom_metadata) =
             match copied.clone().and_then(|custom| check_may_copy().map(|()| custom)) {
                 Ok(custom) => (
@@ -127,7 +128,7 @@ impl TieredStorage {
         let written = self.ledger.write(shard, vec![Event::Changed(change)]).await;
         let is_known = shard.state().ledger.tier(&partition.id()).entry(segment.id.id).is_some();
         if !is_known {
-            // It was deleted while its objects were written.
+            // The segment was deleted from the ledger while its objects were being written.
             self.segments.delete(std::slice::from_ref(&segment)).await?;
         }
         copied?;

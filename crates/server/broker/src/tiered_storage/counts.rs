@@ -1,11 +1,11 @@
-//! What has been done in remote storage, by topic.
+//! The counters of remote storage, by topic.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use types::TopicName;
 
-/// What is counted.
+/// The kinds of counters.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Counted {
     Copies,
@@ -20,7 +20,7 @@ pub(crate) enum Counted {
     FailedRebuilds,
 }
 
-/// A number for each [`Counted`], by topic. The empty name has the sums, in which deleted topics stay.
+/// A number for each [`Counted`], by topic. The empty topic name has the totals, which include deleted topics.
 type ByTopic = BTreeMap<TopicName, [u64; Counted::FailedRebuilds as usize + 1]>;
 
 #[derive(Debug)]

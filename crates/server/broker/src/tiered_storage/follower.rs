@@ -1,4 +1,4 @@
-//! Where a follower goes on whose next records are only in remote storage (KIP-405, KIP-1023).
+//! Finds the offset at which a follower continues if its next records are only in remote storage (KIP-405, KIP-1023).
 
 use std::sync::Arc;
 
@@ -14,14 +14,15 @@ use super::{Counted, TieredStorage};
 use crate::leaders::{checked, only};
 use crate::partition::{Partition, TierError};
 
-/// Timestamps of ListOffsets, each with the first version that has it.
+/// The special timestamps of ListOffsets, each with the first version of the request that supports the timestamp.
 const EARLIEST: (i64, i16) = (-2, 4);
 const EARLIEST_LOCAL: (i64, i16) = (-4, 8);
 const EARLIEST_PENDING_UPLOAD: (i64, i16) = (-6, 11);
 
 impl TieredStorage {
-    /// The end of a segment from which the leader has all records on its disk, and the state of the log there. `None` if the log can go on
-    /// at its own end, or at the log start of the leader.
+    /// Finds the follower's new local start, with the leader epochs and producers at that offset. The new start is the end of a remote
+    /// segment after which the leader has all records on its disk. `None` if the follower can continue at its own log end, or at the
+    /// leader's log start.
     pub(crate) async fn find_start(
         &self,
         partition: &Arc<Partition>,
@@ -44,7 +45,8 @@ impl TieredStorage {
         let ask = |query| self.ledger.leaders.list_offset(leader, partition.name(), query, follower);
         let mut fetch_start = ask(EARLIEST_LOCAL).await.map_err(TierError::Leader)?;
         if self.config().follows_from_tiers_end && partition.log().is_empty() {
-            // A leader that is older, or has not read the ledger yet, only costs time.
+            // An error is ignored: the leader may be too old for this query, or may not have read the ledger yet. The follower then only
+            // has more records to fetch.
             fetch_start = fetch_start.max(ask(EARLIEST_PENDING_UPLOAD).await.unwrap_or_default());
         }
         let log_start = ask(EARLIEST).await.map_err(TierError::Leader)?;
@@ -74,7 +76,7 @@ impl TieredStorage {
         Err(TierError::NoSegment(last))
     }
 
-    /// Whether the log of the leader has the last record of a segment, and so all before it.
+    /// Whether the leader's log has the last record of a segment, and therefore all earlier records of the segment.
     async fn leader_has_segment(
         &self,
         partition: &Partition,

@@ -1,4 +1,4 @@
-//! One look at a partition, with a current ledger: where its tier ends, what retention removes, and which work is due.
+//! Inspects a partition against a current ledger: up to which offset the log is copied, what retention removes, and which work is due.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use super::TieredStorage;
 use super::ledger_topic::Shard;
 use crate::partition::{Amount, Partition, TierError, TierSummary};
 
-/// A disk with a smaller share of free space is nearly full.
+/// A disk with less free space than this percentage counts as nearly full.
 const FREE_PERCENT_MIN: u64 = 15;
 
 /// The work that a leader has to do.
@@ -20,13 +20,13 @@ pub(super) struct DueWork {
     pub(super) copies: bool,
     /// The segments to delete.
     pub(super) removals: Vec<Arc<RemoteSegment>>,
-    /// These are all, because the topic is not tiered any more.
+    /// Whether the segments are deleted because remote storage was switched off for the topic.
     pub(super) is_switched_off: bool,
-    /// The log start has moved, which is to be durable before anything is deleted.
+    /// Whether the log start has moved. The new log start is checkpointed before any segment is deleted.
     pub(super) has_new_start: bool,
 }
 
-/// Tells a log what remote storage has of it. May wait for the disk.
+/// Tells the partition's log up to which offset remote storage has its records. May wait for the disk.
 pub(super) fn update_tiered_end(partition: &Partition, shard: &Shard) {
     partition.log().update_tiered_end(|epochs, offsets| {
         let state = shard.state();
@@ -45,7 +45,8 @@ pub(super) fn is_due(log: &Log, segment: &ClosedSegment, now_ms: i64) -> bool {
 }
 
 impl TieredStorage {
-    /// For a partition that this broker has led in `epoch` since before the shard was read. May wait for the disk.
+    /// Applies retention, updates the partition's status, and returns the work that is due. This broker must have led the partition in
+    /// `epoch` since before `shard` was read. May wait for the disk.
     pub(super) fn inspect(
         &self,
         partition: &Partition,
@@ -101,7 +102,8 @@ impl TieredStorage {
         Ok(DueWork { copies, removals: segments, is_switched_off: false, has_new_start })
     }
 
-    /// Only a segment that has been due since the look before is a reason to warn: each is closed at some time between two.
+    /// The explanations for segments that are not copied yet. Warnings are added only if `first` was already due at the previous
+    /// inspection, because every segment waits for some time between its closing and the next inspection.
     fn waits(
         &self,
         partition: &Partition,

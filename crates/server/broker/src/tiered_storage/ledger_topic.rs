@@ -1,5 +1,5 @@
-//! The ledger of this broker: all of `__remote_log_metadata` in memory. Nothing follows the topic all the time: who needs a current view
-//! of a partition has it read to its end.
+//! This broker's copy of the ledger: all of `__remote_log_metadata` in memory. No task follows the topic continuously. A caller that needs
+//! a current view of a partition first reads the partition's shard to its end.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
@@ -19,7 +19,7 @@ use crate::partitions::Partitions;
 use crate::produce::ProduceService;
 use crate::{Peers, TopicCreation};
 
-/// See the module's text.
+/// Reads and writes `__remote_log_metadata`, and keeps a [`Shard`] for each partition of that topic.
 #[derive(Debug)]
 pub(crate) struct LedgerTopic {
     pub(super) leaders: Leaders,
@@ -27,11 +27,11 @@ pub(crate) struct LedgerTopic {
     shards: Mutex<Arc<[Arc<Shard>]>>,
 }
 
-/// One partition of the topic.
+/// One partition of `__remote_log_metadata`.
 #[derive(Debug)]
 pub(super) struct Shard {
     pub(super) id: TopicIdPartition,
-    /// Held by the one who reads on.
+    /// Held while the shard is read to its end, so that only one task reads at a time.
     reading: tokio::sync::Mutex<()>,
     state: RwLock<ShardState>,
 }
@@ -39,9 +39,9 @@ pub(super) struct Shard {
 #[derive(Debug, Default)]
 pub(super) struct ShardState {
     pub(super) ledger: Ledger,
-    /// It has been read to its end, at some time.
+    /// Whether the shard has been read to its end at least once.
     pub(super) is_loaded: bool,
-    /// A record was skipped, so that segments may be unknown.
+    /// Whether an unknown record was skipped, so that the ledger may lack segments.
     pub(super) has_unknown: bool,
     next: Offset,
 }
@@ -59,7 +59,7 @@ impl Shard {
         TierError::Ledger(format!("partition {}: {reason}", self.id.partition))
     }
 
-    /// Applies the whole batches.
+    /// Applies the events of all complete batches. An incomplete batch at the end is ignored.
     fn apply(&self, batches: Bytes) -> Result<(), String> {
         for batch in Batches::new(batches).map_while(Result::ok) {
             batch.verify_crc().map_err(|error| error.to_string())?;
@@ -109,7 +109,7 @@ impl LedgerTopic {
         self.partitions().metadata().image().topics.id_of(REMOTE_LOG_METADATA_TOPIC).is_some()
     }
 
-    /// Creates the topic, unless another broker has.
+    /// Creates `__remote_log_metadata`. A topic that another broker has already created is no error.
     pub(super) async fn create(&self, creation: &TopicCreation) -> Result<(), TierError> {
         let LedgerTopicConfig { num_partitions, replication_factor, min_isr, retention_ms } = self.config;
         let configs = [
@@ -117,7 +117,7 @@ impl LedgerTopic {
             ("min.insync.replicas", min_isr.to_string()),
             ("remote.storage.enable", "false".to_owned()),
             ("retention.ms", retention_ms.to_string()),
-            // Kafka leaves these to the defaults of the brokers, with which the topic may lose records.
+            // Kafka leaves the next two settings to the brokers' defaults, with which the topic might lose records.
             ("retention.bytes", "-1".to_owned()),
             ("unclean.leader.election.enable", "false".to_owned()),
         ];
@@ -141,7 +141,7 @@ impl LedgerTopic {
         }
     }
 
-    /// All partitions of the topic; new ones if it was made anew.
+    /// The shards of all partitions of `__remote_log_metadata`. If the topic was created again, new empty shards replace the old shards.
     pub(super) fn shards(&self) -> Result<Arc<[Arc<Shard>]>, TierError> {
         let mut shards = self.shards.lock().unwrap_or_else(PoisonError::into_inner);
         let image = self.partitions().metadata().image();
@@ -150,7 +150,7 @@ impl LedgerTopic {
         let found = topic.partitions.len();
         let expected = self.config.num_partitions;
         if usize::try_from(expected) != Ok(found) {
-            // Events would be looked for in other partitions than they are in.
+            // With another partition count, events would be searched in the wrong partitions.
             let reason = format!(
                 "it has {found} partitions, and rlmm.config.remote.log.metadata.topic.num.partitions is {expected}"
             );
@@ -166,19 +166,19 @@ impl LedgerTopic {
         Ok(shards.clone())
     }
 
-    /// The one with the events of a partition.
+    /// The shard that has the events of the partition `of`.
     pub(super) fn shard(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
         let shards = self.shards()?;
         Ok(shards[ledger_partition(of, shards.len()).0 as usize].clone())
     }
 
-    /// As [`Self::shard`], with all that was committed to it before this call.
+    /// Like [`Self::shard`], but first reads all events that were committed to the shard before this call.
     pub(super) async fn current(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
         let shard = self.shard(of)?;
         self.read_to_end(&shard).await.map(|()| shard)
     }
 
-    /// Reads all of them to their ends, by their numbers. Each leader is asked for one at a time.
+    /// Reads all shards to their ends, and returns the results in partition order. Each leader is asked for one shard at a time.
     pub(super) async fn all_current(&self) -> Result<Vec<Result<Arc<Shard>, TierError>>, TierError> {
         let mut by_leader = BTreeMap::<_, Vec<_>>::new();
         for shard in self.shards()?.iter() {
@@ -193,7 +193,7 @@ impl LedgerTopic {
                     Some(error) => Err(error),
                     None => self.read_to_end(&shard).await,
                 };
-                // One that takes long to fail has not answered, and would not for the next.
+                // A failure that takes over 400 ms means that the leader does not answer, so the leader's other shards fail without a call.
                 lost = lost.or(outcome.clone().err().filter(|_| began.elapsed().as_millis() > 400));
                 outcomes.push((shard.id.partition, outcome.map(|()| shard)));
             }
@@ -213,7 +213,7 @@ impl LedgerTopic {
             let batches = match self.leaders.read(shard.id, next()).await {
                 Ok(batches) => batches,
                 Err(reason) => {
-                    // Its retention may have deleted records.
+                    // Retention may have deleted the next records of the ledger; then the read continues at the log start.
                     let start = self.leaders.offset(shard.id, OffsetQuery::Earliest).await.ok();
                     let start = start.filter(|start| *start > next()).ok_or_else(|| failed(reason))?;
                     shard.state_mut().next = start;
@@ -231,7 +231,7 @@ impl LedgerTopic {
         Ok(())
     }
 
-    /// Appends events, and reads them back. After an error, they may be there anyway.
+    /// Appends events, and reads the shard to its end. After an error, the events may have been appended anyway.
     pub(super) async fn write(&self, shard: &Arc<Shard>, events: Vec<Event>) -> Result<(), TierError> {
         let now_ms = self.partitions().clock().now_ms();
         let batch = || {

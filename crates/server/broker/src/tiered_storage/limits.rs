@@ -1,5 +1,5 @@
-//! How much of one kind of work is done at once, how fast (KIP-956), and how soon after a failure of the store. Those who wait are served
-//! in turn, and each limit may change at any time.
+//! The limits on one kind of work (copies, deletions or reads): concurrency, byte rate (KIP-956), and the backoff after a failure of the
+//! store. Waiting callers are served in order of arrival, and each limit may change at any time.
 
 use std::time::Duration;
 
@@ -9,20 +9,20 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::partition::TierError;
 
-/// What the transfers of one kind have in memory at most, unless a single one needs more.
+/// The most memory that all transfers of one kind use together, unless a single transfer needs more.
 const MEMORY_BYTES: u64 = 128 << 20;
 const PERMITS: u32 = 1 << 20;
-/// A wait for a rate looks at the rate again after this time.
+/// A throttled transfer reads the rate limit again after this time, in case the limit has changed.
 const RATE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(super) struct Limits {
     permits: Semaphore,
-    /// The bytes that are not paid for, and when that was so.
+    /// The bytes of earlier transfers that the rate has not covered yet, and the time at which that number was computed.
     debt: Mutex<(f64, Instant)>,
-    /// While the store fails: the time between two attempts, and that of the next one.
+    /// While the store fails: the length of the backoff, and the time of the next attempt.
     backoff: watch::Sender<Option<(Duration, Instant)>>,
-    /// Held by the one who makes the next attempt.
+    /// Held by the caller that waits to make the next attempt.
     next_attempt: Mutex<()>,
 }
 
@@ -38,19 +38,19 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// Waits for room for one of at most `count_max` transfers, which has so many bytes in memory.
+    /// Waits until a transfer that keeps `bytes` in memory may begin. At most `count_max` transfers run at once, within [`MEMORY_BYTES`].
     pub(super) async fn acquire_permit(&self, count_max: u32, bytes: u64) -> SemaphorePermit<'_> {
         let of_memory = (bytes.min(MEMORY_BYTES) * u64::from(PERMITS) / MEMORY_BYTES) as u32;
         self.permits.acquire_many((PERMITS / count_max).max(of_memory)).await.expect("it is never closed")
     }
 
-    /// Waits until earlier transfers are paid for at `rate` bytes a second, and notes the next.
+    /// Waits until `rate`, in bytes a second, has covered the earlier transfers. Then charges `bytes` for the caller's transfer.
     pub(super) async fn throttle(&self, bytes: u64, rate: impl Fn() -> u64) {
         let mut debt = self.debt.lock().await;
         loop {
             let rate = rate() as f64;
             let now = Instant::now();
-            // It is paid within the resolution of timers.
+            // A debt of less than a millisecond counts as paid, because timers are not more precise.
             let left = debt.0 - rate * (now - debt.1 + Duration::from_millis(1)).as_secs_f64();
             if left <= 0.0 {
                 *debt = (bytes as f64, now);
@@ -61,7 +61,8 @@ impl Limits {
         }
     }
 
-    /// Waits until an attempt may be made: while the store fails, there is one after each pause, which doubles up to `backoff_max`.
+    /// Waits until the caller may try the store. While the store fails, one attempt is allowed after each backoff, and the backoff doubles
+    /// up to `backoff_max`.
     pub(super) async fn wait_for_backoff(&self, backoff_max: Duration) {
         let _next = self.next_attempt.lock().await;
         let mut backoff = self.backoff.subscribe();
@@ -76,7 +77,8 @@ impl Limits {
         }
     }
 
-    /// Notes how an attempt has ended. An error of a single object shows that the store answers.
+    /// Starts or ends the backoff after an attempt. A missing or damaged object ends the backoff like a success, because the store has
+    /// answered.
     pub(super) fn note<T>(&self, outcome: &Result<T, TierError>, first_backoff: Duration) {
         match outcome {
             Err(TierError::Store(error)) if !matches!(error.cause, Cause::NotFound | Cause::Damaged) => {
@@ -91,7 +93,7 @@ impl Limits {
         }
     }
 
-    /// An attempt has told nothing about the store, so the next one need not wait.
+    /// Lets the next attempt begin at once, because the last attempt has not shown whether the store works.
     pub(super) fn skip_backoff(&self) {
         self.backoff
             .send_if_modified(|backoff| backoff.as_mut().map(|(_, at)| *at = Instant::now()).is_some());

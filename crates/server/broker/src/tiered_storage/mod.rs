@@ -3,15 +3,15 @@
 //! | file | what |
 //! |---|---|
 //! | `ledger_topic` | reads and writes the list of remote segments, `__remote_log_metadata` |
-//! | `rounds_driver`, `inspection` | looks at every tiered partition from time to time, and starts the work that is due |
-//! | `copy`, `removal`, `sweep` | that work |
+//! | `rounds_driver`, `inspection` | inspects every tiered partition periodically, and starts the work that is due |
+//! | `copy`, `removal`, `sweep` | copies segments, deletes segments, and compares the store with the ledger |
 //! | `cold` | Fetch and ListOffsets below the local start |
-//! | `follower` | where a follower goes on that is below the local start of its leader |
-//! | `limits` | how much is done at once, how fast, and how soon after a failure |
-//! | `counts` | for the metrics |
+//! | `follower` | where a follower continues that is below the local start of its leader |
+//! | `limits` | concurrency, byte rates, and the backoff after a failure |
+//! | `counts` | the counters for the metrics |
 //!
-//! *Invariant:* the ledger has a segment before the store has any of its objects, and until it has none.
-//! *Invariant:* a decision to delete is taken on a ledger that was read to its end after this broker became the leader.
+//! *Invariant:* a segment is in the ledger before the store has any object of the segment, and stays there until all objects are deleted.
+//! *Invariant:* a deletion is decided only on a ledger that was read to its end after this broker became the partition's leader.
 
 mod cold;
 mod copy;
@@ -51,7 +51,7 @@ pub struct TieredStorage {
     ledger: LedgerTopic,
     partitions: Arc<Partitions>,
     controller: ControllerChannel,
-    /// The settings of the file, and the effective ones as soon as they are known.
+    /// The settings from the configuration file, and the effective settings as soon as these are known.
     config: (TieringConfig, watch::Receiver<Option<Arc<NodeConfig>>>),
     copies: Limits,
     removals: Limits,
@@ -94,7 +94,7 @@ impl TieredStorage {
         &self.counts
     }
 
-    /// Notes how some work for a partition has ended, and logs the first failure and the first success after it.
+    /// Notes the outcome of some work for a partition. Logs the first failure, and the first success after a failure.
     fn report<T>(partition: &Partition, work: TierWork, outcome: &Result<T, TierError>) {
         if partition.tier().note(work, outcome.as_ref().err()) {
             let partition = partition.name();

@@ -1,4 +1,5 @@
-//! Deletes segments from remote storage. The ledger says so first: then no reader uses them, and any broker can go on after a failure.
+//! Deletes segments from remote storage. A deletion is written to the ledger before objects are deleted, so that no reader uses the segment
+//! any more, and any broker can finish the deletion after a failure.
 
 use std::sync::Arc;
 
@@ -10,7 +11,7 @@ use super::ledger_topic::Shard;
 use super::{Counted, TieredStorage};
 use crate::partition::{Partition, TierError};
 
-/// Their objects fit into one request to S3.
+/// The number of segments that are deleted together. The objects of this many segments fit into one request to S3.
 const SEGMENTS_AT_ONCE: usize = 200;
 
 impl TieredStorage {
@@ -21,7 +22,7 @@ impl TieredStorage {
         segments: &[Arc<RemoteSegment>],
         meter: &Meter,
     ) -> Result<(), TierError> {
-        // Before any wait for the store: the decision is current now.
+        // All segments are marked before any wait for the store, while the decision to delete is still current.
         for some in segments.chunks(SEGMENTS_AT_ONCE) {
             self.mark(shard, some, SegmentState::DeleteStarted).await?;
         }
@@ -49,7 +50,7 @@ impl TieredStorage {
         shard: &Arc<Shard>,
         segments: &[Arc<RemoteSegment>],
     ) -> Result<(), TierError> {
-        // A broker that is cut off from the controller may not know yet that it was switched on.
+        // A broker that is cut off from the controller may not know yet that remote storage was switched on again.
         let is_current = self.partitions.metadata().catch_up(&self.controller).await;
         if is_current && !partition.log().is_tiered() && partition.led_epoch() == Some(epoch) {
             self.remove(shard, segments, &partition.tier().meter).await?;
@@ -57,7 +58,7 @@ impl TieredStorage {
         Ok(())
     }
 
-    /// Deletes what a partition has left whose topic is not in the metadata.
+    /// Deletes the remote segments of a partition whose topic is no longer in the metadata.
     pub(super) async fn remove_orphan(&self, id: TopicIdPartition, shard: &Arc<Shard>) {
         let segments: Vec<_>;
         let abandoned: Vec<_>;
@@ -67,7 +68,7 @@ impl TieredStorage {
             segments = tier.entries().map(|entry| entry.segment.clone()).collect();
             abandoned = tier.abandoned().cloned().collect();
         }
-        // The topic may be so new that only other brokers know it.
+        // Catch up with the controller first: the topic may be so new that only other brokers know the topic.
         let metadata = self.partitions.metadata();
         if !metadata.catch_up(&self.controller).await || metadata.image().topics.by_id(id.topic_id).is_some()
         {
@@ -85,7 +86,7 @@ impl TieredStorage {
         }
     }
 
-    /// Deletes the objects of segments, and the uploads that the copiers of the `unfinished` ones may have left.
+    /// Deletes the objects of `segments`, and aborts the uploads that the copies of the `unfinished` segments may have left.
     pub(super) async fn delete_objects(
         &self,
         segments: &[Arc<RemoteSegment>],
@@ -110,7 +111,7 @@ impl TieredStorage {
         outcome
     }
 
-    /// Gives a state to those that do not have it, and are not forgotten.
+    /// Writes `state` to the ledger for each segment that is still in the ledger and has another state.
     async fn mark(
         &self,
         shard: &Arc<Shard>,
@@ -132,7 +133,7 @@ impl TieredStorage {
         self.ledger.write(shard, segments.iter().filter_map(event).collect()).await
     }
 
-    /// A change by this broker, now.
+    /// A change of a segment's state, with this broker's id and the current time.
     pub(super) fn change(&self, segment: &RemoteSegment, state: SegmentState) -> Change {
         let broker = self.partitions.metadata().node_id();
         let at_ms = self.ports.clock.now_ms();

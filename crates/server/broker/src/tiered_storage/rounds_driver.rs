@@ -1,5 +1,5 @@
-//! The task of tiered storage. In each round it reads the ledger, looks at every partition, and starts the work that is due: each kind
-//! for each partition in a task of its own, of which there is one at a time.
+//! The task of tiered storage. Each round reads the ledger, inspects every partition, and starts the work that is due. Each kind of work
+//! runs in a separate task for each partition, and at most one such task runs at a time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,30 +18,32 @@ use super::ledger_topic::Shard;
 use crate::TopicCreation;
 use crate::partition::{Partition, TierError};
 
-/// The least time between two rounds, unless the interval is shorter; and that after one in which the ledger was not read.
+/// The shortest time between two rounds, unless the configured interval is shorter. A round that could not read the whole ledger is
+/// repeated after this time.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The room that each replica of the ledger keeps: a full disk is freed by copies, which write there first. It lasts for a day of failures.
+/// The disk space that each replica of the ledger reserves. Copies free a full disk, but each copy first has to write to the ledger. The
+/// reserve lasts for a day of failed copies.
 const LEDGER_RESERVE_BYTES: u64 = 1 << 20;
 
 type Shards = Result<Vec<Result<Arc<Shard>, TierError>>, TierError>;
-/// A partition, and the epoch in which this broker has led it when the round began.
+/// A partition, and the epoch in which this broker led the partition when the round began; `None` on a follower.
 type Hosted = (Arc<Partition>, Option<LeaderEpoch>);
 
 struct Rounds {
     tier: Arc<TieredStorage>,
     tasks: JoinSet<(TopicIdPartition, TierWork)>,
     under_way: BTreeSet<(TopicIdPartition, TierWork)>,
-    /// The partitions of deleted topics, and when this broker deletes what they still have.
+    /// The partitions of deleted topics, each with the time at which this broker deletes the partition's remaining segments.
     orphans: BTreeMap<TopicIdPartition, Instant>,
-    /// Those that this broker has led in the round before.
+    /// The partitions that this broker led in the previous round.
     led: BTreeSet<TopicIdPartition>,
     next_sweep: Instant,
 }
 
-/// Runs until it is dropped. What it has begun then is completed or removed by a later leader.
+/// Runs rounds until the future is dropped. A later leader completes or removes the copies and deletions that are unfinished then.
 ///
 /// # Panics
-/// Where one of its tasks does.
+/// If a task for a copy, a deletion or a sweep panics.
 pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
     let config = tier.config();
     let metadata = tier.partitions.metadata().clone();
@@ -75,7 +77,7 @@ fn shard_in(shards: &Shards, of: TopicIdPartition) -> Result<Arc<Shard>, TierErr
 }
 
 impl Rounds {
-    /// Returns whether all of the ledger was read.
+    /// Runs one round, and returns whether the whole ledger could be read.
     async fn round(&mut self, creation: &TopicCreation) -> bool {
         let tier = self.tier.clone();
         let hosted: Vec<Hosted> =
@@ -130,7 +132,7 @@ impl Rounds {
             (TierWork::Sweep, sweeps),
         ] {
             if !is_due {
-                // What has failed may have been done by now, or need not be done any more.
+                // Clears an earlier failure: the work has been done since, or is no longer needed.
                 if work != TierWork::Sweep {
                     partition.tier().note(work, None);
                 }
@@ -155,7 +157,8 @@ impl Rounds {
         }
     }
 
-    /// The last leader deletes the segments of a deleted topic at once. In case it cannot, the other brokers follow, one after the other.
+    /// Deletes the segments of deleted topics. A partition's last leader begins at once. In case that broker fails, the other brokers
+    /// follow in the order of their ids, one interval apart.
     fn remove_due_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
         let metadata = self.tier.partitions.metadata().clone();
         let now = Instant::now();
@@ -198,7 +201,7 @@ impl Rounds {
 }
 
 impl TieredStorage {
-    /// What is due for the partitions that this broker leads. May wait for the disk.
+    /// Inspects all hosted partitions, and returns the due work of the partitions that this broker leads. May wait for the disk.
     fn inspect_all(
         &self,
         hosted: Vec<Hosted>,
@@ -207,7 +210,7 @@ impl TieredStorage {
         let mut all = Vec::new();
         for (partition, epoch) in hosted {
             if &*partition.name().topic == REMOTE_LOG_METADATA_TOPIC && partition.log().size() > 0 {
-                // Without it, a full disk has to get some room from its operator.
+                // A failure is ignored: without the reserve, an operator has to free some space if the disk becomes full.
                 _ = partition.log().reserve(LEDGER_RESERVE_BYTES);
             }
             let shard = shard_in(shards, partition.id());
@@ -243,7 +246,7 @@ impl TieredStorage {
         all
     }
 
-    /// A partition that is not tiered has nothing in remote storage.
+    /// Finds the remote segments of a partition that is not tiered. All such segments are due for deletion.
     fn inspect_switched_off(partition: &Partition, epoch: LeaderEpoch, shard: &Shard) -> Option<DueWork> {
         let state = shard.state();
         let removals: Vec<_> =

@@ -1,7 +1,7 @@
-//! Compares the objects of a partition with the ledger.
+//! The sweep: compares a partition's objects in the store with the ledger.
 //!
-//! *Invariant:* only objects of segments that the ledger knows as deleted are removed. Others are reported: they may be all that is left
-//! of records that a damaged ledger has forgotten.
+//! *Invariant:* the sweep removes only objects of segments that the ledger knows as deleted. Unknown objects are only reported: these
+//! objects may be the last copy of records that a damaged ledger has forgotten.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use types::Uuid;
 use super::TieredStorage;
 use crate::partition::{Findings, Partition, TierError};
 
-/// Segments that a line of the log names.
+/// The most segments that one log line names.
 const NAMED_MAX: usize = 10;
 
 impl TieredStorage {
@@ -33,7 +33,7 @@ impl TieredStorage {
         self.removals.note(&listed, config.backoff);
         drop(permit);
         let mut listed = listed?;
-        // Each listed object was preceded by its record.
+        // A segment is in the ledger before its objects exist, so a ledger that is read after the listing knows every listed copy.
         let shard = self.ledger.current(id).await?;
         let (abandoned, found) = {
             let state = shard.state();
@@ -54,7 +54,7 @@ impl TieredStorage {
             let incomplete = named(missing.iter());
             tracing::warn!(code = "remote-storage", partition = %partition.name(), unknown, incomplete, "the segments in remote storage are not those of __remote_log_metadata");
         }
-        // Listings do not show unfinished uploads.
+        // Abandoned segments are deleted even if no object was listed, because listings do not show unfinished uploads.
         self.delete_objects(&abandoned, &abandoned, &status.meter).await
     }
 }

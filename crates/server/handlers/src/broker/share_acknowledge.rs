@@ -2,12 +2,12 @@
 //! (KIP-932).
 //!
 //! v2 (KIP-1222) renews locks. Broker listeners. Needs READ on the group and on each topic. The answer waits until the share coordinator
-//! has the acknowledgements.
+//! has written the acknowledgements.
 //!
-//! Errors of the whole: UNSUPPORTED_VERSION (where `share.version` is 0), INVALID_REQUEST, SHARE_SESSION_NOT_FOUND,
-//! INVALID_SHARE_SESSION_EPOCH, GROUP_AUTHORIZATION_FAILED. Of each partition: INVALID_REQUEST, INVALID_RECORD_STATE, UNKNOWN_TOPIC_ID,
-//! UNKNOWN_TOPIC_OR_PARTITION (also if this broker has no locks on it), NOT_LEADER_OR_FOLLOWER, COORDINATOR_NOT_AVAILABLE,
-//! TOPIC_AUTHORIZATION_FAILED.
+//! Errors of the whole request: UNSUPPORTED_VERSION (where `share.version` is 0), INVALID_REQUEST, SHARE_SESSION_NOT_FOUND,
+//! INVALID_SHARE_SESSION_EPOCH, GROUP_AUTHORIZATION_FAILED. Errors of each partition: INVALID_REQUEST, INVALID_RECORD_STATE,
+//! UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION (also if this broker holds no locks in the partition), NOT_LEADER_OR_FOLLOWER,
+//! COORDINATOR_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED.
 
 use std::collections::BTreeMap;
 

@@ -1,12 +1,13 @@
-//! ShareFetch (key 78), versions 1–2: a member of a share group gets records with locks on them, and acknowledges earlier ones (KIP-932).
+//! ShareFetch (key 78), versions 1–2: a member of a share group gets locked records, and acknowledges earlier records (KIP-932).
 //!
-//! v2 (KIP-1206) the mode `record_limit`; (KIP-1222) renews locks, in a request that fetches nothing. Broker listeners. Needs READ on
-//! the group and on each topic. The answer waits for records, and until the share coordinator has the acknowledgements.
+//! v2 adds the mode `record_limit` (KIP-1206), and renews locks in a request that fetches nothing (KIP-1222). Broker listeners. Needs READ
+//! on the group and on each topic. The answer waits until the share coordinator has written the acknowledgements, and then for records.
+//! `ShareGroups::acknowledge_and_fetch` decides the order of these steps.
 //!
-//! Errors of the whole: UNSUPPORTED_VERSION (where `share.version` is 0), INVALID_REQUEST, SHARE_SESSION_NOT_FOUND,
-//! INVALID_SHARE_SESSION_EPOCH, SHARE_SESSION_LIMIT_REACHED, GROUP_AUTHORIZATION_FAILED. Of each partition: UNKNOWN_TOPIC_ID,
+//! Errors of the whole request: UNSUPPORTED_VERSION (where `share.version` is 0), INVALID_REQUEST, SHARE_SESSION_NOT_FOUND,
+//! INVALID_SHARE_SESSION_EPOCH, SHARE_SESSION_LIMIT_REACHED, GROUP_AUTHORIZATION_FAILED. Errors of each partition: UNKNOWN_TOPIC_ID,
 //! UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR, TOPIC_AUTHORIZATION_FAILED; UNKNOWN_SERVER_ERROR if the group
-//! has no state for it. Those of acknowledgements are as in ShareAcknowledge.
+//! has no state for the partition. Acknowledgements have the same errors as in ShareAcknowledge.
 
 mod answer;
 
@@ -33,7 +34,7 @@ use crate::exchange::{self, Handled};
 const BATCH_OPTIMIZED: i8 = 0;
 const RECORD_LIMIT: i8 = 1;
 
-/// Applies the acknowledgements, and fetches.
+/// Validates and authorizes the request, passes the request to the service, and builds the response.
 pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled {
     let ShareCall { share_groups, request, .. } = call;
     let mut body: ShareFetchRequest = exchange::decode(request)?;
@@ -49,7 +50,7 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
         Ok(_) if body.is_renew_ack => Vec::new(),
         Ok(in_session) => in_session,
         Err(error) => {
-            // Clients ask again at once.
+            // The refusal for too many sessions is delayed, because a client repeats its request at once.
             let wait = if error == SessionError::LimitReached { max_wait } else { Duration::ZERO };
             return shard_replies::answer_later(&request.header, async move {
                 tokio::time::sleep(wait).await;
@@ -103,7 +104,7 @@ fn charge(quota: Option<Arc<ConsumerQuota>>) -> ChargeQuota {
     })
 }
 
-/// The partitions that the request names, and the acknowledgements of those that have some.
+/// Takes the partitions out of the request. Returns all named partitions, and the acknowledgement batches by partition.
 fn take_partitions(
     body: &mut ShareFetchRequest,
 ) -> (Vec<TopicIdPartition>, BTreeMap<TopicIdPartition, Vec<Batch>>) {
@@ -152,7 +153,7 @@ fn validate(body: &ShareFetchRequest, has_acknowledgements: bool) -> Result<(), 
     }
 }
 
-/// Without partitions yet.
+/// The fetch with the limits of the request and of the quota. The caller adds the partitions.
 fn to_fetch(
     body: &ShareFetchRequest,
     member: ShareMember,

@@ -1,4 +1,4 @@
-//! An assignment in progress: what each member has, and how much more it may keep.
+//! An assignment in progress: the tasks that each member has so far, and how many more tasks each member may keep.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::streams::{Role, Tasks};
 pub(super) struct Draft {
     pub(super) targets: Vec<Tasks>,
     pub(super) processes: Vec<Process>,
-    /// The process of each member.
+    /// For each member, the index of the member's process.
     pub(super) process_of: Vec<usize>,
     active: Quota,
     total: Quota,
@@ -19,11 +19,12 @@ pub(super) struct Draft {
 pub(super) struct Process {
     pub(super) members: Vec<usize>,
     tasks: usize,
-    /// Its members, until one gets a task in another way.
+    /// The members of the process, by their numbers of tasks. Built on demand, and discarded by `Draft::give`.
     queue: Option<Queue>,
 }
 
-/// The tasks for the members that are not full yet. Only as many members get the rounded-up share as the remainder allows.
+/// The number of tasks that a member may keep: the remaining `tasks`, divided among the `members` that are not full yet, and rounded up.
+/// For example, 7 tasks give 3 members quotas of 3, 2 and 2.
 struct Quota {
     tasks: usize,
     members: usize,
@@ -57,7 +58,8 @@ impl Draft {
         self.targets[member].len() < if role == Role::Active { self.active.each() } else { self.total.each() }
     }
 
-    /// The member with the best copy of the state, unless another has less to do, and its process too.
+    /// The member with the best copy of the task's state. A member with a worse copy is preferred if that member has fewer tasks and also
+    /// runs in a process with a lower load.
     pub(super) fn best_copy(
         &self,
         placement: &TaskPlacement,
@@ -86,7 +88,7 @@ impl Draft {
         Queue::of(processes.map(|process| (self.load(process), process)))
     }
 
-    /// Gives the task to the first of these processes that does not have it.
+    /// Gives the task to the least loaded of `processes` that does not have the task yet.
     pub(super) fn give_to_least_loaded(
         &mut self,
         processes: &mut Queue,
@@ -114,14 +116,14 @@ impl Draft {
         self.processes[process].queue = Some(queue);
     }
 
-    /// Tasks for each member.
+    /// The load of a process: its tasks divided by its members.
     fn load(&self, process: usize) -> f64 {
         self.processes[process].tasks as f64 / self.processes[process].members.len() as f64
     }
 }
 
-/// The processes and their members, in the order of Kafka's maps. That of processes grows before an insertion, and has the newest
-/// key of a place first.
+/// The processes and their members, in the iteration order of Kafka's hash maps. Kafka's map of processes grows before an insertion, and
+/// has the newest key of each bucket first.
 fn processes(members: &[Candidate], order: &[usize]) -> Vec<Process> {
     let mut table = HashOrder::with_capacity(members.len());
     let mut by_id = BTreeMap::new();

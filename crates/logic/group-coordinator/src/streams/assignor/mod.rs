@@ -1,14 +1,14 @@
 //! The assignor `sticky`: equal numbers of tasks for all members, and as little state to restore as possible.
 //!
-//! A task stays with its member while that has less than its share. Otherwise it goes to a member with a copy of its state, and else
-//! to the process with the lowest load. Standby tasks are placed in the same way afterwards. Without rack tags the results are those
-//! of Kafka 4.4.0.
+//! A task stays with its current member while that member is below its quota. Otherwise the task goes to a member with a copy of the task's
+//! state, or else to the process with the lowest load. Standby tasks are then placed in the same way. Without rack tags, the results equal
+//! the results of Kafka 4.4.0.
 //!
 //! | file | what |
 //! |---|---|
 //! | `draft` | the tasks that are placed, and the loads of members and processes |
 //! | `standbys` | standby tasks, and rack tags |
-//! | `queue` | the order of equal loads |
+//! | `queue` | a heap that orders equal loads as Java does |
 
 mod draft;
 mod queue;
@@ -24,7 +24,7 @@ use crate::assignors::java_order::{HashOrder, hash_of_text};
 use crate::timers::MemberId;
 use draft::Draft;
 
-/// A member, as the assignor sees it.
+/// What the assignor needs to know about a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Candidate {
     pub(super) id: MemberId,
@@ -33,19 +33,19 @@ pub(super) struct Candidate {
     pub(super) offsets: Arc<TaskOffsets>,
 }
 
-/// A task to place. Members and processes are indexes.
+/// A task, where the task was before, and where the assignor has placed the task. Members and processes are given as indexes.
 struct TaskPlacement {
     task: Task,
     is_stateful: bool,
-    /// The member in which it is active.
+    /// The member that currently runs the task as an active task.
     owner: Option<usize>,
-    /// The members with its state: first those that keep it current, then by their offsets.
+    /// The members with a copy of the task's state, best first: members with a standby or warm-up task, then by descending offset sums.
     copies: Vec<(Reverse<(bool, i64)>, usize)>,
-    /// The processes in which it is placed.
+    /// The processes that have received the task so far, in any role.
     placed: Vec<usize>,
 }
 
-/// The target of each member.
+/// Computes the target assignment of each member, in the order of `members`.
 pub(super) fn assign(members: &[Candidate], layout: &Layout, settings: &StreamsGroupSettings) -> Vec<Tasks> {
     if !layout.is_ready() || members.is_empty() {
         return vec![Tasks::new(); members.len()];
@@ -55,7 +55,7 @@ pub(super) fn assign(members: &[Candidate], layout: &Layout, settings: &StreamsG
     let mut placements = placements(members, &order, layout);
     let standbys = placements.iter().filter(|it| it.is_stateful).count() * settings.standby_replicas;
     let mut draft = Draft::new(members, &order, placements.len(), standbys);
-    // By partition first, so that a member keeps some tasks of each subtopology.
+    // Tasks are visited by partition, not by subtopology, so that a member keeps some tasks of each subtopology.
     let mut by_partition: Vec<_> = (0..placements.len()).collect();
     by_partition.sort_by_key(|at| placements[*at].task.partition);
     place_active(&mut draft, &mut placements, &by_partition);
@@ -63,7 +63,7 @@ pub(super) fn assign(members: &[Candidate], layout: &Layout, settings: &StreamsG
     draft.targets
 }
 
-/// All tasks, in order.
+/// A placement for each task of the layout, sorted by subtopology and partition.
 fn placements(members: &[Candidate], order: &[usize], layout: &Layout) -> Vec<TaskPlacement> {
     let mut placements = Vec::new();
     let mut firsts = BTreeMap::new();

@@ -1,7 +1,7 @@
 //! A binary heap that returns equal loads in the order of Java's `PriorityQueue`. Most loads are equal, so this order decides where
 //! most tasks go.
 
-/// Indexes, each with its load.
+/// Indexes of members or of processes, each with its load.
 #[derive(Debug, Default)]
 pub(super) struct Queue(Vec<(f64, usize)>);
 

@@ -1,6 +1,8 @@
-//! Standby tasks: each in a process that has no other copy, and in a rack that has as little in common with theirs as possible.
+//! Places standby tasks. Each standby goes to a process that does not have the task yet, in the rack that shares the fewest tag values with
+//! the processes that have the task.
 //!
-//! A *rack* is the set of processes with the same values of `streams.rack.aware.assignment.tags`. Without tags, there is one.
+//! A *rack* is the set of processes with the same values of `streams.rack.aware.assignment.tags`. Without tags, all processes form a single
+//! rack.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +10,8 @@ use super::draft::Draft;
 use super::{Candidate, TaskPlacement};
 use crate::streams::{Role, StreamsGroupSettings};
 
-/// Tasks are visited backwards: those that members had to give up as active come first, and can stay as standbys.
+/// Places all standby tasks. Tasks are visited in reverse order, so the tasks that members had to give up as active tasks come first, and
+/// can stay with these members as standbys.
 pub(super) fn place(
     draft: &mut Draft,
     placements: &mut [TaskPlacement],
@@ -41,7 +44,7 @@ pub(super) fn place(
     }
 }
 
-/// A member that has the state of the task already, and may keep it.
+/// A member that already has the state of the task, and that may keep the task as a standby.
 fn previous_holder(draft: &Draft, racks: &Racks, placement: &TaskPlacement) -> Option<usize> {
     let is_allowed = |member: &usize| {
         let process = draft.process_of[*member];
@@ -64,7 +67,7 @@ struct Racks {
 }
 
 struct Rack {
-    /// A number for its value of each tag. A missing tag is a value like any other.
+    /// For each tag, a number that stands for the rack's value. A missing tag counts as a value like any other.
     values: Vec<usize>,
     processes: Vec<usize>,
 }

@@ -1,4 +1,4 @@
-//! The records in flight of the share partitions in memory, and what holds them back: for `milena why` and the metrics.
+//! The records in flight of the share partitions in memory, and the reasons why deliveries wait: for `milena why` and the metrics.
 
 use std::sync::Arc;
 
@@ -7,22 +7,23 @@ use waits::{Explanation, FlightState, QueueReport, QueueWait, RecordsInFlight};
 
 use crate::share_groups::ShareGroups;
 
-/// The ranges of records in a report at most, beyond one for each partition.
+/// The most ranges of records in a report. Rounding may add one range for each partition.
 const LISTED_MAX: usize = 5_000;
 
-/// A share partition at one moment.
+/// The deliveries of a share partition at one moment.
 #[derive(Debug)]
 pub(crate) struct Deliveries {
     pub(crate) partition: TopicPartition,
     /// The numbers of records that are locked, released and given up.
     pub(crate) records: [i64; 3],
-    /// The first of them.
+    /// The first ranges of records in flight, up to the limit of the report.
     listed: Vec<RecordsInFlight>,
     pub(crate) waits: Vec<QueueWait>,
 }
 
 impl ShareGroups {
-    /// A group in those partitions led here whose topics the client may see. It is empty while no member has a session here.
+    /// Reports on a group's share partitions that this broker leads, for the topics that the client may see. The report is empty while the
+    /// group has no share partition in memory.
     pub fn why(&self, group_id: &str, may_see: impl Fn(&str) -> bool) -> QueueReport {
         let mut report = QueueReport::default();
         let mut waits = Vec::new();
@@ -41,7 +42,7 @@ impl ShareGroups {
         self.registry().share_partitions.keys().cloned().collect()
     }
 
-    /// The share partitions of a group, which list about `listed_max` ranges together.
+    /// The deliveries of each share partition of a group. All partitions together list about `listed_max` ranges of records at most.
     pub(crate) fn deliveries(&self, group_id: &str, listed_max: usize) -> impl Iterator<Item = Deliveries> {
         let all: Vec<_> = self
             .registry()

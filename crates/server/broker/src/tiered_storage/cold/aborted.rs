@@ -1,7 +1,7 @@
 //! The aborted transactions that have records in a remote segment, for read_committed consumers.
 //!
-//! An index has the transactions that end in its segment. The producers at the end of a segment tell whether any end later: if none does,
-//! no other segment is looked at.
+//! A segment's transaction index has the aborted transactions that end in the segment. The producer snapshot at the end of the segment
+//! shows whether a transaction is still open there. Later segments are read only if a transaction is open.
 
 use std::sync::Arc;
 
@@ -13,7 +13,8 @@ use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
-    /// Puts them into the cache, unless the log does not have the ends of all of them yet.
+    /// Puts the aborted transactions with records in `first` into the cache. Does nothing while a transaction that began before the end of
+    /// `first` is still open.
     pub(super) async fn load_aborted(
         &self,
         partition: &Arc<Partition>,
@@ -42,7 +43,8 @@ impl TieredStorage {
             let is_open = |producer: &ProducerEntry| {
                 producer.current_transaction_first_offset.is_some_and(|it| it < end)
             };
-            // The producers of a segment that has diverged are those of another log.
+            // The producer snapshot is used only if the whole segment matches the log. The snapshot of a diverged segment describes another
+            // log.
             if from == span.segment.end
                 && !self
                     .index(partition, &span.segment, Index::Producers, decode_producer_snapshot)

@@ -14,15 +14,15 @@ use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
-    /// For each partition the first record below its local start that is not older than the timestamp. To be called after its local log
-    /// was searched, which may get shorter at any time. Without a `timeout`, that of the settings counts.
+    /// For each partition, finds the first record below the local start whose timestamp is at least the given timestamp. Search the local
+    /// log first, because the local start may move up at any time. Without a `timeout`, the timeout from the settings applies.
     pub async fn find_by_time(
         &self,
         searches: Vec<(Arc<Partition>, i64)>,
         timeout: Option<Duration>,
     ) -> Vec<Result<Option<FoundOffset>, TierError>> {
         let config = self.config();
-        // A longer one cannot be added to the time.
+        // The cap keeps the deadline from overflowing.
         let timeout =
             timeout.unwrap_or(config.list_offsets_timeout).min(Duration::from_secs(u32::MAX.into()));
         let deadline = Instant::now() + timeout;
@@ -81,7 +81,7 @@ impl TieredStorage {
         let mut after = None;
         drop(permit);
         while offset < *end {
-            // The consumer that asks is about to read there.
+            // The search goes through the cache, because the consumer is likely to fetch from the found offset next.
             let entry = self.cold.cache().window(segment, offset);
             let loaded = match entry {
                 Some(loaded) => loaded,

@@ -1,4 +1,4 @@
-//! The downloaded windows of segments, what else is known of these segments, and the downloads that are asked for.
+//! The cache of remote reads: downloaded windows, the manifests and indexes of their segments, and the requested downloads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -13,49 +13,50 @@ use types::{Offset, TopicIdPartition, Uuid};
 
 use crate::partition::{Partition, TierError};
 
-/// Each has a file descriptor.
+/// The most windows in the cache. Each window needs a file descriptor.
 const WINDOWS_MAX: usize = 256;
 const SEGMENTS_MAX: usize = 1024;
-/// With less, two readers would take the windows from each other.
+/// The smallest size limit of the cache. In a smaller cache, two readers would evict each other's windows.
 const BYTES_MIN: u64 = 128 << 20;
-/// How long something stays after its last use.
+/// How long a window or the information about a segment stays in the cache after its last use.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// The same for a window that was read to its end, for others who read the same: it should be gone before it is written to the disk.
+/// How long a window stays after a reader has reached its end. The time lets other readers of the same offsets use the window, and is short
+/// so that the window is usually gone before the kernel writes its file to the disk.
 const IDLE_TIMEOUT_WHEN_READ: Duration = Duration::from_secs(5);
-/// A download that has failed is not tried again earlier.
+/// The pause before a failed download is tried again.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
-/// A window of a segment.
+/// A window: a downloaded part of a remote segment, in a local file.
 #[derive(Debug)]
 pub(super) struct LoadedWindow {
     pub(super) window: Window,
     pub(super) segment: Uuid,
-    /// Those for which it has all records of the segment.
+    /// The offsets for which the window has all records of the segment.
     pub(super) offsets: Range<Offset>,
-    /// The position in the segment at which its file ends.
+    /// The byte position in the segment at which the window's file ends.
     pub(super) next_position: u64,
-    /// The bytes that were asked for.
+    /// The number of bytes that the download has requested.
     pub(super) window_bytes: u64,
-    /// It follows another that was read.
+    /// Whether the window was downloaded because a reader was reading the previous window.
     pub(super) is_sequential: bool,
 }
 
-/// A download.
+/// A request to download the window with `offset`.
 #[derive(Debug)]
 pub(super) struct DownloadRequest {
     pub(super) partition: Arc<Partition>,
     pub(super) offset: Offset,
     pub(super) needs_aborted: bool,
-    /// The window that ends at the offset.
+    /// The previous window, which ends at `offset`, if the download reads ahead.
     pub(super) after: Option<Arc<LoadedWindow>>,
 }
 
-/// What is known of a segment.
+/// The cached manifest, offset index and aborted transactions of a segment.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SegmentInfo {
     pub(super) open: Option<OpenSegment>,
     pub(super) index: Option<Arc<SparseIndex>>,
-    /// The transactions that have records below this offset, and were aborted in the segment or after it.
+    /// An end offset, and the transactions that have records below that offset and were aborted in this segment or later.
     pub(super) aborted: Option<(Offset, Arc<[AbortedTransaction]>)>,
 }
 
@@ -70,11 +71,11 @@ type DownloadKey = (TopicIdPartition, Offset);
 
 #[derive(Debug, Default)]
 pub(super) struct Cache {
-    /// By their segments and ends.
+    /// The windows, by segment id and end offset.
     windows: BTreeMap<(Uuid, Offset), CacheEntry>,
     segments: BTreeMap<Uuid, (SegmentInfo, Instant)>,
     loading: BTreeSet<DownloadKey>,
-    /// Those of them that have no task yet.
+    /// The downloads in `loading` that have no task yet.
     queued: Vec<DownloadRequest>,
     failures: BTreeMap<DownloadKey, (TierError, Instant)>,
 }
@@ -90,14 +91,14 @@ impl Cache {
         self.entry_at(segment, offset).is_some()
     }
 
-    /// The window with an offset, which is kept longer for that.
+    /// The window that contains `offset`. The call restarts the window's idle timeout.
     pub(super) fn window(&mut self, segment: &RemoteSegment, offset: Offset) -> Option<Arc<LoadedWindow>> {
         let entry = self.entry_at(segment, offset)?;
         entry.until = Instant::now() + IDLE_TIMEOUT;
         Some(entry.loaded.clone())
     }
 
-    /// Notes that a window was read up to a position. Returns whether the next one is to be asked for now.
+    /// Notes that a reader has reached the byte position `end` of a window. Returns whether to download the next window now.
     pub(super) fn note_read(&mut self, loaded: &LoadedWindow, end: u64) -> bool {
         let Some(entry) = self.windows.get_mut(&(loaded.segment, loaded.offsets.end)) else { return false };
         if end >= loaded.window.whole_bytes() {
@@ -107,7 +108,7 @@ impl Cache {
             && !std::mem::replace(&mut entry.has_successor, true)
     }
 
-    /// Adds a window, and returns those that have to go for it.
+    /// Adds a window, and returns the windows that are evicted to make room.
     pub(super) fn insert(&mut self, loaded: Arc<LoadedWindow>, bytes_max: u64) -> Vec<Arc<LoadedWindow>> {
         let key = (loaded.segment, loaded.offsets.end);
         let until = Instant::now() + IDLE_TIMEOUT;
@@ -121,7 +122,7 @@ impl Cache {
         evicted.into_iter().map(|entry| entry.loaded).collect()
     }
 
-    /// The size of a window with which each segment that is being read has room for four.
+    /// The window size at which the cache has room for four windows of each segment that is being read.
     pub(super) fn fair_window_bytes(&self, bytes_max: u64) -> u64 {
         let fresh = Instant::now() + IDLE_TIMEOUT_WHEN_READ;
         let read =
@@ -134,7 +135,7 @@ impl Cache {
         self.windows.values().map(|entry| entry.loaded.window.bytes()).sum()
     }
 
-    /// Forgets what is not used, and returns the windows among it.
+    /// Removes the entries that have timed out, and returns the removed windows.
     pub(super) fn expire(&mut self) -> Vec<Arc<LoadedWindow>> {
         let now = Instant::now();
         self.segments.retain(|_, (_, used)| now < *used + IDLE_TIMEOUT);
@@ -142,7 +143,7 @@ impl Cache {
         self.windows.extract_if(.., |_, entry| entry.until <= now).map(|(_, entry)| entry.loaded).collect()
     }
 
-    /// What is known of a segment, which is kept longer for that.
+    /// The cached information about a segment, empty at first. The call restarts the idle timeout of the information.
     pub(super) fn segment_info(&mut self, segment: &RemoteSegment) -> &mut SegmentInfo {
         if self.segments.len() >= SEGMENTS_MAX && !self.segments.contains_key(&segment.id.id) {
             let oldest = self.segments.iter().min_by_key(|(_, (_, used))| *used).map(|(id, _)| *id);
@@ -162,7 +163,8 @@ impl Cache {
             .map(|(_, aborted)| aborted)
     }
 
-    /// Asks for a download, unless it is under way, has just failed, or `loading_max` others are. Returns whether it is a new one.
+    /// Queues a download, unless the same download is under way or has just failed, or `loading_max` downloads are under way. Returns
+    /// whether the download was queued.
     pub(super) fn request_download(&mut self, request: DownloadRequest, loading_max: usize) -> bool {
         let key = (request.partition.id(), request.offset);
         let is_paused = self.failures.get(&key).is_some_and(|(_, at)| at.elapsed() < RETRY_PAUSE);

@@ -1,4 +1,5 @@
-//! The bytes of windows and indexes. What has no checksum, or a wrong one, is downloaded again.
+//! Downloads windows and indexes. Data with a wrong checksum is downloaded again, and data without a checksum is confirmed by a second
+//! download.
 
 use std::sync::Arc;
 
@@ -12,10 +13,11 @@ use super::cache::{LoadedWindow, SegmentInfo};
 use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
-/// Each window of a reader is twice as large as the one before, between these sizes.
+/// Each window of a sequential reader is twice as large as the previous window, from 1 MiB up to 32 MiB.
 const WINDOW_BYTES_MIN: u64 = 1 << 20;
 const WINDOW_BYTES_MAX: u64 = 32 << 20;
-/// Two downloads that agree may follow one that is damaged, and one that continues it.
+/// The most attempts for a window. Four allow for an attempt that continues the previous window, a damaged download, and two downloads that
+/// confirm each other.
 const ATTEMPTS: usize = 4;
 
 fn damaged(segment: &RemoteSegment, reason: impl std::fmt::Display) -> TierError {
@@ -29,7 +31,8 @@ fn is_damage(error: &TierError) -> bool {
 }
 
 impl TieredStorage {
-    /// Puts a window with `offset` into the cache. If it follows the window `after`, it is larger, and begins with the bytes that were left of that.
+    /// Downloads a window that contains `offset` into the cache. If `after` is the previous window, the new window is up to twice as large,
+    /// and begins with the incomplete batch at the end of `after`.
     pub(super) async fn download(
         &self,
         partition: &Arc<Partition>,
@@ -78,7 +81,7 @@ impl TieredStorage {
         let meter = &partition.tier().meter;
         let (mut position, anchor) = match &after {
             Some(after) => (after.next_position, offset),
-            // The index would cost more than it saves.
+            // Reading from the beginning of the segment is cheaper here than downloading the offset index.
             None if offset == segment.start || segment.bytes <= WINDOW_BYTES_MIN => (0, segment.start),
             None => self.sparse_index(partition, segment).await?.before(offset),
         };
@@ -126,7 +129,7 @@ impl TieredStorage {
         }
     }
 
-    /// An index of a segment, as `decode` makes sense of it.
+    /// Downloads an index of a segment, and parses the index with `decode`.
     pub(in crate::tiered_storage) async fn index<T>(
         &self,
         partition: &Partition,
@@ -138,7 +141,8 @@ impl TieredStorage {
             let open = self.open(partition, segment).await?;
             let meter = &partition.tier().meter;
             let content = self.segments.index(&open, index, meter).await?;
-            // A snapshot has a checksum, and a wrong position leads to a batch that is not expected there.
+            // Two indexes need no second download: a producer snapshot has a checksum, and a wrong position in the offset index is noticed
+            // when the window is verified.
             let is_verified_later = matches!(index, Index::Producers | Index::Offsets);
             let is_sound = is_verified_later || content == self.segments.index(&open, index, meter).await?;
             decode(&content)
@@ -148,7 +152,7 @@ impl TieredStorage {
         read.await.map_err(|error| self.invalidate_segment(segment, error))
     }
 
-    /// After an error, the manifest is read again, too.
+    /// Forgets the cached manifest and indexes of a segment after an error, so that the next attempt downloads them again. Returns `error`.
     fn invalidate_segment(&self, segment: &RemoteSegment, error: TierError) -> TierError {
         *self.cold.cache().segment_info(segment) = SegmentInfo::default();
         error

@@ -1,4 +1,4 @@
-//! Answers a Fetch from the cache, and says what is to be downloaded.
+//! Answers a Fetch from the cache, and requests the downloads that are missing.
 
 use std::sync::Arc;
 
@@ -13,8 +13,8 @@ use crate::partition::{
 use crate::tiered_storage::{Counted, TieredStorage};
 
 impl TieredStorage {
-    /// As [`Partition::read`], with the records from remote storage that are downloaded already. If there are none, the partition is
-    /// touched when that has changed.
+    /// Like [`Partition::read`], but also returns remote records that are already downloaded. If the records are not downloaded yet, the
+    /// result has no records, and the fetches that wait for the partition are woken when the download ends.
     pub(crate) fn read(
         &self,
         partition: &Arc<Partition>,
@@ -38,7 +38,8 @@ impl TieredStorage {
         self.counts.add(&partition.name().topic, Counted::SentBytes, bytes as u64);
     }
 
-    /// Returns the offset at which to read on, if compaction has left no record in the rest of the window.
+    /// Fills `read` from a cached window, or requests the window's download. If compaction has left no record in the rest of the window,
+    /// returns the offset at which to continue.
     fn read_window(
         &self,
         partition: &Arc<Partition>,
@@ -50,7 +51,7 @@ impl TieredStorage {
         let needs_aborted = request.isolation == Isolation::ReadCommitted;
         let span = span_of(partition, &*self.ledger.shard(partition.id())?, offset);
         let visible_end = if needs_aborted { read.last_stable_offset } else { read.high_watermark };
-        // A replica that has just begun after a segment may not have the ends of its transactions yet.
+        // A replica whose local log has just been started after this segment may not know yet how the segment's transactions end.
         if needs_aborted && span.as_ref().is_some_and(|span| span.end > visible_end) {
             return Ok(None);
         }

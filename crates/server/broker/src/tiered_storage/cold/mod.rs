@@ -1,13 +1,13 @@
-//! Reads below the local start. No thread waits for the store: a Fetch that finds no window with its offset asks for one, and waits like
-//! any other, until the download touches its partition.
+//! Reads below the local start offset. Segments are downloaded in parts, called *windows*. No thread waits for the store: a Fetch that
+//! finds no window with its offset requests a download, and waits like any delayed Fetch until the download wakes the Fetch.
 //!
 //! | file | what |
 //! |---|---|
-//! | `fetch` | answers a Fetch from the cache, and says what is to be downloaded |
-//! | `cache` | the windows, and what is known of their segments |
-//! | `download` | the bytes of windows and indexes |
-//! | `aborted` | the aborted transactions among them |
-//! | `by_time` | ListOffsets |
+//! | `fetch` | answers a Fetch from the cache, and requests downloads |
+//! | `cache` | the windows, and the manifests and indexes of their segments |
+//! | `download` | downloads windows and indexes |
+//! | `aborted` | finds the aborted transactions of a remote segment |
+//! | `by_time` | ListOffsets by timestamp |
 
 mod aborted;
 mod by_time;
@@ -30,11 +30,11 @@ use super::{Counted, TieredStorage};
 use crate::partition::{Partition, TierError};
 use cache::{Cache, DownloadRequest};
 
-/// Consumers do not wait longer than this for a store that is back.
+/// The longest backoff of reads, so that consumers notice soon when a failed store works again.
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 const TIDY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// See the module's text.
+/// The cache of remote reads, and the signal that wakes [`run`] for a new download.
 #[derive(Debug, Default)]
 pub(super) struct ColdReads {
     cache: Mutex<Cache>,
@@ -47,10 +47,10 @@ impl ColdReads {
     }
 }
 
-/// Makes the downloads that are asked for, until it is dropped.
+/// Runs the requested downloads and expires the cache, until the future is dropped.
 ///
 /// # Panics
-/// Where one of them does.
+/// If a download panics.
 pub async fn run(tier: Arc<TieredStorage>) {
     let mut downloads = JoinSet::new();
     let mut ticks = interval(TIDY_INTERVAL);
@@ -72,7 +72,7 @@ pub async fn run(tier: Arc<TieredStorage>) {
     }
 }
 
-/// The segment from which a replica reads an offset; `None` also if the shard is not loaded.
+/// The remote segment from which this replica reads `offset`; `None` if there is no such segment, or if the shard is not loaded yet.
 fn span_of(partition: &Partition, shard: &Shard, offset: Offset) -> Option<Span> {
     let log_end = partition.log().log_end_offset();
     let epochs = partition.log().leader_epochs();
@@ -81,7 +81,7 @@ fn span_of(partition: &Partition, shard: &Shard, offset: Offset) -> Option<Span>
 }
 
 impl TieredStorage {
-    /// The downloads that wait or run, and the bytes of the windows.
+    /// The number of downloads that are queued or running, and the total size of the cached windows.
     pub(crate) fn downloads(&self) -> (usize, u64) {
         let cache = self.cold.cache();
         (cache.loading(), cache.bytes())
@@ -105,7 +105,7 @@ impl TieredStorage {
             }
             Ok(())
         };
-        // Retention may have taken the segment away.
+        // A failure below the log start is no error: retention may have deleted the segment meanwhile.
         let outcome = outcome
             .await
             .or_else(|error| if *offset < partition.log().log_start_offset() { Ok(()) } else { Err(error) });
@@ -116,7 +116,7 @@ impl TieredStorage {
         self.partitions.listeners().delayed_fetches().touch(&partition.id());
     }
 
-    /// As [`span_of`]; a ledger that lacks the segment is read to its end.
+    /// Like [`span_of`], but if the segment is not found, reads the ledger to its end and searches again.
     async fn span(&self, partition: &Partition, offset: Offset) -> Result<Span, TierError> {
         match span_of(partition, &*self.ledger.shard(partition.id())?, offset) {
             Some(span) => Ok(span),
@@ -125,7 +125,7 @@ impl TieredStorage {
         }
     }
 
-    /// Reads from the store, after the pause that its failures ask for.
+    /// Runs `read` after the backoff that earlier failures of the store require, and notes the outcome for the next backoff.
     pub(super) async fn read_with_backoff<T>(
         &self,
         read: impl Future<Output = Result<T, TierError>>,
@@ -137,7 +137,7 @@ impl TieredStorage {
         outcome
     }
 
-    /// The end of a large file takes its time.
+    /// Drops windows on a blocking thread, because closing a large file can be slow.
     fn close(&self, windows: Vec<Arc<cache::LoadedWindow>>) {
         if !windows.is_empty() {
             self.ports.blocking.spawn(move || drop(windows));

@@ -1,4 +1,4 @@
-//! What ShareFetch and ShareAcknowledge have in common: who asks, and its acknowledgements.
+//! What ShareFetch and ShareAcknowledge have in common: the checks of the member and of its acknowledgements.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,19 +13,19 @@ use types::{ErrorCode, TopicIdPartition};
 use super::errors;
 use crate::authorizer::{Authorizer, Operation, Resource};
 
-/// The length of a UUID in its longest form.
+/// The maximum length of a member id: the length of a UUID with hyphens.
 pub(crate) const MEMBER_ID_MAX: usize = 36;
 
-/// An error, and its message.
+/// An error code, and an error message.
 pub(crate) type Refusal = (ErrorCode, Option<String>);
 
-/// First offset, last offset, and one type for all of them or one for each.
+/// An acknowledgement batch: the first offset, the last offset, and either one type for all offsets or a type for each offset.
 pub(crate) type Batch = (i64, i64, Vec<i8>);
 
 /// The result of the acknowledgements of each partition, as the response reports it.
 pub(crate) type Acknowledged = BTreeMap<TopicIdPartition, Result<(), Refusal>>;
 
-/// The services of both requests, and one request.
+/// A ShareFetch or ShareAcknowledge request, with the services that both handlers use.
 #[derive(Clone, Copy)]
 pub(crate) struct ShareCall<'a> {
     pub(crate) partitions: &'a Partitions,
@@ -35,7 +35,7 @@ pub(crate) struct ShareCall<'a> {
 }
 
 impl ShareCall<'_> {
-    /// The member that asks, if it may READ its group.
+    /// Validates the ids of the sender, and checks that the sender may READ the group.
     pub(crate) fn member(
         self,
         group_id: Option<String>,
@@ -53,7 +53,7 @@ impl ShareCall<'_> {
         Ok(ShareMember { group_id: group_id.into(), member_id: member_id.into() })
     }
 
-    /// Whether the partition exists, and the member may READ its topic.
+    /// Checks that the partition exists, and that the member may READ the topic.
     pub(crate) fn admit(self, id: TopicIdPartition) -> Result<(), Refusal> {
         let image = self.partitions.metadata().image();
         let topic = image.topics.by_id(id.topic_id).ok_or((ErrorCode::UnknownTopicId, None))?;
@@ -99,7 +99,7 @@ pub(crate) fn invalid(words: &str) -> Refusal {
     (ErrorCode::InvalidRequest, Some(words.to_owned()))
 }
 
-/// One for each run of equal types.
+/// Validates the batches of a partition, and returns an acknowledgement for each run of offsets with the same type.
 fn acknowledgements(batches: &[Batch], may_renew: bool) -> Result<Vec<Acknowledgement>, Refusal> {
     let mut all = Vec::new();
     let mut previous = -1;

@@ -1,4 +1,4 @@
-//! The answer to a ShareFetch request. It lists the partitions with records, errors or acknowledgements.
+//! The answer to a ShareFetch request, which lists the partitions that have records, errors or acknowledgements.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::broker::common::node_endpoints::ShareLeaders;
 use crate::broker::common::share_members::{Acknowledged, Refusal};
 use crate::exchange;
 
-/// The answer as it grows.
+/// Collects the results of the partitions for the answer.
 pub(super) struct Outcomes {
     lock_duration_ms: i32,
     partitions: BTreeMap<TopicIdPartition, PartitionData>,
