@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use balance::{Availability, Health};
 use clap::Args;
 use client::admin::Admin;
-use controller::balance::{self, Availability, Health};
 use terminal::failure::Failure;
 use terminal::output::words;
 

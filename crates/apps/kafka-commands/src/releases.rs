@@ -1,7 +1,6 @@
 //! The feature levels of releases, for `kafka-features` and `kafka-storage`.
 
-use controller::bootstrap::{dependencies, release_levels};
-use metadata::{MetadataVersion, supported_features};
+use metadata::{MetadataVersion, feature_dependencies, release_levels, supported_features};
 
 use crate::exception::{Outcome, failed};
 use crate::print::joined;
@@ -83,7 +82,8 @@ pub fn print_dependencies(feature: &str, level: i16, no_such_level: String) -> O
         Some(_) => {}
     }
     match joined(
-        dependencies(feature, level).map(|(feature, level)| format!("\n    {}", shown(feature, level))),
+        feature_dependencies(feature, level)
+            .map(|(feature, level)| format!("\n    {}", shown(feature, level))),
         "",
     ) {
         lines if lines.is_empty() => say!("{} has no dependencies.", shown(feature, level)),

@@ -5,14 +5,16 @@
 
 use std::collections::BTreeMap;
 
-use metadata::{ConfigResource, MetadataRecord, MetadataVersion, VersionRange, supported_features};
+use metadata::{
+    ConfigResource, ELIGIBLE_LEADER_REPLICAS, FEATURE_DEPENDENCIES, MetadataRecord, MetadataVersion,
+    VersionRange, release_levels, supported_features,
+};
 use protocol::records::abort_transaction_record::AbortTransactionRecord;
 use protocol::records::begin_transaction_record::BeginTransactionRecord;
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::end_transaction_record::EndTransactionRecord;
 use protocol::records::feature_level_record::FeatureLevelRecord;
 
-use crate::features::{DEFAULT_LEVELS, DEPENDENCIES, ELIGIBLE_LEADER_REPLICAS};
 use crate::{Controller, Decision};
 
 /// The setting that brokers must agree on if there are eligible leader replicas.
@@ -59,24 +61,6 @@ pub fn default_records() -> Vec<MetadataRecord> {
         .expect("the levels of a release fit together")
 }
 
-/// The levels of a release, except `kraft.version`; 0 for the features that it does not have.
-pub fn release_levels(version: MetadataVersion) -> BTreeMap<String, i16> {
-    let mut levels = BTreeMap::from([(MetadataVersion::FEATURE.to_owned(), version.level())]);
-    for (name, level, since) in DEFAULT_LEVELS {
-        let of_release = levels.entry((*name).to_owned()).or_insert(0);
-        if *since <= version.level() {
-            *of_release = *level;
-        }
-    }
-    levels
-}
-
-/// The features that a level of a feature requires, each with its lowest level.
-pub fn dependencies(feature: &str, level: i16) -> impl Iterator<Item = (&'static str, i16)> {
-    let rules = DEPENDENCIES.iter().filter(move |(name, since, ..)| *name == feature && level >= *since);
-    rules.map(|(.., needed, needed_level)| (*needed, *needed_level))
-}
-
 /// [`default_records`] for a cluster at another metadata version, with these levels instead of its defaults; 0 omits a feature.
 /// `kraft.version` has no record here: it is in the voters' snapshot.
 ///
@@ -102,7 +86,7 @@ pub fn records_at(
     let mut levels = release_levels(version);
     levels.extend(chosen.clone());
     levels.retain(|name, level| *level > 0 && !of_its_own.contains(&name.as_str()));
-    for (name, level, needed, needed_level) in DEPENDENCIES {
+    for (name, level, needed, needed_level) in FEATURE_DEPENDENCIES {
         let has = if *needed == MetadataVersion::FEATURE {
             version.level()
         } else {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use balance::placement::PlacementError;
 use config::{ClientMetricsError, ConfigError, GroupConfigError, TopicConfigError};
 use types::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, TopicName, Uuid};
 
@@ -151,20 +152,6 @@ pub enum ControllerError {
     ProducerIdsExhausted,
     #[error("{reason}")]
     Unsupported { reason: &'static str },
-}
-
-/// Why replicas cannot be placed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[allow(missing_docs, reason = "each message says it")]
-pub enum PlacementError {
-    #[error("the replication factor is {factor}")]
-    NotPositive { factor: i16 },
-    #[error("every broker is fenced, or has all its log directories cordoned")]
-    NoUsableBroker,
-    #[error("every broker is fenced or about to stop")]
-    NoActiveBroker,
-    #[error("only {brokers} brokers are registered and take new replicas")]
-    TooFewBrokers { factor: i16, brokers: usize },
 }
 
 /// What is wrong with a manual assignment.

@@ -11,7 +11,6 @@
 //! *Boundary:* no IO, no clock, no randomness: time (monotonic, from any fixed start) and random numbers are arguments.
 
 pub mod acls;
-pub mod balance;
 mod batch_records;
 pub mod bootstrap;
 pub mod brokers;
@@ -21,10 +20,10 @@ mod controller;
 pub mod controllers;
 mod decision;
 mod error;
-mod features;
 pub mod invariants;
+mod moves;
 pub mod partitions;
-pub mod placement;
+mod placement;
 pub mod producer_ids;
 mod protection;
 pub mod scram;
@@ -37,19 +36,19 @@ mod fixture;
 #[cfg(test)]
 mod golden_test;
 #[cfg(test)]
+mod moves_test;
+#[cfg(test)]
 mod random_test;
 #[cfg(test)]
 mod scenarios_test;
 
+pub use balance::placement::Random;
 pub use batch_records::RECORDS_PER_BATCH_MAX;
 pub use controller::{Controller, ControllerSettings};
 pub use decision::Decision;
-pub use error::{AssignmentError, ControllerError, PlacementError};
+pub use error::{AssignmentError, ControllerError};
 
 pub use topics::partition_budget::PartitionLimit;
 
 /// Charges the quota of a client for partitions that it wants to create or delete (KIP-599). An error refuses them.
 pub type Charge<'a> = &'a mut dyn FnMut(usize) -> Result<(), ControllerError>;
-
-/// A source of random numbers, for ids and placement.
-pub type Random<'a> = &'a mut dyn FnMut() -> u64;

@@ -6,14 +6,14 @@
 use std::collections::BTreeMap;
 
 use metadata::{
-    ConfigResource, ConfigResourceType, MetadataRecord, MetadataVersion, VersionRange, supported_features,
+    ConfigResource, ConfigResourceType, ELIGIBLE_LEADER_REPLICAS, FEATURE_DEPENDENCIES, MetadataRecord,
+    MetadataVersion, VersionRange, supported_features,
 };
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::feature_level_record::FeatureLevelRecord;
 use types::NodeId;
 
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
-use crate::features::{DEPENDENCIES, ELIGIBLE_LEADER_REPLICAS};
 use crate::{Controller, ControllerError, Decision};
 
 const KRAFT_VERSION: &str = "kraft.version";
@@ -179,7 +179,7 @@ impl Controller {
 }
 
 fn check_dependencies(name: &str, level: i16, level_after: &impl Fn(&str) -> i16) -> Result<(), String> {
-    for (feature, from, needed, at_least) in DEPENDENCIES {
+    for (feature, from, needed, at_least) in FEATURE_DEPENDENCIES {
         let found = level_after(needed);
         if *feature == name && level >= *from && found < *at_least {
             return Err(format!("it needs {needed} at {at_least}, which is at {found}"));

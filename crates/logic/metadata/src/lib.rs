@@ -15,6 +15,7 @@ mod image_loader;
 mod metadata_version;
 mod record;
 mod record_framing;
+mod release_levels;
 mod supported_features;
 
 pub use directory_id::DirectoryId;
@@ -30,4 +31,7 @@ pub use metadata_version::MetadataVersion;
 pub use protocol::FieldValue;
 pub use record::MetadataRecord;
 pub use record_framing::{decode_fields, decode_record, encode_record};
+pub use release_levels::{
+    ELIGIBLE_LEADER_REPLICAS, FEATURE_DEPENDENCIES, feature_dependencies, release_levels,
+};
 pub use supported_features::supported_features;

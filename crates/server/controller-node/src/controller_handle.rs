@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use balance::Move;
 use controller::acls::{AclsCreated, AclsDeleted};
-use controller::balance::Move;
 use controller::brokers::heartbeat::{Heartbeat, HeartbeatReply};
 use controller::brokers::register::NewBroker;
 use controller::client_quotas::{QuotaAlteration, QuotaOutcome};

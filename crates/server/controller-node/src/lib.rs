@@ -36,10 +36,10 @@ mod request_quota;
 mod simulation_test;
 
 // The words of the handle's verbs.
+pub use balance::{Balancer, Move, Step};
 pub use broker_contacts::HeartbeatConnection;
 pub use controller::acls::{AclsCreated, AclsDeleted};
-pub use controller::balance::{Balancer, Move, Step};
-pub use controller::bootstrap::{FeatureChoiceError, default_records, records_at, release_levels};
+pub use controller::bootstrap::{FeatureChoiceError, default_records, records_at};
 pub use controller::brokers::heartbeat::{Heartbeat, HeartbeatReply};
 pub use controller::brokers::liveness::BrokerStart;
 pub use controller::brokers::register::NewBroker;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use balance::{Disks, Move};
 use client::ClientError;
 use client::admin::{Admin, ElectionType, Outcomes};
-use controller::balance::{Disks, Move};
 use terminal::failure::Failure;
 use terminal::output::words;
 use tokio::time::{Instant, sleep};

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use balance::THROTTLED_RATES;
 use client::ClientError;
 use client::admin::Admin;
-use controller::balance::THROTTLED_RATES;
 use terminal::output::{Column, Report, Value, View, column, words};
 use types::{NodeId, TopicPartition};
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use balance::{Availability, Broker, ClusterLoad, Health, Partition};
 use client::ClientError;
 use client::admin::{Admin, ClusterDescription, FencedBrokers, Reassignment};
-use controller::balance::{Availability, Broker, ClusterLoad, Health, Partition};
 use terminal::failure::Failure;
 use types::load::{BrokerLoad, DirectoryLoad, ReplicaLoad};
 use types::{NodeId, TopicPartition};

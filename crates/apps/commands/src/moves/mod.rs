@@ -11,7 +11,7 @@
 //! | `stop` | cancels moves |
 //!
 //! All moves of a plan begin at once, with requests that Apache Kafka serves, too. So the cluster has them, and they go on without the
-//! command: only the throttles are left if it is interrupted. The plans are those of `controller::balance`.
+//! command: only the throttles are left if it is interrupted. The plans are those of the crate `balance`.
 
 pub(crate) mod carry_out;
 pub(crate) mod copies;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use balance::Move;
 use client::admin::Admin;
-use controller::balance::Move;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 use types::{ErrorCode, TopicPartition};

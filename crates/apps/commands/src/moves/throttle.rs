@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use balance::{Move, THROTTLED_RATES, THROTTLED_REPLICAS, throttled_replicas};
 use client::ClientError;
 use client::admin::{Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
-use controller::balance::{Move, THROTTLED_RATES, THROTTLED_REPLICAS, throttled_replicas};
 use terminal::output::{Value, words};
 use types::{ErrorCode, NodeId};
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use controller::balance::{Load, Measure, Move, Plan};
+use balance::{Load, Measure, Move, Plan};
 use serde::{Deserialize, Serialize};
 use terminal::output::{Column, Report, Value, View, column, wide, words};
 use types::{NodeId, TopicPartition};

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use ::balance::Disks;
 use clap::Args;
 use client::admin::{Admin, ConfigResource, ReplicaFilter, ResourceType};
-use controller::balance::Disks;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide, words};
 use types::NodeId;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use balance::{Obstacle, Plan};
 use clap::Args;
 use client::admin::Admin;
-use controller::balance::{self, Obstacle, Plan};
 use terminal::failure::Failure;
 use terminal::output::words;
 use types::{NodeId, TopicPartition};

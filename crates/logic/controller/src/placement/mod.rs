@@ -1,10 +1,8 @@
 //! Which brokers get the replicas of new partitions.
 
 mod manual;
-mod striped;
 
-pub use striped::{UsableBroker, place};
-
+use balance::placement::UsableBroker;
 use metadata::{DirectoryId, LeaderRecoveryState, PartitionImage};
 use types::{LeaderEpoch, NodeId, Uuid};
 

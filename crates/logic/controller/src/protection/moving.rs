@@ -4,11 +4,11 @@
 
 use std::collections::BTreeMap;
 
+use balance::placement::UsableBroker;
 use metadata::{MetadataRecord, PartitionImage};
 use types::NodeId;
 
 use crate::Controller;
-use crate::placement::UsableBroker;
 
 /// The brokers that may get replicas, and how many each has.
 type Load = BTreeMap<NodeId, usize>;

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use balance::placement::{PlacementError, place};
 use config::{ConfigEntry, TopicOverrides};
 use metadata::{ConfigResource, MetadataRecord, PartitionImage};
 use protocol::records::config_record::ConfigRecord;
@@ -15,8 +16,7 @@ use super::name_rules::{CLUSTER_METADATA_TOPIC, check_name};
 use super::partition_budget::PartitionBudget;
 use super::{PARTITIONS_PER_REQUEST_MAX, counts};
 use crate::batch_records::BatchRecords;
-use crate::error::{AssignmentError, PlacementError};
-use crate::placement::place;
+use crate::error::AssignmentError;
 use crate::{Charge, Controller, ControllerError, Decision, Random};
 
 /// A topic to create.

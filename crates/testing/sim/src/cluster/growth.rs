@@ -3,8 +3,8 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use balance::{ClusterLoad, Move};
 use config::CORDONED_LOG_DIRS;
-use controller::balance::{self, ClusterLoad, Move};
 use metadata::{MetadataImage, PartitionImage};
 use protocol::messages::alter_partition_reassignments_request::{
     AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,

@@ -6,9 +6,8 @@ mod throttles;
 
 use std::collections::BTreeMap;
 
+use balance::placement::{PlacementError, UsableBroker, place};
 use client::admin::{Admin, FencedBrokers, Outcomes};
-use controller::PlacementError;
-use controller::placement::{UsableBroker, place};
 use types::{ErrorCode, NodeId, TopicPartition};
 
 use self::directories::Places;

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
+use balance::{THROTTLED_RATES, THROTTLED_REPLICAS};
 use client::admin::{
     Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, FencedBrokers, Reassignment, ResourceType,
 };
-use controller::balance::{THROTTLED_RATES, THROTTLED_REPLICAS};
 use types::{NodeId, TopicPartition};
 
 use super::plan::{Plan, Replicas};

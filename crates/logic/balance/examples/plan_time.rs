@@ -1,10 +1,10 @@
-//! How long plans take for 10,000 partitions on 100 brokers: `cargo run --release -p controller --example plan_time`.
+//! How long plans take for 10,000 partitions on 100 brokers: `cargo run --release -p balance --example plan_time`.
 
 #![allow(clippy::disallowed_methods, reason = "it measures time")]
 
 use std::time::Instant;
 
-use controller::balance::{self, Availability, Broker, ClusterLoad, Health, Partition};
+use balance::{Availability, Broker, ClusterLoad, Health, Partition};
 use types::load::Rates;
 use types::{NodeId, TopicPartition};
 

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use types::load::Rates;
 use types::{NodeId, TopicPartition};
 
-use super::*;
+use crate::*;
 
 /// Numbers below a bound, from a seed.
-pub(super) fn numbers(seed: u64) -> impl FnMut(usize) -> usize {
+fn numbers(seed: u64) -> impl FnMut(usize) -> usize {
     let mut state = seed.wrapping_mul(0x9E37_79B9_7F4A_7C15);
     move |bound| {
         state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);

@@ -12,8 +12,22 @@ use std::collections::BTreeMap;
 
 use types::NodeId;
 
-use crate::Random;
-use crate::error::PlacementError;
+/// A source of random numbers.
+pub type Random<'a> = &'a mut dyn FnMut() -> u64;
+
+/// Why replicas cannot be placed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[allow(missing_docs, reason = "each message says it")]
+pub enum PlacementError {
+    #[error("the replication factor is {factor}")]
+    NotPositive { factor: i16 },
+    #[error("every broker is fenced, or has all its log directories cordoned")]
+    NoUsableBroker,
+    #[error("every broker is fenced or about to stop")]
+    NoActiveBroker,
+    #[error("only {brokers} brokers are registered and take new replicas")]
+    TooFewBrokers { factor: i16, brokers: usize },
+}
 
 /// A broker that may get replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,44 +1,15 @@
 //! The records that begin and end the moves of continuous balancing: reassignments, their throttles (KIP-73), and elections.
 
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use metadata::{ConfigResource, ConfigResourceType, MetadataImage, MetadataRecord};
+use balance::{Move, THROTTLED_RATES, THROTTLED_REPLICAS, has_own_rates, throttled_replicas};
+use metadata::{ConfigResource, ConfigResourceType, MetadataRecord};
 use protocol::records::config_record::ConfigRecord;
-use types::{TopicName, TopicPartition};
+use types::TopicPartition;
 
-use super::Move;
 use crate::partitions::elect_leaders::ElectionKind;
 use crate::{Controller, Decision};
-
-/// The settings of brokers: the bytes a second that leaders send, and that followers fetch.
-pub const THROTTLED_RATES: [&str; 2] =
-    ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
-
-/// The settings of topics: the replicas that send, and those that fetch.
-pub const THROTTLED_REPLICAS: [&str; 2] =
-    ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
-
-/// The values of [`THROTTLED_REPLICAS`] for these moves, by topic. Moves that copy nothing need none.
-pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTreeMap<TopicName, [String; 2]> {
-    let mut topics: BTreeMap<TopicName, [Vec<String>; 2]> = BTreeMap::new();
-    for it in moves.into_iter().filter(|it| it.adding().next().is_some()) {
-        let [senders, fetchers] = topics.entry(it.partition.topic.clone()).or_default();
-        senders.extend(it.from.iter().map(|id| format!("{}:{id}", it.partition.partition)));
-        fetchers.extend(it.adding().map(|id| format!("{}:{id}", it.partition.partition)));
-    }
-    // The metadata log takes no longer values.
-    let value = |list: Vec<String>| {
-        Some(list.join(",")).filter(|it| it.len() <= 32_767).unwrap_or_else(|| "*".to_owned())
-    };
-    topics.into_iter().map(|(topic, lists)| (topic, lists.map(value))).collect()
-}
-
-/// Whether all brokers have the rates that [`Controller::decide_begin_moves`] sets.
-pub(super) fn has_own_rates(image: &MetadataImage, rate: u64) -> bool {
-    let settings = image.configs.of(&ConfigResource::broker_defaults());
-    THROTTLED_RATES.iter().all(|key| settings.get(*key) == Some(&rate.to_string()))
-}
 
 impl Controller {
     /// Begins those moves that are still possible and safe: the partition has the same replicas, all in sync, and the new ones are

@@ -8,28 +8,29 @@
 //! | `plan` | [`even_out`] and [`drain`] |
 //! | `disks` | which data directory gets a replica |
 //! | `continuous` | the machine that decides when the active controller moves something |
-//! | `decide` | the records that begin and end its moves |
+//! | `throttles` | the settings that limit the rate of moves |
+//! | [`placement`] | which brokers get the replicas of new partitions |
 //!
-//! `milena balance` and `milena node drain` make their plans here, too.
+//! The controller, `milena balance`, `milena node drain` and `kafka-reassign-partitions` make their plans here. The crate
+//! `controller` turns a plan into records.
 //!
 //! *Invariants:* a plan keeps the number of replicas of each partition. [`even_out`] never puts more of them into one rack, and each of
 //! its steps lowers the cost of the whole cluster: so it ends, and the plan for its result is empty.
 
 mod cluster_load;
 mod continuous;
-#[cfg(test)]
-mod continuous_test;
-mod decide;
 mod disks;
 mod layout;
 mod measures;
+pub mod placement;
 mod plan;
 #[cfg(test)]
 mod plan_test;
+mod throttles;
 
 pub use cluster_load::{Availability, Broker, ClusterLoad, Health, Partition};
 pub use continuous::{Balancer, Step};
-pub use decide::{THROTTLED_RATES, THROTTLED_REPLICAS, throttled_replicas};
 pub use disks::Disks;
 pub use measures::{Load, Measure};
 pub use plan::{Move, Obstacle, Plan, drain, even_out};
+pub use throttles::{THROTTLED_RATES, THROTTLED_REPLICAS, has_own_rates, throttled_replicas};

@@ -18,7 +18,7 @@ use metadata::{MetadataImage, PartitionImage};
 use types::load::BrokerLoad;
 use types::{NodeId, TopicPartition};
 
-use super::{ClusterLoad, Health, Move, Plan, decide, even_out};
+use crate::{ClusterLoad, Health, Move, Plan, even_out, has_own_rates};
 
 /// The replicas that a broker copies at a time.
 const COPIES_MAX: usize = 5;
@@ -53,11 +53,11 @@ pub enum Step {
     Wait,
     /// It asks the brokers for their load, and calls [`Balancer::plan`].
     Measure,
-    /// It begins these moves ([`crate::Controller::decide_begin_moves`]).
+    /// It begins these moves (`Controller::decide_begin_moves`).
     Begin(Vec<Move>),
     /// It cancels the reassignments of these partitions.
     Cancel(Vec<TopicPartition>),
-    /// These partitions have moved ([`crate::Controller::decide_end_moves`]); none: an earlier controller has left throttles.
+    /// These partitions have moved (`Controller::decide_end_moves`); none: an earlier controller has left throttles.
     End(Vec<TopicPartition>),
 }
 
@@ -86,7 +86,7 @@ impl Balancer {
         let delay = if has_new_broker { config.interval.min(NEW_BROKER_DELAY) } else { config.interval };
         if now < *self.calm_since.get_or_insert(now) + delay {
             Step::Wait
-        } else if decide::has_own_rates(image, config.throttled_rate) {
+        } else if has_own_rates(image, config.throttled_rate) {
             Step::End(Vec::new())
         } else {
             Step::Measure

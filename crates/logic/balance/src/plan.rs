@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use types::{NodeId, TopicPartition};
 
-use super::layout::Layout;
-use super::measures::{Load, Measure, TOLERANCE};
-use super::{Availability, ClusterLoad, Health};
+use crate::layout::Layout;
+use crate::measures::{Load, Measure, TOLERANCE};
+use crate::{Availability, ClusterLoad, Health};
 
 /// The gains that a step needs, round by round: what gains most for its bytes is taken first. The last one is the least for which
 /// anything moves: it is that of a move from a broker that is about 1 % outside the tolerance.

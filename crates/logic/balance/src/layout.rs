@@ -5,26 +5,26 @@ use std::collections::BTreeMap;
 
 use types::NodeId;
 
-use super::measures::{Load, Measure, Yardstick};
-use super::{Availability, ClusterLoad};
+use crate::measures::{Load, Measure, Yardstick};
+use crate::{Availability, ClusterLoad};
 
 /// What a new preferred leader costs, compared with the copy of a replica.
 const ELECTION_PRICE: f64 = 0.2;
 
 /// See the module's text.
-pub(super) struct Layout<'a> {
-    pub(super) cluster: &'a ClusterLoad,
-    pub(super) yardstick: Yardstick,
-    pub(super) brokers: Vec<Place>,
+pub(crate) struct Layout<'a> {
+    pub(crate) cluster: &'a ClusterLoad,
+    pub(crate) yardstick: Yardstick,
+    pub(crate) brokers: Vec<Place>,
     /// By partition: its brokers, the preferred leader first. `None` stands for one that is not registered.
-    pub(super) replicas: Vec<Vec<Option<usize>>>,
+    pub(crate) replicas: Vec<Vec<Option<usize>>>,
 }
 
 /// A broker.
-pub(super) struct Place {
-    pub(super) load: Load,
+pub(crate) struct Place {
+    pub(crate) load: Load,
     /// It may get replicas and leaderships.
-    pub(super) takes: bool,
+    pub(crate) takes: bool,
     cost: f64,
     room: u64,
     /// The same for the brokers of a rack. One without a rack has its own.
@@ -33,23 +33,23 @@ pub(super) struct Place {
 
 /// Another broker for a replica.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Candidate {
-    pub(super) broker: usize,
+pub(crate) struct Candidate {
+    pub(crate) broker: usize,
     /// How many more of the other replicas are in its rack than in that of the present broker.
-    pub(super) crowding: isize,
+    pub(crate) crowding: isize,
     /// By how much the cost of the cluster falls, for each share of a broker's replicas and bytes that is copied.
-    pub(super) gain: f64,
+    pub(crate) gain: f64,
 }
 
 impl<'a> Layout<'a> {
     /// The cluster as it is. The load of the brokers that are `leaving` is to be shared by the others.
-    pub(super) fn new(cluster: &'a ClusterLoad, leaving: &[NodeId], tolerance: f64) -> Self {
+    pub(crate) fn new(cluster: &'a ClusterLoad, leaving: &[NodeId], tolerance: f64) -> Self {
         let places: BTreeMap<NodeId, usize> =
             cluster.brokers.iter().map(|broker| broker.id).zip(0..).collect();
         let replicas: Vec<Vec<Option<usize>>> = (cluster.partitions.iter())
             .map(|partition| partition.replicas.iter().map(|id| places.get(id).copied()).collect())
             .collect();
-        let place = |(at, broker): (usize, &super::Broker)| Place {
+        let place = |(at, broker): (usize, &crate::Broker)| Place {
             load: Load::default(),
             takes: broker.availability == Availability::Serving && !leaving.contains(&broker.id),
             cost: 0.0,
@@ -78,7 +78,7 @@ impl<'a> Layout<'a> {
     }
 
     /// The best other broker for a replica: in the emptiest rack, then with the highest gain. `None` if none has room for it.
-    pub(super) fn best_broker(&self, partition: usize, position: usize) -> Option<Candidate> {
+    pub(crate) fn best_broker(&self, partition: usize, position: usize) -> Option<Candidate> {
         let (replicas, weight) = (&self.replicas[partition], weight(self.cluster, partition, position));
         let others_in = |rack: usize| {
             let others = replicas.iter().enumerate().filter(|(at, _)| *at != position);
@@ -108,7 +108,7 @@ impl<'a> Layout<'a> {
     }
 
     /// The position of the follower that would gain most as the preferred leader, and this gain.
-    pub(super) fn best_leader(&self, partition: usize) -> Option<(usize, f64)> {
+    pub(crate) fn best_leader(&self, partition: usize) -> Option<(usize, f64)> {
         let weight = Load::of_leadership(&self.cluster.partitions[partition]);
         let from = &self.brokers[self.replicas[partition][0]?];
         let relief = from.cost - self.yardstick.cost(from.load - weight);
@@ -121,14 +121,14 @@ impl<'a> Layout<'a> {
     }
 
     /// Gives a replica to another broker. The room that it leaves is not counted: it is free only after the move.
-    pub(super) fn relocate(&mut self, partition: usize, position: usize, to: usize) {
+    pub(crate) fn relocate(&mut self, partition: usize, position: usize, to: usize) {
         let from = self.replicas[partition][position].replace(to);
         self.shift(weight(self.cluster, partition, position), from, Some(to));
         self.brokers[to].room -= self.cluster.partitions[partition].bytes;
     }
 
     /// Makes the replica at `position` the preferred leader.
-    pub(super) fn promote(&mut self, partition: usize, position: usize) {
+    pub(crate) fn promote(&mut self, partition: usize, position: usize) {
         let replicas = &mut self.replicas[partition];
         let (from, to) = (replicas[0], replicas[position]);
         replicas[..=position].rotate_right(1);

@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use balance::{Balancer, Move, Step};
 use config::BalanceConfig;
 use metadata::PartitionImage;
 use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
 use types::{NodeId, TopicPartition};
 
-use super::plan_test::numbers;
-use super::*;
 use crate::fixture::Cluster;
 use crate::partitions::reassign::Reassignment;
 
@@ -20,6 +19,15 @@ const CONFIG: BalanceConfig = BalanceConfig {
     throttled_rate: 5_000,
 };
 const PARTITIONS: i32 = 24;
+
+/// Numbers below a bound, from a seed.
+fn numbers(seed: u64) -> impl FnMut(usize) -> usize {
+    let mut state = seed.wrapping_mul(0x9E37_79B9_7F4A_7C15);
+    move |bound| {
+        state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (state >> 33) as usize % bound
+    }
+}
 
 /// A cluster with the topic `t`, which has three replicas.
 struct Play {

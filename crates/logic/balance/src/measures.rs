@@ -2,10 +2,10 @@
 
 use std::ops::{Add, Index, Sub};
 
-use super::Partition;
+use crate::Partition;
 
 /// How far from the mean a broker may be without any cost, as a share of the mean.
-pub(super) const TOLERANCE: f64 = 0.05;
+pub(crate) const TOLERANCE: f64 = 0.05;
 /// How far above the mean it should never be, unless a single partition is larger than this.
 const LIMIT: f64 = 0.2;
 /// What it costs to be above that limit at all, and for each square of the excess.
@@ -49,12 +49,12 @@ pub struct Load([f64; 6]);
 
 impl Load {
     /// What each replica of a partition adds to its broker.
-    pub(super) fn of_replica(partition: &Partition) -> Self {
+    pub(crate) fn of_replica(partition: &Partition) -> Self {
         Self([1.0, partition.bytes as f64, partition.rates.bytes_in as f64, 0.0, 0.0, 0.0])
     }
 
     /// What its leadership adds.
-    pub(super) fn of_leadership(partition: &Partition) -> Self {
+    pub(crate) fn of_leadership(partition: &Partition) -> Self {
         let to_followers =
             partition.rates.bytes_in as f64 * partition.replicas.len().saturating_sub(1) as f64;
         Self([0.0, 0.0, 0.0, 1.0, partition.rates.bytes_out as f64 + to_followers, partition.cpu])
@@ -91,7 +91,7 @@ impl Sub for Load {
 
 /// What the load of a broker is compared with.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Yardstick {
+pub(crate) struct Yardstick {
     mean: Load,
     /// Makes an amount a share of the mean, or of more if the mean is near the noise.
     scale: Load,
@@ -102,7 +102,7 @@ pub(super) struct Yardstick {
 
 impl Yardstick {
     /// For `brokers` brokers that share `total`.
-    pub(super) fn new(total: Load, brokers: usize, partitions: &[Partition], tolerance: f64) -> Self {
+    pub(crate) fn new(total: Load, brokers: usize, partitions: &[Partition], tolerance: f64) -> Self {
         let mean = Load(total.0.map(|total| total / brokers.max(1) as f64));
         let noise = Load(Measure::ALL.map(Measure::noise));
         let scale = mean.with(noise, |mean, noise| 1.0 / mean.max(noise / TOLERANCE));
@@ -118,17 +118,17 @@ impl Yardstick {
     }
 
     /// How far a load is above the mean in each measure, as a share of the mean; negative below it.
-    pub(super) fn distance(&self, load: Load) -> Load {
+    pub(crate) fn distance(&self, load: Load) -> Load {
         self.share(load - self.mean)
     }
 
     /// Amounts as shares of the mean.
-    pub(super) fn share(&self, load: Load) -> Load {
+    pub(crate) fn share(&self, load: Load) -> Load {
         load.with(self.scale, |amount, scale| amount * scale)
     }
 
     /// The cost of a broker with this load: the squares of what exceeds the tolerance, so that the worst are mended first.
-    pub(super) fn cost(&self, load: Load) -> f64 {
+    pub(crate) fn cost(&self, load: Load) -> f64 {
         let cost = |distance: f64, limit: f64| {
             let (outside, above) = ((distance.abs() - self.tolerance).max(0.0), (distance - limit).max(0.0));
             let breach = if above > 1e-9 { LIMIT_COST.0 + LIMIT_COST.1 * above * above } else { 0.0 };
