@@ -139,6 +139,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         ],
     ),
     ("terminal", 7, &["types", "config", "io", "client"]),
+    ("internal-records", 7, &["types", "protocol"]),
     (
         "commands",
         7,
@@ -150,7 +151,17 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     (
         "kafka-commands",
         7,
-        &["types", "protocol", "config", "metadata", "io", "client", "terminal", "commands", "balance"],
+        &[
+            "types",
+            "protocol",
+            "config",
+            "metadata",
+            "io",
+            "client",
+            "commands",
+            "balance",
+            "internal-records",
+        ],
     ),
     (
         "web-console",
@@ -164,7 +175,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "client",
             "terminal",
             "commands",
-            "kafka-commands",
+            "internal-records",
         ],
     ),
     ("kcat", 7, &["types", "config", "io", "client", "terminal", "commands"]),
@@ -190,6 +201,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "kafka-commands",
             "kcat",
             "web-console",
+            "internal-records",
         ],
     ),
     ("milena", 7, &["command-line"]),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
+pub use internal_records::decimal;
 use types::{ErrorCode, Uuid};
 
 use crate::exception::{Exception, NUMBER_FORMAT, Outcome, illegal};
@@ -28,19 +29,6 @@ pub fn number<T: FromStr>(text: &str) -> Outcome<T> {
 /// Whether a property is switched on.
 pub(crate) fn is_true(value: Option<&str>) -> bool {
     value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
-}
-
-/// A fractional number: with at least one decimal, and with an exponent outside of 0.001 to 10,000,000.
-pub fn decimal<T: Copy + Into<f64> + std::fmt::Debug + std::fmt::LowerExp>(value: T) -> String {
-    let wide: f64 = value.into();
-    if wide.is_infinite() {
-        return if wide > 0.0 { "Infinity" } else { "-Infinity" }.to_owned();
-    }
-    if wide.is_nan() || wide == 0.0 || (1e-3..1e7).contains(&wide.abs()) {
-        return format!("{value:?}");
-    }
-    let text = format!("{value:e}");
-    text.replace('e', if text.contains('.') { "E" } else { ".0E" })
 }
 
 /// A fractional number with this many decimals.
@@ -98,12 +86,5 @@ mod tests {
         assert_eq!(split(",a,,b,,", ','), ["", "a", "", "b"]);
         assert_eq!(split("", ','), [""]);
         assert_eq!(split(",", ','), [""; 0]);
-    }
-
-    #[test]
-    fn large_and_small_fractions_have_an_exponent() {
-        let written = [1024.0, 9_999_999.5, 1e7, 10_485_760.0, 0.001, -0.0001, 0.0, f64::NAN].map(decimal);
-        assert_eq!(written, ["1024.0", "9999999.5", "1.0E7", "1.048576E7", "0.001", "-1.0E-4", "0.0", "NaN"]);
-        assert_eq!(decimal(0.1_f32), "0.1");
     }
 }

@@ -15,7 +15,6 @@
 mod connect;
 mod date_format;
 pub mod exception;
-pub mod internal_records;
 pub mod java;
 mod json_file;
 mod metrics;

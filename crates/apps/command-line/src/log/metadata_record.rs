@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::Path;
 
 use config::NodeKey;
-use kafka_commands::internal_records::constant;
+use internal_records::constant;
 use metadata::{ConfigResourceType, FieldValue, MetadataRecord, decode_fields, decode_record};
 use quorum::METADATA_LOG_DIRECTORY;
 use record::{AnyBatch, RecordView};

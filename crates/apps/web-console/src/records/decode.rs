@@ -1,7 +1,7 @@
 //! The records of Kafka's own topics as JSON: those of the coordinators, and those of MirrorMaker 2 (KIP-382). And those of
 //! Kafka's serializers for numbers as text, if the visitor asks for it.
 
-use kafka_commands::internal_records::{Coordinator, Json};
+use internal_records::{Coordinator, Json};
 
 use super::packed;
 

@@ -1,7 +1,7 @@
 //! The texts for the keys and values of records.
 
+use internal_records::{Coordinator, Json, Unreadable, utf8};
 use kafka_commands::exception::{Exception, Outcome, not_served};
-use kafka_commands::internal_records::{self, Coordinator, Json, Unreadable, utf8};
 use kafka_commands::syntax::Options;
 use record::RecordView;
 

@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
+use internal_records::{Json, utf8};
 use kafka_commands::exception::{Exception, Outcome, illegal};
-use kafka_commands::internal_records::{self, Json, utf8};
 use kafka_commands::java;
 use kafka_commands::print::joined;
 use record::control_batch::parse_key;

@@ -2,8 +2,8 @@
 
 use std::io::ErrorKind;
 
+use kafka_commands::complain;
 use kafka_commands::exception::{Exception, Outcome};
-use kafka_commands::{complain, internal_records};
 use record::checksum::crc32c;
 
 use super::log::optional_long;

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use config::Properties;
+use internal_records::utf8;
 
 use crate::exception::{Outcome, not_served};
-use crate::internal_records::utf8;
 use crate::java;
 use crate::print::joined;
 

@@ -5,11 +5,11 @@ mod line;
 mod shown;
 
 use config::Properties;
+use internal_records::{Coordinator, Json, Unreadable, utf8};
 
 use self::line::Line;
 pub(super) use self::shown::Shown;
 use crate::exception::{Outcome, not_served};
-use crate::internal_records::{Coordinator, Json, Unreadable, utf8};
 
 /// How records are printed.
 pub(super) struct Formatter(Kind);

@@ -1,12 +1,10 @@
-//! Bytes and fields as the texts that Java makes of them.
+//! Bytes, numbers and fields as the texts that Java makes of them.
 
 use std::borrow::Cow;
 use std::fmt::{self, Write};
 
 use protocol::FieldValue;
 use types::base64;
-
-use crate::java;
 
 /// The text of bytes that need not be UTF-8. Java replaces an encoded surrogate by one sign, Rust by one for each byte.
 pub fn utf8(mut bytes: &[u8]) -> Cow<'_, str> {
@@ -26,6 +24,19 @@ pub fn utf8(mut bytes: &[u8]) -> Cow<'_, str> {
     text
 }
 
+/// A fractional number: with at least one decimal, and with an exponent outside of 0.001 to 10,000,000.
+pub fn decimal<T: Copy + Into<f64> + std::fmt::Debug + std::fmt::LowerExp>(value: T) -> String {
+    let wide: f64 = value.into();
+    if wide.is_infinite() {
+        return if wide > 0.0 { "Infinity" } else { "-Infinity" }.to_owned();
+    }
+    if wide.is_nan() || wide == 0.0 || (1e-3..1e7).contains(&wide.abs()) {
+        return format!("{value:?}");
+    }
+    let text = format!("{value:e}");
+    text.replace('e', if text.contains('.') { "E" } else { ".0E" })
+}
+
 /// Displays fields as Kafka's JSON, without spaces.
 pub struct Json<'a>(pub &'a FieldValue);
 
@@ -36,8 +47,8 @@ impl fmt::Display for Json<'_> {
             FieldValue::Null => f.write_str("null"),
             FieldValue::Bool(flag) => write!(f, "{flag}"),
             FieldValue::Integer(number) => write!(f, "{number}"),
-            FieldValue::Float(number) if number.is_finite() => f.write_str(&java::decimal(*number)),
-            FieldValue::Float(number) => quote(&java::decimal(*number), f),
+            FieldValue::Float(number) if number.is_finite() => f.write_str(&decimal(*number)),
+            FieldValue::Float(number) => quote(&decimal(*number), f),
             FieldValue::Text(text) => quote(text, f),
             FieldValue::Bytes(bytes) => write!(f, "\"{}\"", base64::encode(bytes)),
             FieldValue::List(values) => {
@@ -87,5 +98,12 @@ mod tests {
         let text = FieldValue::Text("'\"\n\x1fü".to_owned());
         let values = FieldValue::List(vec![text, FieldValue::Float(1e7), FieldValue::Float(f64::NAN)]);
         assert_eq!(Json(&values).to_string(), r#"["'\"\n\u001Fü",1.0E7,"NaN"]"#);
+    }
+
+    #[test]
+    fn large_and_small_fractions_have_an_exponent() {
+        let written = [1024.0, 9_999_999.5, 1e7, 10_485_760.0, 0.001, -0.0001, 0.0, f64::NAN].map(decimal);
+        assert_eq!(written, ["1024.0", "9999999.5", "1.0E7", "1.048576E7", "0.001", "-1.0E-4", "0.0", "NaN"]);
+        assert_eq!(decimal(0.1_f32), "0.1");
     }
 }

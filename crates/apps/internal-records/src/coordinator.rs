@@ -3,7 +3,7 @@
 use protocol::FieldValue;
 use protocol::layout::{Family, Layout};
 
-use super::{data, read};
+use crate::{data, read};
 
 /// The states of a transaction by their numbers in the log.
 const STATES: [&str; 8] = [

@@ -9,7 +9,7 @@ use protocol::layout::{Family, FieldError, Layout, Shown};
 use protocol::{DecodeError, FieldValue, Reader};
 
 pub use self::coordinator::{Coordinator, CoordinatorRecord, Unreadable};
-pub use self::text::{Json, utf8};
+pub use self::text::{Json, decimal, utf8};
 
 /// The JSON of a record of the metadata log, with its type and version.
 ///
