@@ -9,8 +9,9 @@ use crate::tree;
 const PAGE: &str = "docs/errors.md";
 const HEADING: &str = "## Codes of commands\n";
 /// The beginnings of the paths of files with failures of commands.
-const COMMANDS: [&str; 12] = [
+const COMMANDS: &[&str] = &[
     "crates/apps/commands/src/",
+    "crates/apps/connection/src/",
     "crates/apps/command-line/src/completions",
     "crates/apps/command-line/src/doctor/",
     "crates/apps/command-line/src/explain",

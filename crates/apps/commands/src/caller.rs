@@ -7,13 +7,13 @@ use std::sync::{Mutex, PoisonError};
 
 use client::Secret;
 use client::admin::Admin;
+use connection::{block_in, no_threads};
 use terminal::failure::Failure;
 use terminal::log_output;
 use terminal::output::Report;
 use tokio::runtime::Handle;
 
 use crate::arguments::AskArguments;
-use crate::connect::{block_in, no_threads};
 use crate::last_moves;
 
 /// Who has called a verb.

@@ -1,22 +1,18 @@
-//! From a command line to a cluster: the client and the runtime.
+//! From a command line to a cluster: the client for the options, the context and the file of settings.
 
 use std::path::PathBuf;
-use std::pin::Pin;
 use std::time::Duration;
 
 use client::admin::Admin;
 use client::settings::{ClientKind, SettingError};
 use client::{ClientConfig, NetworkClient};
+use connection::{block_on, broker_address, client_settings, librdkafka, no_threads};
 use terminal::cluster_failure::DEFAULT_SERVER;
 use terminal::failure::Failure;
 use terminal::logging;
-use tokio::runtime::{Handle, Runtime};
 
 use super::arguments::{AskArguments, ClusterArguments};
-use super::broker_address;
-use super::client_settings;
 use super::ctx::contexts::{self, Context, Contexts};
-use super::librdkafka;
 
 /// A client of the cluster that the command line or the context names.
 pub(crate) fn client(arguments: &ClusterArguments, client_id: &str) -> Result<NetworkClient, Failure> {
@@ -130,47 +126,6 @@ fn context(arguments: &ClusterArguments) -> Result<Option<Context>, Failure> {
     Ok(Contexts::load()?.chosen(named.as_deref())?.cloned())
 }
 
-/// Random numbers of the system.
-pub fn entropy() -> Result<io::Entropy, Failure> {
-    io::Entropy::from_system().map_err(no_randomness)
-}
-
-/// A password or a token that nobody can guess.
-pub fn secret() -> Result<String, Failure> {
-    io::random_secret().map_err(no_randomness)
-}
-
-fn no_randomness(error: std::io::Error) -> Failure {
-    Failure::runtime("randomness", format!("no random numbers: {error}"))
-}
-
-/// Threads for the network; the calling thread reads the input or prints.
-pub fn runtime() -> Result<Runtime, Failure> {
-    tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .thread_name("client")
-        .enable_all()
-        .build()
-        .map_err(no_threads)
-}
-
-/// Runs a command's work to its end. The future is boxed, so that the program contains the code of the runtime once, and not once
-/// for each command.
-pub fn block_on<T>(runtime: &Runtime, work: impl Future<Output = T>) -> T {
-    boxed(work, |work| runtime.block_on(work))
-}
-
-/// The same as [`block_on`], for a runtime that another thread drives.
-pub fn block_in<T>(runtime: &Handle, work: impl Future<Output = T>) -> T {
-    boxed(work, |work| runtime.block_on(work))
-}
-
-fn boxed<T>(work: impl Future<Output = T>, run: impl FnOnce(Pin<Box<dyn Future<Output = ()> + '_>>)) -> T {
-    let mut done = None;
-    run(Box::pin(async { done = Some(work.await) }));
-    done.expect("a runtime returns when the work is done")
-}
-
 /// A client of the same cluster with short timeouts, for requests to every node: missing nodes must not delay the answer.
 pub fn impatient(admin: &Admin) -> Admin {
     const PATIENCE: Duration = Duration::from_millis(500);
@@ -179,10 +134,6 @@ pub fn impatient(admin: &Admin) -> Admin {
     config.metadata_timeout = config.metadata_timeout.min(PATIENCE);
     config.request_timeout = config.request_timeout.min(REQUEST_TIMEOUT);
     Admin::new(NetworkClient::new(config))
-}
-
-pub(crate) fn no_threads(error: std::io::Error) -> Failure {
-    Failure::runtime("threads", format!("cannot start threads: {error}"))
 }
 
 impl AskArguments {

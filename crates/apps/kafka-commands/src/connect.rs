@@ -122,7 +122,7 @@ pub(crate) fn producer(
         )
     };
     let (client, config) = configured(options, properties, ClientKind::Producer, parse)?;
-    let entropy = commands::connect::entropy().map_err(failed)?;
+    let entropy = connection::entropy().map_err(failed)?;
     Ok(Producer::new(NetworkClient::new(client), config, io::Clock::System, entropy))
 }
 
@@ -163,7 +163,7 @@ fn configured<T>(
     }
     let refused =
         |reason: String| Stop::from(Exception::new("org.apache.kafka.common.config.ConfigException", reason));
-    let settings = commands::client_settings::of_kind(properties, kind).map_err(refused)?;
+    let settings = connection::client_settings::of_kind(properties, kind).map_err(refused)?;
     let settings: Vec<_> = settings.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
     parse(&settings).map_err(|error| refused(error.to_string()))
 }
@@ -206,10 +206,10 @@ pub(crate) async fn reach(admin: &Admin, call: &str) -> Outcome {
 /// Does the work of a command on this thread.
 pub(crate) fn run(work: impl Future<Output = Outcome>) -> Outcome {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
-    commands::connect::block_on(&runtime, work)
+    connection::block_on(&runtime, work)
 }
 
 /// Does the work of a command that may wait for its input or output, with other threads for the network.
 pub(crate) fn run_beside_network(work: impl Future<Output = Outcome>) -> Outcome {
-    commands::connect::block_on(&commands::connect::runtime().map_err(failed)?, work)
+    connection::block_on(&connection::runtime().map_err(failed)?, work)
 }

@@ -64,8 +64,8 @@ fn run(words: &[Vec<u8>]) -> Outcome {
     };
     logging::start(&LogArguments::default(), level).map_err(fatal)?;
     options.remarks.iter().chain(&options.settings.remark).for_each(|remark| tracing::warn!("{remark}"));
-    let runtime = commands::connect::runtime().map_err(fatal)?;
-    let ended = commands::connect::block_on(&runtime, async {
+    let runtime = connection::runtime().map_err(fatal)?;
+    let ended = connection::block_on(&runtime, async {
         match options.mode {
             Mode::List => list::run(&options).await,
             Mode::Query => query::run(&options).await,

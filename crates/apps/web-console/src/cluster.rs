@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::admin::{Admin, FencedBrokers};
 use client::{ClientConfig, ClientError, NetworkClient, Secret};
-use commands::connect::block_in;
+use connection::block_in;
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
 use types::SecurityProtocol;

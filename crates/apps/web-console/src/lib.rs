@@ -82,7 +82,7 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Fa
     let addresses = sockets.iter().map(TcpListener::local_addr).collect::<Result<Vec<SocketAddr>, _>>();
     let door = Door::new(addresses.map_err(failed)?, settings.host_names, settings.url);
     let clusters: Vec<_> = settings.clusters.into_iter().map(Cluster::new).collect::<Result<_, _>>()?;
-    let token = commands::connect::secret()?;
+    let token = connection::secret()?;
     let link = match clusters.iter().all(|cluster| cluster.has_users()) {
         true => door.link(),
         false => format!("{}?token={token}", door.link()),

@@ -43,7 +43,7 @@ impl Visit {
 
     /// Waits on this thread.
     pub(crate) fn wait<T>(&self, work: impl Future<Output = T>) -> T {
-        commands::connect::block_in(&self.console.runtime, work)
+        connection::block_in(&self.console.runtime, work)
     }
 
     pub(crate) fn run(&self, command: &Command) -> Ran {

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueHint};
 use commands::arguments::ClusterArguments;
-use commands::connect::{self, Connection};
+use commands::connect::Connection;
 use config::{ConsoleListener, ConsoleUrl};
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
@@ -77,7 +77,7 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
         web_console::serve(sockets, Settings { clusters, host_names: vec![host_name()], url, is_read_only })?;
     std::io::Write::write_all(&mut std::io::stdout(), format!("{link}\n").as_bytes())
         .map_err(|error| Failure::output(&error))?;
-    connect::block_on(&runtime, signals.stop());
+    connection::block_on(&runtime, signals.stop());
     Ok(())
 }
 

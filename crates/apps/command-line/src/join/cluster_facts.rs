@@ -9,8 +9,8 @@ use client::admin::{
     TopicDescription,
 };
 use client::{ClientConfig, NetworkClient};
-use commands::broker_address;
 use config::Properties;
+use connection::broker_address;
 use terminal::failure::Failure;
 use tokio::net::TcpStream;
 use tokio::time::timeout;

@@ -15,7 +15,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use commands::config::value;
-use commands::connect;
 use config::Properties;
 use io::{Clock, Disk};
 use quorum::format::{Bootstrap, FormatOptions, NewQuorum, format_fresh};
@@ -76,7 +75,7 @@ pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<D
         quorum: NewQuorum::Static,
         bootstrap: Bootstrap::None,
     };
-    let entropy = connect::entropy()?;
+    let entropy = connection::entropy()?;
     format_fresh(&Disk::Real, &mut locked, &options, &entropy, Clock::System.now_ms())
         .map_err(|error| failed(&error))?;
     tracing::info!(node = node_id.0, cluster_id, directory = %directory.display(), "joins the cluster");
@@ -104,7 +103,7 @@ fn choose_id(address: &str, arguments: &StartArguments) -> Result<(ClusterFacts,
     let overrides = overrides(arguments)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| Failure::runtime("threads", error))?;
-    let facts = connect::block_on(&runtime, ask_patiently(address, arguments.replace, &overrides))?;
+    let facts = connection::block_on(&runtime, ask_patiently(address, arguments.replace, &overrides))?;
     let node_id = facts.id_for(overrides.get("node.id"), arguments.replace)?;
     Ok((facts, node_id))
 }

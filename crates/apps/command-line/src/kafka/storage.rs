@@ -63,7 +63,7 @@ pub(super) fn run(words: &[String]) -> Outcome {
         "format" => format(&options),
         "version-mapping" => releases::print_mapping(options.one(RELEASE.name)?),
         "feature-dependencies" => options.all(FEATURE.name).into_iter().try_for_each(dependencies),
-        _ => commands::connect::entropy().map(|entropy| say!("{}", entropy.new_id())).map_err(failed),
+        _ => connection::entropy().map(|entropy| say!("{}", entropy.new_id())).map_err(failed),
     }
 }
 

@@ -2,7 +2,6 @@
 
 use clap::Args;
 use commands::arguments::OutputArguments;
-use commands::connect;
 use io::{Blocking, Clock, Disk};
 use remote_storage::check::{self, Findings, Step};
 use remote_storage::{Cause, RemoteSegments, SettingError, StoreError, StoreSettings};
@@ -38,8 +37,8 @@ pub(crate) fn check(arguments: &CheckArguments) -> Result<(), Failure> {
         StoreSettings::read(&arguments.node.written()?, &|name| std::env::var(name).ok()).map_err(wrong)?;
     let store = settings.open(&Disk::Real, Blocking::Threads, &Clock::System).map_err(wrong)?;
     RemoteSegments::new(&settings, store.clone(), &Disk::Real, Blocking::Threads).map_err(wrong)?;
-    let (runtime, entropy) = (connect::runtime()?, connect::entropy()?);
-    let findings = connect::block_on(&runtime, check::check(&*store, &settings, &Clock::System, &entropy));
+    let (runtime, entropy) = (connection::runtime()?, connection::entropy()?);
+    let findings = connection::block_on(&runtime, check::check(&*store, &settings, &Clock::System, &entropy));
     let item = Value::object([
         ("name", settings.address().into()),
         ("prefix", Some(settings.prefix.as_str()).filter(|it| !it.is_empty()).into()),

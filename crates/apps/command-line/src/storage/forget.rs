@@ -2,7 +2,6 @@
 
 use clap::Args;
 use commands::arguments::OutputArguments;
-use commands::connect;
 use node::{Environment, ForgetError, NodeError};
 use terminal::failure::{Failure, with_help};
 use terminal::output::{Report, Value, View};
@@ -32,7 +31,7 @@ pub(crate) fn forget(arguments: &ForgetArguments) -> Result<(), Failure> {
     let config = arguments.node.settings()?.config;
     let environment = Environment::real().map_err(|error| failure(&NodeError::from(error).into()))?;
     let (directory, dry_run) = (arguments.directory.as_str(), arguments.dry_run);
-    let forgotten = connect::block_on(&connect::runtime()?, async {
+    let forgotten = connection::block_on(&connection::runtime()?, async {
         node::forget_directory(&config, &environment, directory, dry_run).await
     });
     let partitions = forgotten.map_err(|error| failure(&error))?.partitions;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use commands::arguments::OutputArguments;
-use commands::{connect, key_value};
+use commands::key_value;
 use io::{Clock, Disk, Entropy};
 use metadata::{MetadataRecord, MetadataVersion};
 use quorum::format::{Bootstrap, FormatOptions, NewQuorum, format_fresh};
@@ -107,7 +107,7 @@ pub(crate) fn format_directories(
     arguments: &FormatArguments,
     settings: &NodeSettings,
 ) -> Result<Formatted, Failure> {
-    let entropy = connect::entropy()?;
+    let entropy = connection::entropy()?;
     let (version, chosen) = features(arguments)?;
     let mut bootstrap_records =
         controller_node::records_at(version, &chosen).map_err(|error| Failure::usage("feature", error))?;

@@ -2,7 +2,6 @@
 
 use clap::Args;
 use commands::arguments::OutputArguments;
-use commands::connect;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 
@@ -14,6 +13,6 @@ pub struct RandomUuidArguments {
 }
 
 pub(crate) fn random_uuid(arguments: &RandomUuidArguments) -> Result<(), Failure> {
-    let item = Value::object([("name", connect::entropy()?.new_id().to_string().into())]);
+    let item = Value::object([("name", connection::entropy()?.new_id().to_string().into())]);
     Report::one(item, View::Sentences("{name}")).print(&arguments.output.output)
 }

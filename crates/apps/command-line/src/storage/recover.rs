@@ -6,7 +6,6 @@ use std::path::PathBuf;
 
 use clap::Args;
 use commands::arguments::OutputArguments;
-use commands::connect;
 use config::NodeConfig;
 use io::{Clock, Disk};
 use quorum::METADATA_LOG_DIRECTORY;
@@ -103,7 +102,7 @@ pub(crate) fn recover(arguments: &RecoverArguments) -> Result<(), Failure> {
         return Err(Failure::usage("quorum", message));
     }
     if recovery.is_needed() && !arguments.dry_run {
-        let performed = recovery.perform(&connect::entropy()?, Clock::System.now_ms());
+        let performed = recovery.perform(&connection::entropy()?, Clock::System.now_ms());
         performed.map_err(|error| failed(&error))?;
     }
     Report::many(items(&recovery, arguments.dry_run), View::Sentences("{name}: {outcome}"))

@@ -196,8 +196,8 @@ impl ConsumeArguments {
 pub fn consume(arguments: &ConsumeArguments) -> Result<(), Failure> {
     logging::start(&arguments.log, "warn")?;
     let mut printer = Printer::new(arguments.layout(), arguments.key.clone(), arguments.count);
-    let runtime = connect::runtime()?;
-    let ended = connect::block_on(&runtime, async {
+    let runtime = connection::runtime()?;
+    let ended = connection::block_on(&runtime, async {
         let (client, config) = arguments.consumer().map_err(Stop::Failed)?;
         match config.group_id {
             Some(_) => group::print_records(arguments, config, &client, printer).await,

@@ -4,11 +4,12 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use client::settings::ClientKind;
+use connection::client_settings;
 use terminal::failure::Failure;
 
 use super::EditArguments;
 use super::contexts::Context;
-use crate::{client_settings, completion};
+use crate::completion;
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {

@@ -38,7 +38,7 @@ pub struct ConsumeArguments {
 pub(crate) fn consume(arguments: &ConsumeArguments) -> Result<(), Failure> {
     logging::start(&arguments.ask.log, "warn")?;
     let client = connect::client(&arguments.ask.cluster, "milena-perf")?;
-    connect::block_on(&connect::runtime()?, async {
+    connection::block_on(&connection::runtime()?, async {
         let partitions = partitions(&client, &arguments.topic).await?;
         let config = ConsumerConfig { offset_reset: OffsetReset::Earliest, ..ConsumerConfig::default() };
         let consumer = Consumer::new(&client, config);

@@ -48,7 +48,7 @@ pub struct E2eArguments {
 pub(crate) fn e2e(arguments: &E2eArguments) -> Result<(), Failure> {
     logging::start(&arguments.change.ask.log, "warn")?;
     let client = connect::client(&arguments.change.ask.cluster, "milena-perf")?;
-    connect::block_on(&connect::runtime()?, async {
+    connection::block_on(&connection::runtime()?, async {
         let partitions = partitions(&client, &arguments.topic).await?;
         if arguments.change.dry_run {
             return dry_run::print(&arguments.topic, arguments.count, &arguments.change.ask.output.output);
@@ -60,7 +60,7 @@ pub(crate) fn e2e(arguments: &E2eArguments) -> Result<(), Failure> {
             .acks(arguments.delivery.acks())
             .compression(arguments.delivery.compression())
             .linger(Duration::ZERO);
-        let producer = Producer::new(client, config, io::Clock::System, connect::entropy()?);
+        let producer = Producer::new(client, config, io::Clock::System, connection::entropy()?);
         let mut payloads = Payloads::new(arguments.record_size, 1);
         let mut latencies = Latencies::new();
         let watch = Stopwatch::start();

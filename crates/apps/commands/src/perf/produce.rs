@@ -60,7 +60,7 @@ pub(crate) fn produce(arguments: &ProduceArguments) -> Result<(), Failure> {
         .batch_size(arguments.batch_size)
         .linger(arguments.linger);
     let client = connect::client(&arguments.change.ask.cluster, "milena-perf")?;
-    connect::block_on(&connect::runtime()?, async {
+    connection::block_on(&connection::runtime()?, async {
         if arguments.change.dry_run {
             missing::expect_topic(&client, &arguments.topic).await?;
             return dry_run::print(&arguments.topic, arguments.count, &arguments.change.ask.output.output);
@@ -70,7 +70,7 @@ pub(crate) fn produce(arguments: &ProduceArguments) -> Result<(), Failure> {
             .topic(&arguments.topic, AutoCreate::Allowed)
             .await
             .map_err(|error| error.with_missing_operation("WRITE"))?;
-        let producer = Producer::new(client, config, io::Clock::System, connect::entropy()?);
+        let producer = Producer::new(client, config, io::Clock::System, connection::entropy()?);
         let mut payloads = Payloads::new(arguments.record_size, 1);
         let (mut under_way, mut latencies) = (UnderWay::new(), Latencies::new());
         let watch = Stopwatch::start();

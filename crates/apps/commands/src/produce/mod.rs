@@ -33,7 +33,7 @@ use self::reading::Form;
 use self::rows::RowFormat;
 use super::arguments::ClusterArguments;
 use super::delivery_arguments::DeliveryArguments;
-use super::{completion, connect, datetime, key_value, separator};
+use super::{completion, datetime, key_value, separator};
 
 /// Options of `milena produce`.
 #[derive(Args, Clone, Debug)]
@@ -199,7 +199,7 @@ pub fn produce(arguments: &ProduceArguments) -> Result<(), Failure> {
     let form = arguments.input.form()?;
     let (topic, files) = arguments.places();
     let input = Input::open(&files, arguments.input.encoded())?;
-    connect::block_on(&connect::runtime()?, async {
+    connection::block_on(&connection::runtime()?, async {
         match arguments.dry_run {
             true => send::count(arguments, topic, form, input).await,
             false => send::send(arguments, topic, form, input).await,

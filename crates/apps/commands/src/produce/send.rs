@@ -40,7 +40,7 @@ pub(super) async fn send(
     let size_max = config.max_request_size;
     expect_or_create(&client, topic).await?;
     let acks = config.acks;
-    let producer = Producer::new(client.clone(), config, io::Clock::System, connect::entropy()?);
+    let producer = Producer::new(client.clone(), config, io::Clock::System, connection::entropy()?);
     let records = Records::read(arguments, form, input, size_max)?;
     let (first, has_first) = oneshot::channel();
     let mut sent = Sent { first: Some(first), ..Sent::default() };

@@ -15,7 +15,6 @@ use super::authority::{Authority, Identity};
 use super::cluster::Cluster;
 use super::settings::{self, Passwords};
 use crate::arguments::OutputArguments;
-use crate::connect;
 
 const AUTHORITY_KEY: &str = "authority.key";
 const AUTHORITY_CERTIFICATE: &str = "authority.pem";
@@ -163,7 +162,7 @@ fn cluster(arguments: &CreateArguments, hosts: &[Vec<String>]) -> Result<Option<
             let message = format!("{number} controllers need {number} nodes, and there are {}", names.len());
             return Err(Failure::usage("security", message));
         }
-        Some(number) => Some(Cluster::new(connect::entropy()?.new_id().to_string(), &names[..number])),
+        Some(number) => Some(Cluster::new(connection::entropy()?.new_id().to_string(), &names[..number])),
     };
     let Some(mut cluster) = cluster else { return Ok(None) };
     names.iter().for_each(|name| cluster.add(name));

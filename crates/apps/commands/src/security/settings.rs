@@ -6,7 +6,6 @@ use config::{HostPort, Properties};
 use terminal::failure::Failure;
 
 use super::authority::Identity;
-use crate::connect;
 
 /// The user as whom nodes reach each other.
 const NODE: &str = "node";
@@ -28,7 +27,7 @@ pub(super) struct Passwords {
 impl Passwords {
     /// Random ones.
     pub(super) fn new() -> Result<Self, Failure> {
-        Ok(Self { node: connect::secret()?, administrator: connect::secret()? })
+        Ok(Self { node: connection::secret()?, administrator: connection::secret()? })
     }
 
     /// Those in the text of [`Passwords::file`].

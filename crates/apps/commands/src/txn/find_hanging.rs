@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use clap::Args;
+use connection::hanging::{OpenTransaction, hanging};
 use io::Clock;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use types::TopicPartition;
 
-use super::hanging::{OpenTransaction, hanging};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::{completion, duration, missing};

@@ -3,7 +3,6 @@
 mod abort;
 mod describe;
 mod find_hanging;
-pub mod hanging;
 mod list;
 
 use clap::Subcommand;

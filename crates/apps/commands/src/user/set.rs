@@ -14,7 +14,7 @@ use terminal::output::{Report, Value, View};
 use super::password;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, connect, missing};
+use crate::{completion, missing};
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {
@@ -64,7 +64,7 @@ pub enum MechanismArgument {
 pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let text = match (caller, &arguments.client_config) {
         (Caller::Program(program), _) => program.password()?,
-        (_, Some(_)) if arguments.password_file.is_none() => Secret::from(connect::secret()?),
+        (_, Some(_)) if arguments.password_file.is_none() => Secret::from(connection::secret()?),
         _ => password::read(arguments.password_file.as_deref(), &arguments.user)?,
     };
     let alteration = |mechanism: &MechanismArgument| ScramAlteration {

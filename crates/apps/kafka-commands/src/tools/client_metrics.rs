@@ -98,7 +98,7 @@ async fn change(admin: &Admin, name: &str, changes: Vec<ConfigChange>) -> Outcom
 async fn alter(admin: &Admin, options: &Options) -> Outcome {
     let name = match options.one("name")? {
         Some(name) => name.to_owned(),
-        None => commands::connect::entropy().map_err(failed)?.new_id().to_string(),
+        None => connection::entropy().map_err(failed)?.new_id().to_string(),
     };
     let keys = [("interval", "interval.ms"), ("metrics", "metrics"), ("match", "match")];
     let changes = keys.into_iter().filter(|(flag, _)| options.has(flag)).map(|(flag, key)| {

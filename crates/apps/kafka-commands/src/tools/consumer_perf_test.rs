@@ -125,7 +125,7 @@ pub(super) fn check_renamed(options: &Options) -> Outcome {
 fn properties(options: &Options) -> Outcome<Properties> {
     let file = options.one(COMMAND_CONFIG.name)?.or(options.one("consumer.config")?);
     let mut properties = connect::layered(file, &options.all("command-property"))?;
-    let drawn = format!("perf-consumer-{}", commands::connect::entropy().map_err(failed)?.below(100_000));
+    let drawn = format!("perf-consumer-{}", connection::entropy().map_err(failed)?.below(100_000));
     properties.set("group.id", options.one("group")?.unwrap_or(&drawn));
     for (flag, key, default) in [
         ("socket-buffer-size", "receive.buffer.bytes", 2 << 20),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use client::admin::{Admin, ProducerDescription, TransactionsFilter};
-use commands::txn::hanging::{OpenTransaction, hanging};
+use connection::hanging::{OpenTransaction, hanging};
 use io::Clock;
 use types::{ErrorCode, NodeId, Offset, TopicPartition};
 

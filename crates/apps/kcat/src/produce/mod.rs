@@ -57,7 +57,7 @@ pub(crate) async fn run(options: &Options) -> Outcome {
     let (client, config) = settings.producer(options.topic())?;
     let (client, time_limit) = (&NetworkClient::new(client), config.delivery_timeout);
     let run = Run { options, client, signals, watch: Watch::new(client, options), source, time_limit };
-    let entropy = commands::connect::entropy().map_err(fatal)?;
+    let entropy = connection::entropy().map_err(fatal)?;
     let producer = Producer::new(client.clone(), config, io::Clock::System, entropy);
     let reports = Reports::start(client, settings);
     match is_transactional {

@@ -53,7 +53,7 @@ impl<'a> Sending<'a> {
         reports: &'a Reports,
         time_limit: Duration,
     ) -> Outcome<Self> {
-        let partitioner = Partitioner::new(&options.settings, commands::connect::entropy().map_err(fatal)?);
+        let partitioner = Partitioner::new(&options.settings, connection::entropy().map_err(fatal)?);
         let headers =
             options.headers.iter().map(|(key, value)| HeaderRef { key, value: value.as_deref() }).collect();
         let size_max = options.settings.size("message.max.bytes");

@@ -173,7 +173,7 @@ impl Settings {
         properties.set("metadata.max.age.ms", or_never("topic.metadata.refresh.interval.ms", "2147483647"));
         properties.set("connections.max.idle.ms", or_never("connections.max.idle.ms", "-1"));
         properties.set("bootstrap.servers", self.brokers()?.join(","));
-        commands::client_settings::of_kind(properties, kind)
+        connection::client_settings::of_kind(properties, kind)
     }
 
     fn check_login(&self) -> Result<(), String> {
@@ -201,9 +201,9 @@ impl Settings {
                 Err(format!("the broker {broker} does not match security.protocol={protocol}"))
             }
             None if broker.starts_with(':') && !broker.starts_with("::") => {
-                commands::broker_address::parse(&format!("localhost{broker}"))
+                connection::broker_address::parse(&format!("localhost{broker}"))
             }
-            _ => commands::broker_address::parse(broker),
+            _ => connection::broker_address::parse(broker),
         });
         parsed.collect()
     }

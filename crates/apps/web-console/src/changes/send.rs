@@ -145,7 +145,7 @@ impl<'a> Draft<'a> {
             max_request_size: 8 << 20,
             ..Default::default()
         };
-        let (client, entropy) = (visit.admin().client().clone(), commands::connect::entropy()?);
+        let (client, entropy) = (visit.admin().client().clone(), connection::entropy()?);
         Ok(visit.wait(async {
             let producer = Producer::new(client, config, Clock::System, entropy);
             let delivery = producer.send(record).await?;

@@ -199,7 +199,7 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
         }
     };
     let buttons = html! {
-        input type="hidden" name="preview" value=(commands::connect::entropy()?.next_u64());
+        input type="hidden" name="preview" value=(connection::entropy()?.next_u64());
         @for field in change.fields.iter().filter(|field| matches!(field.kind, Kind::Password)) { (form::field(field, values)) }
         div.bar {
             button.primary.harmful[!change.loss.is_empty()] name="confirm" value="on" { (change.title) }

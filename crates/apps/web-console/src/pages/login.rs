@@ -98,7 +98,7 @@ pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr
             login.map(|login| vec![(cluster.name().to_owned(), Arc::new(login))])
         }
     };
-    let (logins, id) = match logins.and_then(|logins| Ok((logins, commands::connect::secret()?))) {
+    let (logins, id) = match logins.and_then(|logins| Ok((logins, connection::secret()?))) {
         Ok(begun) => begun,
         Err(failure) => {
             let status =

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use commands::connect;
 use controller_node::{Controller, ControllerSettings, PartitionLimit};
 use io::{Clock, Entropy};
 use metadata::{ImageLoader, MetadataRecord};
@@ -26,7 +25,7 @@ pub(super) fn make(
     let is_confirmed = arguments.yes && !arguments.dry_run && !is_done;
     let mut items = if recovery.is_needed() { restored(&recovery) } else { Vec::new() };
     if is_confirmed {
-        let entropy: Entropy = connect::entropy()?;
+        let entropy: Entropy = connection::entropy()?;
         if recovery.is_needed() {
             let repaired = recovery.repaired(&entropy, Clock::System.now_ms());
             recovery = repaired.map_err(|error| Failure::runtime("data-directory", error))?;

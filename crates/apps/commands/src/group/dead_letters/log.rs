@@ -216,7 +216,7 @@ impl<'a> Writer<'a> {
                 max_request_size: defaults.buffer_memory,
                 ..defaults
             };
-            let (client, entropy) = (self.admin.client().clone(), crate::connect::entropy()?);
+            let (client, entropy) = (self.admin.client().clone(), connection::entropy()?);
             self.producers.insert(codec, Producer::new(client, config, io::Clock::System, entropy));
         }
         let headers: Vec<_> =

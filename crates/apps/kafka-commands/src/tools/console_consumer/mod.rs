@@ -185,7 +185,7 @@ fn consumer_properties(options: &Options, file: Option<&str>, assignments: &[&st
         None => {
             properties.set(
                 GROUP_ID,
-                format!("console-consumer-{}", commands::connect::entropy().map_err(failed)?.below(100_000)),
+                format!("console-consumer-{}", connection::entropy().map_err(failed)?.below(100_000)),
             );
             properties.set("enable.auto.commit", "false");
         }

@@ -76,7 +76,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
     let duration = options.number("transaction-duration-ms")?.map(Duration::from_millis);
     let id = match options.one("transactional-id")?.or(properties.get("transactional.id")) {
         None if duration.is_some() => {
-            let drawn = commands::connect::entropy().map_err(failed)?.bytes16();
+            let drawn = connection::entropy().map_err(failed)?.bytes16();
             Some(format!("performance-producer-{}", Uuid::from_bytes(drawn)))
         }
         named => named.map(str::to_owned),

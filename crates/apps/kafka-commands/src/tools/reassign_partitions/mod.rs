@@ -178,7 +178,7 @@ async fn generate(admin: &Admin, options: &Options) -> Outcome {
              rack information.",
         ));
     }
-    let entropy = commands::connect::entropy().map_err(failed)?;
+    let entropy = connection::entropy().map_err(failed)?;
     let mut proposed = Replicas::new();
     for topic in &topics {
         let factors: Vec<usize> =

@@ -7,13 +7,13 @@ use config::Properties;
 use terminal::config_providers;
 use terminal::failure::Failure;
 
-use super::librdkafka;
+use crate::librdkafka;
 
 const SERVERS: &str = "bootstrap.servers";
 
 /// The settings for a client of this kind, without the servers. One file may serve all commands: keys that only other clients have are
 /// left out.
-pub(crate) fn read(path: Option<&Path>, kind: ClientKind) -> Result<Vec<(String, String)>, Failure> {
+pub fn read(path: Option<&Path>, kind: ClientKind) -> Result<Vec<(String, String)>, Failure> {
     // The id comes from the command.
     let is_ours = |key: &str| [SERVERS, "bootstrap.controllers", "client.id"].contains(&key);
     let mut settings = path.map(all).transpose()?.unwrap_or_default();
@@ -22,7 +22,7 @@ pub(crate) fn read(path: Option<&Path>, kind: ClientKind) -> Result<Vec<(String,
 }
 
 /// The brokers that a file names for the first connection.
-pub(crate) fn servers(path: &Path) -> Result<Option<Vec<String>>, Failure> {
+pub fn servers(path: &Path) -> Result<Option<Vec<String>>, Failure> {
     let servers = all(path)?.into_iter().rfind(|(key, value)| key == SERVERS && !value.trim().is_empty());
     Ok(servers.map(|(_, servers)| servers.split(',').map(str::to_owned).collect()))
 }

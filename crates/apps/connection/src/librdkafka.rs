@@ -32,7 +32,7 @@ const IDENTIFICATION: (&str, &str) = ("ssl.endpoint.identification.algorithm", "
 ///
 /// # Errors
 /// Names a file that cannot be read.
-pub(super) fn renamed(settings: Vec<(String, String)>) -> Result<Vec<(String, String)>, String> {
+pub fn renamed(settings: Vec<(String, String)>) -> Result<Vec<(String, String)>, String> {
     let value = |key: &str| settings.iter().rfind(|(known, _)| known == key).map(|(_, value)| value.as_str());
     if value("sasl.username").is_some() != value("sasl.password").is_some() {
         tracing::warn!(

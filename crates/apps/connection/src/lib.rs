@@ -1,0 +1,24 @@
+//! How commands reach a cluster. Milena's commands, Kafka's commands, kcat and the console share this crate.
+//!
+//! | module | content |
+//! |---|---|
+//! | [`broker_address`] | the address of a broker on a command line |
+//! | [`client_settings`] | a file with settings of Kafka's clients, and the settings in it that a client gets |
+//! | [`librdkafka`] | librdkafka's names of settings, translated into those of Kafka's clients |
+//! | `runtime`, `randomness` | the threads and the random numbers that a client needs |
+//! | [`hanging`] | the search for hanging transactions, for `milena txn` and `kafka-transactions` |
+//!
+//! *Boundary:* this crate parses no command line, and knows no command.
+
+// `eprintln!` panics when standard error is closed or full; `log_output::print` does not.
+#![warn(clippy::print_stderr)]
+
+pub mod broker_address;
+pub mod client_settings;
+pub mod hanging;
+pub mod librdkafka;
+mod randomness;
+mod runtime;
+
+pub use randomness::{entropy, secret};
+pub use runtime::{block_in, block_on, no_threads, runtime};
