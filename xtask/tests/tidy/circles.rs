@@ -41,9 +41,9 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
     ("client", "producer", &["builder"], "each client has a function for its builder"),
     ("client", "share_consumer", &["builder"], "each client has a function for its builder"),
     (
-        "commands",
-        "produce::reading",
-        &["produce::lines", "produce::objects", "produce::rows"],
+        "record-formats",
+        "input::reading",
+        &["input::lines", "input::objects", "input::rows"],
         "parsers hand their records to the thread that runs them",
     ),
     (

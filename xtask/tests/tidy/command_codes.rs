@@ -12,6 +12,7 @@ const HEADING: &str = "## Codes of commands\n";
 const COMMANDS: &[&str] = &[
     "crates/apps/commands/src/",
     "crates/apps/connection/src/",
+    "crates/apps/record-formats/src/",
     "crates/apps/command-line/src/completions",
     "crates/apps/command-line/src/doctor/",
     "crates/apps/command-line/src/explain",

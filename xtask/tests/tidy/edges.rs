@@ -142,12 +142,16 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("internal-records", 7, &["types", "protocol"]),
     ("connection", 7, &["types", "config", "io", "client", "terminal"]),
     (
+        "record-formats",
+        7,
+        &["types", "record", "config", "security", "cel-filter", "client", "terminal", "internal-records"],
+    ),
+    (
         "commands",
         7,
         &[
             "types",
             "waits",
-            "record",
             "config",
             "metadata",
             "security",
@@ -156,6 +160,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "terminal",
             "balance",
             "connection",
+            "record-formats",
         ],
     ),
     (
@@ -168,10 +173,10 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "metadata",
             "io",
             "client",
-            "commands",
             "balance",
             "internal-records",
             "connection",
+            "record-formats",
         ],
     ),
     (
@@ -181,16 +186,16 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "types",
             "record",
             "config",
-            "cel-filter",
             "web",
             "client",
             "terminal",
             "commands",
             "internal-records",
             "connection",
+            "record-formats",
         ],
     ),
-    ("kcat", 7, &["types", "config", "io", "client", "terminal", "commands", "connection"]),
+    ("kcat", 7, &["types", "config", "io", "client", "terminal", "connection", "record-formats"]),
     (
         "command-line",
         7,
@@ -215,6 +220,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "web-console",
             "internal-records",
             "connection",
+            "record-formats",
         ],
     ),
     ("milena", 7, &["command-line"]),
@@ -284,6 +290,49 @@ fn every_edge_between_crates_is_allowed() {
         }
     }
     assert!(breaches.is_empty(), "edges that the house does not have:\n{}", breaches.join("\n"));
+}
+
+/// Crates that are edited often, and the crates that such an edit must not rebuild.
+const INDEPENDENT: [(&str, &[&str]); 3] = [
+    ("commands", &["kcat", "kafka-commands"]),
+    ("kafka-commands", &["web-console"]),
+    ("controller", &["commands", "kafka-commands", "kcat", "web-console", "connection", "record-formats"]),
+];
+
+#[test]
+fn an_edit_does_not_rebuild_independent_crates() {
+    let manifests = manifests();
+    for (edited, independent) in INDEPENDENT {
+        assert!(manifests.contains_key(edited), "{edited} is a crate");
+        for name in independent {
+            let path = path_between(&manifests, name, edited);
+            assert_eq!(path, None, "an edit in {edited} rebuilds {name}");
+        }
+    }
+}
+
+#[test]
+fn an_edge_through_another_crate_is_seen() {
+    let manifest = |dependency| format!("[dependencies]\n{dependency}.workspace = true\n");
+    let manifests = [("a", "b"), ("b", "c"), ("c", "tokio")];
+    let manifests = manifests.map(|(name, dependency)| (name.to_owned(), manifest(dependency))).into();
+    assert_eq!(path_between(&manifests, "a", "c").as_deref(), Some("a -> b -> c"));
+    assert_eq!(path_between(&manifests, "c", "a"), None);
+}
+
+/// A chain of dependencies from one crate of the workspace to another, such as `a -> b -> c`.
+fn path_between(manifests: &BTreeMap<String, String>, from: &str, to: &str) -> Option<String> {
+    let mut paths = BTreeMap::from([(from.to_owned(), from.to_owned())]);
+    let mut unvisited = vec![from.to_owned()];
+    while let Some(name) = unvisited.pop() {
+        for dependency in built_for_users(&manifests[&name]) {
+            if manifests.contains_key(&dependency) && !paths.contains_key(&dependency) {
+                paths.insert(dependency.clone(), format!("{} -> {dependency}", paths[&name]));
+                unvisited.push(dependency);
+            }
+        }
+    }
+    paths.remove(to)
 }
 
 /// The packages for other people's programs, which pass on what these programs need.

@@ -2,9 +2,8 @@
 
 use std::str::FromStr;
 
+use record_formats::datetime;
 use terminal::output::suggest::{nearest, or_nearest};
-
-use super::datetime;
 
 /// The offset to start at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

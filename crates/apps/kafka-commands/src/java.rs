@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::str::FromStr;
 
 pub use internal_records::decimal;
+pub(crate) use record_formats::kafka::java::without_empty_end;
 use types::{ErrorCode, Uuid};
 
 use crate::exception::{Exception, NUMBER_FORMAT, Outcome, illegal};
@@ -13,22 +14,9 @@ pub fn split(text: &str, separator: char) -> Vec<&str> {
     without_empty_end(text.split(separator).collect())
 }
 
-/// The parts that Java's `split` keeps.
-pub(crate) fn without_empty_end(mut parts: Vec<&str>) -> Vec<&str> {
-    if parts.len() > 1 {
-        parts.truncate(parts.iter().rposition(|part| !part.is_empty()).map_or(0, |last| last + 1));
-    }
-    parts
-}
-
 /// A whole number.
 pub fn number<T: FromStr>(text: &str) -> Outcome<T> {
     text.parse().map_err(|_| Exception::new(NUMBER_FORMAT, format!("For input string: \"{text}\"")).into())
-}
-
-/// Whether a property is switched on.
-pub(crate) fn is_true(value: Option<&str>) -> bool {
-    value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
 }
 
 /// A fractional number with this many decimals.

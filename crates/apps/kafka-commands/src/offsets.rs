@@ -72,7 +72,7 @@ pub(crate) fn time_ms(text: &str) -> Outcome<i64> {
         ));
     };
     let zone = if time.contains(['+', '-', 'Z']) { "" } else { "Z" };
-    let parsed = commands::datetime::parse_ms(text).ok().filter(|_| time.contains('.'));
+    let parsed = record_formats::datetime::parse_ms(text).ok().filter(|_| time.contains('.'));
     parsed.ok_or_else(|| unparsed(format!("Unparseable date: \"{text}{zone}\"")))
 }
 

@@ -12,17 +12,13 @@
 //!
 //! *Boundary:* a cluster is reached only through the crate `client`.
 
-mod c_text;
 mod cluster;
 mod consume;
 mod error_texts;
-mod format;
 mod getopt;
-mod json;
 mod list;
 mod messages;
 mod options;
-mod pack;
 mod produce;
 mod query;
 mod settings;

@@ -2,11 +2,11 @@
 
 use client::admin::{ListedTopic, MetadataListing};
 use client::{AutoCreate, NetworkClient};
+use record_formats::kcat::json::Json;
 use types::{ErrorCode, NodeId, TopicName};
 
 use crate::cluster;
 use crate::error_texts::{TRANSPORT, of_code};
-use crate::json::Json;
 use crate::messages::{Outcome, answer, fatal};
 use crate::options::Options;
 

@@ -3,13 +3,13 @@
 use std::io::IsTerminal;
 use std::time::Duration;
 
+use record_formats::kcat::c_text::{self, BY_PREFIX, leading_number, number_or_zero, split, text};
+use record_formats::kcat::format::{Decoding, Format};
+use record_formats::kcat::pack::Pack;
 use types::TopicPartition;
 
-use crate::c_text::{self, BY_PREFIX, leading_number, number_or_zero, split, text};
-use crate::format::{Decoding, Format};
 use crate::getopt::{self, Item};
 use crate::messages::{self, Outcome, Stop, answer, fatal, tell};
-use crate::pack::Pack;
 use crate::settings::{self, BROKERS, NO_AVRO, Settings};
 
 const WITH_VALUES: &[u8] = b"GtpbzoDKkHdFXcfsrm";
@@ -209,10 +209,10 @@ impl Options {
             self.remarks.push("< in -s has no effect, as in kcat 1.7.1: numbers are read as big-endian");
         }
         if of_value.is_none() {
-            self.decoding.key = Some(Pack::parse("key", letters)?);
+            self.decoding.key = Some(Pack::parse("key", letters).map_err(fatal)?);
         }
         if of_key.is_none() {
-            self.decoding.value = Some(Pack::parse("value", letters)?);
+            self.decoding.value = Some(Pack::parse("value", letters).map_err(fatal)?);
         }
         Ok(())
     }
@@ -267,8 +267,8 @@ impl Options {
         if unpacks && self.is_json {
             self.remarks.push("-s has no effect with -J, as in kcat 1.7.1");
         }
-        self.key_delimiter = deferred.key_delimiter.map(c_text::delimiter).transpose()?;
-        self.delimiter = c_text::delimiter(deferred.delimiter.unwrap_or(b"\n"))?;
+        self.key_delimiter = deferred.key_delimiter.map(c_text::delimiter).transpose().map_err(fatal)?;
+        self.delimiter = c_text::delimiter(deferred.delimiter.unwrap_or(b"\n")).map_err(fatal)?;
         if self.mode == Mode::Produce && self.delimiter.is_empty() {
             return Err(fatal("Message delimiter -D must not be empty when producing"));
         }
@@ -279,7 +279,8 @@ impl Options {
                 (None, _) if self.is_json => self.delimiter.clone(),
                 (None, Some(between)) => [b"%k", &between[..], b"%s", &self.delimiter].concat(),
                 (None, None) => [b"%s", &self.delimiter[..]].concat(),
-            })?;
+            })
+            .map_err(fatal)?;
         }
         // librdkafka once needed this for timestamps and headers.
         let has_token = |format: &[u8]| consumes && format.windows(2).any(|it| matches!(it, b"%T" | b"%h"));

@@ -2,11 +2,11 @@
 
 use client::admin::MetadataListing;
 use client::{AutoCreate, NetworkClient};
+use record_formats::kcat::json::Json;
 use types::{ErrorCode, TopicName, TopicPartition};
 
 use crate::cluster::{self, no_offsets};
 use crate::error_texts::{ALL_DOWN, TRANSPORT, UNKNOWN_PARTITION, of_code};
-use crate::json::Json;
 use crate::messages::{Outcome, answer};
 use crate::options::Options;
 

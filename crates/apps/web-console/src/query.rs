@@ -44,7 +44,7 @@ impl Query {
 
     /// In milliseconds since 1970.
     pub(crate) fn time(&self, name: &str) -> Result<Option<i64>, Failure> {
-        let parsed = self.get(name).map(commands::datetime::parse_ms).transpose();
+        let parsed = self.get(name).map(record_formats::datetime::parse_ms).transpose();
         parsed.map_err(|reason| Failure::unparsed(reason).about(name))
     }
 

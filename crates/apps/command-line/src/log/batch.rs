@@ -2,8 +2,8 @@
 
 use std::io::{self, Write};
 
-use commands::record_json::JsonRecord;
 use record::{AnyBatch, AnyHeader, Attributes, BatchHeader, Limits, RecordError};
+use record_formats::record_json::JsonRecord;
 use serde::Serialize;
 use terminal::output::words;
 

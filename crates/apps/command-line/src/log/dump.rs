@@ -6,8 +6,8 @@ use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
-use commands::record_format::{Place, RecordFormat};
 use record::{AnyBatch, Limits, PREFIX_SIZE};
+use record_formats::record_format::{Place, RecordFormat};
 use terminal::failure::Failure;
 
 use super::batch::{self, JsonBatch};

@@ -6,13 +6,13 @@ use std::time::Duration;
 use client::consumer::{Consumer, ConsumerConfig, PartitionRecords};
 use client::{ClientError, NetworkClient};
 use io::Blocking;
+use record_formats::printer::{Printer, Stop};
 use terminal::failure::Failure;
 use terminal::stop_signals::StopSignals;
 use tokio::time::timeout;
 use types::{Offset, TopicPartition};
 
 use super::ConsumeArguments;
-use super::printer::{Printer, Stop};
 use super::reading;
 
 /// How long the current records may take to be printed after a signal.

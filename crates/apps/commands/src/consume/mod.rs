@@ -2,24 +2,22 @@
 
 mod group;
 mod partitions;
-mod printer;
 mod reading;
-mod table;
 
 use clap::{Args, ValueEnum};
 use client::NetworkClient;
 use client::consumer::ConsumerConfig;
 use client::settings::ClientKind;
+use record_formats::datetime;
+use record_formats::printer::{Layout, Printer, Stop, Table};
+use record_formats::record_format::RecordFormat;
 use terminal::failure::Failure;
 use terminal::logging;
 use terminal::logging::LogArguments;
 
-use self::printer::{Layout, Printer, Stop};
-use self::table::Table;
 use super::arguments::ClusterArguments;
 use super::offset_argument::OffsetArgument;
-use super::record_format::RecordFormat;
-use super::{completion, connect, datetime, key_value, separator};
+use super::{completion, connect, key_value, separator};
 
 /// Options of `milena consume`.
 #[derive(Args, Clone, Debug)]

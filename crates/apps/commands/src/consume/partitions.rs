@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
 use client::{ClientError, NetworkClient};
+use record_formats::printer::{Printer, Stop};
 use types::{Offset, TopicPartition};
 
 use super::ConsumeArguments;
-use super::printer::{Printer, Stop};
 use super::reading;
 use crate::offset_argument::OffsetArgument;
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use clap::Args;
 use client::producer::{Delivery, Producer, ProducerConfig, ProducerRecord};
 use client::{AutoCreate, ClientError};
+use record_formats::sending::UnderWay;
 use terminal::failure::Failure;
 use terminal::logging;
 use tokio::task::JoinHandle;
@@ -15,7 +16,6 @@ use super::figures::{Latencies, Stopwatch};
 use super::payload::Payloads;
 use crate::arguments::ChangeArguments;
 use crate::delivery_arguments::DeliveryArguments;
-use crate::under_way::UnderWay;
 use crate::{completion, connect, duration, missing};
 
 #[derive(Args, Clone, Debug)]

@@ -1,39 +1,21 @@
 //! `milena produce TOPIC`: sends the lines of standard input or of files, or the rows of a table.
 
-mod cells;
-mod columns;
-mod decoded;
-mod input;
-mod line;
-mod lines;
-mod objects;
-mod place;
-mod reading;
-#[cfg(test)]
-mod reading_test;
-mod rows;
 mod send;
-mod separators;
-mod skipped;
 mod unacknowledged;
 
 use std::path::PathBuf;
 
 use clap::Args;
 use encoding_rs::Encoding;
+use record_formats::datetime;
+use record_formats::input::{Columns, Encoded, Form, Input, LineFormat, ObjectFormat, RowFormat};
 use terminal::failure::Failure;
 use terminal::logging;
 use terminal::logging::LogArguments;
 
-use self::columns::Columns;
-use self::input::{Encoded, Input};
-use self::line::LineFormat;
-use self::objects::ObjectFormat;
-use self::reading::Form;
-use self::rows::RowFormat;
 use super::arguments::ClusterArguments;
 use super::delivery_arguments::DeliveryArguments;
-use super::{completion, datetime, key_value, separator};
+use super::{completion, key_value, separator};
 
 /// Options of `milena produce`.
 #[derive(Args, Clone, Debug)]

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use client::producer::{Delivery, Producer, ProducerConfig, ProducerRecord};
+use client::producer::{Delivery, Producer, ProducerConfig};
 use client::settings::ClientKind;
 use client::{AutoCreate, ClientError, NetworkClient};
 use indicatif::ProgressBar;
-use terminal::cluster_failure;
+use record_formats::input::{self, Chunk, Form, Input, InputError};
+use record_formats::sending::{RecordDefaults, Sent};
 use terminal::failure::Failure;
 use terminal::log_output;
 use terminal::output::words;
@@ -15,11 +16,7 @@ use tokio::time::timeout;
 use types::{ErrorCode, PartitionIndex};
 
 use super::ProduceArguments;
-use super::input::{self, Input};
-use super::place::Place;
-use super::reading::{self, Chunk, Form, InputError};
 use super::unacknowledged;
-use crate::under_way::UnderWay;
 use crate::{connect, missing};
 
 /// Large batches, because throughput matters more than latency here. An uncompressed batch still fits into the default
@@ -43,7 +40,7 @@ pub(super) async fn send(
     let producer = Producer::new(client.clone(), config, io::Clock::System, connection::entropy()?);
     let records = Records::read(arguments, form, input, size_max)?;
     let (first, has_first) = oneshot::channel();
-    let mut sent = Sent { first: Some(first), ..Sent::default() };
+    let mut sent = Sent::new(first);
     let patience = arguments.cluster.timeout;
     tokio::select! {
         biased;
@@ -123,24 +120,17 @@ async fn send_read(
     records: &mut Records,
     sent: &mut Sent,
 ) -> Result<(), Failure> {
-    let key = arguments.key.as_deref().map(str::as_bytes);
-    while let Some(chunk) = records.next_chunk().await? {
-        for (unit, number, read) in chunk.records(&records.form) {
-            let place = || Place { unit, number, file: chunk.file.clone() };
-            let record = ProducerRecord {
-                topic,
-                partition: arguments.partition.map(PartitionIndex),
-                key: read.key.as_deref().or(key),
-                value: read.value.as_deref(),
-                headers: &read.headers(&arguments.headers),
-                timestamp: read.timestamp.or(arguments.timestamp),
-            };
-            let delivery = producer.send(record).await.map_err(|error| at(&place(), &error))?;
-            sent.note(place, delivery).await;
-            if sent.failure.is_some() {
-                return Ok(());
-            }
-        }
+    let defaults = RecordDefaults {
+        topic,
+        partition: arguments.partition.map(PartitionIndex),
+        key: arguments.key.as_deref().map(str::as_bytes),
+        headers: &arguments.headers,
+        timestamp: arguments.timestamp,
+    };
+    while sent.failure.is_none()
+        && let Some(chunk) = records.next_chunk().await?
+    {
+        sent.send_chunk(producer, &defaults, &chunk, &records.form).await?;
     }
     Ok(())
 }
@@ -163,7 +153,7 @@ pub(super) async fn count(
     let mut records = Records::read(arguments, form, input, ProducerConfig::default().max_request_size)?;
     let mut count: u64 = 0;
     while let Some(chunk) = records.next_chunk().await? {
-        count += chunk.records(&records.form).count() as u64;
+        count += chunk.count(&records.form);
     }
     records.bar.finish_and_clear();
     log_output::print(format_args!("{} would be sent to {name}", words::counted(count, "record")));
@@ -186,7 +176,7 @@ impl Records {
     ) -> Result<Self, Failure> {
         let bar = input::progress(input.size);
         let (encoded, skip) = (arguments.input.encoded(), arguments.input.skip);
-        let chunks = reading::read_in_thread(input, form.clone(), encoded, skip, size_max)
+        let chunks = input::read_in_thread(input, form.clone(), encoded, skip, size_max)
             .map_err(|error| Failure::runtime("threads", format!("cannot start a thread: {error}")))?;
         Ok(Self { form, chunks, bar })
     }
@@ -203,59 +193,4 @@ impl Drop for Records {
     fn drop(&mut self) {
         self.bar.finish_and_clear();
     }
-}
-
-/// The open batches, and the results of earlier ones.
-#[derive(Default)]
-struct Sent {
-    /// Receives the result of the first record.
-    first: Option<oneshot::Sender<Delivery>>,
-    batches: UnderWay<Batch>,
-    /// The number of acknowledged records.
-    acknowledged: u64,
-    /// The first error.
-    failure: Option<Failure>,
-}
-
-struct Batch {
-    first: Place,
-    records: u64,
-}
-
-impl Sent {
-    /// Stores the first record of each batch, and the results of older batches.
-    async fn note(&mut self, place: impl Fn() -> Place, delivery: Delivery) {
-        if let Some(first) = self.first.take() {
-            // After the timeout, there is no receiver.
-            let _ = first.send(delivery.clone());
-        }
-        if let Some(batch) = self.batches.batch_of(&delivery) {
-            batch.records += 1;
-            return;
-        }
-        self.batches.push(Batch { first: place(), records: 1 }, delivery);
-        while let Some(batch) = self.batches.pop_done() {
-            self.settle(batch).await;
-        }
-    }
-
-    async fn settle_all(&mut self) {
-        for batch in std::mem::take(&mut self.batches).into_rest() {
-            self.settle(batch).await;
-        }
-    }
-
-    async fn settle(&mut self, (batch, delivery): (Batch, Delivery)) {
-        match delivery.wait_for_batch().await {
-            Ok(()) => self.acknowledged += batch.records,
-            Err(error) if self.failure.is_none() => self.failure = Some(at(&batch.first, &error)),
-            Err(_) => {}
-        }
-    }
-}
-
-/// The error of a record, which may also apply to later ones.
-fn at(place: &Place, error: &ClientError) -> Failure {
-    cluster_failure::failure(error)
-        .about(format!("{place}, and perhaps others after it, was not acknowledged"))
 }

@@ -21,7 +21,7 @@ pub struct EmptyArguments {
     pub topics: Vec<String>,
 
     /// Only the records before the first one at or after this time, such as 2026-11-21T15:00:00Z.
-    #[arg(long, value_name = "TIME", value_parser = crate::datetime::parse_ms)]
+    #[arg(long, value_name = "TIME", value_parser = record_formats::datetime::parse_ms)]
     pub before: Option<i64>,
 
     #[command(flatten)]

@@ -2,12 +2,12 @@
 
 use client::consumer::{Callback, Consumer, RebalanceListener};
 use client::{AutoCreate, NetworkClient};
+use record_formats::kcat::c_text::text;
 use regex::Regex;
 use types::{ErrorCode, TopicName, TopicPartition};
 
 use super::progress::Progress;
 use super::{named, partitions};
-use crate::c_text::text;
 use crate::cluster::{self, Watch};
 use crate::error_texts::{INVALID, of_code};
 use crate::messages::{Outcome, fatal, tell};

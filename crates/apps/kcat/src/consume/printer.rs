@@ -5,7 +5,8 @@ use std::ops::ControlFlow;
 
 use client::NetworkClient;
 use client::consumer::PartitionRecords;
-use commands::record_format::Place;
+use record_formats::for_each_record;
+use record_formats::record_format::Place;
 use types::Offset;
 
 use super::{failure, named};
@@ -47,7 +48,7 @@ impl<'a> Printer<'a> {
         let (options, partition) = (self.options, &records.partition);
         let broker = cluster::leader(self.client, partition);
         let mut last = (records.position, 0);
-        let visited = records.for_each_with_batch(|batch, record| {
+        let visited = for_each_record(records, |batch, record| {
             if options.stop_ms.is_some_and(|stop_ms| record.timestamp >= stop_ms) {
                 return ControlFlow::Break(Ok((record.offset, Halt::Time)));
             }

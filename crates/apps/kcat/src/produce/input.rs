@@ -2,9 +2,9 @@
 
 use std::io::{ErrorKind, Read};
 
+use record_formats::kcat::c_text::split;
 use tokio::sync::mpsc;
 
-use crate::c_text::split;
 use crate::error_texts::of_system;
 use crate::messages::{Outcome, fatal};
 

@@ -11,11 +11,11 @@ use std::time::Duration;
 
 use client::NetworkClient;
 use client::producer::{Producer, Transaction, TransactionError};
+use record_formats::kcat::c_text;
 use tokio::time::timeout;
 
 use self::reports::Reports;
 use self::sending::{Sending, Target, cause};
-use crate::c_text;
 use crate::cluster::Watch;
 use crate::error_texts::{of_client, of_system};
 use crate::messages::{Outcome, Stop, fatal, tell};

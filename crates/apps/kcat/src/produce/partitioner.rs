@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use client::TopicMetadata;
 use client::producer::partitioner::murmur2;
+use record_formats::kcat::key_hash::{crc32, fnv1a};
 use tokio::time::Instant;
 use types::PartitionIndex;
 
@@ -63,17 +64,4 @@ impl Partitioner {
         let chosen = led().nth(self.entropy.below(led().count().max(1) as u64) as usize);
         chosen.map_or(PartitionIndex(0), |partition| partition.index)
     }
-}
-
-fn crc32(key: &[u8]) -> u32 {
-    let mut crc = flate2::Crc::new();
-    crc.update(key);
-    crc.sum()
-}
-
-/// Without its sign, as in Sarama.
-fn fnv1a(key: &[u8]) -> u32 {
-    let hash =
-        key.iter().fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193));
-    hash.cast_signed().unsigned_abs()
 }

@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use client::producer::{HeaderRef, Producer, ProducerRecord, Transaction, TransactionError};
 use client::{AutoCreate, ClientError, NetworkClient, TopicMetadata};
+use record_formats::kcat::c_text::{self, split};
 use tokio::time::{Instant, sleep, timeout};
 use types::{ErrorCode, PartitionIndex};
 
 use super::input::Input;
 use super::partitioner::Partitioner;
 use super::reports::Reports;
-use crate::c_text::{self, split};
 use crate::error_texts::{of_code, of_system};
 use crate::messages::{Outcome, Stop, fatal, tell, write_out};
 use crate::options::Options;
@@ -161,7 +161,7 @@ impl<'a> Sending<'a> {
             let (topic, headers) = (self.options.topic(), &self.headers);
             let record = ProducerRecord { topic, partition, timestamp: None, key, value, headers };
             match self.target {
-                Target::Plain(producer) => producer.send(record).await,
+                Target::Plain(producer) => record_formats::sending::send(producer, record).await,
                 Target::Transaction(transaction) => transaction.send(record).await.map_err(cause),
             }
         };

@@ -4,8 +4,9 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use record_formats::kcat::c_text;
+
 use super::Settings;
-use crate::c_text;
 use crate::error_texts::of_system;
 use crate::messages::{Outcome, fatal, tell};
 

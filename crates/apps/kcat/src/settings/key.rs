@@ -1,6 +1,6 @@
 //! The settings of librdkafka 2.0.2, in `keys.tsv`, and the values that each takes.
 
-use crate::c_text::{BY_PREFIX, leading_number};
+use record_formats::kcat::c_text::{BY_PREFIX, leading_number};
 
 /// A row of the table.
 #[derive(Clone, Copy)]

@@ -3,8 +3,8 @@
 use client::Clock;
 use client::PartitionIndex;
 use client::producer::{Producer, ProducerConfig, ProducerRecord, RecordMetadata};
-use commands::record_json::{self, RecordToProduce};
 use record::HeaderRef;
+use record_formats::record_json::{self, RecordToProduce};
 use serde_json::{Value, json};
 use terminal::failure::Failure;
 use types::base64;

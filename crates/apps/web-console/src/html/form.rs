@@ -52,7 +52,7 @@ pub(crate) fn field(field: &Field, values: &Query) -> Markup {
 
 /// Any time that a command takes, as browsers' fields for times want it.
 fn without_zone(text: &str) -> String {
-    let ms = commands::datetime::parse_ms(text).unwrap_or(-1);
+    let ms = record_formats::datetime::parse_ms(text).unwrap_or(-1);
     terminal::output::words::time_ms(ms).trim_end_matches('Z').to_owned()
 }
 

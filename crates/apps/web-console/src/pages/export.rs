@@ -2,15 +2,16 @@
 
 use std::io;
 
-use commands::record_json::{self, JsonRecord};
 use record::RecordView;
+use record_formats::filter::check_headers;
+use record_formats::record_json::{self, JsonRecord};
 use terminal::failure::Failure;
 use terminal::output::words;
 use types::base64;
 use web::site::{Response, Sink};
 
 use crate::html::parts::inert;
-use crate::records::{Event, Next, Reader, Wanted, check_headers};
+use crate::records::{Event, Next, Reader, Wanted};
 use crate::response;
 use crate::visit::Visit;
 

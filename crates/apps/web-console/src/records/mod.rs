@@ -5,7 +5,6 @@
 //! | `reader` | reads ranges of offsets from the partitions of a topic |
 //! | `decode` | the records of Kafka's own topics as JSON, and numbers as text |
 //! | `packed` | CBOR and MessagePack as JSON |
-//! | `filter` | which records are wanted |
 //! | `found` | what is kept of a record |
 //! | `search` | which ranges are read next, and which records make a page; without IO |
 //! | `wanted` | the parameters of a search, and its run |
@@ -13,7 +12,6 @@
 
 mod analysis;
 mod decode;
-mod filter;
 mod found;
 mod packed;
 mod reader;
@@ -24,7 +22,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 pub(crate) use analysis::Analysis;
-pub(crate) use filter::check_headers;
 pub(crate) use found::{Found, Part};
 pub(crate) use reader::{Event, Next, Reader};
 pub(crate) use search::{Order, Search};

@@ -7,6 +7,7 @@ use std::time::Duration;
 use client::admin::{OffsetSpec, TopicDescription};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
 use record::{Attributes, RecordView};
+use record_formats::for_each_record;
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
 use types::{Offset, TopicName, TopicPartition, Uuid};
@@ -230,7 +231,7 @@ impl<'a> Reader<'a> {
         range: &mut Range<i64>,
         listen: &mut Listener<'_>,
     ) -> Result<Next, Failure> {
-        let ended = records.for_each_with_batch(|batch, record| match record.offset.0 {
+        let ended = for_each_record(records, |batch, record| match record.offset.0 {
             offset if offset < range.start => ControlFlow::Continue(()),
             offset if offset >= range.end => ControlFlow::Break(Ok(Next::Read)),
             offset => {

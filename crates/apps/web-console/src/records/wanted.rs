@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
+use record_formats::filter::{Conditions, Filter};
 use terminal::failure::Failure;
 
-use super::filter::Filter;
 use super::{Event, Found, Next, Order, Ranges, Reader, Search};
 use crate::query::{Query, number};
 
@@ -45,7 +45,13 @@ impl Wanted {
         };
         let partitions = query.text("partition").split(',').filter(|it| !it.trim().is_empty());
         Ok(Self {
-            filter: Filter::of(query)?,
+            filter: Filter::new(Conditions {
+                text: query.get("text"),
+                key: query.get("key"),
+                header: query.get("header"),
+                times: from.unwrap_or(i64::MIN)..query.time("until")?.unwrap_or(i64::MAX),
+                expression: query.get("expression"),
+            })?,
             order,
             limit: query.number("limit")?.unwrap_or(LIMIT).clamp(1, LIMIT_MAX),
             isolation_level: match query.has("committed") {

@@ -8,6 +8,7 @@ use client::admin::{Admin, OffsetSpec, TopicDescription};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
 use client::producer::{Codec, Compression, Delivery, HeaderRef, Producer, ProducerConfig, ProducerRecord};
 use client::{AutoCreate, ClientError};
+use record_formats::for_each_record;
 use terminal::failure::{Failure, FailureClass};
 use types::{ErrorCode, Offset, PartitionIndex, TopicPartition};
 
@@ -167,7 +168,7 @@ impl Reader {
 fn keep(fetched: &PartitionRecords, records: &mut VecDeque<Record>) -> Result<i64, ClientError> {
     let (owned, mut bytes) = (|bytes: Option<&[u8]>| bytes.map(<[u8]>::to_vec), 0);
     records.clear();
-    let ended = fetched.for_each_with_batch(|batch, record| {
+    let ended = for_each_record(fetched, |batch, record| {
         if bytes > KEPT_BYTES_MAX {
             return ControlFlow::Break(record.offset);
         }

@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args};
 use client::admin::Admin;
+use record_formats::datetime;
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, View, column};
 use types::{ErrorCode, PartitionIndex, TopicPartition};
@@ -27,7 +28,7 @@ use self::target::Target;
 use crate::any_group::Group;
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::{completion, datetime, duration};
+use crate::{completion, duration};
 
 const COLUMNS: &[Column] = &[
     column("GROUP", "group"),

@@ -1,6 +1,5 @@
 //! `kafka-console-consumer`. Like Kafka's, it ends with 0 when no more records come in time, or reading fails.
 
-mod formatter;
 pub(crate) mod share;
 
 use std::collections::BTreeSet;
@@ -11,11 +10,12 @@ use std::time::Duration;
 use client::ClientError;
 use client::consumer::{Consumer, PartitionRecords};
 use config::Properties;
+use record_formats::for_each_record;
+use record_formats::kafka::{Formatter, Shown};
 use types::{Offset, TopicPartition};
 
-use self::formatter::{Formatter, Shown};
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
-use crate::exception::{Exception, Outcome, Stop, failed};
+use crate::exception::{Exception, Outcome, Stop, failed, not_served};
 use crate::print::joined;
 use crate::signals::Signals;
 use crate::syntax::plain::Syntax;
@@ -226,7 +226,7 @@ fn formatter(options: &Options) -> Outcome<Formatter> {
         options.one(flag)?.filter(|class| !class.is_empty()).inspect(|class| properties.set(key, *class));
     }
     properties.overlay(connect::layered(None, &assignments)?);
-    Formatter::new(options.one("formatter")?, &properties)
+    Formatter::new(options.one("formatter")?, &properties).map_err(not_served)
 }
 
 fn subscribe(consumer: &Consumer, options: &Options, start: Start) -> Outcome {
@@ -293,7 +293,7 @@ impl Printer {
     /// Prints some records. The position of the consumer is then after the last one that was printed.
     fn print(&mut self, consumer: &Consumer, records: &PartitionRecords) -> Outcome<ControlFlow<()>> {
         let (mut text, mut failure) = (Vec::new(), None);
-        let visited = records.for_each_with_batch(|batch, record| {
+        let visited = for_each_record(records, |batch, record| {
             if !self.wants_more() || failure.is_some() {
                 return ControlFlow::Break(record.offset);
             }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::ClientError;
 use client::producer::Delivery;
-use commands::under_way::UnderWay;
+use record_formats::sending::UnderWay;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 

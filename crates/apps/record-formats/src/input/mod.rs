@@ -1,0 +1,24 @@
+//! The input of `milena produce`: lines, JSON objects or the rows of a table, from files or standard input.
+
+mod cells;
+mod columns;
+mod decoded;
+mod line;
+mod lines;
+mod objects;
+mod place;
+mod reading;
+#[cfg(test)]
+mod reading_test;
+mod rows;
+mod separators;
+mod skipped;
+mod sources;
+
+pub use columns::Columns;
+pub use line::LineFormat;
+pub use objects::ObjectFormat;
+pub(crate) use place::Place;
+pub use reading::{Chunk, Form, InputError, read_in_thread};
+pub use rows::RowFormat;
+pub use sources::{Encoded, Input, progress};

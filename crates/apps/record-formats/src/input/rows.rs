@@ -1,0 +1,197 @@
+//! Tables (CSV, RFC 4180) as spreadsheets and databases save them: a header, then one record in each row.
+
+use std::collections::VecDeque;
+use std::io::{Cursor, Read};
+
+use csv::ByteRecord;
+use terminal::output::words;
+
+use super::cells::Rows;
+use super::columns::{self, Columns};
+use super::decoded::Source;
+use super::line::Line;
+use super::place::Unit;
+use super::reading::{InputError, Output, Parsed};
+use super::separators::{self, SEPARATOR_LINE};
+
+/// How many rows after a short header are read before the first record is sent.
+const ROWS_AHEAD: usize = 10;
+
+/// The conversion of rows into records.
+#[derive(Clone, Debug, Default)]
+pub struct RowFormat {
+    /// The separator between cells; `None`: the most frequent one in the header.
+    pub separator: Option<u8>,
+    /// The names of the columns with key, value and timestamp.
+    pub columns: Columns,
+    /// Whether an empty cell in the value column is null.
+    pub empty_is_null: bool,
+}
+
+/// Sends the records of a table, which begins after `skipped` rows. A row may have up to `size_max` bytes.
+pub(super) fn read(
+    text: Source,
+    skipped: u64,
+    format: &RowFormat,
+    size_max: usize,
+    output: &Output,
+) -> Result<(), InputError> {
+    let parsed = Parsed::new(Unit::Row, output.clone());
+    let mut text = parsed.watch(text);
+    let at = |row: u64, reason: String| output.error(Unit::Row, row, reason);
+    let (start, separator) =
+        separators::find(&mut text, format.separator).map_err(|reason| at(skipped + 1, reason))?;
+    let mut rows = Rows::new(Cursor::new(start).chain(text), separator, skipped, size_max);
+    let read = read_rows(&mut rows, format, &parsed);
+    // Records before an error are sent. If the receiver is gone, the error cannot be reported either.
+    if parsed.hand_over().is_err() { Ok(()) } else { read.map_err(|(row, reason)| at(row, reason)) }
+}
+
+fn read_rows(rows: &mut Rows<impl Read>, format: &RowFormat, parsed: &Parsed) -> Result<(), (u64, String)> {
+    let mut header = next_filled(rows)?;
+    if header.as_ref().is_some_and(|(_, row)| row[0].starts_with(SEPARATOR_LINE)) {
+        // Spreadsheets do not show this line, so it has no number.
+        rows.number -= 1;
+        header = next_filled(rows)?;
+    }
+    let Some((number, names)) = header else { return Ok(()) };
+    if names.iter().any(|name| name.contains(&0)) {
+        let encoding = if names[0].starts_with(&[0]) { "utf-16be" } else { "utf-16le" };
+        let told = format!(
+            "has zero bytes, as in text with two bytes for each letter: --encoding {encoding} reads it"
+        );
+        return Err((number, told));
+    }
+    let mut ahead = read_ahead(rows, &names)?;
+    let header = Header::new(&names, format).map_err(|reason| (number, reason))?;
+    while let Some((number, row)) =
+        ahead.pop_front().map_or_else(|| next_filled(rows), |row| Ok(Some(row)))?
+    {
+        parsed.push(number, header.record(&row).map_err(|reason| (number, reason))?);
+    }
+    Ok(())
+}
+
+/// The next row and its number. Spreadsheets save empty rows below a table.
+fn next_filled(rows: &mut Rows<impl Read>) -> Result<Option<(u64, ByteRecord)>, (u64, String)> {
+    let mut row = ByteRecord::new();
+    while rows.read(&mut row).map_err(|reason| (rows.number, reason))? {
+        if filled(&row) > 0 {
+            return Ok(Some((rows.number, row)));
+        }
+    }
+    Ok(None)
+}
+
+fn filled(row: &ByteRecord) -> usize {
+    row.iter().filter(|cell| !cell.trim_ascii().is_empty()).count()
+}
+
+/// Reads the rows after a header that may be a title, such as `Report 2026;;`, or `Owner;Ann` in the export of an account. The real
+/// header follows then, and has more cells.
+fn read_ahead(
+    rows: &mut Rows<impl Read>,
+    header: &ByteRecord,
+) -> Result<VecDeque<(u64, ByteRecord)>, (u64, String)> {
+    let names = filled(header);
+    let mut ahead = VecDeque::new();
+    // The last column may have no name.
+    let is_short = !header[0].is_empty() && (names <= 2 || names + 1 < header.len());
+    let begins_with_digit = |cell: &[u8]| cell.first().is_some_and(u8::is_ascii_digit);
+    let is_title = names == 1 || header.iter().any(begins_with_digit);
+    while is_short
+        && ahead.len() < ROWS_AHEAD
+        && let Some((number, row)) = next_filled(rows)?
+    {
+        let cells = filled(&row);
+        let is_longer = row.iter().skip(header.len()).any(|cell| !cell.is_empty());
+        if cells > names && (is_title || is_longer || cells > names + 1) {
+            return Err((
+                number,
+                format!(
+                    "{}: if this row is the header, --skip {} leaves out what is above it; --csv-separator names \
+                     another separator",
+                    other_length(cells, names),
+                    number - 1
+                ),
+            ));
+        }
+        ahead.push_back((number, row));
+    }
+    Ok(ahead)
+}
+
+/// The header, and the positions of the columns with a meaning.
+struct Header {
+    names: Vec<Name>,
+    columns: Columns<usize>,
+    empty_is_null: bool,
+}
+
+struct Name {
+    /// As in a JSON object: quoted, with a colon.
+    quoted: Vec<u8>,
+    /// The header has no name for this column. Its empty cells are left out: a separator at the end of each line makes such a column.
+    is_unnamed: bool,
+}
+
+impl Header {
+    fn new(header: &ByteRecord, format: &RowFormat) -> Result<Self, String> {
+        let mut names: Vec<String> = Vec::new();
+        let mut columns = Vec::new();
+        for (cell, number) in header.iter().zip(1..) {
+            let name = text(cell)?.trim();
+            let is_unnamed = name.is_empty();
+            let name = if is_unnamed { format!("column {number}") } else { name.to_owned() };
+            if names.contains(&name) {
+                return Err(format!("two columns are called {name}"));
+            }
+            let mut quoted = serde_json::to_vec(&name).expect("a text is JSON");
+            quoted.push(b':');
+            columns.push(Name { quoted, is_unnamed });
+            names.push(name);
+        }
+        let found = format.columns.find(|name| columns::position(&names, name))?;
+        Ok(Self { names: columns, columns: found, empty_is_null: format.empty_is_null })
+    }
+
+    fn record(&self, row: &ByteRecord) -> Result<Line<'static>, String> {
+        let is_longer = row.iter().skip(self.names.len()).any(|cell| !cell.is_empty());
+        if row.len() < self.names.len() || is_longer {
+            return Err(other_length(row.len(), self.names.len()));
+        }
+        let mut cells = self.columns.find(|column| Ok(Some(row[*column].to_vec())))?;
+        cells.key = cells.key.filter(|key| key.as_ref().is_some_and(|key| !key.is_empty()));
+        if self.empty_is_null {
+            cells.value = cells.value.map(|value| value.filter(|value| !value.is_empty()));
+        }
+        cells.record(|| self.object(row))
+    }
+
+    /// All cells as text: the leading zeros of a number may matter.
+    fn object(&self, row: &ByteRecord) -> Result<Vec<u8>, String> {
+        let mut object = vec![b'{'];
+        for (name, cell) in
+            self.names.iter().zip(row).filter(|(name, cell)| !(name.is_unnamed && cell.is_empty()))
+        {
+            if object.len() > 1 {
+                object.push(b',');
+            }
+            object.extend(&name.quoted);
+            serde_json::to_writer(&mut object, text(cell)?).expect("a text is JSON");
+        }
+        object.push(b'}');
+        Ok(object)
+    }
+}
+
+fn other_length(cells: usize, names: usize) -> String {
+    format!("has {}, and the header has {names}", words::counted(cells, "cell"))
+}
+
+fn text(cell: &[u8]) -> Result<&str, String> {
+    std::str::from_utf8(cell).map_err(|_| {
+        let seen = String::from_utf8_lossy(cell);
+        format!("{seen:?} is not UTF-8: name the encoding of the file, such as --encoding windows-1252")
+    })
+}

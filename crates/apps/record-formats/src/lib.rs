@@ -1,0 +1,31 @@
+//! What commands do for each record: reading input, sending, formatting and matching.
+//!
+//! The other crates of the commands run once for each call, so a build may leave them unoptimised. This crate has the loops over
+//! records. Its public functions have no type parameters or only pass their arguments on, and its futures are boxed: generic
+//! code is compiled with the settings of the crate that calls it.
+//!
+//! | module | content |
+//! |---|---|
+//! | [`input`], [`sending`] | `milena produce`: from files to a producer |
+//! | [`printer`], [`record_format`], [`record_json`] | `milena consume`: from a poll to standard output |
+//! | [`datetime`] | times in records and in options |
+//! | [`kcat`], [`kafka`] | the formats of kcat, and those of Kafka's console producer and console consumer |
+//! | [`filter`] | the search of the console |
+//!
+//! *Boundary:* this crate parses no command line, and opens no connection.
+
+// `eprintln!` panics when standard error is closed or full; `log_output::print` does not.
+#![warn(clippy::print_stderr)]
+
+pub mod datetime;
+mod fetched;
+pub mod filter;
+pub mod input;
+pub mod kafka;
+pub mod kcat;
+pub mod printer;
+pub mod record_format;
+pub mod record_json;
+pub mod sending;
+
+pub use fetched::for_each_record;

@@ -1,0 +1,148 @@
+//! Prints the records of `milena consume` on standard output.
+
+mod table;
+
+use std::io::{self, BufWriter, Stdout, Write};
+use std::ops::ControlFlow;
+
+use client::ClientError;
+use client::consumer::PartitionRecords;
+use record::RecordView;
+use terminal::failure::Failure;
+use types::{Offset, TopicPartition};
+
+pub use self::table::Table;
+use crate::record_format::{Place, RecordFormat};
+use crate::record_json;
+
+/// The size of the output buffer in bytes.
+const OUTPUT_BUFFER: usize = 64 << 10;
+
+/// The layout of a record.
+#[derive(Clone, Debug)]
+pub enum Layout {
+    /// The value, after the key and a separator if there is a separator.
+    Value {
+        /// `None` prints no key.
+        key_separator: Option<Vec<u8>>,
+    },
+    /// In this format.
+    Format(RecordFormat),
+    /// A JSON object.
+    Json,
+    /// A row of a table.
+    Table(Table),
+}
+
+/// Why printing stopped early.
+pub enum Stop {
+    /// The command failed.
+    Failed(Failure),
+    /// The output cannot be written.
+    Output(io::Error),
+    /// A second signal came before the member had left its group.
+    Interrupted,
+}
+
+impl From<Failure> for Stop {
+    fn from(failure: Failure) -> Self {
+        Self::Failed(failure)
+    }
+}
+
+impl From<ClientError> for Stop {
+    fn from(error: ClientError) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
+/// Prints records.
+pub struct Printer {
+    output: BufWriter<Stdout>,
+    layout: Layout,
+    /// Only records with this key are printed.
+    key: Option<String>,
+    /// The number of records that may still be printed.
+    left: u64,
+    /// The number of printed records.
+    printed: i64,
+}
+
+impl Printer {
+    /// Prints at most `count` records, and only those with this key.
+    pub fn new(layout: Layout, key: Option<String>, count: Option<u64>) -> Self {
+        Self { output: output(), layout, key, left: count.unwrap_or(u64::MAX), printed: 0 }
+    }
+
+    /// Whether the requested number of records is printed.
+    pub fn is_done(&self) -> bool {
+        self.left == 0
+    }
+
+    /// Prints the records before `end`, flushes the output, and returns the next offset.
+    pub fn print(&mut self, records: &PartitionRecords, end: Offset) -> Result<Offset, Stop> {
+        let printed = self.try_print(records, end);
+        if matches!(printed, Err(Stop::Output(_))) {
+            // The buffer cannot be written, so it must not be flushed again on drop.
+            let _ = std::mem::replace(&mut self.output, output()).into_parts();
+        }
+        printed
+    }
+
+    fn try_print(&mut self, records: &PartitionRecords, end: Offset) -> Result<Offset, Stop> {
+        let TopicPartition { topic, partition } = &records.partition;
+        let mut next = records.next_position;
+        let stopped = records.for_each_with_batch(|batch, record| {
+            if record.offset >= end || self.left == 0 {
+                next = record.offset;
+                return ControlFlow::Break(Ok(()));
+            }
+            if self.key.as_ref().is_some_and(|key| record.key != Some(key.as_bytes())) {
+                return ControlFlow::Continue(());
+            }
+            self.left -= 1;
+            self.printed += 1;
+            let printed = match &mut self.layout {
+                Layout::Table(table) => match table.write(&mut self.output, &record) {
+                    Ok(Err(failure)) => return ControlFlow::Break(Err(Stop::Failed(failure))),
+                    Ok(Ok(())) => Ok(()),
+                    Err(error) => Err(error),
+                },
+                Layout::Format(format) => {
+                    let place = Place { topic, partition: partition.0, batch, number: self.printed };
+                    format.write(&mut self.output, place, &record)
+                }
+                Layout::Json => record_json::write(&mut self.output, topic, partition.0, &record),
+                Layout::Value { key_separator } => {
+                    write_value(&mut self.output, key_separator.as_deref(), &record)
+                }
+            };
+            match printed {
+                Ok(()) => ControlFlow::Continue(()),
+                Err(error) => ControlFlow::Break(Err(Stop::Output(error))),
+            }
+        })?;
+        if let ControlFlow::Break(Err(stop)) = stopped {
+            return Err(stop);
+        }
+        self.output.flush().map_err(Stop::Output)?;
+        Ok(next)
+    }
+}
+
+fn output() -> BufWriter<Stdout> {
+    BufWriter::with_capacity(OUTPUT_BUFFER, io::stdout())
+}
+
+fn write_value(
+    output: &mut impl Write,
+    key_separator: Option<&[u8]>,
+    record: &RecordView<'_>,
+) -> io::Result<()> {
+    if let Some(separator) = key_separator {
+        output.write_all(record.key.unwrap_or_default())?;
+        output.write_all(separator)?;
+    }
+    output.write_all(record.value.unwrap_or_default())?;
+    output.write_all(b"\n")
+}

@@ -1,0 +1,128 @@
+//! Records as a table: CSV (RFC 4180) with a header, as spreadsheets open it and `milena produce --csv` reads it.
+
+use std::io::{self, Write};
+
+use record::RecordView;
+use terminal::failure::Failure;
+
+use crate::record_json;
+
+/// The layout of a table.
+#[derive(Clone, Debug)]
+pub struct Table {
+    /// The header: the fields of the first value if it is an object, otherwise [`PLAIN`]. `None` before the first record.
+    columns: Option<Vec<String>>,
+    /// Whether to ignore fields without a column.
+    is_chosen: bool,
+    separator: u8,
+    has_header: bool,
+}
+
+/// The columns if values are not objects.
+const PLAIN: [&str; 2] = ["key", "value"];
+
+impl Table {
+    /// Creates a table with these columns; without any, the first record defines them.
+    pub fn new(columns: &[String], separator: u8) -> Self {
+        let is_chosen = !columns.is_empty();
+        Self { columns: is_chosen.then(|| columns.to_vec()), is_chosen, separator, has_header: false }
+    }
+
+    /// Writes a record; before the first one, the header.
+    ///
+    /// # Errors
+    /// The outer one if the output fails, the inner one if the record does not fit into the table.
+    pub(super) fn write(
+        &mut self,
+        output: &mut impl Write,
+        record: &RecordView<'_>,
+    ) -> io::Result<Result<(), Failure>> {
+        let cells = cells(record);
+        let columns =
+            self.columns.get_or_insert_with(|| cells.iter().map(|(name, _)| name.clone()).collect());
+        let unknown = cells.iter().find(|(name, _)| !columns.contains(name));
+        if let Some((name, _)) = unknown.filter(|_| !self.is_chosen) {
+            let words = format!(
+                "the record at offset {} has the field {name}, which the first one did not have: name all columns with \
+                 --columns {},{name}",
+                record.offset,
+                columns.join(",")
+            );
+            return Ok(Err(Failure::usage("columns", words)));
+        }
+        let mut rows = csv::WriterBuilder::new()
+            .delimiter(self.separator)
+            .buffer_capacity(1 << 10)
+            .flexible(true)
+            .from_writer(output);
+        if !self.has_header {
+            rows.write_record(&*columns)?;
+            self.has_header = true;
+        }
+        let cell = |column: &String| {
+            let found = cells.iter().find(|(name, _)| name == column);
+            found.and_then(|(_, bytes)| bytes.as_deref()).unwrap_or_default()
+        };
+        rows.write_record(columns.iter().map(cell))?;
+        rows.flush()?;
+        Ok(Ok(()))
+    }
+}
+
+/// The fields of a value that is an object, else key and value.
+fn cells(record: &RecordView<'_>) -> record_json::Fields {
+    match record.value.map(record_json::fields) {
+        Some(Ok(fields)) => fields,
+        _ => {
+            let bytes = [record.key, record.value].map(|bytes| bytes.map(<[u8]>::to_vec));
+            PLAIN.map(str::to_owned).into_iter().zip(bytes).collect()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use types::Offset;
+
+    use super::*;
+
+    fn printed(table: &mut Table, values: &[&str]) -> Result<String, String> {
+        let mut output = Vec::new();
+        for (value, offset) in values.iter().zip(0..) {
+            let record = RecordView {
+                offset: Offset(offset),
+                timestamp: 0,
+                key: Some(b"k"),
+                value: Some(value.as_bytes()),
+                headers: Default::default(),
+            };
+            let written = table.write(&mut output, &record).expect("memory takes all");
+            written.map_err(|failure| failure.to_string())?;
+        }
+        Ok(String::from_utf8(output).expect("text"))
+    }
+
+    #[test]
+    fn objects_become_rows_with_a_column_for_each_field() {
+        let values = [r#"{"id":"007","city":"Zürich, \"old\"","n":{"a":1}}"#, r#"{"n":1.50,"id":null}"#];
+        let expected = "id,city,n\n007,\"Zürich, \"\"old\"\"\",\"{\"\"a\"\":1}\"\n,,1.50\n";
+        assert_eq!(printed(&mut Table::new(&[], b','), &values).as_deref(), Ok(expected));
+        let chosen = ["n".to_owned(), "id".to_owned()];
+        let expected = "n;id\n\"{\"\"a\"\":1}\";007\n1.50;\n";
+        assert_eq!(printed(&mut Table::new(&chosen, b';'), &values).as_deref(), Ok(expected));
+    }
+
+    #[test]
+    fn other_values_have_their_key_beside_them() {
+        let table = || Table::new(&[], b',');
+        assert_eq!(
+            printed(&mut table(), &["a,b", "[1]", ""]).as_deref(),
+            Ok("key,value\nk,\"a,b\"\nk,[1]\nk,\n")
+        );
+        let refusal = printed(&mut table(), &[r#"{"a":1}"#, r#"{"a":1,"b":2}"#]).expect_err("refused");
+        assert!(
+            refusal.contains("offset 1 has the field b") && refusal.contains("--columns a,b"),
+            "{refusal}"
+        );
+    }
+}
