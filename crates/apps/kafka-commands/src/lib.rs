@@ -10,7 +10,7 @@
 //! Messages are part of the interface, because scripts look for them: they are Kafka's. Help texts are not.
 //!
 //! *Boundary:* a cluster is reached only through the crate `client`. Nothing here starts a node; the commands for a node's
-//! files are in `command-line`.
+//! files are in `kafka-node-commands`.
 
 mod connect;
 mod date_format;

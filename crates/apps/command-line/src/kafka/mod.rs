@@ -1,10 +1,8 @@
 //! Apache Kafka's commands: by a link with the name of one, or as `milena kafka NAME`. Those that are clients of a cluster are
-//! in the crate [`kafka_commands`]; those for a node and its files are here.
+//! in the crate [`kafka_commands`]; those that read the files of a node or stop it are in [`kafka_node_commands`]. The two that
+//! start and format a node are here, beside the verbs of Milena that they call.
 
-mod dump_log;
-mod metadata_shell;
 mod server_start;
-mod server_stop;
 mod storage;
 
 use std::ffi::OsString;
@@ -15,6 +13,7 @@ use clap::Args;
 use kafka_commands::complain;
 use kafka_commands::exception::{Outcome, Stop, failed};
 use kafka_commands::scripts::{SCRIPTS, Script, Served};
+use kafka_node_commands::{dump_log, metadata_shell, server_stop};
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
 use terminal::output::suggest::{nearest, or_nearest};

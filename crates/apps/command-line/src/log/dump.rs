@@ -6,13 +6,13 @@ use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
+use kafka_node_commands::SegmentFile;
 use record::{AnyBatch, Limits, PREFIX_SIZE};
 use record_formats::record_format::{Place, RecordFormat};
 use terminal::failure::Failure;
 
 use super::batch::{self, JsonBatch};
 use super::metadata_record;
-use super::segment_file::SegmentFile;
 
 /// The topic and the partition in the output are the name of the file and the number of its directory.
 const RECORD: &str = "  %o\\t%T\\tkey %K\\tvalue %S\\theaders %H\\n";

@@ -3,7 +3,6 @@
 mod batch;
 mod dump;
 mod metadata_record;
-pub(crate) mod segment_file;
 
 use clap::Subcommand;
 use terminal::failure::Failure;

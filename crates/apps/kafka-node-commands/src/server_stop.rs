@@ -26,7 +26,8 @@ struct Process {
     words: Vec<String>,
 }
 
-pub(super) fn run(words: &[String]) -> Outcome {
+/// Runs the command with the words after its name.
+pub fn run(words: &[String]) -> Outcome {
     let (mut id, mut roles) = (None, None);
     for word in words {
         match word.split_once('=') {

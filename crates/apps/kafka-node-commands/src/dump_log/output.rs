@@ -7,22 +7,22 @@ use kafka_commands::exception::{Outcome, Stop, failed};
 use terminal::logging::{self, LogArguments};
 
 /// Written to with `write!` and `writeln!`.
-pub(in crate::kafka) struct Output(BufWriter<StdoutLock<'static>>);
+pub(crate) struct Output(BufWriter<StdoutLock<'static>>);
 
 impl Output {
     /// Also starts the log lines on standard error.
-    pub(in crate::kafka) fn start() -> Outcome<Self> {
+    pub(crate) fn start() -> Outcome<Self> {
         logging::start(&LogArguments::default(), "warn").map_err(failed)?;
         Ok(Self(BufWriter::new(std::io::stdout().lock())))
     }
 
     /// If nobody reads any more, the command ends: with 0, because Java ignores a failed write.
-    pub(in crate::kafka) fn write_fmt(&mut self, text: Arguments<'_>) -> Outcome {
+    pub(crate) fn write_fmt(&mut self, text: Arguments<'_>) -> Outcome {
         self.0.write_fmt(text).map_err(|_| Stop::Exit(0))
     }
 
     /// Due before a line on standard error, and before a question.
-    pub(in crate::kafka) fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         let _ = self.0.flush();
     }
 }

@@ -6,7 +6,7 @@ use kafka_commands::exception::{Exception, Outcome, Stop, illegal};
 use record::{AnyBatch, AnyHeader, HEADER_SIZE, PREFIX_SIZE};
 
 use super::named_file::NamedFile;
-use crate::log::segment_file::SegmentFile;
+use crate::segment_file::SegmentFile;
 
 const MAGIC_AT: usize = PREFIX_SIZE - 1;
 /// Bytes of offset and length, and the fewest that follow them.
@@ -14,25 +14,25 @@ const LOG_OVERHEAD: i64 = 12;
 const LENGTH_MIN: i64 = 14;
 
 /// A file of batches.
-pub(in crate::kafka) struct LogFile<'a> {
+pub(crate) struct LogFile<'a> {
     name: &'a NamedFile,
     file: SegmentFile,
 }
 
 /// Some bytes of a file, from `position` to before `end`.
 #[derive(Clone, Copy)]
-pub(in crate::kafka) struct Slice {
+pub(crate) struct Slice {
     pub(super) position: u64,
     pub(super) end: u64,
 }
 
 impl<'a> LogFile<'a> {
-    pub(in crate::kafka) fn open(name: &'a NamedFile) -> Outcome<Self> {
+    pub(crate) fn open(name: &'a NamedFile) -> Outcome<Self> {
         Ok(Self { name, file: SegmentFile::open(name.path()).map_err(|error| name.unreadable(&error))? })
     }
 
     /// At most `size` bytes from a position.
-    pub(in crate::kafka) fn slice(&self, position: i32, size: i32) -> Outcome<Slice> {
+    pub(crate) fn slice(&self, position: i32, size: i32) -> Outcome<Slice> {
         let whole =
             || format!("FileRecords(size={}, file={}, start=0, end={})", self.file.size, self.name, i32::MAX);
         match (u64::try_from(position), u64::try_from(size)) {
@@ -46,7 +46,7 @@ impl<'a> LogFile<'a> {
     }
 
     /// Takes the first batch off `rest`, without reading it.
-    pub(in crate::kafka) fn next(&self, rest: &mut Slice) -> Outcome<Option<Slice>> {
+    pub(crate) fn next(&self, rest: &mut Slice) -> Outcome<Option<Slice>> {
         let position = rest.position;
         if position + PREFIX_SIZE as u64 >= rest.end {
             return Ok(None);
@@ -78,7 +78,7 @@ impl<'a> LogFile<'a> {
     }
 
     /// A batch, and the magic that it claims.
-    pub(in crate::kafka) fn batch(&self, place: Slice) -> Outcome<(AnyBatch, i8)> {
+    pub(crate) fn batch(&self, place: Slice) -> Outcome<(AnyBatch, i8)> {
         let (bytes, magic) = self.bytes(place)?;
         Ok((AnyBatch::new(bytes.into()).map_err(invalid)?, magic))
     }
@@ -94,6 +94,6 @@ impl<'a> LogFile<'a> {
 }
 
 /// A batch or a record that cannot be read.
-pub(in crate::kafka) fn invalid(reason: impl Display) -> Stop {
+pub(crate) fn invalid(reason: impl Display) -> Stop {
     Exception::new("org.apache.kafka.common.InvalidRecordException", reason).into()
 }

@@ -11,27 +11,28 @@ use record::PREFIX_SIZE;
 const BEFORE_LENGTH_ENDS: i64 = 12;
 
 /// A file that is open for reading.
-pub(crate) struct SegmentFile {
+pub struct SegmentFile {
     file: File,
     /// Its bytes when it was opened; a node may append more.
-    pub(crate) size: u64,
+    pub size: u64,
 }
 
 impl SegmentFile {
-    pub(crate) fn open(path: &Path) -> io::Result<Self> {
+    /// Opens the file, and notes its size.
+    pub fn open(path: &Path) -> io::Result<Self> {
         let file = File::open(path)?;
         Ok(Self { size: file.metadata()?.len(), file })
     }
 
     /// The bytes that the batch at `position` claims to have: any number, if the file is damaged.
-    pub(crate) fn declared_size(&self, position: u64) -> io::Result<i64> {
+    pub fn declared_size(&self, position: u64) -> io::Result<i64> {
         let mut prefix = [0; PREFIX_SIZE];
         self.file.read_exact_at(&mut prefix, position)?;
         Ok(i64::from(i32::from_be_bytes([prefix[8], prefix[9], prefix[10], prefix[11]])) + BEFORE_LENGTH_ENDS)
     }
 
     /// Some of its bytes. The caller has compared them with the size of the file, which limits the memory.
-    pub(crate) fn read(&self, position: u64, size: u64) -> io::Result<Vec<u8>> {
+    pub fn read(&self, position: u64, size: u64) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; usize::try_from(size).map_err(io::Error::other)?];
         self.file.read_exact_at(&mut bytes, position)?;
         Ok(bytes)

@@ -1,12 +1,12 @@
 //! `kafka-dump-log`. It only reads: Kafka's creates an index that is missing, and cuts one that ends within an entry.
 
-pub(super) mod batches;
+pub(crate) mod batches;
 mod decoder;
 mod findings;
 mod indexes;
 mod log;
-pub(super) mod named_file;
-pub(super) mod output;
+pub(crate) mod named_file;
+pub(crate) mod output;
 mod producers;
 mod remote_log;
 
@@ -69,7 +69,8 @@ const CONTENTS: [&str; 8] = [
     "value-decoder-class",
 ];
 
-pub(super) fn run(words: &[String]) -> Outcome {
+/// Runs the command with the words after its name.
+pub fn run(words: &[String]) -> Outcome {
     let options = SYNTAX.parse(words)?;
     options.require(&["files"])?;
     let decoder = Decoder::of(&options)?;

@@ -29,7 +29,8 @@ const COMMAND: Verb = verb(
         .required()],
 );
 
-pub(super) fn run(words: &[String]) -> Outcome {
+/// Runs the command with the words after its name.
+pub fn run(words: &[String]) -> Outcome {
     let (flags, command) = apart(words);
     let (_, options) = COMMAND.try_parse(&flags).map_err(|refusal| match refusal {
         Refusal::Help => Stop::Exit(1),

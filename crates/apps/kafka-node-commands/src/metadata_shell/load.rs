@@ -9,8 +9,8 @@ use record::Limits;
 use rustix::fs::{FlockOperation, fcntl_lock};
 use rustix::io::Errno;
 
-use crate::kafka::dump_log::batches::{LogFile, invalid};
-use crate::kafka::dump_log::named_file::NamedFile;
+use crate::dump_log::batches::{LogFile, invalid};
+use crate::dump_log::named_file::NamedFile;
 
 pub(super) fn image(file: &NamedFile) -> Outcome<Arc<MetadataImage>> {
     let _lock = lock(&file.parent().parent())?;

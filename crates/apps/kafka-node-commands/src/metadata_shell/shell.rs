@@ -6,7 +6,7 @@ use super::columns;
 use super::commands::{self, Source};
 use super::glob::{self, Found};
 use super::tree::Node;
-use crate::kafka::dump_log::output::Output;
+use crate::dump_log::output::Output;
 
 pub(super) struct Shell<'a> {
     root: Node,

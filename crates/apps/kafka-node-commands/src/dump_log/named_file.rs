@@ -9,26 +9,26 @@ use kafka_commands::java;
 use kafka_commands::print::joined;
 
 /// A path without repeated slashes, and without one at the end.
-pub(in crate::kafka) struct NamedFile(String);
+pub(crate) struct NamedFile(String);
 
 impl NamedFile {
-    pub(in crate::kafka) fn new(path: &str) -> Self {
+    pub(crate) fn new(path: &str) -> Self {
         let root = if path.starts_with('/') { "/" } else { "" };
         Self(format!("{root}{}", joined(path.split('/').filter(|part| !part.is_empty()), "/")))
     }
 
-    pub(in crate::kafka) fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         Path::new(&self.0)
     }
 
     /// With the current directory in front of a relative path; dots stay.
-    pub(in crate::kafka) fn absolute(&self) -> Self {
+    pub(crate) fn absolute(&self) -> Self {
         let directory = std::env::current_dir().unwrap_or_else(|_| PathBuf::new());
         Self::new(&directory.join(&self.0).to_string_lossy())
     }
 
     /// Its directory; itself if the path names none.
-    pub(in crate::kafka) fn parent(&self) -> Self {
+    pub(crate) fn parent(&self) -> Self {
         Self::new(self.0.rfind('/').map_or(&self.0, |slash| &self.0[..=slash]))
     }
 
