@@ -61,8 +61,10 @@ pub(crate) fn remote_segments(
         tracing::warn!(key, "this setting of the plug-in for tiered storage has no effect");
     }
     let Environment { disk, blocking, clock, remote_store, .. } = environment;
-    let store = remote_store.clone().map_or_else(|| settings.open(disk, *blocking, clock), Ok)?;
-    RemoteSegments::new(&settings, store, disk, *blocking).map(Some)
+    let store = remote_store
+        .clone()
+        .map_or_else(|| cloud_storage::open_store(&settings, disk, *blocking, clock), Ok)?;
+    cloud_storage::open_segments(&settings, store, disk, *blocking).map(Some)
 }
 
 /// Where a listener is reached, as others are told.

@@ -17,8 +17,9 @@ use crate::{Cause, Key, Object, ObjectStore, Page, StoreError, Upload};
 const UNFINISHED: &str = ".unfinished";
 const OBJECTS_OF_PAGE: usize = 1000;
 
+/// A store that has a file for each object.
 #[derive(Clone, Debug)]
-pub(crate) struct Directory {
+pub struct Directory {
     disk: Disk,
     blocking: Blocking,
     root: PathBuf,
@@ -32,7 +33,8 @@ struct NewFile {
 }
 
 impl Directory {
-    pub(crate) fn new(disk: Disk, blocking: Blocking, root: PathBuf) -> Self {
+    /// The store in the directory `root`.
+    pub fn new(disk: Disk, blocking: Blocking, root: PathBuf) -> Self {
         Self { disk, blocking, root }
     }
 

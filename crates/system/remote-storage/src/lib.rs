@@ -5,8 +5,7 @@
 //! | `store` | the port: what every store does |
 //! | `key`, `error` | the name of an object, and why a request has failed |
 //! | `settings` | which store it is, by the settings of Aiven's plug-in or Kafka's `LocalTieredStorage` |
-//! | `cloud`, `directory`, `simulated` | the stores |
-//! | `open` | the one that the settings name |
+//! | `directory`, `simulated` | two stores; the buckets are in the crate `cloud-storage` |
 //! | `segments` | the objects of a segment, as Kafka's plug-ins write them |
 //! | `check` | tries everything that a broker needs of a store |
 //!
@@ -14,21 +13,20 @@
 //! *Boundary:* nothing is repeated here, and nothing depends on conditional writes: callers decide about retries, and use a new key for each.
 
 pub mod check;
-mod cloud;
 mod directory;
 mod error;
 mod key;
-mod open;
 mod segments;
-mod settings;
+pub mod settings;
 mod simulated;
 mod store;
 #[cfg(test)]
 mod store_test;
 
+pub use directory::Directory;
 pub use error::{Cause, StoreError};
 pub use key::Key;
-pub use segments::{Index, Listed, Meter, NewSegment, OpenSegment, RemoteSegments};
+pub use segments::{Index, Keyring, Listed, Meter, NewSegment, OpenSegment, RemoteSegments};
 pub use settings::{SettingError, StoreSettings};
 pub use simulated::{Fault, Operation, SimulatedStore};
-pub use store::{Object, ObjectStore, Page, Pieces, Upload};
+pub use store::{Object, ObjectStore, Page, Pieces, READ_BYTES_MAX, Upload};

@@ -12,7 +12,7 @@ use futures_util::{Stream, StreamExt, stream};
 use crate::{Key, StoreError};
 
 /// The most that one read returns.
-pub(crate) const READ_BYTES_MAX: u64 = 64 << 20;
+pub const READ_BYTES_MAX: u64 = 64 << 20;
 
 /// Bytes as they arrive. It ends with its first error.
 pub type Pieces<'a> = BoxStream<'a, Result<Bytes, StoreError>>;

@@ -4,7 +4,7 @@ use clap::Args;
 use commands::arguments::OutputArguments;
 use io::{Blocking, Clock, Disk};
 use remote_storage::check::{self, Findings, Step};
-use remote_storage::{Cause, RemoteSegments, SettingError, StoreError, StoreSettings};
+use remote_storage::{Cause, SettingError, StoreError, StoreSettings};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, Value, View, column, words};
 
@@ -35,8 +35,9 @@ pub(crate) fn check(arguments: &CheckArguments) -> Result<(), Failure> {
     let wrong = |error: SettingError| Failure::usage("remote-storage", error);
     let settings =
         StoreSettings::read(&arguments.node.written()?, &|name| std::env::var(name).ok()).map_err(wrong)?;
-    let store = settings.open(&Disk::Real, Blocking::Threads, &Clock::System).map_err(wrong)?;
-    RemoteSegments::new(&settings, store.clone(), &Disk::Real, Blocking::Threads).map_err(wrong)?;
+    let store = cloud_storage::open_store(&settings, &Disk::Real, Blocking::Threads, &Clock::System)
+        .map_err(wrong)?;
+    cloud_storage::open_segments(&settings, store.clone(), &Disk::Real, Blocking::Threads).map_err(wrong)?;
     let (runtime, entropy) = (connection::runtime()?, connection::entropy()?);
     let findings = connection::block_on(&runtime, check::check(&*store, &settings, &Clock::System, &entropy));
     let item = Value::object([

@@ -112,7 +112,7 @@ impl Chunks {
 }
 
 /// The count; of all sizes but the last the smallest, the width of a difference from it, and these differences; the last size.
-pub(super) fn encode_sizes(sizes: &[u32]) -> Vec<u8> {
+fn encode_sizes(sizes: &[u32]) -> Vec<u8> {
     let mut bytes = (sizes.len() as u32).to_be_bytes().to_vec();
     let Some((last, others)) = sizes.split_last() else { return bytes };
     if let (Some(smallest), Some(largest)) = (others.iter().min(), others.iter().max()) {
@@ -125,7 +125,7 @@ pub(super) fn encode_sizes(sizes: &[u32]) -> Vec<u8> {
     bytes
 }
 
-pub(super) fn decode_sizes(bytes: &[u8]) -> Option<Vec<u64>> {
+fn decode_sizes(bytes: &[u8]) -> Option<Vec<u64>> {
     let number = |bytes: &[u8]| bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
     let (count, rest) = bytes.split_first_chunk::<4>()?;
     let mut sizes = Vec::new();
@@ -138,4 +138,22 @@ pub(super) fn decode_sizes(bytes: &[u8]) -> Option<Vec<u64>> {
         sizes.push(number(last));
     }
     (sizes.len() as u64 == number(count)).then_some(sizes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_of_chunks_take_as_few_bytes_as_their_differences_need() {
+        assert_eq!(encode_sizes(&[1000, 1256, 7]), [0, 0, 0, 3, 0, 0, 3, 232, 2, 0, 0, 1, 0, 0, 0, 0, 7]);
+        for sizes in
+            [&[][..], &[5], &[5, 6], &[9, 9, 9], &[0, 255, 1], &[0, 1 << 16, 1], &[i32::MAX as u32, 0, 1]]
+        {
+            let (encoded, expected) =
+                (encode_sizes(sizes), sizes.iter().map(|size| u64::from(*size)).collect());
+            assert_eq!(decode_sizes(&encoded), Some(expected));
+        }
+        assert_eq!(decode_sizes(&[255; 40]), None);
+    }
 }

@@ -17,21 +17,18 @@ mod manifest;
 mod meter;
 mod names;
 mod read;
-#[cfg(test)]
-mod segments_test;
 mod transform;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use io::{Blocking, Disk};
+use io::Blocking;
 use tiering::{RemoteSegment, SegmentId};
 use types::Uuid;
 
-use self::keyring::Keyring;
-use crate::settings::Format;
-use crate::{Cause, Key, ObjectStore, SettingError, StoreError, StoreSettings};
+use crate::{Cause, Key, ObjectStore, StoreError, StoreSettings};
 pub use copy::NewSegment;
+pub use keyring::Keyring;
 pub use meter::Meter;
 pub use read::OpenSegment;
 
@@ -40,7 +37,7 @@ pub use read::OpenSegment;
 pub struct RemoteSegments {
     store: Arc<dyn ObjectStore>,
     settings: StoreSettings,
-    keyring: Arc<Keyring>,
+    keyring: Arc<dyn Keyring>,
     blocking: Blocking,
 }
 
@@ -70,20 +67,13 @@ pub struct Listed {
 
 impl RemoteSegments {
     /// The segments in `store`, which is the one of these settings, or stands for it.
-    ///
-    /// # Errors
-    /// If a file with a key for encryption cannot be used.
     pub fn new(
         settings: &StoreSettings,
         store: Arc<dyn ObjectStore>,
-        disk: &Disk,
+        keyring: Arc<dyn Keyring>,
         blocking: Blocking,
-    ) -> Result<Self, SettingError> {
-        let keyring = match &settings.format {
-            Format::Files => Keyring::default(),
-            Format::Aiven(format) => Keyring::read(&format.key_pairs, disk)?,
-        };
-        Ok(Self { store, settings: settings.clone(), keyring: Arc::new(keyring), blocking })
+    ) -> Self {
+        Self { store, settings: settings.clone(), keyring, blocking }
     }
 
     /// The settings of the store.

@@ -46,7 +46,7 @@ impl RemoteSegments {
                 let (key, keyring, bytes) =
                     (self.key(segment, MANIFEST)?, self.keyring.clone(), segment.bytes);
                 let content = self.get(&key, None, meter).await?;
-                Some(Arc::new(self.blocking.run(move || layout(&key, &content, bytes, &keyring)).await?))
+                Some(Arc::new(self.blocking.run(move || layout(&key, &content, bytes, &*keyring)).await?))
             }
         };
         Ok(OpenSegment { segment: segment.clone(), layout })
@@ -135,7 +135,12 @@ fn named(error: StoreError, key: &Key) -> StoreError {
     if error.cause == Cause::NotFound { error.cause.because(key) } else { error }
 }
 
-fn layout(key: &Key, content: &[u8], segment_bytes: u64, keyring: &Keyring) -> Result<Layout, StoreError> {
+fn layout(
+    key: &Key,
+    content: &[u8],
+    segment_bytes: u64,
+    keyring: &dyn Keyring,
+) -> Result<Layout, StoreError> {
     let manifest: Manifest = serde_json::from_slice(content).map_err(|error| damaged(key, error))?;
     let chunks =
         manifest.chunk_index.chunks(segment_bytes).filter(|_| manifest.segment_indexes.are_adjacent());

@@ -27,15 +27,17 @@ const IDENTITY: [&str; 5] = [
 const KEY: &str = "AZURE_STORAGE_ACCOUNT_KEY";
 const TOKEN: &str = "AZURE_STORAGE_SAS_TOKEN";
 
+/// A container of Azure Blob Storage.
 #[derive(Clone, Debug)]
-pub(crate) struct AzureSettings {
-    pub(crate) account: String,
-    pub(crate) container: String,
-    pub(crate) service: HttpAddress,
+#[allow(missing_docs, reason = "the names say it")]
+pub struct AzureSettings {
+    pub account: String,
+    pub container: String,
+    pub service: HttpAddress,
     /// By the names that Azure's libraries have for them in the environment.
-    pub(crate) credentials: Vec<(&'static str, Secret)>,
+    pub credentials: Vec<(&'static str, Secret)>,
     /// Where these come from, in words.
-    pub(crate) origin: &'static str,
+    pub origin: &'static str,
 }
 
 impl AzureSettings {

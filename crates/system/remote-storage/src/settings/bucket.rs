@@ -14,15 +14,19 @@ const SOCKS_PROXY: &str = "storage.proxy.host";
 /// A part of 25 MiB needs 210 kB a second.
 const TIMEOUT_MS: u64 = 120_000;
 
+/// A bucket, and how it is reached.
 #[derive(Clone, Debug)]
-pub(crate) struct BucketSettings {
-    pub(crate) cloud: Cloud,
-    pub(crate) tls: TlsSettings,
-    pub(crate) proxy: ProxySettings,
+#[allow(missing_docs, reason = "the names say it")]
+pub struct BucketSettings {
+    pub cloud: Cloud,
+    pub tls: TlsSettings,
+    pub proxy: ProxySettings,
 }
 
+/// The service that has a bucket.
 #[derive(Clone, Debug)]
-pub(crate) enum Cloud {
+#[allow(missing_docs, reason = "the names say it")]
+pub enum Cloud {
     S3(S3Settings),
     Gcs(GcsSettings),
     Azure(AzureSettings),
@@ -30,7 +34,8 @@ pub(crate) enum Cloud {
 
 /// Who issues the credentials.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Issuer {
+#[allow(missing_docs, reason = "the names say it")]
+pub enum Issuer {
     Nobody,
     /// A service of the machine, without TLS.
     Local,
@@ -56,7 +61,7 @@ impl BucketSettings {
 
 impl Cloud {
     /// That of the bucket: keys follow its path after a slash.
-    pub(crate) fn address(&self) -> HttpAddress {
+    pub fn address(&self) -> HttpAddress {
         let (service, name) = match self {
             Self::S3(s3) => return s3.address.clone(),
             Self::Gcs(gcs) => (&gcs.service, &gcs.name),
@@ -66,12 +71,13 @@ impl Cloud {
     }
 
     /// Of one request.
-    pub(crate) fn timeout(&self) -> Duration {
+    pub fn timeout(&self) -> Duration {
         let set = if let Self::S3(s3) = self { s3.timeout_ms } else { None };
         Duration::from_millis(set.unwrap_or(TIMEOUT_MS))
     }
 
-    pub(crate) fn issuer(&self) -> Issuer {
+    /// Who issues the credentials for this bucket.
+    pub fn issuer(&self) -> Issuer {
         match self {
             Self::S3(s3) => match &s3.credentials {
                 Credentials::Keys { .. } => Issuer::Nobody,

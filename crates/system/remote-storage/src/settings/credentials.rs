@@ -25,8 +25,10 @@ const SOURCES: [(&str, Source); 6] = [
     ("InstanceProfileCredentialsProvider", of_instance),
 ];
 
+/// The credentials for S3, or where they are fetched.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Credentials {
+#[allow(missing_docs, reason = "the names say it")]
+pub enum Credentials {
     Keys {
         id: Secret,
         secret: Secret,

@@ -35,10 +35,11 @@ pub(crate) struct AivenFormat {
 
 /// A pair of RSA keys.
 #[derive(Clone, Debug)]
-pub(crate) struct KeyFiles {
-    pub(crate) id: String,
-    pub(crate) public: PathBuf,
-    pub(crate) private: PathBuf,
+#[allow(missing_docs, reason = "the names say it")]
+pub struct KeyFiles {
+    pub id: String,
+    pub public: PathBuf,
+    pub private: PathBuf,
 }
 
 /// What the ledger is told about a copy, by its tag.

@@ -13,15 +13,19 @@ const JSON: &str = "storage.gcs.credentials.json";
 const PATH: &str = "storage.gcs.credentials.path";
 const DEFAULT: &str = "storage.gcs.credentials.default";
 
+/// A bucket of Google Cloud Storage.
 #[derive(Clone, Debug)]
-pub(crate) struct GcsSettings {
-    pub(crate) name: String,
-    pub(crate) service: HttpAddress,
-    pub(crate) credentials: GcsCredentials,
+#[allow(missing_docs, reason = "the names say it")]
+pub struct GcsSettings {
+    pub name: String,
+    pub service: HttpAddress,
+    pub credentials: GcsCredentials,
 }
 
+/// The credentials for Google Cloud Storage, or where they are fetched.
 #[derive(Clone, Debug)]
-pub(crate) enum GcsCredentials {
+#[allow(missing_docs, reason = "the names say it")]
+pub enum GcsCredentials {
     None,
     /// The key of a service account.
     Json(Secret),

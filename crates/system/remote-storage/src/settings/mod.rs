@@ -18,12 +18,13 @@ use std::path::{Path, PathBuf};
 use config::{AIVEN_PLUG_IN as AIVEN, LOCAL_TIERED_STORAGE as LOCAL, Properties};
 use web::client::HttpAddress;
 
-pub(crate) use self::azure::AzureSettings;
-pub(crate) use self::bucket::{BucketSettings, Cloud, Issuer};
-pub(crate) use self::credentials::Credentials;
-pub(crate) use self::format::{AivenFormat, CustomField, Format, KeyFiles};
-pub(crate) use self::gcs::{GcsCredentials, GcsSettings};
-pub(crate) use self::s3::S3Settings;
+pub use self::azure::AzureSettings;
+pub use self::bucket::{BucketSettings, Cloud, Issuer};
+pub use self::credentials::Credentials;
+pub use self::format::KeyFiles;
+pub(crate) use self::format::{AivenFormat, CustomField, Format};
+pub use self::gcs::{GcsCredentials, GcsSettings};
+pub use self::s3::S3Settings;
 use crate::Key;
 
 const MANAGER: &str = "remote.log.storage.manager.class.name";
@@ -42,12 +43,13 @@ const PART_BYTES_MIN: u64 = 5 << 20;
 const PREFIX_BYTES_MAX: usize = 512;
 
 /// The value of a variable of the environment.
-pub(crate) type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
+pub type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// A store, and the place of a cluster in it.
 #[derive(Clone, Debug)]
 pub struct StoreSettings {
-    pub(crate) place: Place,
+    /// Where the objects are.
+    pub place: Place,
     pub(crate) format: Format,
     /// `key.prefix`: the beginning of every key. It may end within a part.
     pub prefix: String,
@@ -59,9 +61,12 @@ pub struct StoreSettings {
     pub unknown: Vec<String>,
 }
 
+/// Where the objects of a store are.
 #[derive(Clone, Debug)]
-pub(crate) enum Place {
+pub enum Place {
+    /// In a directory of this machine.
     Directory(PathBuf),
+    /// In a bucket of a cloud.
     Bucket(Box<BucketSettings>),
 }
 
@@ -76,7 +81,8 @@ pub struct SettingError {
 }
 
 impl SettingError {
-    pub(crate) fn new(key: impl Into<String>, reason: impl fmt::Display) -> Self {
+    /// An error of the setting or the variable `key`.
+    pub fn new(key: impl Into<String>, reason: impl fmt::Display) -> Self {
         Self { key: key.into(), reason: reason.to_string() }
     }
 }
@@ -152,6 +158,14 @@ impl StoreSettings {
         match &self.place {
             Place::Directory(root) => root.display().to_string(),
             Place::Bucket(bucket) => bucket.cloud.address().to_string(),
+        }
+    }
+
+    /// The pairs of keys for encryption; none if segments are not encrypted.
+    pub fn key_pairs(&self) -> &[KeyFiles] {
+        match &self.format {
+            Format::Files => &[],
+            Format::Aiven(format) => &format.key_pairs,
         }
     }
 

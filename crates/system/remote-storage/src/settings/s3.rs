@@ -11,18 +11,20 @@ const REGION: &str = "storage.s3.region";
 const ENDPOINT: &str = "storage.s3.endpoint.url";
 const CERTIFICATE_CHECK: &str = "storage.aws.certificate.check.enabled";
 
+/// A bucket of S3.
 #[derive(Clone, Debug)]
-pub(crate) struct S3Settings {
-    pub(crate) name: String,
-    pub(crate) region: String,
+#[allow(missing_docs, reason = "the names say it")]
+pub struct S3Settings {
+    pub name: String,
+    pub region: String,
     /// Keys follow its path after a slash.
-    pub(crate) address: HttpAddress,
-    pub(crate) credentials: Credentials,
-    pub(crate) storage_class: Option<String>,
+    pub address: HttpAddress,
+    pub credentials: Credentials,
+    pub storage_class: Option<String>,
     /// Whether the store verifies a checksum of each write.
-    pub(crate) has_checksums: bool,
+    pub has_checksums: bool,
     /// Of one request.
-    pub(crate) timeout_ms: Option<u64>,
+    pub timeout_ms: Option<u64>,
 }
 
 impl S3Settings {

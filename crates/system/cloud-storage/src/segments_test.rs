@@ -1,21 +1,26 @@
-//! Segments in a simulated store. The suite `cluster-tiered` shares real ones with the plug-ins themselves.
+//! Segments in a simulated store, also with RSA keys. The suite `cluster-tiered` shares real ones with the plug-ins themselves.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
+use std::sync::Arc;
 
 use base64::Engine;
 use config::Properties;
 use futures_util::{StreamExt, TryStreamExt};
-use io::Clock;
 use io::disk::SimulatedDisk;
+use io::{Blocking, Clock, Disk};
+use remote_storage::{
+    Cause, Fault, Index, Key, Meter, NewSegment, ObjectStore, Operation, RemoteSegments, SettingError,
+    SimulatedStore, StoreError, StoreSettings,
+};
 use rsa::PrivateKey;
 use rsa::pkcs8::{EncodePrivateKey, EncodePublicKey};
 use serde_json::{Value, json};
+use tiering::{RemoteSegment, SegmentId};
 use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
 
-use super::chunks::{decode_sizes, encode_sizes};
-use super::*;
-use crate::{Fault, Operation, SimulatedStore};
+use crate::open_segments;
 
 const AIVEN: &str = "remote.log.storage.manager.class.name=io.aiven.kafka.tieredstorage.RemoteStorageManager
     rsm.config.storage.backend.class=io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage
@@ -81,13 +86,10 @@ fn with_keys() -> Disk {
 
 /// Objects are written in parts of 256 bytes.
 fn segments(settings: &str, store: &SimulatedStore, disk: &Disk) -> Result<RemoteSegments, SettingError> {
-    let settings = StoreSettings::read(&Properties::parse(settings.as_bytes()).expect("lines"), &|_| None)?;
-    RemoteSegments::new(
-        &StoreSettings { part_bytes: 256, ..settings },
-        Arc::new(store.clone()),
-        disk,
-        Blocking::Inline,
-    )
+    let mut settings =
+        StoreSettings::read(&Properties::parse(settings.as_bytes()).expect("lines"), &|_| None)?;
+    settings.part_bytes = 256;
+    open_segments(&settings, Arc::new(store.clone()), disk, Blocking::Inline)
 }
 
 async fn copy(segments: &RemoteSegments) -> Result<Option<bytes::Bytes>, StoreError> {
@@ -173,18 +175,6 @@ async fn keys_manifest_and_custom_metadata_are_those_of_aivens_plug_in() {
             "segmentLeaderEpochs": {"0": 7, "2": 9}},
     });
     assert_eq!(serde_json::from_slice::<Value>(&manifest).expect("JSON"), expected);
-}
-
-#[test]
-fn sizes_of_chunks_take_as_few_bytes_as_their_differences_need() {
-    assert_eq!(encode_sizes(&[1000, 1256, 7]), [0, 0, 0, 3, 0, 0, 3, 232, 2, 0, 0, 1, 0, 0, 0, 0, 7]);
-    for sizes in
-        [&[][..], &[5], &[5, 6], &[9, 9, 9], &[0, 255, 1], &[0, 1 << 16, 1], &[i32::MAX as u32, 0, 1]]
-    {
-        let (encoded, expected) = (encode_sizes(sizes), sizes.iter().map(|size| u64::from(*size)).collect());
-        assert_eq!(decode_sizes(&encoded), Some(expected));
-    }
-    assert_eq!(decode_sizes(&[255; 40]), None);
 }
 
 #[tokio::test]

@@ -4,12 +4,12 @@
 use std::thread::JoinHandle;
 
 use io::Blocking;
+use remote_storage::{Cause, StoreError};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 
 use super::refusal::failed;
-use crate::{Cause, StoreError};
 
 /// The thread ends when this is dropped. There is none in a simulation.
 pub(super) struct Apart(Option<(Handle, oneshot::Sender<()>, JoinHandle<()>)>);

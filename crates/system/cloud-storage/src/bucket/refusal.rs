@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-use crate::{Cause, StoreError};
+use remote_storage::{Cause, StoreError};
 
 const CODES: &[(Cause, &[&str])] = &[
     (Cause::NoBucket, &["NoSuchBucket", "ContainerNotFound"]),

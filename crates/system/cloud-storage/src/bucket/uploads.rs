@@ -7,10 +7,10 @@ use object_store::client::{HttpRequest, HttpRequestBody};
 use object_store::multipart::MultipartStore;
 use object_store::path::Path;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use remote_storage::settings::S3Settings;
 
 use super::refusal::elements;
 use super::transport::Transport;
-use crate::settings::S3Settings;
 
 /// What a signature of S3 escapes.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');

@@ -4,11 +4,12 @@ use std::sync::{Arc, Mutex};
 
 use config::Properties;
 use io::{Blocking, Disk};
+use remote_storage::StoreSettings;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 
 use super::*;
-use crate::StoreSettings;
+use crate::open_store;
 
 const OBJECT: &str = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nETag: x\r\nLast-Modified: Fri, 25 Dec 2026 00:00:00 GMT\r\n\r\nok";
 const KEYS: [(&str, &str); 2] = [("AWS_ACCESS_KEY_ID", "ann"), ("AWS_SECRET_ACCESS_KEY", "tiger")];
@@ -55,7 +56,7 @@ fn bucket(url: &str, variables: &[(&str, &str)]) -> Arc<dyn ObjectStore> {
     );
     let environment = |name: &str| variables.iter().find(|it| it.0 == name).map(|it| it.1.to_owned());
     let settings = StoreSettings::read(&Properties::parse(settings.as_bytes()).expect("lines"), &environment);
-    settings.expect("valid").open(&Disk::Real, Blocking::Inline, &Clock::System).expect("opened")
+    open_store(&settings.expect("valid"), &Disk::Real, Blocking::Inline, &Clock::System).expect("opened")
 }
 
 async fn get(store: &dyn ObjectStore) -> Result<Bytes, StoreError> {

@@ -9,7 +9,7 @@
 
 mod apart;
 #[cfg(test)]
-mod cloud_test;
+mod bucket_test;
 mod refusal;
 mod services;
 mod transport;
@@ -26,14 +26,15 @@ use io::{Blocking, Clock};
 use object_store::list::PaginatedListOptions;
 use object_store::path::Path;
 use object_store::{GetOptions, GetResult, MultipartUpload};
+use remote_storage::settings::BucketSettings;
+use remote_storage::{
+    Cause, Key, Object, ObjectStore, Page, Pieces, READ_BYTES_MAX, SettingError, StoreError, Upload,
+};
 use tokio::sync::Mutex;
 
 use self::apart::Apart;
 use self::refusal::failed;
 use self::services::Service;
-use crate::settings::{BucketSettings, SettingError};
-use crate::store::READ_BYTES_MAX;
-use crate::{Cause, Key, Object, ObjectStore, Page, Pieces, StoreError, Upload};
 
 /// What is gathered of a download before another thread gets it.
 const PIECE_BYTES: usize = 1 << 20;

@@ -8,12 +8,13 @@ use object_store::azure::MicrosoftAzureBuilder;
 use object_store::gcp::{GcpCredential, GoogleCloudStorageBuilder};
 use object_store::list::PaginatedListStore;
 use object_store::{Attribute, Attributes, RetryConfig, StaticCredentialProvider};
+use remote_storage::SettingError;
+use remote_storage::settings::{
+    AzureSettings, BucketSettings, Cloud, Credentials, GcsCredentials, GcsSettings, S3Settings,
+};
 
 use super::transport::Transport;
 use super::uploads::Uploads;
-use crate::settings::{
-    AzureSettings, BucketSettings, Cloud, Credentials, GcsCredentials, GcsSettings, S3Settings, SettingError,
-};
 
 pub(super) struct Service {
     pub(super) objects: Arc<dyn object_store::ObjectStore>,

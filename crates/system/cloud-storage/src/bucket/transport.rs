@@ -15,12 +15,11 @@ use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody, HttpResponse,
     HttpResponseBody, HttpService,
 };
+use remote_storage::settings::{BucketSettings, Issuer};
+use remote_storage::{Cause, READ_BYTES_MAX, SettingError, StoreError};
 use web::client::{Client, HttpAddress, Pool, ProxySettings, Reach, RequestError};
 
 use super::refusal;
-use crate::settings::{BucketSettings, Issuer, SettingError};
-use crate::store::READ_BYTES_MAX;
-use crate::{Cause, StoreError};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Of a service that issues credentials.
