@@ -51,8 +51,8 @@ pub struct Options {
     /// The processor.
     #[arg(long, value_enum, default_value_t)]
     architecture: Architecture,
-    /// The profile of cargo; releases use release.
-    #[arg(long, default_value = "release")]
+    /// The profile of cargo; releases use dist.
+    #[arg(long, default_value = "dist")]
     profile: String,
     /// Package this program instead of building one.
     #[arg(long, value_name = "FILE")]
@@ -94,7 +94,7 @@ impl Release {
 impl Default for Options {
     fn default() -> Self {
         let architecture = Architecture::default();
-        Self { architecture, profile: "release".to_owned(), binary: None, busybox: None, out: None }
+        Self { architecture, profile: "dist".to_owned(), binary: None, busybox: None, out: None }
     }
 }
 
