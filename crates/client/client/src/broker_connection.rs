@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use io::BoxFuture;
 use net::client::{ApiConnection, ApiConnectionSettings, CallError, ConnectionSettings, ExpectedBroker};
-use protocol::Request;
 use protocol::messages::api_versions_request::ApiVersionsRequest;
+use protocol::{AnyResponse, Request};
 use tokio::time::Instant;
 use types::ErrorCode;
 
-use crate::call::Call;
+use crate::call::{AnyCall, Call};
 use crate::config::ClientConfig;
 use crate::connection_use::ConnectionUse;
 use crate::error::ClientError;
@@ -81,11 +82,21 @@ impl BrokerConnection {
     /// `Disconnected`, `Timeout`, `UnsupportedApi` or `Malformed`. Error codes in the response are not
     /// checked.
     pub(crate) async fn call<R: Call>(&self, request: &R, newest: i16) -> Result<R::Response, ClientError> {
-        let version = self.connection.version::<R>(newest)?;
+        self.exchange(request, newest).await.map(AnyResponse::into_response_to::<R>)
+    }
+
+    /// Same as [`Self::call`], for a request of any type.
+    #[io::boxed]
+    pub(crate) async fn exchange(
+        &self,
+        request: &dyn AnyCall,
+        newest: i16,
+    ) -> Result<AnyResponse, ClientError> {
+        let version = self.connection.version_of(request.request_type(), newest)?;
         let fitted = request.fitted(version);
         self.usage.begins().await;
-        let answer = self.connection.call_at(fitted.as_ref().unwrap_or(request), version).await?;
-        self.usage.answered(R::throttle_time_ms(&answer, version));
+        let answer = self.connection.exchange(fitted.as_deref().unwrap_or(request), version).await?;
+        self.usage.answered(request.throttle_time_ms()(&answer, version));
         Ok(answer)
     }
 
@@ -100,16 +111,29 @@ impl BrokerConnection {
         newest: i16,
         time_limit: Duration,
     ) -> Result<impl Future<Output = Result<R::Response, ClientError>> + Send + use<R>, ClientError> {
-        let version = self.connection.version::<R>(newest)?;
+        let answer = self.begin_exchange(request, newest, time_limit).await?;
+        Ok(async move { answer.await.map(AnyResponse::into_response_to::<R>) })
+    }
+
+    #[io::boxed]
+    async fn begin_exchange(
+        &self,
+        request: &dyn AnyCall,
+        newest: i16,
+        time_limit: Duration,
+    ) -> Result<BoxFuture<'static, Result<AnyResponse, ClientError>>, ClientError> {
+        let version = self.connection.version_of(request.request_type(), newest)?;
         let fitted = request.fitted(version);
         self.usage.begins().await;
-        let (connection, usage) = (Arc::clone(&self.connection), Arc::clone(&self.usage));
-        let answer = connection.begin_at(fitted.as_ref().unwrap_or(request), version, time_limit).await?;
-        Ok(async move {
+        let connection = Arc::clone(&self.connection);
+        let answer = connection.begin_at(fitted.as_deref().unwrap_or(request), version, time_limit).await?;
+        let usage = Arc::clone(&self.usage);
+        let throttle_time_ms = request.throttle_time_ms();
+        Ok(Box::pin(async move {
             let answer = answer.await?;
-            usage.answered(R::throttle_time_ms(&answer, version));
+            usage.answered(throttle_time_ms(&answer, version));
             Ok(answer)
-        })
+        }))
     }
 
     /// Sends a request that has no response: Produce with `acks=0`.

@@ -1,6 +1,5 @@
 //! The requests that this client sends, and their differences between API versions.
 
-use protocol::Request;
 use protocol::messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 use protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnRequest;
 use protocol::messages::add_raft_voter_request::AddRaftVoterRequest;
@@ -65,32 +64,41 @@ use protocol::messages::unregister_controller_request::UnregisterControllerReque
 use protocol::messages::update_features_request::UpdateFeaturesRequest;
 use protocol::messages::write_txn_markers_request::WriteTxnMarkersRequest;
 use protocol::private_messages::why_request::WhyRequest;
+use protocol::{AnyRequest, AnyResponse, Request};
 
 /// A request that this client sends.
-pub(crate) trait Call: Request {
+pub(crate) trait Call: Request + AnyCall {}
+
+/// A [`Call`] of any type. The code for connections and retries takes this trait, so that it is compiled once.
+pub(crate) trait AnyCall: AnyRequest {
     /// Returns the request without the fields that this version does not support; `None` if no change is
     /// needed.
-    fn fitted(&self, version: i16) -> Option<Self> {
-        let _ = version;
+    fn fitted(&self, _version: i16) -> Option<Box<dyn AnyRequest>> {
         None
     }
 
-    /// How long the broker will not read further requests on this connection, in milliseconds (KIP-219). It
-    /// is 0 for older versions, with which the broker delays the response instead.
-    fn throttle_time_ms(answer: &Self::Response, version: i16) -> i32 {
-        let _ = (answer, version);
-        0
+    /// The function that reads the throttle time from a response.
+    fn throttle_time_ms(&self) -> ThrottleTimeMs {
+        |_, _| 0
     }
 }
 
+/// Takes a response and its version. Returns how long the broker will not read further requests on this connection, in milliseconds
+/// (KIP-219). The time is 0 for older versions, with which the broker delays the response instead.
+pub(crate) type ThrottleTimeMs = fn(&AnyResponse, i16) -> i32;
+
 macro_rules! calls {
     ($($request:ident $(by $fit:ident)? $(throttled since $since:literal)?),+ $(,)?) => {
-        $(impl Call for $request {
-            $(fn fitted(&self, version: i16) -> Option<Self> {
-                Some($fit(self.clone(), version))
+        $(impl Call for $request {}
+
+        impl AnyCall for $request {
+            $(fn fitted(&self, version: i16) -> Option<Box<dyn AnyRequest>> {
+                Some(Box::new($fit(self.clone(), version)))
             })?
-            $(fn throttle_time_ms(answer: &Self::Response, version: i16) -> i32 {
-                if version >= $since { answer.throttle_time_ms } else { 0 }
+            $(fn throttle_time_ms(&self) -> ThrottleTimeMs {
+                |answer, version| {
+                    if version >= $since { answer.as_response_to::<Self>().throttle_time_ms } else { 0 }
+                }
             })?
         })+
     };

@@ -6,16 +6,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use net::client::ExpectedBroker;
-use protocol::Request;
 use protocol::messages::describe_cluster_request::DescribeClusterRequest;
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use protocol::messages::metadata_response::MetadataResponse;
+use protocol::{AnyResponse, Request};
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use types::{ErrorCode, NodeId, TopicName, Uuid};
 
 use crate::broker_connection::{BrokerConnection, OTHER_BROKER};
-use crate::call::Call;
+use crate::call::{AnyCall, Call};
 use crate::config::{ClientConfig, MetadataRecovery};
 use crate::connections::Connections;
 use crate::error::{ClientError, error_code};
@@ -163,6 +163,7 @@ impl NetworkClient {
     }
 
     /// Same as [`Self::topic`], with the time limit `within`.
+    #[io::boxed]
     pub(crate) async fn topic_within(
         &self,
         name: &str,
@@ -227,6 +228,7 @@ impl NetworkClient {
     ///
     /// # Errors
     /// If no broker answers. If topics have errors, the first one is returned.
+    #[io::boxed]
     pub async fn refresh(&self, topics: &[TopicName], auto_create: AutoCreate) -> Result<(), ClientError> {
         match self.refresh_topics(topics, auto_create).await?.first() {
             Some((name, code)) => Err(topic_error(name, *code)),
@@ -259,6 +261,7 @@ impl NetworkClient {
         Ok(self.ask_metadata(None, AutoCreate::Forbidden).await?.0)
     }
 
+    #[io::boxed]
     async fn ask_metadata(
         &self,
         topics: Option<Vec<MetadataRequestTopic>>,
@@ -334,15 +337,15 @@ impl NetworkClient {
     /// requests in flight; then other known brokers, then bootstrap servers. Among equal ones the choice is
     /// random, to distribute the load.
     pub(crate) async fn call_any<R: Call>(&self, request: &R) -> Result<R::Response, ClientError> {
-        self.call_any_at(request, R::MAX_VERSION).await
+        self.exchange_with_any_broker(request).await.map(AnyResponse::into_response_to::<R>)
     }
 
-    /// Same as [`Self::call_any`], with API version `newest` at most.
-    pub(crate) async fn call_any_at<R: Call>(
+    /// Same as [`Self::call_any`], for a request of any type.
+    #[io::boxed]
+    pub(crate) async fn exchange_with_any_broker(
         &self,
-        request: &R,
-        newest: i16,
-    ) -> Result<R::Response, ClientError> {
+        request: &dyn AnyCall,
+    ) -> Result<AnyResponse, ClientError> {
         let mut addresses: Vec<String> = self.snapshot().nodes.values().cloned().collect();
         let begins_anew =
             addresses.is_empty() || self.config().metadata_recovery == MetadataRecovery::Rebootstrap;
@@ -359,7 +362,7 @@ impl NetworkClient {
         while !addresses.is_empty() {
             let opened = first_connection::of(&mut addresses, |address| self.connection_at(address)).await;
             let answer = match opened {
-                Ok(connection) => connection.call(request, newest).await,
+                Ok(connection) => connection.exchange(request, request.request_type().max_version).await,
                 Err(error) => Err(error),
             };
             match answer {
@@ -395,6 +398,7 @@ impl NetworkClient {
     ///
     /// # Errors
     /// If the connection cannot be opened.
+    #[io::boxed]
     pub(crate) async fn connection(&self, address: &str) -> Result<Arc<BrokerConnection>, ClientError> {
         let opened = self.shared.connections.open(address, self.config(), || self.expected_at(address)).await;
         if opened.as_ref().err() != Some(&OTHER_BROKER) {

@@ -51,9 +51,9 @@ impl<'a> RetryTimer<'a> {
 
     /// Retries the request until it succeeds, fails with an error that is not retriable, or reaches the
     /// deadline.
-    pub(crate) async fn retry<T>(
+    pub(crate) async fn retry<T, F: Future<Output = Result<T, ClientError>>>(
         mut self,
-        attempt: impl AsyncFn() -> Result<T, ClientError>,
+        attempt: impl Fn() -> F,
     ) -> Result<T, ClientError> {
         loop {
             match attempt().await {
@@ -96,7 +96,7 @@ mod tests {
         for (code, tries) in [(ErrorCode::NotLeaderOrFollower, 4), (ErrorCode::InvalidRequest, 1)] {
             let tried = Cell::new(0);
             let outcome: Result<(), _> = RetryTimer::new(&config)
-                .retry(async || {
+                .retry(|| async {
                     tried.set(tried.get() + 1);
                     Err(topic_error("t", code))
                 })

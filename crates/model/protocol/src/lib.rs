@@ -8,6 +8,7 @@
 //! [`DecodeBudget::PER_BYTE`] times the length of the input; [`layout`] has a fixed limit.
 //! *Boundary:* no IO, no clock, no randomness; wire types stay in the crates that translate between wire and domain.
 
+mod any_request;
 pub mod api;
 mod budget;
 mod codec;
@@ -24,6 +25,7 @@ mod records_field;
 mod tagged_fields;
 mod writer;
 
+pub use any_request::{AnyRequest, AnyResponse, RequestType};
 pub use budget::DecodeBudget;
 pub use error::{DecodeError, EncodeError};
 pub use error_counts::ErrorCounts;

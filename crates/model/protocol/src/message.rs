@@ -31,7 +31,7 @@ pub trait Message: Sized + Clone + Debug + Default + PartialEq {
 /// A request.
 pub trait Request: Message + Send + Sync {
     /// Its response.
-    type Response: Message + Send;
+    type Response: Message + Send + 'static;
     /// Kafka's name of the API, such as `Produce`.
     const API: &'static str;
     /// The API's number in request headers.

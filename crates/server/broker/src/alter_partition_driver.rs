@@ -59,6 +59,7 @@ impl IsrProposals {
 type Sent = BTreeMap<TopicIdPartition, (Arc<Partition>, IsrProposal)>;
 
 /// Sends proposals, and removes replicas from the ISR that have not caught up for `replica_lag_max`, until dropped.
+#[io::boxed]
 pub async fn run(
     partitions: Arc<Partitions>,
     controller: ControllerChannel,

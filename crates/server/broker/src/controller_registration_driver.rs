@@ -26,6 +26,7 @@ const PAUSE_MIN: Duration = Duration::from_millis(100);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 /// Registers `own` whenever `images` lack it. Ends with the metadata.
+#[io::boxed]
 pub async fn run(
     controller: ControllerChannel,
     own: ControllerRegistration,

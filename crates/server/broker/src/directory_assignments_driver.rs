@@ -89,6 +89,7 @@ impl DirectoryAssignments {
 }
 
 /// Tells the controller until dropped.
+#[io::boxed]
 pub async fn run(all: Arc<DirectoryAssignments>, controller: ControllerChannel, identity: BrokerIdentity) {
     loop {
         let assignments = all.next().await;
@@ -124,6 +125,7 @@ pub async fn run(all: Arc<DirectoryAssignments>, controller: ControllerChannel, 
 /// # Errors
 /// The first refusal, or that no controller answers within `timeout` for each [`ASSIGNMENTS_MAX`] replicas. What was told
 /// before stays so.
+#[io::boxed]
 pub async fn tell_of_stopped(
     controller: &ControllerChannel,
     (broker, epoch): (NodeId, BrokerEpoch),

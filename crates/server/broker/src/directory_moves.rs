@@ -139,6 +139,7 @@ impl DirectoryMoves {
 }
 
 /// Copies logs until `stop` is true. A step is always completed.
+#[io::boxed]
 pub async fn run(moves: Arc<DirectoryMoves>, mut stop: watch::Receiver<bool>) {
     // The moves for which the metadata may name no directory.
     let mut unassigned = Vec::new();

@@ -42,6 +42,7 @@ impl DirectoriesLost {
 }
 
 /// Looks until the node cannot continue, and returns why.
+#[io::boxed]
 pub async fn run(broker: Arc<Broker>) -> DirectoriesLost {
     let mut ticks = interval(INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

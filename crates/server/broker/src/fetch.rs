@@ -100,6 +100,12 @@ impl FetchService {
         &self.delayed
     }
 
+    /// The task that answers waiting fetches when their time is over. It runs until it is dropped.
+    pub fn deadlines(&self) -> io::BoxFuture<'static, ()> {
+        let delayed = self.delayed().clone();
+        Box::pin(async move { delayed.run().await })
+    }
+
     /// `fetch.max.bytes`.
     pub fn max_bytes(&self) -> i32 {
         self.max_bytes

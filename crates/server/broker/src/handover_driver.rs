@@ -29,6 +29,7 @@ struct Handover {
 }
 
 /// Gives leaderships away as they come, until dropped.
+#[io::boxed]
 pub async fn run(partitions: Arc<Partitions>, controller: ControllerChannel) {
     loop {
         let due = partitions.handovers().take().await;

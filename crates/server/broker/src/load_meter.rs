@@ -87,6 +87,7 @@ impl LoadMeter {
 }
 
 /// Reads the counters until dropped.
+#[io::boxed]
 pub async fn run(meter: Arc<LoadMeter>, partitions: Arc<Partitions>) {
     let mut ticks = interval(INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

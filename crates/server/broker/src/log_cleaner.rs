@@ -27,6 +27,7 @@ const BACKOFF_MIN: Duration = Duration::from_millis(1);
 const BYTES_MIN: usize = 4 * 1024;
 
 /// Runs until `stop` is true. A replacement of segments is always completed.
+#[io::boxed]
 pub async fn run(partitions: Arc<Partitions>, config: Arc<DynamicConfig>, stop: watch::Receiver<bool>) {
     let cleaning = clean_all(partitions.clone(), config.clone(), stop.clone());
     tokio::join!(cleaning, log_retention::run_compacted(partitions, config, stop));

@@ -44,6 +44,7 @@ pub struct MaintenanceSettings {
 
 /// Runs until `stop` is true. A round is always completed: two writers of one checkpoint would corrupt it. Errors of the disk are
 /// logged, and the next round tries again.
+#[io::boxed]
 pub async fn run(
     partitions: Arc<Partitions>,
     settings: MaintenanceSettings,

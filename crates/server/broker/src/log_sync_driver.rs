@@ -49,6 +49,7 @@ impl LogSyncs {
 ///
 /// # Panics
 /// Where a sync does: nothing would be acknowledged any more.
+#[io::boxed]
 pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver<bool>) {
     let partitions = fetchers.partitions().clone();
     // By data directory: partitions that wait, and directories with a round under way.

@@ -60,6 +60,7 @@ impl Peers {
     ///
     /// # Errors
     /// Those of [`Self::call`].
+    #[io::boxed]
     pub async fn load(&self, image: &MetadataImage, node: NodeId) -> Result<Option<BrokerLoad>, CallError> {
         let answer = self.call(image, node, &load_tags::question()).await?;
         Ok((answer.error_code == 0).then(|| load_tags::answered(answer)))
@@ -87,6 +88,7 @@ impl Peers {
         }
     }
 
+    #[io::boxed]
     async fn connection(&self, node: NodeId, address: &str) -> Result<Arc<ApiConnection>, CallError> {
         let connections = || self.connections.lock().unwrap_or_else(PoisonError::into_inner);
         let known = connections().get(&node).cloned();

@@ -92,6 +92,7 @@ impl ProducerIds {
     }
 
     /// Requests the first block, without waiting for it: the first producer finds it even if no controller answers then.
+    #[io::boxed]
     pub async fn request_first_block(&self) {
         let mut blocks = self.blocks.lock().await;
         if blocks.left.length == 0 && blocks.next.is_none() && blocks.requests.is_empty() {

@@ -146,6 +146,7 @@ impl ControllerChannel {
     ///
     /// # Errors
     /// As [`Self::call`].
+    #[io::boxed]
     pub async fn forward(&self, request: net::Request, timeout: Duration) -> Result<Response, ChannelError> {
         let mut attempts = Attempts::new(&self.shared.quorum, timeout);
         loop {
@@ -273,6 +274,7 @@ impl ControllerChannel {
         quorum.leader_endpoint().map(|endpoint| Active::At(endpoint.to_string()))
     }
 
+    #[io::boxed]
     async fn connection(
         &self,
         by: &Mutex<Option<Arc<ApiConnection>>>,

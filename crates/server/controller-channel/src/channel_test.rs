@@ -38,6 +38,7 @@ struct Heartbeats {
 }
 
 impl Service for Heartbeats {
+    #[io::boxed]
     async fn call(&self, request: Request) -> Answer {
         let version = request.header.api_version;
         let Ok(heartbeat) = BrokerHeartbeatRequest::decode(&mut Reader::new(request.body), version) else {

@@ -1,7 +1,6 @@
 //! The controller in this process, called without a socket.
 
 use std::fmt;
-use std::pin::Pin;
 use std::sync::Arc;
 
 use net::client::CallError;
@@ -11,22 +10,12 @@ use tokio::time::Instant;
 
 use crate::messages;
 
-type Call = dyn Fn(net::Request) -> Pin<Box<dyn Future<Output = Answer> + Send>> + Send + Sync;
-
 /// The service of the controller's listeners; cheap to clone.
 #[derive(Clone)]
 pub struct LocalController {
-    own: Arc<Call>,
-    clients: Arc<Call>,
+    own: Arc<dyn Service>,
+    clients: Arc<dyn Service>,
     connection: Arc<ConnectionContext>,
-}
-
-fn call<S: Service>(service: S) -> Arc<Call> {
-    let service = Arc::new(service);
-    Arc::new(move |request| {
-        let service = Arc::clone(&service);
-        Box::pin(async move { service.call(request).await })
-    })
 }
 
 impl LocalController {
@@ -34,8 +23,8 @@ impl LocalController {
     /// The node's requests use `listener`.
     pub fn new<S: Service>(own: S, clients: S, listener: &str) -> Self {
         Self {
-            own: call(own),
-            clients: call(clients),
+            own: Arc::new(own),
+            clients: Arc::new(clients),
             connection: Arc::new(ConnectionContext::new(0, listener.into(), None, None)),
         }
     }
@@ -45,7 +34,7 @@ impl LocalController {
     /// # Errors
     /// If the controller closes the connection: the request is malformed, or not supported.
     pub(crate) async fn serve(&self, request: net::Request) -> Result<Response, CloseReason> {
-        answered((self.clients)(request).await).await
+        answered(self.clients.call(request).await).await
     }
 
     /// Sends a request of this node itself.
@@ -58,7 +47,7 @@ impl LocalController {
             connection: Arc::clone(&self.connection),
             received_at: Instant::now(),
         };
-        let response = answered((self.own)(request).await).await;
+        let response = answered(self.own.call(request).await).await;
         let closed = |reason: CloseReason| CallError::Malformed { api: R::API, reason: reason.to_string() };
         messages::decode::<R>(response.map_err(closed)?)
     }

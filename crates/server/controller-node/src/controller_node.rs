@@ -68,6 +68,7 @@ impl ControllerNode {
     ///
     /// # Errors
     /// If the log cannot be used.
+    #[io::boxed]
     pub async fn start(options: ControllerOptions) -> Result<Self, ControllerFailure> {
         let blocking = options.quorum.blocking;
         let opening = options.clone();

@@ -83,6 +83,7 @@ impl Node {
     ///
     /// # Errors
     /// See [`NodeError`].
+    #[io::boxed]
     pub async fn start(
         config: NodeConfig,
         environment: Environment,
@@ -117,9 +118,8 @@ impl Node {
     /// See [`NodeError`].
     pub async fn open(&mut self, progress: impl Progress) -> Result<BeginReport, NodeError> {
         let broker = &self.handlers.broker;
-        let (produces, fetches) = (broker.produce().delayed().clone(), broker.fetch().delayed().clone());
-        self.tasks.spawn(async move { produces.run().await });
-        self.tasks.spawn(async move { fetches.run().await });
+        self.tasks.spawn(broker.produce().deadlines());
+        self.tasks.spawn(broker.fetch().deadlines());
         for time in broker.coordinators().timers() {
             self.tasks.spawn(time);
         }
@@ -152,10 +152,8 @@ impl Node {
         // Before the last log is open others are written to.
         let maintenance = maintenance_settings(&self.config);
         self.workers.spawn(log_maintenance::run(partitions.clone(), maintenance, self.stop.subscribe()));
-        let report = metadata_applier::begin(broker, found, move |opened, total| {
-            progress.logs_opened(opened, total);
-        })
-        .await;
+        let on_progress = Arc::new(move |opened, total| progress.logs_opened(opened, total));
+        let report = metadata_applier::begin(broker, found, on_progress).await;
         if !is_alone {
             // Until here others lead, who answer clients already.
             lifecycle::unfence(broker.lifecycle()).await?;
@@ -223,6 +221,7 @@ impl Node {
 
     /// Moves leaderships to other brokers while this one still serves clients, so that these learn the new leaders from its
     /// answers. If there is no other broker, nothing happens before [`Node::stop`].
+    #[io::boxed]
     pub async fn hand_over(&mut self) {
         let image = self.handlers.broker.metadata().image();
         let is_other = |id| id != self.config.node_id;
@@ -251,6 +250,7 @@ impl Node {
     ///
     /// # Errors
     /// Why the stop was not clean. The node has stopped anyway.
+    #[io::boxed]
     pub async fn stop(mut self) -> Result<(), NodeError> {
         let broker = self.handlers.broker.clone();
         self.release_waits();

@@ -153,6 +153,7 @@ pub(super) fn advertised(config: &NodeConfig, bound: &[Listener]) -> Vec<BoundLi
 }
 
 /// Logs advertised names that this machine cannot resolve: other machines may resolve them, so this is not an error.
+#[io::boxed]
 pub async fn warn_of_unknown_names(told: Vec<BoundListener>) {
     for BoundListener { name, host, port } in told {
         if let Err(error) = tokio::net::lookup_host((host.as_str(), port)).await {
@@ -182,8 +183,7 @@ pub(super) fn server(
 }
 
 /// Starts to accept requests on the listeners; clients that connected in the meantime are served now.
-pub(super) fn serve<S: Service>(server: &Server, bound: Vec<Listener>, service: S) {
-    let service = Arc::new(service);
+pub(super) fn serve(server: &Server, bound: Vec<Listener>, service: Arc<dyn Service>) {
     for listener in bound {
         server.serve(listener, service.clone());
     }

@@ -45,6 +45,7 @@ impl LoneController {
     ///
     /// # Errors
     /// See [`NodeError`].
+    #[io::boxed]
     pub async fn start(config: &NodeConfig, environment: &Environment) -> Result<Self, NodeError> {
         Self::secured(config, environment, Security::new(config, environment)?).await
     }
@@ -109,6 +110,7 @@ impl LoneController {
     ///
     /// # Errors
     /// Why the stop was not clean.
+    #[io::boxed]
     pub async fn stop(self) -> Result<(), NodeError> {
         self.controller.stop().await
     }

@@ -193,6 +193,7 @@ impl Leader {
 }
 
 impl Service for Leader {
+    #[io::boxed]
     async fn call(&self, request: Request) -> Answer {
         let version = request.header.api_version;
         let mut body = Reader::new(request.body.clone());

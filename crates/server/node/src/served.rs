@@ -1,6 +1,5 @@
 //! A node with its sockets: used by the binary, and by tests in their own process.
 
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -57,19 +56,30 @@ enum Part {
     Controller(Box<LoneController>),
 }
 
+/// Returns the service for the clients of a broker.
+type NewService = Box<dyn FnOnce(Handlers) -> Arc<dyn Service> + Send>;
+
 impl ServedNode {
     /// Binds the listeners, starts the parts for the node's roles and opens its logs. When the future completes, the
     /// node accepts requests. Clients may change the levels of `loggers`.
     ///
     /// # Errors
     /// See [`NodeError`].
-    pub fn start(
+    #[io::boxed]
+    pub async fn start(
         config: NodeConfig,
         environment: Environment,
         progress: Box<dyn Progress>,
         loggers: Arc<dyn Loggers>,
-    ) -> Pin<Box<dyn Future<Output = Result<Self, NodeError>> + Send>> {
-        Box::pin(Self::start_part(config, environment, progress, Some(loggers), |handlers| handlers))
+    ) -> Result<Self, NodeError> {
+        Self::start_part(
+            config,
+            environment,
+            progress,
+            Some(loggers),
+            Box::new(|handlers| Arc::new(handlers)),
+        )
+        .await
     }
 
     /// As [`ServedNode::start`], but clients' requests are handled by the result of `service` for the broker's
@@ -82,21 +92,29 @@ impl ServedNode {
         config: NodeConfig,
         environment: Environment,
         progress: Box<dyn Progress>,
-        service: impl FnOnce(Handlers) -> S,
+        service: impl FnOnce(Handlers) -> S + Send + 'static,
     ) -> Result<Self, NodeError> {
         let mut config = config;
         if config.monitoring.http_listener == HttpListener::Chosen {
             config.monitoring.http_listener = HttpListener::Off;
         }
-        Self::start_part(config, environment, progress, None, service).await
+        Self::start_part(
+            config,
+            environment,
+            progress,
+            None,
+            Box::new(|handlers| Arc::new(service(handlers))),
+        )
+        .await
     }
 
-    async fn start_part<S: Service>(
+    #[io::boxed]
+    async fn start_part(
         mut config: NodeConfig,
         environment: Environment,
         progress: Box<dyn Progress>,
         loggers: Option<Arc<dyn Loggers>>,
-        service: impl FnOnce(Handlers) -> S,
+        service: NewService,
     ) -> Result<Self, NodeError> {
         let security = Security::new(&config, &environment)?;
         // Where there are others, they know each other by their settings.
@@ -120,10 +138,10 @@ impl ServedNode {
         Ok(served)
     }
 
-    async fn start_broker<S: Service>(
+    async fn start_broker(
         parts: Parts,
         progress: Box<dyn Progress>,
-        service: impl FnOnce(Handlers) -> S,
+        service: NewService,
     ) -> Result<Self, NodeError> {
         let Parts { config, environment, security, bound, loggers, monitoring } = parts;
         let told = listeners::advertised(&config, &bound.clients);
@@ -143,7 +161,7 @@ impl ServedNode {
                 sasl: security.sasl.clone(),
                 loggers: loggers.clone(),
             };
-            listeners::serve(&controllers, bound.controllers, service);
+            listeners::serve(&controllers, bound.controllers, Arc::new(service));
         }
         let opened = async {
             let mut node = starting.register(&told).await?;
@@ -204,7 +222,7 @@ impl ServedNode {
             sasl: security.sasl.clone(),
             loggers,
         };
-        listeners::serve(&controllers, bound.controllers, service);
+        listeners::serve(&controllers, bound.controllers, Arc::new(service));
         let _ = monitoring.sources.servers.set([clients.clone(), controllers.clone()]);
         let _ = monitoring.sources.quorum.set(node.controller().quorum_activity().clone());
         let _ = monitoring.sources.controller.set(node.controller().clone());
@@ -298,6 +316,7 @@ impl ServedNode {
     }
 
     /// Closes every connection at once, without stopping the node, which has failed.
+    #[io::boxed]
     pub async fn hang_up(self) {
         self.clients.shutdown(Duration::ZERO).await;
         self.controllers.shutdown(Duration::ZERO).await;
@@ -314,6 +333,7 @@ impl ServedNode {
     ///
     /// # Errors
     /// See [`Node::stop`].
+    #[io::boxed]
     pub async fn stop(self, grace: Duration) -> Result<(), NodeError> {
         self.monitoring.health.enter(Stage::Stopping);
         match self.part {

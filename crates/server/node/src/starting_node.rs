@@ -42,6 +42,7 @@ impl StartingNode {
     ///
     /// # Errors
     /// See [`NodeError`].
+    #[io::boxed]
     pub async fn start(config: NodeConfig, environment: Environment) -> Result<Self, NodeError> {
         let security = Security::new(&config, &environment)?;
         Self::secured(config, environment, security).await
@@ -88,6 +89,7 @@ impl StartingNode {
     ///
     /// # Errors
     /// See [`NodeError`].
+    #[io::boxed]
     pub async fn register(self, listeners: &[BoundListener]) -> Result<Node, NodeError> {
         let Self {
             config,

@@ -46,6 +46,7 @@ impl Doubling {
 }
 
 impl Service for Doubling {
+    #[io::boxed]
     async fn call(&self, request: Request) -> Answer {
         if request.header.api_key == api::BROKER_REGISTRATION {
             self.registrations.send_modify(|count| *count += 1);

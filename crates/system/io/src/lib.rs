@@ -15,8 +15,10 @@ pub mod process;
 pub mod signals;
 pub mod sockets;
 mod system;
+mod task;
 
 pub use blocking::Blocking;
+pub use boxed::boxed;
 pub use clock::Clock;
 pub use disk::{Disk, DiskFile, FileRegion};
 pub use entropy::{Entropy, random_secret};
@@ -24,3 +26,4 @@ pub use host_name::qualified_host_name;
 pub use large_buffer::LargeBuffer;
 pub use local_time::LocalTime;
 pub use memory::{memory_max, use_small_pages};
+pub use task::{BoxFuture, Task, TaskSet, spawn, spawn_on};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use io::FileRegion;
+use io::{BoxFuture, FileRegion};
 use protocol::ErrorCounts;
 use protocol::frame::RequestHeader;
 use smallvec::{SmallVec, smallvec};
@@ -15,13 +15,16 @@ use tokio::time::Instant;
 use crate::{CloseReason, ConnectionContext};
 
 /// What serves requests. One value serves all connections of a listener.
+///
+/// The server holds it as `dyn Service`, so the code of connections is compiled once, in this crate. Implement [`Service::call`] as an
+/// `async fn` with [`io::boxed`].
 pub trait Service: Send + Sync + 'static {
     /// Serves one request. Returns after the request's side effects are complete, because the connection starts its next
     /// request then. If the answer has to wait for an event or a timeout, return [`Answer::Later`].
     ///
     /// The future is not dropped if the peer disconnects, only after the deadline of a shutdown. A panic closes only this
     /// connection.
-    fn call(&self, request: Request) -> impl Future<Output = Answer> + Send;
+    fn call(&self, request: Request) -> BoxFuture<'_, Answer>;
 
     /// Whether the answers of an API report state, as those of Metadata do. Such a request starts after all requests before it
     /// are answered: its answer could not be sent earlier, and would be outdated by then.

@@ -99,6 +99,7 @@ impl SigningKeys {
 
     /// Sees to it that the keys are the present ones. Called before each authentication. If there are no new ones, the earlier ones stay,
     /// and the log says why.
+    #[io::boxed]
     pub async fn renew(&self) {
         match &self.origin {
             Origin::File(path, known) => self.read_again(path, known).await,

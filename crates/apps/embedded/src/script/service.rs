@@ -31,6 +31,7 @@ impl Service for ScriptedService {
         self.handlers.tells_state(api_key)
     }
 
+    #[io::boxed]
     async fn call(&self, request: Request) -> Answer {
         let act = match self.rules.strike(&request.header) {
             None if self.is_fenced(&request) => Some(Action::Answer(ErrorCode::InvalidProducerEpoch)),

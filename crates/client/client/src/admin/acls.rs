@@ -59,6 +59,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers; SECURITY_DISABLED if the cluster has no authorizer;
     /// CLUSTER_AUTHORIZATION_FAILED.
+    #[io::boxed]
     pub async fn describe_acls(&self, filter: &AclFilter) -> Result<Vec<Acl>, ClientError> {
         let request = with_filter!(DescribeAclsRequest, filter);
         let answer = self.ask(Target::Any, &request, |answer| answer.error_code).await?;
@@ -99,6 +100,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For an ACL: INVALID_REQUEST, and the errors of [`Admin::describe_acls`].
+    #[io::boxed]
     pub async fn create_acls(&self, acls: &[Acl]) -> Result<Outcomes<Acl, ()>, ClientError> {
         let creations = acls.iter().map(|acl| AclCreation {
             resource_type: acl.resource_type.code(),
@@ -124,6 +126,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers; INVALID_REQUEST if the filter has an unknown resource type, pattern type,
     /// operation or permission type; the errors of [`Admin::describe_acls`].
+    #[io::boxed]
     pub async fn delete_acls(&self, filter: &AclFilter) -> Result<Vec<Acl>, ClientError> {
         let filter = with_filter!(DeleteAclsFilter, filter);
         let request = DeleteAclsRequest { filters: vec![filter], ..Default::default() };

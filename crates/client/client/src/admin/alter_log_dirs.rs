@@ -18,6 +18,7 @@ impl Admin {
     /// # Errors
     /// If the broker does not answer. For a partition: LOG_DIR_NOT_FOUND; INVALID_REPLICA_ASSIGNMENT if the directory is cordoned;
     /// KAFKA_STORAGE_ERROR; REPLICA_NOT_AVAILABLE if the broker has no such replica: one that it gets later is created there.
+    #[io::boxed]
     pub async fn alter_replica_log_dirs(
         &self,
         node: NodeId,

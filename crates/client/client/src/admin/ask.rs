@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use protocol::{AnyResponse, RequestType};
 use tokio::time::{Instant, timeout_at};
 use types::{ErrorCode, NodeId};
 
 use super::concurrently::{concurrently, each};
 use super::{Admin, Outcomes, whole};
-use crate::call::Call;
+use crate::call::{AnyCall, Call};
 use crate::error::{ClientError, error_code};
 use crate::network_client::AutoCreate;
 
@@ -25,6 +26,9 @@ pub(crate) enum Target {
     Node(NodeId),
 }
 
+/// Returns the error code of a response that decides whether the request is retried.
+pub(super) type Verdict<'a> = &'a (dyn Fn(&AnyResponse) -> i16 + Sync);
+
 impl Admin {
     /// Sends a request and retries it after transient errors. `verdict` returns the error code of the
     /// response that decides whether to retry.
@@ -32,22 +36,34 @@ impl Admin {
         &self,
         whom: Target,
         request: &R,
-        verdict: impl Fn(&R::Response) -> i16,
+        verdict: impl Fn(&R::Response) -> i16 + Sync,
     ) -> Result<R::Response, ClientError> {
+        let answer = self.exchange(whom, request, &|answer| verdict(answer.as_response_to::<R>())).await;
+        answer.map(AnyResponse::into_response_to::<R>)
+    }
+
+    #[io::boxed]
+    async fn exchange(
+        &self,
+        whom: Target,
+        request: &dyn AnyCall,
+        verdict: Verdict<'_>,
+    ) -> Result<AnyResponse, ClientError> {
+        let RequestType { api, max_version, .. } = *request.request_type();
         let mut retries = self.retry_timer();
         loop {
-            let answer = self.ask_once(whom, request, R::MAX_VERSION).await;
-            if self.is_final(&answer, &verdict) || !retries.back_off().await {
+            let answer = self.exchange_once(whom, request, max_version).await;
+            if self.is_final(&answer, verdict) || !retries.back_off().await {
                 return answer;
             }
-            tracing::debug!(api = R::API, error = ?answer.err(), "the request is retried");
+            tracing::debug!(api, error = ?answer.err(), "the request is retried");
             if let Target::Node(_) = whom {
                 self.refresh_nodes().await;
             }
         }
     }
 
-    fn is_final<A>(&self, answer: &Result<A, ClientError>, verdict: impl Fn(&A) -> i16) -> bool {
+    fn is_final(&self, answer: &Result<AnyResponse, ClientError>, verdict: Verdict<'_>) -> bool {
         match answer {
             Ok(answer) => !passes(error_code(verdict(answer))),
             Err(ClientError::Unreachable { .. }) => self.client.snapshot().nodes.is_empty(),
@@ -73,8 +89,24 @@ impl Admin {
         &self,
         request: &R,
         time_limit: Duration,
-        verdict: impl Fn(&R::Response) -> i16 + Copy,
+        verdict: impl Fn(&R::Response) -> i16 + Sync,
     ) -> Result<Outcomes<NodeId, R::Response>, ClientError> {
+        let verdict = |answer: &AnyResponse| verdict(answer.as_response_to::<R>());
+        let mut outcomes = Outcomes::new();
+        for (node, answer) in self.exchange_with_every_broker(request, time_limit, &verdict).await? {
+            outcomes.insert(node, answer.map(AnyResponse::into_response_to::<R>));
+        }
+        Ok(outcomes)
+    }
+
+    #[io::boxed]
+    async fn exchange_with_every_broker(
+        &self,
+        request: &dyn AnyCall,
+        time_limit: Duration,
+        verdict: Verdict<'_>,
+    ) -> Result<Outcomes<NodeId, AnyResponse>, ClientError> {
+        let api = request.request_type().api;
         loop {
             self.client.refresh(&[], AutoCreate::Forbidden).await?;
             let known = self.client.snapshot();
@@ -97,7 +129,7 @@ impl Admin {
             // fewer brokers.
             if silent.iter().all(|node| known.nodes.contains_key(node)) {
                 let answers = answers.into_iter().map(|(node, answer)| {
-                    let told = answer.map(|answer| whole(R::API, verdict(&answer)).map(|()| answer));
+                    let told = answer.map(|answer| whole(api, verdict(&answer)).map(|()| answer));
                     (node, told)
                 });
                 return each(answers.collect());
@@ -106,19 +138,21 @@ impl Admin {
     }
 
     /// Sends a request to one broker, and retries it while the broker is in the cluster.
-    async fn ask_member<R: Call>(
+    async fn ask_member(
         &self,
         node: NodeId,
-        request: &R,
+        request: &dyn AnyCall,
         unreached_for: Duration,
-        verdict: impl Fn(&R::Response) -> i16,
-    ) -> (NodeId, Result<R::Response, ClientError>) {
-        let (mut retries, began) = (self.retry_timer(), Instant::now());
+        verdict: Verdict<'_>,
+    ) -> (NodeId, Result<AnyResponse, ClientError>) {
+        let mut retries = self.retry_timer();
+        let began = Instant::now();
         loop {
-            let answer = self.ask_once(Target::Node(node), request, R::MAX_VERSION).await;
+            let answer =
+                self.exchange_once(Target::Node(node), request, request.request_type().max_version).await;
             let is_late =
                 matches!(answer, Err(ClientError::Unreachable { .. })) && began.elapsed() >= unreached_for;
-            if is_late || self.is_final(&answer, &verdict) || !retries.back_off().await {
+            if is_late || self.is_final(&answer, verdict) || !retries.back_off().await {
                 return (node, answer);
             }
             self.refresh_nodes().await;
@@ -135,27 +169,39 @@ impl Admin {
         request: &R,
         newest: i16,
     ) -> Result<R::Response, ClientError> {
+        self.exchange_once(whom, request, newest).await.map(AnyResponse::into_response_to::<R>)
+    }
+
+    /// Same as [`Self::ask_once`], for a request of any type.
+    #[io::boxed]
+    pub(super) async fn exchange_once(
+        &self,
+        whom: Target,
+        request: &dyn AnyCall,
+        newest: i16,
+    ) -> Result<AnyResponse, ClientError> {
+        let RequestType { api, max_version, .. } = *request.request_type();
         let asking = async {
             match whom {
                 Target::Any if self.client.config().asks_controllers => {
                     match self.client.refresh_controllers().await? {
-                        Some(active) => self.client.node(active).await?.call(request, R::MAX_VERSION).await,
-                        None => self.client.call_any(request).await,
+                        Some(active) => self.client.node(active).await?.exchange(request, max_version).await,
+                        None => self.client.exchange_with_any_broker(request).await,
                     }
                 }
-                Target::Any => self.client.call_any(request).await,
+                Target::Any => self.client.exchange_with_any_broker(request).await,
                 Target::Node(node) => {
                     if !self.client.snapshot().nodes.contains_key(&node) {
                         self.client.refresh(&[], AutoCreate::Forbidden).await?;
                     }
-                    self.client.node(node).await?.call(request, newest).await
+                    self.client.node(node).await?.exchange(request, newest).await
                 }
             }
         };
         let Some(until) = self.until else { return asking.await };
         let late = |_| ClientError::Timeout {
             address: self.address_of(whom),
-            api: R::API,
+            api,
             after: self.client.config().request_timeout,
         };
         timeout_at(until, asking).await.map_err(late).flatten()

@@ -81,6 +81,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers; CLUSTER_AUTHORIZATION_FAILED.
+    #[io::boxed]
     pub async fn describe_cluster(&self, fenced: FencedBrokers) -> Result<ClusterDescription, ClientError> {
         let endpoint_type = if self.client.config().asks_controllers { OF_CONTROLLERS } else { OF_BROKERS };
         let request = |fenced| DescribeClusterRequest {

@@ -1,8 +1,9 @@
 //! Runs several requests at the same time, to one broker or to several.
 
 use std::future::poll_fn;
-use std::pin::Pin;
 use std::task::Poll;
+
+use io::BoxFuture;
 
 use crate::admin::Outcomes;
 use crate::error::ClientError;
@@ -12,16 +13,25 @@ const AT_ONCE: usize = 32;
 
 /// Runs all futures, at most [`AT_ONCE`] at the same time, and returns their results in the order of the
 /// futures.
-pub(crate) async fn concurrently<T, F: Future<Output = T>>(work: impl IntoIterator<Item = F>) -> Vec<T> {
+///
+/// The iterator is consumed before the first wait: the compiler cannot prove that a future is `Send` while it holds a closure that borrows.
+pub(crate) fn concurrently<'a, T: Send + 'a>(
+    work: impl IntoIterator<Item = impl Future<Output = T> + Send + 'a>,
+) -> BoxFuture<'a, Vec<T>> {
+    let work = work.into_iter().map(|future| Box::pin(future) as BoxFuture<'a, T>);
+    Box::pin(all(work.collect()))
+}
+
+async fn all<T>(work: Vec<BoxFuture<'_, T>>) -> Vec<T> {
     let mut waiting = work.into_iter();
-    let mut begun: Vec<(usize, Pin<Box<F>>)> = Vec::new();
+    let mut begun: Vec<(usize, BoxFuture<'_, T>)> = Vec::new();
     let mut done: Vec<Option<T>> = Vec::new();
     poll_fn(|context| {
         loop {
             while begun.len() < AT_ONCE
                 && let Some(next) = waiting.next()
             {
-                begun.push((done.len(), Box::pin(next)));
+                begun.push((done.len(), next));
                 done.push(None);
             }
             let before = begun.len();

@@ -82,6 +82,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers.
+    #[io::boxed]
     pub async fn describe_features(&self) -> Result<BTreeMap<String, FeatureDescription>, ClientError> {
         Ok(self.describe_versions(None).await?.features)
     }
@@ -106,6 +107,7 @@ impl Admin {
     ///
     /// # Errors
     /// If the node does not answer.
+    #[io::boxed]
     pub async fn describe_versions(&self, node: Option<NodeId>) -> Result<NodeVersions, ClientError> {
         let request = ApiVersionsRequest {
             client_software_name: "milena".to_owned(),
@@ -153,6 +155,7 @@ impl Admin {
     /// If no broker answers. For a feature: FEATURE_UPDATE_FAILED, INVALID_UPDATE_VERSION, and others.
     /// Brokers with version 2 of the API do not report which feature failed; then the whole call fails with
     /// this code.
+    #[io::boxed]
     pub async fn update_features(
         &self,
         updates: &BTreeMap<String, FeatureUpdate>,

@@ -63,6 +63,7 @@ impl Admin {
     ///
     /// # Errors
     /// If the broker does not answer; CLUSTER_AUTHORIZATION_FAILED.
+    #[io::boxed]
     pub async fn describe_log_dirs(
         &self,
         node: NodeId,
@@ -97,6 +98,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a broker: it did not answer, or CLUSTER_AUTHORIZATION_FAILED.
+    #[io::boxed]
     pub async fn describe_log_dirs_by_broker(
         &self,
         filter: ReplicaFilter<'_>,
@@ -111,6 +113,7 @@ impl Admin {
     ///
     /// # Errors
     /// As [`Admin::describe_log_dirs_by_broker`].
+    #[io::boxed]
     pub async fn describe_loads_by_broker(&self) -> Result<Outcomes<NodeId, BrokerLoad>, ClientError> {
         let answers =
             self.ask_every_broker(&load_tags::question(), RESTART_TIME, |answer| answer.error_code).await?;

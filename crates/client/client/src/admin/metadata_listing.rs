@@ -77,6 +77,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no bootstrap server answers.
+    #[io::boxed]
     pub async fn list_metadata(
         &self,
         topics: Option<&[TopicName]>,

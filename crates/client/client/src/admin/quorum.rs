@@ -97,6 +97,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers; CLUSTER_AUTHORIZATION_FAILED.
+    #[io::boxed]
     pub async fn describe_quorum(&self) -> Result<QuorumDescription, ClientError> {
         let (partition, _) = self.ask_for_quorum().await?;
         Ok(QuorumDescription {
@@ -132,6 +133,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers; CLUSTER_AUTHORIZATION_FAILED.
+    #[io::boxed]
     pub async fn describe_controllers(&self) -> Result<Vec<ControllerDescription>, ClientError> {
         let (partition, nodes) = self.ask_for_quorum().await?;
         let directory_of = |id| {

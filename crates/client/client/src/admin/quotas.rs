@@ -65,6 +65,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers; INVALID_REQUEST for an unknown entity type.
+    #[io::boxed]
     pub async fn describe_quotas(
         &self,
         matches: &BTreeMap<String, QuotaMatch>,
@@ -119,6 +120,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For an entity: INVALID_REQUEST for an unknown entity type or quota, or an
     /// invalid value.
+    #[io::boxed]
     pub async fn alter_quotas(
         &self,
         changes: &BTreeMap<QuotaEntity, BTreeMap<String, Option<f64>>>,

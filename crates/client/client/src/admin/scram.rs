@@ -111,6 +111,7 @@ impl Admin {
     /// If no broker answers, or the system has no random numbers for the salt. For a user:
     /// RESOURCE_NOT_FOUND, UNACCEPTABLE_CREDENTIAL, UNSUPPORTED_SASL_MECHANISM or
     /// CLUSTER_AUTHORIZATION_FAILED.
+    #[io::boxed]
     pub async fn alter_scram_credentials(
         &self,
         changes: &BTreeMap<String, Vec<ScramAlteration>>,
@@ -155,6 +156,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a user: RESOURCE_NOT_FOUND if it has no credentials.
+    #[io::boxed]
     pub async fn describe_scram_credentials(
         &self,
         users: Option<&[String]>,

@@ -13,6 +13,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers; BROKER_ID_NOT_REGISTERED if the cluster has no broker with this id.
+    #[io::boxed]
     pub async fn unregister_broker(&self, node: NodeId) -> Result<(), ClientError> {
         let request = UnregisterBrokerRequest { broker_id: node.0, ..UnregisterBrokerRequest::default() };
         let answer = self.ask(Target::Any, &request, |answer| answer.error_code).await?;
@@ -25,6 +26,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers, or the brokers are older than Kafka 4.4; CONTROLLER_ID_NOT_REGISTERED if the cluster has no
     /// controller with this id; INVALID_REQUEST for the active one; UNSUPPORTED_VERSION before metadata.version 4.4-IV2.
+    #[io::boxed]
     pub async fn unregister_controller(&self, node: NodeId) -> Result<(), ClientError> {
         let request =
             UnregisterControllerRequest { controller_id: node.0, ..UnregisterControllerRequest::default() };

@@ -14,6 +14,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers; DUPLICATE_VOTER; REQUEST_TIMED_OUT if the controller does not catch up;
     /// UNSUPPORTED_VERSION if the voters are in the configuration.
+    #[io::boxed]
     pub async fn add_voter(&self, controller: &ControllerDescription) -> Result<(), ClientError> {
         let listeners = controller.listeners.iter().map(|listener| Listener {
             name: listener.name.clone(),
@@ -37,6 +38,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers; VOTER_NOT_FOUND; UNSUPPORTED_VERSION if the voters are in the configuration.
+    #[io::boxed]
     pub async fn remove_voter(&self, node: NodeId, directory_id: Uuid) -> Result<(), ClientError> {
         let request = RemoveRaftVoterRequest {
             cluster_id: None,

@@ -30,11 +30,12 @@ impl Admin {
     /// # Errors
     /// [`ClientError::NotMilena`] if the coordinator does not support the request; [`ClientError::Topic`]
     /// with the code of the coordinator, such as GROUP_ID_NOT_FOUND.
+    #[io::boxed]
     pub async fn why_group(&self, group_id: &str) -> Result<Report, ClientError> {
         let subject = format!("group {group_id}");
         let request = WhyRequest { subject_type: GROUP, name: group_id.to_owned(), ..WhyRequest::default() };
         self.retry_timer()
-            .retry(async || {
+            .retry(|| async {
                 let client = self.client();
                 client.refresh(&[], AutoCreate::Forbidden).await?;
                 let coordinator = self.group_coordinator(group_id).await?;
@@ -50,13 +51,14 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a broker: [`ClientError::NotMilena`] if it does not support the request;
     /// GROUP_AUTHORIZATION_FAILED; it is not reached.
+    #[io::boxed]
     pub async fn why_share_group(
         &self,
         group_id: &str,
     ) -> Result<Outcomes<NodeId, QueueReport>, ClientError> {
         let (client, subject) = (self.client(), format!("group {group_id}"));
         let request = WhyRequest { subject_type: QUEUE, name: group_id.to_owned(), ..WhyRequest::default() };
-        self.retry_timer().retry(async || client.refresh(&[], AutoCreate::Forbidden).await).await?;
+        self.retry_timer().retry(|| client.refresh(&[], AutoCreate::Forbidden)).await?;
         let nodes: Vec<NodeId> =
             client.snapshot().nodes.keys().filter(|node| !self.excluded.contains(node)).copied().collect();
         let calls = nodes
@@ -71,6 +73,7 @@ impl Admin {
     /// # Errors
     /// [`ClientError::NotMilena`] if the coordinator does not support the request; [`ClientError::Topic`]
     /// with the code of the coordinator, such as TRANSACTIONAL_ID_NOT_FOUND.
+    #[io::boxed]
     pub async fn why_transaction(&self, transactional_id: &str) -> Result<Report, ClientError> {
         let of = CoordinatorKey::TransactionalId(transactional_id);
         let request = WhyRequest {
@@ -79,7 +82,7 @@ impl Admin {
             ..WhyRequest::default()
         };
         self.retry_timer()
-            .retry(async || {
+            .retry(|| async {
                 let client = self.client();
                 client.refresh(&[], AutoCreate::Forbidden).await?;
                 let coordinator = self.coordinator(of).await?;
@@ -95,11 +98,12 @@ impl Admin {
     /// [`ClientError::NotMilena`] if the node does not support the request; [`ClientError::Topic`] with the
     /// code of the node. INVALID_REQUEST means that this version of Milena does not support the request for a
     /// node.
+    #[io::boxed]
     pub async fn why_node(&self, node: NodeId) -> Result<Report, ClientError> {
         let request = WhyRequest { subject_type: NODE, name: String::new(), ..WhyRequest::default() };
         let client = self.client();
         self.retry_timer()
-            .retry(async || {
+            .retry(|| async {
                 client.refresh(&[], AutoCreate::Forbidden).await?;
                 ask(client, node, &request, &format!("node {node}")).await
             })
@@ -131,6 +135,7 @@ impl Admin {
     /// # Errors
     /// [`ClientError::NotMilena`] if the leader does not support the request; [`ClientError::Topic`] if the
     /// topic does not exist; [`ClientError::NoSuchPartition`] if the partition does not exist.
+    #[io::boxed]
     pub async fn why_partition(&self, partition: &TopicPartition) -> Result<Report, ClientError> {
         let client = self.client();
         // Fails at once if the topic does not exist. The metadata is refreshed below for each attempt,
@@ -144,7 +149,7 @@ impl Admin {
         };
         let subject = partition.to_string();
         self.retry_timer()
-            .retry(async || {
+            .retry(|| async {
                 client.refresh(std::slice::from_ref(&partition.topic), AutoCreate::Forbidden).await?;
                 let topic = client.topic(&partition.topic, AutoCreate::Forbidden).await?;
                 let known =

@@ -115,6 +115,7 @@ impl Consumer {
 
     /// Removes the subscription or assignment, and leaves the group. The rebalance listener is called and
     /// then removed.
+    #[io::boxed]
     pub async fn unsubscribe(&self) {
         self.give_everything_up("the consumer unsubscribed").await;
         *self.listener.lock().await = Box::new(NoListener);

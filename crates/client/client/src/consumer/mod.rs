@@ -150,6 +150,7 @@ impl Consumer {
     /// `NotSubscribed` if there is neither a subscription nor an assignment. Errors of a partition or the
     /// group, such as `NoOffset` or missing access; later polls try again. Fatal errors of the membership,
     /// such as FENCED_INSTANCE_ID, which every later poll returns, too.
+    #[io::boxed]
     pub async fn poll(&self) -> Result<PartitionRecords, ClientError> {
         let _polling = Polling::begin(&self.shared);
         let mut changes = self.shared.for_application.subscribe();
@@ -223,6 +224,7 @@ impl Consumer {
     ///
     /// # Errors
     /// If the last commit failed. The consumer is closed nevertheless.
+    #[io::boxed]
     pub async fn close(self) -> Result<(), ClientError> {
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         let committed = match self.config.commits_automatically() {

@@ -91,6 +91,7 @@ impl Consumer {
     /// # Errors
     /// `NotAssigned` if the partition is not assigned to this consumer; `CallTimeout` after
     /// `default.api.timeout.ms`.
+    #[io::boxed]
     pub async fn position(&self, partition: &TopicPartition) -> Result<Offset, ClientError> {
         let after = self.config.default_api_timeout;
         let mut changes = self.shared.for_application.subscribe();
@@ -117,6 +118,7 @@ impl Consumer {
     ///
     /// # Errors
     /// If a partition does not exist, or if a leader does not answer within `default.api.timeout.ms`.
+    #[io::boxed]
     pub async fn beginning_offsets(
         &self,
         partitions: &[TopicPartition],
@@ -129,6 +131,7 @@ impl Consumer {
     ///
     /// # Errors
     /// The errors of [`Self::beginning_offsets`].
+    #[io::boxed]
     pub async fn end_offsets(
         &self,
         partitions: &[TopicPartition],
@@ -171,6 +174,7 @@ impl Consumer {
     ///
     /// # Errors
     /// The errors of [`Self::beginning_offsets`].
+    #[io::boxed]
     pub async fn offsets_for_times(
         &self,
         times: &BTreeMap<TopicPartition, i64>,

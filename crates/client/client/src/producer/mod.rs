@@ -246,11 +246,13 @@ impl Producer {
 
     /// Sends all records without waiting for `linger.ms`, and waits until each is acknowledged or has failed.
     /// Records that are sent after the call begins are not waited for.
+    #[io::boxed]
     pub async fn flush(&self) {
         self.accumulator.flush().await;
     }
 
     /// Sends the remaining records, waits for their results, and closes the producer.
+    #[io::boxed]
     pub async fn close(mut self) {
         self.accumulator.close();
         if let Err(error) = (&mut self.sender).await {

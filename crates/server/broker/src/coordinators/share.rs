@@ -103,6 +103,7 @@ impl ShareCoordinator {
     }
 
     /// Prunes the logs of the shards, until it is dropped.
+    #[io::boxed]
     pub async fn run(self: Arc<Self>) {
         loop {
             tokio::time::sleep(self.prune_interval).await;

@@ -92,6 +92,7 @@ pub struct BrokerLifecycle {
 ///
 /// # Errors
 /// See [`LifecycleError`].
+#[io::boxed]
 pub async fn unfence(lifecycle: &BrokerLifecycle) -> Result<(), LifecycleError> {
     // A slow disk may keep the controller busy for longer than a heartbeat waits.
     let call_timeout = lifecycle.session_timeout;
@@ -129,6 +130,7 @@ pub async fn unfence(lifecycle: &BrokerLifecycle) -> Result<(), LifecycleError> 
 }
 
 /// Sends heartbeats until dropped.
+#[io::boxed]
 pub async fn run(lifecycle: Arc<BrokerLifecycle>) {
     let interval = lifecycle.heartbeat_interval.max(Duration::from_millis(1));
     let mut ticks = interval_at(Instant::now(), interval);
@@ -155,6 +157,7 @@ pub async fn run(lifecycle: Arc<BrokerLifecycle>) {
 ///
 /// # Errors
 /// See [`LifecycleError`]; the stop goes on regardless.
+#[io::boxed]
 pub async fn shut_down(lifecycle: &BrokerLifecycle) -> Result<(), LifecycleError> {
     let asking = BrokerHeartbeatRequest { want_shut_down: true, ..lifecycle.heartbeat() };
     let call_timeout = lifecycle.session_timeout.min(CONTROLLER_SEARCH_AT_STOP);

@@ -41,6 +41,7 @@ pub struct Registration {
 ///
 /// # Errors
 /// See [`LifecycleError`].
+#[io::boxed]
 pub async fn register(
     controller: &ControllerChannel,
     new: &Registration,

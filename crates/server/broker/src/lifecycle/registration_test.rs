@@ -24,6 +24,7 @@ struct Registrar {
 }
 
 impl Service for Registrar {
+    #[io::boxed]
     async fn call(&self, request: Request) -> Answer {
         let version = request.header.api_version;
         if BrokerRegistrationRequest::decode(&mut Reader::new(request.body), version).is_err() {

@@ -19,6 +19,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Repeats the registration `of` the running `broker` whenever the metadata lack its directories, and then reports which replica is
 /// where. Ends with the metadata.
+#[io::boxed]
 pub async fn renew(broker: Arc<Broker>, of: Registration) {
     let mut images = broker.metadata().committed();
     let identity = broker.identity();

@@ -32,6 +32,7 @@ const TRY_AGAIN_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Applies every image, until `stop` is true or the sender is dropped. An image is always applied completely. Logs that could not
 /// be created or opened because of a lack of disk space or file descriptors are tried again in the meantime.
+#[io::boxed]
 pub async fn run(
     broker: Arc<Broker>,
     mut images: watch::Receiver<Arc<MetadataImage>>,

@@ -64,15 +64,15 @@ pub fn adopt(broker: &Broker, image: Arc<MetadataImage>) -> Result<FoundLogs, Be
 /// Opens the logs that were found, several at a time, and creates missing ones. Each partition is served as soon as its log is
 /// open; [`super::run`] applies newer metadata in the meantime. `on_progress` receives the number of opened logs and of all logs
 /// to open.
+#[io::boxed]
 pub async fn begin(
     broker: &Arc<Broker>,
     found: FoundLogs,
-    on_progress: impl Fn(usize, usize) + Send + Sync + 'static,
+    on_progress: Arc<dyn Fn(usize, usize) + Send + Sync>,
 ) -> BeginReport {
     let FoundLogs { claimed, futures, stray, offline } = found;
     let total = claimed.len();
     let queue = Arc::new(Mutex::new(VecDeque::from(claimed)));
-    let on_progress = Arc::new(on_progress);
     let counts = Arc::new(Mutex::new((0, 0)));
     let threads = recovery_threads(broker) * broker.partitions().log_dirs().directories().len();
     let blocking = broker.partitions().blocking();

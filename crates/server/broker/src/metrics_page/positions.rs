@@ -35,6 +35,7 @@ struct Position<'a> {
 
 impl GroupPositions {
     /// Looks at the coordinators, and then asks the leaders of partitions without a replica here.
+    #[io::boxed]
     pub async fn take(broker: &Broker, peers: &Arc<Peers>) -> Self {
         let image = broker.metadata().image();
         let shared = broker.share_coordinator().progress().into_iter().filter_map(|(key, state)| {

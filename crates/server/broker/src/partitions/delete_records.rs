@@ -16,6 +16,7 @@ impl Partitions {
     ///
     /// # Errors
     /// See [`DeleteRecordsError`].
+    #[io::boxed]
     pub async fn delete_records(
         &self,
         partition: &Arc<Partition>,
@@ -48,6 +49,7 @@ impl Partitions {
     ///
     /// # Errors
     /// When the checkpoint cannot be written.
+    #[io::boxed]
     pub async fn record_log_starts(&self) -> Result<(), CheckpointError> {
         let dirs = self.log_dirs.clone();
         self.blocking.run(move || dirs.checkpoint_log_starts()).await

@@ -191,6 +191,12 @@ impl ProduceService {
         &self.delayed
     }
 
+    /// The task that answers waiting produces when their time is over. It runs until it is dropped.
+    pub fn deadlines(&self) -> io::BoxFuture<'static, ()> {
+        let delayed = self.delayed().clone();
+        Box::pin(async move { delayed.run().await })
+    }
+
     /// Starts the flushes that are due, and waits until each entry of `client` is acknowledged or `timeout` has passed. The
     /// flushes continue if the future is dropped, as with acks=0.
     pub fn acknowledge(

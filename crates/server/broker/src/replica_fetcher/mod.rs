@@ -80,6 +80,7 @@ impl ReplicaFetcherManager {
 ///
 /// # Panics
 /// Where a fetcher does: its partitions would stay behind without a word.
+#[io::boxed]
 pub async fn run(manager: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver<bool>) {
     let mut fetchers = JoinSet::new();
     loop {

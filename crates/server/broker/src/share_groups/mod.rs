@@ -86,6 +86,7 @@ impl ShareGroups {
     ///
     /// # Panics
     /// If a task or a job panics.
+    #[io::boxed]
     pub async fn run(self: Arc<Self>) {
         let Some(mut waiting) = self.waiting_jobs.lock().unwrap_or_else(PoisonError::into_inner).take()
         else {

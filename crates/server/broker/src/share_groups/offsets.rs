@@ -147,6 +147,7 @@ impl ShareGroups {
     }
 
     /// DescribeShareGroupOffsets, for partitions that exist.
+    #[io::boxed]
     pub async fn describe_offsets(&self, group_id: &str, partitions: Partitions) -> Results<ShareOffset> {
         let states = match self.parts.leaders.partitions.metadata().image().topics.by_name(SHARE_STATE_TOPIC)
         {

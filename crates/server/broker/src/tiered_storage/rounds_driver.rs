@@ -44,6 +44,7 @@ struct Rounds {
 ///
 /// # Panics
 /// If a task for a copy, a deletion or a sweep panics.
+#[io::boxed]
 pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
     let config = tier.config();
     let metadata = tier.partitions.metadata().clone();

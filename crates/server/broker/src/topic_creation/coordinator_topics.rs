@@ -98,6 +98,7 @@ impl TopicCreation {
 
     /// Creates a coordinator's topic if it does not exist. Returns whether this broker has applied its metadata, so that the
     /// client need not ask again; if not, the log says why.
+    #[io::boxed]
     pub async fn ensure(&self, topic: CoordinatorTopic) -> bool {
         if self.metadata.image().topics.by_name(topic.name()).is_some() {
             return true;

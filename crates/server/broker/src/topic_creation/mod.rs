@@ -89,6 +89,7 @@ impl TopicCreation {
     ///
     /// # Errors
     /// The controller does not answer.
+    #[io::boxed]
     pub async fn create(
         &self,
         topics: Vec<CreatableTopic>,

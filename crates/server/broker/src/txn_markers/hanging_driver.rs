@@ -43,6 +43,7 @@ impl Open {
 }
 
 /// Looks for hanging transactions until dropped: when a shard of the coordinator begins to answer, and now and then.
+#[io::boxed]
 pub async fn run_hanging(markers: Arc<TransactionMarkers>) {
     let mut loaded = markers.transactions.shards().loaded();
     let mut ticks = interval(LOOK_INTERVAL);

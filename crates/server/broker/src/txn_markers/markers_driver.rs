@@ -13,6 +13,7 @@ use super::{TransactionMarkers, due, remote};
 const PAUSE_AFTER_PANIC: Duration = Duration::from_secs(1);
 
 /// Writes markers until dropped.
+#[io::boxed]
 pub async fn run(markers: Arc<TransactionMarkers>) {
     let mut loaded = markers.transactions.shards().loaded();
     let mut served = BTreeSet::new();

@@ -59,6 +59,7 @@ pub(crate) mod write_txn_markers;
 use std::sync::Arc;
 
 use broker::{Broker, loggers};
+use io::BoxFuture;
 use net::{Answer, Request, Service};
 use protocol::api::{self, Api};
 
@@ -81,8 +82,8 @@ pub struct Handlers {
 }
 
 impl Service for Handlers {
-    async fn call(&self, request: Request) -> Answer {
-        common::throttling::dispatch(self, request).await
+    fn call(&self, request: Request) -> BoxFuture<'_, Answer> {
+        Box::pin(common::throttling::dispatch(self, request))
     }
 
     fn tells_state(&self, api_key: i16) -> bool {

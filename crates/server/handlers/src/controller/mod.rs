@@ -42,6 +42,7 @@ use std::sync::Arc;
 
 use broker::loggers::{self, Loggers};
 use controller_node::ControllerHandle;
+use io::BoxFuture;
 use net::{Answer, Request, Service};
 use protocol::api;
 
@@ -64,8 +65,8 @@ pub struct ControllerHandlers {
 }
 
 impl Service for ControllerHandlers {
-    async fn call(&self, request: Request) -> Answer {
-        common::request_quota::dispatch(self, request).await
+    fn call(&self, request: Request) -> BoxFuture<'_, Answer> {
+        Box::pin(common::request_quota::dispatch(self, request))
     }
 
     fn tells_state(&self, api_key: i16) -> bool {

@@ -66,6 +66,7 @@ impl SaslListeners {
     }
 
     /// Fetches the keys that sign tokens, or tells in the log why there are none.
+    #[io::boxed]
     pub async fn renew_signing_keys(&self) {
         let listeners = self.0.iter().flat_map(|listeners| listeners.by_name.values());
         for mechanism in listeners.flat_map(|listener| &listener.mechanisms) {

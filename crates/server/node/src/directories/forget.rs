@@ -84,6 +84,7 @@ pub struct Forgotten {
 ///
 /// # Errors
 /// See [`ForgetError`]; nothing was changed, unless the controller failed halfway: then the same call does the rest.
+#[io::boxed]
 pub async fn forget_directory(
     config: &NodeConfig,
     environment: &Environment,

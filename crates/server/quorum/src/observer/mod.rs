@@ -57,6 +57,7 @@ impl Observer {
     ///
     /// # Errors
     /// If the local log cannot be used. A damaged log is not an error: it is moved aside, and fetched again.
+    #[io::boxed]
     pub async fn start(options: QuorumOptions, data_directory: &Path) -> Result<Self, ObserverError> {
         let publisher = ImagePublisher::default();
         let images = publisher.subscribe();

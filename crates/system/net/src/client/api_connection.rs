@@ -6,11 +6,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use io::BoxFuture;
 use protocol::api::Api;
 use protocol::frame::{RequestHeader, decode_response_header, encode_request_header};
 use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::api_versions_response::ApiVersionsResponse;
-use protocol::{Message, Reader, Request, Writer};
+use protocol::{AnyRequest, AnyResponse, Reader, Request, RequestType, Writer};
 use tokio::time::Instant;
 use types::{ErrorCode, NodeId};
 
@@ -139,6 +140,7 @@ impl ApiConnection {
     ///
     /// # Errors
     /// `OtherBroker`, and those of [`Self::open`].
+    #[io::boxed]
     pub async fn open_to(
         expected: Option<ExpectedBroker>,
         address: &str,
@@ -228,11 +230,19 @@ impl ApiConnection {
     /// # Errors
     /// `UnsupportedApi`.
     pub fn version<R: Request>(&self, newest: i16) -> Result<i16, CallError> {
-        let unsupported = || CallError::UnsupportedApi { address: self.address.clone(), api: R::API };
-        let stable = Api::by_key(R::API_KEY).map_or(R::MAX_VERSION, |api| api.stable_max_version);
-        let (oldest_served, newest_served) = *self.versions.get(&R::API_KEY).ok_or_else(unsupported)?;
+        self.version_of(&RequestType::of::<R>(), newest)
+    }
+
+    /// As [`Self::version`], for a request of any type.
+    ///
+    /// # Errors
+    /// `UnsupportedApi`.
+    pub fn version_of(&self, request: &RequestType, newest: i16) -> Result<i16, CallError> {
+        let unsupported = || CallError::UnsupportedApi { address: self.address.clone(), api: request.api };
+        let stable = Api::by_key(request.api_key).map_or(request.max_version, |api| api.stable_max_version);
+        let (oldest_served, newest_served) = *self.versions.get(&request.api_key).ok_or_else(unsupported)?;
         let version = newest.min(stable).min(newest_served);
-        if version < oldest_served.max(R::MIN_VERSION) {
+        if version < oldest_served.max(request.min_version) {
             return Err(unsupported());
         }
         Ok(version)
@@ -252,54 +262,65 @@ impl ApiConnection {
     /// # Errors
     /// See [`CallError`].
     pub async fn call_at<R: Request>(&self, request: &R, version: i16) -> Result<R::Response, CallError> {
-        let (correlation_id, frame) = self.encode(request, version)?;
-        let answer = self.connection.request(correlation_id, &frame).await;
-        decode::<R>(answer.map_err(|error| self.error(R::API, error))?, version)
+        self.exchange(request, version).await.map(AnyResponse::into_response_to::<R>)
     }
 
-    /// Writes a request, and returns what waits for its answer: for requests that are to arrive in order. The answer
-    /// may take as long as `patience`.
+    /// As [`Self::call_at`], for a request of any type.
     ///
     /// # Errors
     /// See [`CallError`].
-    pub async fn begin_at<R: Request>(
+    #[io::boxed]
+    pub async fn exchange(&self, request: &dyn AnyRequest, version: i16) -> Result<AnyResponse, CallError> {
+        let request_type = request.request_type();
+        let (correlation_id, frame) = self.encode(request, version)?;
+        let answer = self.connection.request(correlation_id, &frame).await;
+        decode(request_type, answer.map_err(|error| self.error(request_type.api, error))?, version)
+    }
+
+    /// Writes a request, and returns the future of its answer: for requests that are to arrive in order. The answer
+    /// may take as long as `timeout`.
+    ///
+    /// # Errors
+    /// See [`CallError`].
+    #[io::boxed]
+    pub async fn begin_at(
         self: Arc<Self>,
-        request: &R,
+        request: &dyn AnyRequest,
         version: i16,
-        patience: Duration,
-    ) -> Result<impl Future<Output = Result<R::Response, CallError>> + Send + use<R>, CallError> {
+        timeout: Duration,
+    ) -> Result<BoxFuture<'static, Result<AnyResponse, CallError>>, CallError> {
+        let request_type = request.request_type();
         let (correlation_id, frame) = self.encode(request, version)?;
         let pending = self.connection.send(correlation_id, &frame).await;
-        let mut pending = pending.map_err(|error| self.error(R::API, error))?;
-        Ok(async move {
+        let mut pending = pending.map_err(|error| self.error(request_type.api, error))?;
+        Ok(Box::pin(async move {
             let answer = std::future::poll_fn(|context| pending.poll_response(context));
-            let answer = tokio::time::timeout(patience, answer).await;
-            let answer = answer.unwrap_or(Err(ConnectionError::RequestTimedOut { after: patience }));
-            decode::<R>(answer.map_err(|error| self.error(R::API, error))?, version)
-        })
+            let answer = tokio::time::timeout(timeout, answer).await;
+            let answer = answer.unwrap_or(Err(ConnectionError::RequestTimedOut { after: timeout }));
+            decode(request_type, answer.map_err(|error| self.error(request_type.api, error))?, version)
+        }))
     }
 
     /// Writes a request without a response: Produce with `acks=0`.
     ///
     /// # Errors
     /// See [`CallError`].
-    pub async fn send_unanswered_at<R: Request>(&self, request: &R, version: i16) -> Result<(), CallError> {
+    #[io::boxed]
+    pub async fn send_unanswered_at(&self, request: &dyn AnyRequest, version: i16) -> Result<(), CallError> {
         let (_, frame) = self.encode(request, version)?;
-        self.connection.send_unanswered(&frame).await.map_err(|error| self.error(R::API, error))
+        let sent = self.connection.send_unanswered(&frame).await;
+        sent.map_err(|error| self.error(request.request_type().api, error))
     }
 
-    fn encode<R: Request>(&self, request: &R, version: i16) -> Result<(i32, Vec<Bytes>), CallError> {
+    fn encode(&self, request: &dyn AnyRequest, version: i16) -> Result<(i32, Vec<Bytes>), CallError> {
+        let RequestType { api, api_key, .. } = *request.request_type();
         let correlation_id = self.connection.next_correlation_id();
-        let header = RequestHeader {
-            api_key: R::API_KEY,
-            api_version: version,
-            correlation_id,
-            client_id: Some(self.client_id.clone()),
-        };
+        let client_id = Some(self.client_id.clone());
+        let header = RequestHeader { api_key, api_version: version, correlation_id, client_id };
         let mut writer = Writer::sharing();
-        let encoded =
-            encode_request_header(&mut writer, &header).and_then(|()| request.encode(&mut writer, version));
-        encoded.map_err(|error| CallError::Malformed { api: R::API, reason: error.to_string() })?;
+        let encoded = encode_request_header(&mut writer, &header)
+            .and_then(|()| request.encode_body(&mut writer, version));
+        encoded.map_err(|error| CallError::Malformed { api, reason: error.to_string() })?;
         Ok((correlation_id, writer.into_pieces()))
     }
 
@@ -344,10 +365,10 @@ impl std::fmt::Debug for ApiConnection {
     }
 }
 
-fn decode<R: Request>(answer: Bytes, version: i16) -> Result<R::Response, CallError> {
+fn decode(request: &RequestType, answer: Bytes, version: i16) -> Result<AnyResponse, CallError> {
     let mut reader = Reader::new(answer);
-    let message = decode_response_header(&mut reader, R::API_KEY, version)
-        .and_then(|_| R::Response::decode(&mut reader, version))
+    let message = decode_response_header(&mut reader, request.api_key, version)
+        .and_then(|_| (request.decode_response)(&mut reader, version))
         .and_then(|message| reader.finish().map(|()| message));
-    message.map_err(|error| CallError::Malformed { api: R::API, reason: error.to_string() })
+    message.map_err(|error| CallError::Malformed { api: request.api, reason: error.to_string() })
 }

@@ -77,6 +77,7 @@ impl Connector {
     ///
     /// # Errors
     /// As [`Connection::connect`].
+    #[::io::boxed]
     pub async fn connect(
         &self,
         address: &str,
@@ -104,6 +105,7 @@ impl Connector {
     /// # Errors
     /// `ConnectionRefused` only if each address of the host refuses, which its machine does when no process listens.
     /// `TimedOut` after `patience`. Every error but the first says nothing about the process.
+    #[::io::boxed]
     pub async fn knock(&self, address: &str, patience: Duration) -> io::Result<()> {
         let attempt = async {
             match self.innermost() {

@@ -27,9 +27,9 @@ use crate::authentication::SASL_AUTHENTICATE;
 use crate::frame::{FrameBuffer, LENGTH_BYTES};
 use crate::{Answer, Authentication, CloseReason, ConnectionContext, Request, Service};
 
-pub(super) struct Connection<T, S> {
+pub(super) struct Connection<T> {
     transport: T,
-    service: Arc<S>,
+    service: Arc<dyn Service>,
     context: Arc<ConnectionContext>,
     server: Arc<Shared>,
     counters: Arc<ListenerCounters>,
@@ -52,11 +52,11 @@ pub(super) struct Connection<T, S> {
     first_request: Option<FirstRequestLimits>,
 }
 
-impl<T: Transport, S: Service> Connection<T, S> {
+impl<T: Transport> Connection<T> {
     pub(super) fn new(
         transport: T,
         context: Arc<ConnectionContext>,
-        service: Arc<S>,
+        service: Arc<dyn Service>,
         server: Arc<Shared>,
         counters: Arc<ListenerCounters>,
         first_request: Option<FirstRequestLimits>,
@@ -215,8 +215,7 @@ impl<T: Transport, S: Service> Connection<T, S> {
             return Err(CloseReason::SessionExpired);
         }
         let service = self.service.clone();
-        // In a box, so that a connection without a request does not need the memory.
-        let mut call = Box::pin(async move { service.call(request).await });
+        let mut call = service.call(request);
         let mut ended = None;
         let answer = poll_fn(|context| {
             let polled = catch_unwind(AssertUnwindSafe(|| call.as_mut().poll(context)))
@@ -406,7 +405,7 @@ impl<T: Transport, S: Service> Connection<T, S> {
     }
 }
 
-impl<T, S> Drop for Connection<T, S> {
+impl<T> Drop for Connection<T> {
     fn drop(&mut self) {
         self.server.registry.remove(self.context.id);
         self.context.set_closed();

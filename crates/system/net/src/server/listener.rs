@@ -109,6 +109,7 @@ impl Listener {
     ///
     /// # Errors
     /// See [`BindError`].
+    #[::io::boxed]
     pub async fn bind(settings: &ListenerSettings) -> Result<Self, BindError> {
         let mut addresses = settings.addresses().await?.into_iter();
         let mut address = addresses.next().expect("a host that resolves has an address");
@@ -208,8 +209,9 @@ enum Accepted {
 }
 
 /// Accepts and serves until the server finishes; returns when every connection has ended.
-pub(super) async fn accept_all<S: Service>(listener: Listener, server: Arc<Shared>, service: Arc<S>) {
+pub(super) async fn accept_all(listener: Listener, server: Arc<Shared>, service: Arc<dyn Service>) {
     let mut phase = server.phase.subscribe();
+    // Not an `io::TaskSet`: every request wakes one of these tasks, which would then be behind two more pointers.
     let mut connections = JoinSet::new();
     server.quota.add_listener(&listener.name);
     let held = Arc::new(Semaphore::new(HELD_MAX));
@@ -327,14 +329,14 @@ async fn hold(
 
 impl Listener {
     /// Serves one connection to its end.
-    fn serve<T: Transport + 'static, S: Service>(
+    fn serve<T: Transport + 'static>(
         &self,
         transport: T,
         context: Arc<ConnectionContext>,
         server: &Arc<Shared>,
-        service: &Arc<S>,
+        service: &Arc<dyn Service>,
         admission: Admission,
-    ) -> impl Future<Output = CloseReason> + Send + use<T, S> {
+    ) -> impl Future<Output = CloseReason> + Send + use<T> {
         let limits = self.authentication.or(self.first_request);
         let serving = server.clone().serve_connection(transport, context, service.clone(), limits);
         async move {

@@ -124,7 +124,7 @@ impl Server {
     }
 
     /// Accepts connections on `listener` and serves them, until shutdown. Must be called within a runtime.
-    pub fn serve<S: Service>(&self, listener: Listener, service: Arc<S>) {
+    pub fn serve(&self, listener: Listener, service: Arc<dyn Service>) {
         // Its numbers are on the page of metrics from now on.
         self.counters(listener.name());
         let accepting = tokio::spawn(listener::accept_all(listener, self.shared.clone(), service));
@@ -134,16 +134,15 @@ impl Server {
     /// Serves one connection over any stream, as a connection of the listener named; returns why it ended. For
     /// simulations: limits on the number of connections do not count it, shutdown asks it to finish but does not
     /// join it.
-    pub async fn serve_stream<T, S>(
+    pub async fn serve_stream<T>(
         &self,
         stream: T,
         listener: &str,
         peer_address: Option<SocketAddr>,
-        service: Arc<S>,
+        service: Arc<dyn Service>,
     ) -> CloseReason
     where
         T: AsyncRead + AsyncWrite + Unpin + Send,
-        S: Service,
     {
         let context = self.shared.context(Arc::from(listener), None, peer_address, false);
         self.shared.clone().serve_connection(Plain(stream), context, service, None).await
@@ -201,6 +200,7 @@ impl Server {
 
     /// Accepts no more connections and starts no more requests. Waits at most `grace` until the current requests are answered,
     /// then closes the remaining connections. Returns after all tasks have ended.
+    #[io::boxed]
     pub async fn shutdown(&self, grace: Duration) {
         self.shared.phase.send_replace(Phase::Finishing);
         self.shared.registry.finish_all();
@@ -245,11 +245,11 @@ impl Shared {
     }
 
     /// Serves one connection until it ends. Logs and returns the reason.
-    async fn serve_connection<T: Transport, S: Service>(
+    async fn serve_connection<T: Transport>(
         self: Arc<Self>,
         transport: T,
         context: Arc<ConnectionContext>,
-        service: Arc<S>,
+        service: Arc<dyn Service>,
         first_request: Option<FirstRequestLimits>,
     ) -> CloseReason {
         let counters = self.counters(&context.listener);

@@ -88,6 +88,7 @@ impl Client {
     ///
     /// # Errors
     /// If there is no complete answer in time, or none that can be read.
+    #[io::boxed]
     pub async fn send(
         &self,
         address: &HttpAddress,

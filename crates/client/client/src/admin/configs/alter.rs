@@ -66,6 +66,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a resource: INVALID_CONFIG, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, and
     /// others.
+    #[io::boxed]
     pub async fn incremental_alter_configs(
         &self,
         changes: &BTreeMap<ConfigResource, Vec<ConfigChange>>,
@@ -82,6 +83,7 @@ impl Admin {
     ///
     /// # Errors
     /// See there.
+    #[io::boxed]
     pub async fn alter_configs(
         &self,
         changes: &BTreeMap<ConfigResource, Vec<ConfigChange>>,

@@ -129,6 +129,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a resource: the error of the broker, such as UNKNOWN_TOPIC_OR_PARTITION.
+    #[io::boxed]
     pub async fn describe_configs(
         &self,
         resources: &[ConfigResource],
@@ -167,6 +168,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers.
+    #[io::boxed]
     pub async fn topic_config_values(
         &self,
         topics: &[String],
@@ -192,6 +194,7 @@ impl Admin {
     ///
     /// # Errors
     /// See there.
+    #[io::boxed]
     pub async fn topic_values(
         &self,
         topics: &[String],

@@ -13,6 +13,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers; UNSUPPORTED_VERSION if the cluster cannot list one of the types.
+    #[io::boxed]
     pub async fn list_config_resources(
         &self,
         types: &[ResourceType],

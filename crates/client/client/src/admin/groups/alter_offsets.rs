@@ -55,6 +55,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a partition: UNKNOWN_MEMBER_ID if the group has members,
     /// UNKNOWN_TOPIC_OR_PARTITION, and others.
+    #[io::boxed]
     pub async fn alter_group_offsets(
         &self,
         group: &str,

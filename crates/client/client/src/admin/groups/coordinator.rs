@@ -18,7 +18,7 @@ impl Admin {
         &self,
         group: &str,
         request: &R,
-        verdict: impl Fn(&R::Response) -> i16,
+        verdict: impl Fn(&R::Response) -> i16 + Sync,
     ) -> Result<R::Response, ClientError> {
         self.ask_coordinator_at(group, request, R::MAX_VERSION, verdict).await
     }
@@ -29,7 +29,7 @@ impl Admin {
         group: &str,
         request: &R,
         newest: i16,
-        verdict: impl Fn(&R::Response) -> i16,
+        verdict: impl Fn(&R::Response) -> i16 + Sync,
     ) -> Result<R::Response, ClientError> {
         self.ask_coordinator_of(CoordinatorKey::Group(group), request, newest, verdict).await
     }

@@ -12,6 +12,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a group: NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, and others.
+    #[io::boxed]
     pub async fn delete_groups(&self, groups: &[String]) -> Result<Outcomes<String, ()>, ClientError> {
         let asking = self.one_of(groups.len());
         let deleted = groups.iter().map(async |group| (group.clone(), asking.delete_group(group).await));

@@ -17,6 +17,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers; GROUP_ID_NOT_FOUND; NON_EMPTY_GROUP. For a partition: GROUP_SUBSCRIBED_TO_TOPIC,
     /// UNKNOWN_TOPIC_OR_PARTITION, and others.
+    #[io::boxed]
     pub async fn delete_group_offsets(
         &self,
         group: &str,

@@ -108,6 +108,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a group: GROUP_ID_NOT_FOUND if it does not exist, or its coordinator did not
     /// answer.
+    #[io::boxed]
     pub async fn describe_groups(
         &self,
         groups: &[String],

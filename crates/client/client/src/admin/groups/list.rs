@@ -44,6 +44,7 @@ impl Admin {
     ///
     /// # Errors
     /// If a broker does not answer.
+    #[io::boxed]
     pub async fn list_groups(&self) -> Result<Vec<GroupListing>, ClientError> {
         self.list_groups_matching(&GroupsFilter::default()).await
     }
@@ -71,6 +72,7 @@ impl Admin {
     /// # Errors
     /// If a broker does not answer or is too old for the filter. To get the results of the other brokers in
     /// this case, use [`Admin::list_groups_by_broker`].
+    #[io::boxed]
     pub async fn list_groups_matching(
         &self,
         filter: &GroupsFilter,
@@ -87,6 +89,7 @@ impl Admin {
     ///
     /// # Errors
     /// See there.
+    #[io::boxed]
     pub async fn list_groups_that(&self, filter: &GroupsFilter) -> Result<Vec<GroupListing>, ClientError> {
         self.list_groups_matching(filter).await
     }
@@ -96,6 +99,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a broker: it did not answer, or it is too old for the filter.
+    #[io::boxed]
     pub async fn list_groups_by_broker(
         &self,
         filter: &GroupsFilter,

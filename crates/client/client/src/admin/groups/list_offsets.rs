@@ -37,6 +37,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a group: the errors of [`Self::list_group_offsets`].
+    #[io::boxed]
     pub async fn list_offsets_of_groups(
         &self,
         groups: &[String],
@@ -73,6 +74,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers, or the coordinator returns an error for the group or for a partition.
+    #[io::boxed]
     pub async fn list_group_offsets(&self, group: &str) -> Result<CommittedOffsets, ClientError> {
         let request = OffsetFetchRequest {
             group_id: group.to_owned(),

@@ -14,6 +14,7 @@ impl Admin {
     /// # Errors
     /// If the coordinator does not answer or refuses the request. For a member: UNKNOWN_MEMBER_ID if it has
     /// left.
+    #[io::boxed]
     pub async fn remove_members(
         &self,
         group: &str,

@@ -40,6 +40,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a group: GROUP_ID_NOT_FOUND if it does not exist or is of another type.
+    #[io::boxed]
     pub async fn describe_share_groups(
         &self,
         groups: &[String],
@@ -88,6 +89,7 @@ impl Admin {
     ///
     /// # Errors
     /// If the coordinator does not answer or refuses the request. For a partition: its leader or its share coordinator is not available.
+    #[io::boxed]
     pub async fn list_share_group_offsets(
         &self,
         group: &str,
@@ -127,6 +129,7 @@ impl Admin {
     }
 
     /// [`Self::list_share_group_offsets`] for several groups. Their coordinators are asked at the same time.
+    #[io::boxed]
     pub async fn list_offsets_of_share_groups(
         &self,
         groups: &[String],
@@ -146,6 +149,7 @@ impl Admin {
     /// # Errors
     /// If the coordinator does not answer; NON_EMPTY_GROUP; GROUP_ID_NOT_FOUND for a group of another type. For a partition:
     /// UNKNOWN_TOPIC_OR_PARTITION, and others.
+    #[io::boxed]
     pub async fn alter_share_group_offsets(
         &self,
         group: &str,
@@ -188,6 +192,7 @@ impl Admin {
     /// # Errors
     /// If the coordinator does not answer; NON_EMPTY_GROUP; GROUP_ID_NOT_FOUND. For a topic: UNKNOWN_TOPIC_OR_PARTITION, also if the
     /// group has no offsets of it.
+    #[io::boxed]
     pub async fn delete_share_group_offsets(
         &self,
         group: &str,

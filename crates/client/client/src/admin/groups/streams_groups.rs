@@ -69,6 +69,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a group: GROUP_ID_NOT_FOUND if it does not exist or is of another type;
     /// TOPIC_AUTHORIZATION_FAILED if this user may not describe all its topics.
+    #[io::boxed]
     pub async fn describe_streams_groups(
         &self,
         groups: &[String],

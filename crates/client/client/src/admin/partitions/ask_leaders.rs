@@ -18,10 +18,10 @@ impl Admin {
     /// for the partitions of one leader, and `outcomes` returns the result for each partition in the
     /// response. Once some partition has succeeded, the others are retried until `request_timeout` has passed
     /// since the start.
-    pub(in crate::admin) async fn ask_leaders<R: Call, T>(
+    pub(in crate::admin) async fn ask_leaders<R: Call, T: Send>(
         &self,
         partitions: impl IntoIterator<Item = TopicPartition>,
-        request: impl Fn(&[TopicPartition]) -> R,
+        request: impl Fn(&[TopicPartition]) -> R + Sync,
         outcomes: impl Fn(R::Response) -> Vec<(TopicPartition, Result<T, ClientError>)>,
     ) -> Result<Outcomes<TopicPartition, T>, ClientError> {
         let (mut retries, began) = (self.retry_timer(), Instant::now());
@@ -134,7 +134,7 @@ impl Admin {
         if unknown.is_empty() {
             return Ok(BTreeMap::new());
         }
-        let ask = async || self.client().refresh_topics(&unknown, AutoCreate::Forbidden).await;
+        let ask = || self.client().refresh_topics(&unknown, AutoCreate::Forbidden);
         Ok(self.retry_timer().retry(ask).await?.into_iter().collect())
     }
 }

@@ -18,6 +18,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a partition: its leader did not answer, OFFSET_OUT_OF_RANGE,
     /// POLICY_VIOLATION (the topic is compacted), and others.
+    #[io::boxed]
     pub async fn delete_records(
         &self,
         before: &BTreeMap<TopicPartition, Option<Offset>>,

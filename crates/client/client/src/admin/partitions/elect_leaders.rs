@@ -44,6 +44,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a partition: ELECTION_NOT_NEEDED, PREFERRED_LEADER_NOT_AVAILABLE, and
     /// others.
+    #[io::boxed]
     pub async fn elect_leaders(
         &self,
         election_type: ElectionType,

@@ -32,6 +32,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a partition: its leader did not answer, UNKNOWN_TOPIC_OR_PARTITION,
     /// LEADER_NOT_AVAILABLE, and others.
+    #[io::boxed]
     pub async fn list_offsets(
         &self,
         queries: &BTreeMap<TopicPartition, OffsetSpec>,

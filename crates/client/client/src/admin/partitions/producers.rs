@@ -55,6 +55,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a partition: its leader did not answer, UNKNOWN_TOPIC_OR_PARTITION, and
     /// others.
+    #[io::boxed]
     pub async fn describe_producers(
         &self,
         partitions: &[TopicPartition],
@@ -66,6 +67,7 @@ impl Admin {
     ///
     /// # Errors
     /// If the broker does not answer. For a partition: NOT_LEADER_OR_FOLLOWER if it has no replica there.
+    #[io::boxed]
     pub async fn describe_producers_at(
         &self,
         node: NodeId,

@@ -36,6 +36,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a partition: INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, and
     /// others.
+    #[io::boxed]
     pub async fn alter_reassignments(
         &self,
         moves: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
@@ -47,6 +48,7 @@ impl Admin {
     ///
     /// # Errors
     /// As there; also if the brokers are older than Kafka 4.1. For a partition: INVALID_REPLICATION_FACTOR.
+    #[io::boxed]
     pub async fn alter_reassignments_keeping_factor(
         &self,
         moves: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
@@ -118,6 +120,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers, or with CLUSTER_AUTHORIZATION_FAILED.
+    #[io::boxed]
     pub async fn list_reassignments(
         &self,
         partitions: Option<&[TopicPartition]>,

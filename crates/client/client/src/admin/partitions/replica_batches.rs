@@ -60,6 +60,7 @@ impl Admin {
     /// # Errors
     /// If the broker does not answer. For a partition: OFFSET_OUT_OF_RANGE, NOT_LEADER_OR_FOLLOWER if it has
     /// no replica there, `CorruptRecords`, and others.
+    #[io::boxed]
     pub async fn replica_batches(
         &self,
         node: NodeId,

@@ -65,6 +65,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a topic: TOPIC_ALREADY_EXISTS, INVALID_TOPIC_EXCEPTION, INVALID_PARTITIONS,
     /// INVALID_REPLICATION_FACTOR, INVALID_CONFIG, and others.
+    #[io::boxed]
     pub async fn create_topics(
         &self,
         topics: &[NewTopic],

@@ -28,6 +28,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a topic: INVALID_PARTITIONS if it has this number already or more,
     /// UNKNOWN_TOPIC_OR_PARTITION, and others.
+    #[io::boxed]
     pub async fn create_partitions(
         &self,
         counts: &BTreeMap<String, i32>,
@@ -62,6 +63,7 @@ impl Admin {
     ///
     /// # Errors
     /// As there; and INVALID_REPLICA_ASSIGNMENT.
+    #[io::boxed]
     pub async fn add_partitions(
         &self,
         topics: &BTreeMap<String, NewPartitions>,

@@ -11,6 +11,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a topic: UNKNOWN_TOPIC_OR_PARTITION, TOPIC_DELETION_DISABLED, and others.
+    #[io::boxed]
     pub async fn delete_topics(&self, names: &[String]) -> Result<Outcomes<String, ()>, ClientError> {
         let topics = names
             .iter()

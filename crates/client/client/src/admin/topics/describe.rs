@@ -94,6 +94,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a topic: UNKNOWN_TOPIC_OR_PARTITION if it does not exist.
+    #[io::boxed]
     pub async fn describe_topics(
         &self,
         names: &[String],
@@ -122,6 +123,7 @@ impl Admin {
     ///
     /// # Errors
     /// As there.
+    #[io::boxed]
     pub async fn describe_topic_partitions(
         &self,
         names: &[String],

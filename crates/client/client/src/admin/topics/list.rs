@@ -30,6 +30,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers.
+    #[io::boxed]
     pub async fn list_topics(&self) -> Result<Vec<TopicListing>, ClientError> {
         let request =
             MetadataRequest { topics: None, allow_auto_topic_creation: false, ..MetadataRequest::default() };

@@ -20,6 +20,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For the partition: its leader did not answer, INVALID_PRODUCER_EPOCH,
     /// TRANSACTION_COORDINATOR_FENCED, and others.
+    #[io::boxed]
     pub async fn abort_transaction(
         &self,
         partition: &TopicPartition,

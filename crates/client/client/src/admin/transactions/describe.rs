@@ -59,6 +59,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker answers. For a transactional id: TRANSACTIONAL_ID_NOT_FOUND if it does not exist.
+    #[io::boxed]
     pub async fn describe_transactions(
         &self,
         transactional_ids: &[String],

@@ -12,6 +12,7 @@ impl Admin {
     ///
     /// # Errors
     /// If the coordinator does not answer; TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
+    #[io::boxed]
     pub async fn fence_producer(&self, transactional_id: &str) -> Result<(), ClientError> {
         let request = InitProducerIdRequest {
             transactional_id: Some(transactional_id.to_owned()),

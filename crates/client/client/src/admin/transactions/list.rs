@@ -66,6 +66,7 @@ impl Admin {
     /// # Errors
     /// If a broker does not answer or is too old for the filter; INVALID_REGULAR_EXPRESSION. To get the
     /// results of the other brokers in this case, use [`Admin::list_transactions_by_broker`].
+    #[io::boxed]
     pub async fn list_transactions(
         &self,
         filter: &TransactionsFilter,
@@ -84,6 +85,7 @@ impl Admin {
     /// # Errors
     /// If no broker answers. For a broker: it did not answer, it is too old for the filter, or
     /// INVALID_REGULAR_EXPRESSION.
+    #[io::boxed]
     pub async fn list_transactions_by_broker(
         &self,
         filter: &TransactionsFilter,

@@ -51,6 +51,7 @@ impl ColdReads {
 ///
 /// # Panics
 /// If a download panics.
+#[io::boxed]
 pub async fn run(tier: Arc<TieredStorage>) {
     let mut downloads = JoinSet::new();
     let mut ticks = interval(TIDY_INTERVAL);

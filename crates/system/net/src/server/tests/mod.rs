@@ -38,7 +38,7 @@ impl<F> Service for Script<F>
 where
     F: Fn(Request) -> Pin<Box<dyn Future<Output = Answer> + Send>> + Send + Sync + 'static,
 {
-    fn call(&self, request: Request) -> impl Future<Output = Answer> + Send {
+    fn call(&self, request: Request) -> io::BoxFuture<'_, Answer> {
         (self.0)(request)
     }
 

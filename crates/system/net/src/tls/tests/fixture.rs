@@ -160,12 +160,13 @@ pub(crate) fn client_tls(settings: TlsSettings) -> ClientTls {
 pub(crate) struct WhoAmI;
 
 impl Service for WhoAmI {
-    fn call(&self, request: Request) -> impl Future<Output = Answer> + Send {
+    #[io::boxed]
+    async fn call(&self, request: Request) -> Answer {
         let session = request.connection.tls_session().map(|session| session.protocol).unwrap_or_default();
         let text = format!("{} {session}", request.connection.principal());
         let id = request.header.correlation_id.to_be_bytes();
         let response = Response::from(Bytes::from([&id[..], text.as_bytes()].concat()));
-        async move { Answer::Now(response) }
+        Answer::Now(response)
     }
 }
 
