@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
+use io::TaskSet;
 use net::client::ExpectedBroker;
-use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 use crate::broker_connection::BrokerConnection;
@@ -27,7 +27,7 @@ struct Slot {
     /// The number of failed attempts.
     failures: AtomicU64,
     /// The task that closes the connection when it is idle. It ends when the slot is dropped.
-    idle_watch: Mutex<JoinSet<()>>,
+    idle_watch: Mutex<TaskSet<()>>,
 }
 
 /// How soon a broker is likely to answer. Smaller values are better.
@@ -71,7 +71,7 @@ impl Connections {
             slot.failures.fetch_add(1, Ordering::Relaxed);
         }
         if let (Ok(connection), Some(idle_max)) = (&opened, config.connections_max_idle) {
-            let mut watch = JoinSet::new();
+            let mut watch = TaskSet::new();
             watch.spawn(close_when_idle(Arc::downgrade(&slot), Arc::downgrade(connection), idle_max));
             *slot.idle_watch.lock().unwrap_or_else(PoisonError::into_inner) = watch;
         }

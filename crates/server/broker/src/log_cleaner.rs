@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use config::LogCleanerConfig;
+use io::TaskSet;
 use storage::cleaner::{CleanError, Cleaned, CleanerSettings, Cleaning, Progress};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 use tokio::time::Instant;
 use types::TopicPartition;
 
@@ -77,7 +77,7 @@ async fn round(
         read_bytes: share(i64::from(config.io_buffer_size) / 2),
     };
     let bytes_per_second = config.io_max_bytes_per_second / threads.max(1) as f64;
-    let mut cleanings = JoinSet::new();
+    let mut cleanings = TaskSet::new();
     for _ in 0..threads {
         let begun = {
             let task = partitions.clone();

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
+use io::TaskSet;
 use tokio::sync::{Notify, watch};
-use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::partition::Partition;
@@ -54,7 +54,7 @@ pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver
     let partitions = fetchers.partitions().clone();
     // By data directory: partitions that wait, and directories with a round under way.
     let (mut waiting, mut busy) = (BTreeMap::<_, Vec<Arc<Partition>>>::new(), BTreeSet::new());
-    let mut rounds = JoinSet::new();
+    let mut rounds = TaskSet::new();
     loop {
         tokio::select! {
             biased;
@@ -86,7 +86,7 @@ pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver
 
 async fn sync_side_by_side(fetchers: Arc<ReplicaFetcherManager>, due: Vec<Arc<Partition>>) {
     let (blocking, due) = (fetchers.partitions().blocking(), Arc::new(due));
-    let mut workers = JoinSet::new();
+    let mut workers = TaskSet::new();
     for worker in 0..due.len().min(SIDE_BY_SIDE) {
         let (fetchers, due) = (fetchers.clone(), due.clone());
         let sync_partitions = move || {

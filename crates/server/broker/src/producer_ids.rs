@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use controller_channel::ControllerChannel;
+use io::TaskSet;
 use protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
 use tokio::sync::Mutex;
-use tokio::task::JoinSet;
 use types::{ErrorCode, ProducerId};
 
 use crate::BrokerIdentity;
@@ -58,7 +58,7 @@ struct Blocks {
     reserve: i32,
     next: Option<ProducerIdBlock>,
     /// At most one.
-    requests: JoinSet<Result<ProducerIdBlock, ProducerIdsError>>,
+    requests: TaskSet<Result<ProducerIdBlock, ProducerIdsError>>,
 }
 
 impl ProducerIds {

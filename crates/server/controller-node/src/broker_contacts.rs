@@ -8,10 +8,10 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use controller::brokers::liveness::{BrokerLiveness, BrokerStart, Checked, LivenessEffect};
+use io::TaskSet;
 use metadata::ClusterImage;
 use quorum::QuorumOptions;
 use tokio::sync::mpsc;
-use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 /// How long a connection attempt may take.
@@ -52,7 +52,7 @@ pub(crate) struct BrokerContacts {
     connector: quorum::Connector,
     started_at: Instant,
     heartbeats: mpsc::Receiver<HeartbeatConnection>,
-    waiting: JoinSet<(BrokerStart, Waited)>,
+    waiting: TaskSet<(BrokerStart, Waited)>,
     /// The connections that are watched, and the registrations that are known.
     watched: Vec<(BrokerStart, u64)>,
     cluster: ClusterImage,
@@ -70,7 +70,7 @@ impl BrokerContacts {
             connector: quorum.connector.clone(),
             started_at: Instant::now(),
             heartbeats,
-            waiting: JoinSet::new(),
+            waiting: TaskSet::new(),
             watched: Vec::new(),
             cluster: ClusterImage::default(),
         }

@@ -10,13 +10,13 @@ use config::ElectionConfig;
 use controller::brokers::liveness::BrokerLiveness;
 use controller::controllers::NewController;
 use controller::{Controller, ControllerSettings, bootstrap};
+use io::Task;
 use metadata::{ImageLoader, MetadataRecord, decode_record, encode_record};
 use quorum::{
     ImageError, ImagePublisher, Loaded, MetadataLogError, QuorumError, QuorumOptions, RaftDriver,
     SnapshotTaker, bootstrap_file, inspection, inspection::Inspected,
 };
 use tokio::sync::mpsc;
-use tokio::task::JoinHandle;
 use types::{Offset, SampleWindows};
 
 use crate::broker_contacts::{BrokerContacts, HEARTBEATS_MAX};
@@ -55,7 +55,7 @@ pub struct ControllerNode {
     /// Its interface.
     pub handle: ControllerHandle,
     /// Ends when the controller is stopped, or with the failure for which the node must stop.
-    pub task: JoinHandle<Result<(), ControllerFailure>>,
+    pub task: Task<Result<(), ControllerFailure>>,
 }
 
 /// Maximum number of queued requests; further callers wait until there is space.
@@ -109,7 +109,7 @@ impl ControllerNode {
         }
         let mut driver = ControllerDriver::new(context, inbox, publisher, snapshots, contacts, options);
         driver.commit().await?;
-        let task = tokio::spawn(driver.run());
+        let task = io::spawn(driver.run());
         Ok(Self { handle, task })
     }
 }

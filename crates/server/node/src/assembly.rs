@@ -13,8 +13,9 @@ use broker::{
 use config::{HostPort, NodeConfig};
 use controller_node::ControllerHandle;
 use handlers::Handlers;
+use io::{Task, TaskSet};
 use tokio::sync::watch;
-use tokio::task::{AbortHandle, JoinError, JoinHandle, JoinSet};
+use tokio::task::{AbortHandle, JoinError};
 
 use crate::broker_options::maintenance_settings;
 use crate::metadata_source::MetadataSource;
@@ -45,11 +46,11 @@ pub struct Node {
     handlers: Handlers,
     metadata: MetadataSource,
     /// Tasks that may be dropped at any point.
-    tasks: JoinSet<()>,
+    tasks: TaskSet<()>,
     /// Tasks that end by themselves when `stop` is set.
-    workers: JoinSet<()>,
+    workers: TaskSet<()>,
     /// Ends if the data directories are lost; `None` before the node is open.
-    directory_watch: Option<JoinHandle<DirectoriesLost>>,
+    directory_watch: Option<Task<DirectoriesLost>>,
     /// The task that sends heartbeats; `None` before the node is open.
     heartbeats: Option<AbortHandle>,
     stop: watch::Sender<bool>,
@@ -97,13 +98,13 @@ impl Node {
         config: NodeConfig,
         handlers: Handlers,
         metadata: MetadataSource,
-        tasks: JoinSet<()>,
+        tasks: TaskSet<()>,
     ) -> Self {
         Self {
             handlers,
             metadata,
             tasks,
-            workers: JoinSet::new(),
+            workers: TaskSet::new(),
             directory_watch: None,
             heartbeats: None,
             stop: watch::Sender::new(false),
@@ -175,7 +176,7 @@ impl Node {
             self.tasks.spawn(tiered_storage::run(tier.clone(), broker.topic_creation().clone()));
             self.tasks.spawn(tiered_storage::run_reads(tier.clone()));
         }
-        self.directory_watch = Some(tokio::spawn(directory_watch_driver::run(broker.clone())));
+        self.directory_watch = Some(io::spawn(directory_watch_driver::run(broker.clone())));
         Ok(report)
     }
 
@@ -274,7 +275,7 @@ impl Node {
 }
 
 /// Waits until one of the tasks has panicked; tasks may end normally when they are done.
-pub(crate) async fn panicked(tasks: &mut JoinSet<()>) -> JoinError {
+pub(crate) async fn panicked(tasks: &mut TaskSet<()>) -> JoinError {
     loop {
         match tasks.join_next().await {
             Some(Err(error)) if error.is_panic() => return error,
@@ -284,7 +285,7 @@ pub(crate) async fn panicked(tasks: &mut JoinSet<()>) -> JoinError {
     }
 }
 
-async fn directories_lost(watch: &mut Option<JoinHandle<DirectoriesLost>>) -> NodeError {
+async fn directories_lost(watch: &mut Option<Task<DirectoriesLost>>) -> NodeError {
     match watch {
         None => std::future::pending().await,
         Some(watch) => match watch.await {

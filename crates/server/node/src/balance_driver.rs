@@ -9,8 +9,8 @@ use std::time::Duration;
 use broker::Peers;
 use config::{BalanceConfig, BrokerLayers, NodeConfig};
 use controller_node::{Balancer, CallError, ControllerHandle, Reassignment, Step};
+use io::TaskSet;
 use metadata::{ConfigResource, MetadataImage};
-use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use types::load::BrokerLoad;
 use types::{NodeId, TopicPartition};
@@ -130,7 +130,7 @@ impl BalanceDriver {
             return BTreeMap::new();
         };
         let peers: Arc<Peers> = Arc::new(peers(&self.config, &self.environment, &link));
-        let mut calls = JoinSet::new();
+        let mut calls = TaskSet::new();
         for id in image.cluster.brokers().filter(|broker| broker.is_active()).map(|broker| broker.id) {
             let (peers, image) = (peers.clone(), image.clone());
             calls.spawn(async move { (id, peers.load(&image, id).await) });

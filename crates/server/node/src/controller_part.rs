@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use controller_node::{ControllerFailure, ControllerHandle, ControllerNode, NewController};
+use io::Task;
 use metadata::{ControllerRegistration, MetadataImage};
 use quorum::QuorumInfo;
 use tokio::sync::watch;
-use tokio::task::JoinHandle;
 
 use crate::controller_options::controller_options;
 use crate::directories::Directories;
@@ -19,7 +19,7 @@ use crate::{Environment, NodeError};
 pub(crate) struct ControllerPart {
     handle: ControllerHandle,
     registration: Box<ControllerRegistration>,
-    task: JoinHandle<Result<(), ControllerFailure>>,
+    task: Task<Result<(), ControllerFailure>>,
 }
 
 impl ControllerPart {

@@ -7,12 +7,11 @@ use broker::controller_registration_driver;
 use broker::directory_watch_driver::DirectoriesLost;
 use config::{BrokerLayers, NodeConfig};
 use controller_node::ControllerHandle;
-use io::{Blocking, Disk};
+use io::{Blocking, Disk, TaskSet};
 use metadata::{ConfigResource, MetadataImage};
 use quorum::METADATA_LOG_DIRECTORY;
 use storage::log_dirs::DataDirectory;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::assembly::panicked;
@@ -33,9 +32,9 @@ pub struct LoneController {
     controller: ControllerPart,
     settings: NodeSettings,
     /// Those that follow the metadata; they end with this node, as the next one does.
-    pub(crate) followers: JoinSet<()>,
+    pub(crate) followers: TaskSet<()>,
     /// One task, which ends where the directory of the metadata log is lost.
-    directory_watch: JoinSet<DirectoriesLost>,
+    directory_watch: TaskSet<DirectoriesLost>,
     /// Locked, the one with the metadata log first: no other process may use them.
     _directories: Arc<[DataDirectory]>,
 }
@@ -68,7 +67,7 @@ impl LoneController {
         let mut seen = images.clone();
         publish_settings(config, &seen.borrow_and_update(), &sender);
         security.apply(&images.borrow());
-        let (mut followers, mut directory_watch) = (JoinSet::new(), JoinSet::new());
+        let (mut followers, mut directory_watch) = (TaskSet::new(), TaskSet::new());
         let channel = active_controller::channel(
             config,
             environment,

@@ -38,7 +38,7 @@ impl Network {
                 let server = Server::new(ServerSettings::default());
                 server.serve_stream(stream, listener, None, service).await
             };
-            tokio::spawn(serving).abort_handle()
+            io::spawn(serving).abort_handle()
         };
         self.state().listeners.insert(address.to_owned(), (node, Arc::new(accept)));
     }

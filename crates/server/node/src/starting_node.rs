@@ -9,11 +9,11 @@ use config::{NodeConfig, ReplicaDurability};
 use controller_channel::{ChannelError, ControllerChannel};
 use controller_node::ControllerHandle;
 use handlers::Handlers;
+use io::TaskSet;
 use metadata::{MetadataImage, supported_features};
 use quorum::QuorumActivity;
 use remote_storage::RemoteSegments;
 use storage::log_dirs::LogDirs;
-use tokio::task::JoinSet;
 use types::{BrokerEpoch, ErrorCode, NodeId};
 
 use crate::balance_driver::BalanceDriver;
@@ -34,7 +34,7 @@ pub struct StartingNode {
     metadata: MetadataSource,
     channel: ControllerChannel,
     /// They may be dropped at any point.
-    tasks: JoinSet<()>,
+    tasks: TaskSet<()>,
 }
 
 impl StartingNode {
@@ -61,7 +61,7 @@ impl StartingNode {
         let prepared = directories::prepare(&config, &environment)?;
         let metadata = MetadataSource::start(&config, &environment, &security.controllers, &prepared).await?;
         security.apply(&metadata.images().borrow());
-        let mut tasks = JoinSet::new();
+        let mut tasks = TaskSet::new();
         tasks.spawn(security.clone().follow(metadata.images()));
         let local = metadata.controller();
         let channel = active_controller::channel(&config, &environment, &security, metadata.quorum(), local);

@@ -5,11 +5,11 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 
+use io::TaskSet;
 use net::client::{CallError, Connector, SaslLogin};
 use protocol::messages::update_raft_voter_response::UpdateRaftVoterResponse;
 use protocol::messages::vote_response::VoteResponse;
 use raft::{Endpoint, QuorumRequest, QuorumResponse, RequestId};
-use tokio::task::JoinSet;
 use types::{ErrorCode, LeaderEpoch, NodeId};
 
 use crate::QuorumActivity;
@@ -35,7 +35,7 @@ pub(crate) struct PeerCalls {
     request_timeout: Duration,
     /// A Fetch waits for records, and must not delay a vote: it has a connection of its own.
     connections: BTreeMap<(Endpoint, bool), ControllerCalls>,
-    open: JoinSet<Answer>,
+    open: TaskSet<Answer>,
     activity: Arc<QuorumActivity>,
 }
 
@@ -47,7 +47,7 @@ impl PeerCalls {
         request_timeout: Duration,
         activity: Arc<QuorumActivity>,
     ) -> Self {
-        let (connections, open) = (BTreeMap::new(), JoinSet::new());
+        let (connections, open) = (BTreeMap::new(), TaskSet::new());
         Self { node_id, connector, login, request_timeout, connections, open, activity }
     }
 

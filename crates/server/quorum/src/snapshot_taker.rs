@@ -6,11 +6,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use config::MetadataLogConfig;
-use io::{Blocking, Disk};
+use io::{Blocking, Disk, Task};
 use metadata::{MetadataImage, RecordError, encode_record};
 use raft::OffsetAndEpoch;
 use raft::snapshot::{SnapshotFileName, SnapshotFileState, SnapshotSchedule};
-use tokio::task::JoinHandle;
 use types::LeaderEpoch;
 
 use crate::snapshot_file::{SnapshotHead, SnapshotWriter};
@@ -22,7 +21,7 @@ pub struct SnapshotTaker {
     directory: PathBuf,
     blocking: Blocking,
     schedule: SnapshotSchedule,
-    running: Option<JoinHandle<Result<OffsetAndEpoch, SnapshotFailure>>>,
+    running: Option<Task<Result<OffsetAndEpoch, SnapshotFailure>>>,
 }
 
 /// Why no snapshot was written. The log still has all records, so the next one is due as usual.

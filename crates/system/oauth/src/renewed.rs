@@ -2,8 +2,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use io::Clock;
-use tokio::task::JoinSet;
+use io::{Clock, TaskSet};
 
 /// After a failure, nobody asks again for so long.
 const PAUSE_MS: i64 = 1000;
@@ -14,7 +13,7 @@ const PAUSE_MS: i64 = 1000;
 pub(crate) struct Renewed<T> {
     shared: Arc<Shared<T>>,
     /// The renewal that nobody waits for. It ends with this value.
-    background: Mutex<JoinSet<()>>,
+    background: Mutex<TaskSet<()>>,
 }
 
 #[derive(Debug)]

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use io::TaskSet;
 use protocol::messages::fetch_response::FetchResponse;
 use protocol::messages::list_offsets_request::ListOffsetsRequest;
 use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest;
 use tokio::sync::{Notify, mpsc, watch};
-use tokio::task::JoinSet;
 use tokio::time::Instant;
 use types::{NodeId, TopicName, TopicPartition, Uuid};
 
@@ -49,10 +49,10 @@ pub(super) struct ConsumerDriver {
     client: NetworkClient,
     clock: io::Clock,
     allows_auto_create: AutoCreate,
-    calls: JoinSet<Event>,
+    calls: TaskSet<Event>,
     orders: mpsc::UnboundedSender<Order>,
     answers: mpsc::UnboundedReceiver<Event>,
-    lane: JoinSet<()>,
+    lane: TaskSet<()>,
 }
 
 impl ConsumerDriver {
@@ -64,11 +64,11 @@ impl ConsumerDriver {
     ) -> Self {
         let (orders, received) = mpsc::unbounded_channel();
         let (events, answers) = mpsc::unbounded_channel();
-        let mut lane = JoinSet::new();
+        let mut lane = TaskSet::new();
         // Requests to the coordinator have a task and a connection of their own, because slow ones,
         // especially JoinGroup, must not delay fetches.
         lane.spawn(coordinator_driver::run(client.with_own_connections(), received, events));
-        Self { shared, client, clock, allows_auto_create, calls: JoinSet::new(), orders, answers, lane }
+        Self { shared, client, clock, allows_auto_create, calls: TaskSet::new(), orders, answers, lane }
     }
 
     /// Runs until the task is aborted.

@@ -4,10 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use io::TaskSet;
 use protocol::messages::offset_commit_request::OffsetCommitRequest;
 use protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use tokio::sync::mpsc;
-use tokio::task::JoinSet;
 
 use crate::broker_connection::BrokerConnection;
 use crate::call::Call;
@@ -27,7 +27,7 @@ pub(super) async fn run(
     events: mpsc::UnboundedSender<Event>,
 ) {
     let time_limit = client.config().request_timeout;
-    let mut lane = Lane { time_limit, client, events, answers: JoinSet::new() };
+    let mut lane = Lane { time_limit, client, events, answers: TaskSet::new() };
     loop {
         let order = tokio::select! {
             biased;
@@ -47,7 +47,7 @@ struct Lane {
     time_limit: Duration,
     events: mpsc::UnboundedSender<Event>,
     /// The tasks that wait for responses.
-    answers: JoinSet<()>,
+    answers: TaskSet<()>,
 }
 
 impl Lane {

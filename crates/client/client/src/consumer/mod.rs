@@ -59,8 +59,8 @@ mod topic_ids;
 use std::sync::Arc;
 use std::time::Duration;
 
+use io::Task;
 use protocol::messages::fetch_request::FetchRequest;
-use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use types::Uuid;
 
@@ -104,7 +104,7 @@ pub struct Consumer {
     config: Arc<ConsumerConfig>,
     /// Locked while a callback of the listener runs.
     listener: tokio::sync::Mutex<Box<dyn RebalanceListener>>,
-    task: JoinHandle<()>,
+    task: Task<()>,
 }
 
 impl Consumer {
@@ -134,7 +134,7 @@ impl Consumer {
         let auto_create =
             if config.allow_auto_create_topics { AutoCreate::Allowed } else { AutoCreate::Forbidden };
         let driver = ConsumerDriver::new(Arc::clone(&shared), client.clone(), clock, auto_create);
-        let task = tokio::spawn(driver.run());
+        let task = io::spawn(driver.run());
         Self { shared, client, config, listener: tokio::sync::Mutex::new(Box::new(NoListener)), task }
     }
 

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use io::TaskSet;
 use protocol::Request;
 use protocol::messages::init_producer_id_request::InitProducerIdRequest;
-use tokio::task::JoinSet;
 use tokio::time::Instant;
 use types::{ProducerEpoch, ProducerId, TopicName, TopicPartition};
 
@@ -19,7 +19,7 @@ use crate::producer::transaction::{TransactionAnswer, TransactionCall};
 /// The requests in flight, and when they can be sent again.
 pub(super) struct BackgroundCalls {
     client: NetworkClient,
-    calls: JoinSet<CallResult>,
+    calls: TaskSet<CallResult>,
     producer_id: BackgroundRequest,
     metadata: BackgroundRequest,
     last_error: Option<ClientError>,
@@ -37,7 +37,7 @@ impl BackgroundCalls {
     pub(super) fn new(client: NetworkClient) -> Self {
         Self {
             client,
-            calls: JoinSet::new(),
+            calls: TaskSet::new(),
             producer_id: BackgroundRequest::default(),
             metadata: BackgroundRequest::default(),
             last_error: None,

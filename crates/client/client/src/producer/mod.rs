@@ -46,7 +46,7 @@ mod verdict;
 
 use std::sync::Arc;
 
-use tokio::task::JoinHandle;
+use io::Task;
 use tokio::time::{Instant, timeout_at};
 use types::PartitionIndex;
 
@@ -122,7 +122,7 @@ pub struct Producer {
     clock: io::Clock,
     entropy: io::Entropy,
     accumulator: Arc<RecordAccumulator>,
-    sender: JoinHandle<()>,
+    sender: Task<()>,
 }
 
 impl Producer {
@@ -142,7 +142,7 @@ impl Producer {
         });
         let accumulator = Arc::new(RecordAccumulator::new(config.clone(), transactions));
         let sender = Sender::new(client.clone(), config.clone(), Arc::clone(&accumulator));
-        let sender = tokio::spawn(sender.run());
+        let sender = io::spawn(sender.run());
         Self { client, config, clock, entropy, accumulator, sender }
     }
 

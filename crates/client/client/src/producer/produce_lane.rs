@@ -1,8 +1,9 @@
 //! The task that sends the Produce requests for one broker, in the order in which the sender created them.
 //! Several may wait for their responses.
 
+use io::TaskSet;
 use tokio::sync::mpsc;
-use tokio::task::{JoinError, JoinSet};
+use tokio::task::JoinError;
 use types::NodeId;
 
 use crate::error::ClientError;
@@ -35,7 +36,7 @@ pub(super) async fn run(
     mut orders: mpsc::UnboundedReceiver<ProduceOrder>,
     answered: mpsc::UnboundedSender<Produced>,
 ) {
-    let mut waiting = JoinSet::new();
+    let mut waiting = TaskSet::new();
     loop {
         let order = tokio::select! {
             biased;
@@ -77,7 +78,7 @@ mod tests {
     #[tokio::test]
     #[should_panic(expected = "as the test wants it")]
     async fn a_panic_goes_on_in_whoever_waits() {
-        let mut tasks: JoinSet<()> = JoinSet::new();
+        let mut tasks: TaskSet<()> = TaskSet::new();
         tasks.spawn(async { panic!("as the test wants it") });
         resume_panic(tasks.join_next().await.expect("one was spawned"));
     }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use io::TaskSet;
 use tokio::sync::mpsc;
-use tokio::task::JoinSet;
 use tokio::time::{Duration, Instant};
 use types::{NodeId, TopicPartition};
 
@@ -20,7 +20,7 @@ pub(super) struct ProduceRequests {
     in_flight: InFlightRequests,
     lanes: BTreeMap<NodeId, Lane>,
     /// The tasks of the lanes.
-    tasks: JoinSet<()>,
+    tasks: TaskSet<()>,
     answers: mpsc::UnboundedReceiver<Produced>,
     /// The sender of `answers`, which each lane gets a copy of.
     answered: mpsc::UnboundedSender<Produced>,
@@ -51,7 +51,7 @@ impl ProduceRequests {
             client,
             in_flight: InFlightRequests::default(),
             lanes: BTreeMap::new(),
-            tasks: JoinSet::new(),
+            tasks: TaskSet::new(),
             answers,
             answered,
         }

@@ -27,8 +27,8 @@ mod session;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use io::TaskSet;
 use tokio::sync::{Notify, mpsc, watch};
-use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use types::{ErrorCode, NodeId, TopicIdPartition, TopicName, TopicPartition, Uuid};
 
@@ -51,7 +51,7 @@ pub use records::ShareRecord;
 pub struct ShareConsumer {
     member: Arc<Member>,
     subscription: watch::Sender<Subscription>,
-    tasks: JoinSet<()>,
+    tasks: TaskSet<()>,
     brokers: BTreeMap<NodeId, Broker>,
     /// The broker that was asked for records last.
     asked_last: NodeId,
@@ -105,7 +105,7 @@ impl ShareConsumer {
         });
         let ((subscription, subscribed), (reporter, reports)) =
             (watch::channel(Subscription::new()), mpsc::unbounded_channel());
-        let (mut tasks, running) = (JoinSet::new(), member.clone());
+        let (mut tasks, running) = (TaskSet::new(), member.clone());
         tasks.spawn(async move { running.run(subscribed).await });
         Self {
             member,

@@ -148,7 +148,7 @@ where
 
     /// Repeats the flush after a pause, unless another broker leads the partition by then.
     fn flush_later(self: Arc<Self>, slot: Arc<Slot<S>>) {
-        tokio::spawn(async move {
+        io::spawn(async move {
             tokio::time::sleep(FLUSH_AGAIN_INTERVAL).await;
             let mut state = slot.lock();
             state.is_flushing = false;

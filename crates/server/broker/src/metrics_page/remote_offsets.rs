@@ -48,7 +48,7 @@ impl RemoteOffsets {
             }
         }
         // All at the same time: one that does not answer must not hold up the others.
-        let mut answers = tokio::task::JoinSet::new();
+        let mut answers = io::TaskSet::new();
         for (leader, committed) in asked {
             let (peers, image) = (peers.clone(), image.clone());
             answers.spawn(async move { Self::ask_leader(&peers, &image, leader, committed).await });

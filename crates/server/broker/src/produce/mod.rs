@@ -254,7 +254,7 @@ impl ProduceService {
     }
 }
 
-type Flush = tokio::task::JoinHandle<Result<(), ()>>;
+type Flush = io::Task<Result<(), ()>>;
 
 /// Whether an entry was flushed for its acknowledgement.
 enum Flushed {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ::replication::follower::Next;
+use io::TaskSet;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::ReplicaFetcherManager;
@@ -26,7 +26,7 @@ pub(super) async fn run(
     let backoff = Duration::from_millis(config.replica_fetch_backoff_ms.unsigned_abs().into());
     let blocking = manager.partitions.blocking();
     let mut leader = Leader::new(manager.clone(), id.leader, config);
-    let (tiered_storage, mut searches) = (manager.tiered_storage.clone(), JoinSet::new());
+    let (tiered_storage, mut searches) = (manager.tiered_storage.clone(), TaskSet::new());
     let mut copies = Copies::new(manager, backoff);
     loop {
         let mut news = inbox.take();

@@ -15,8 +15,8 @@ mod requests;
 
 use std::sync::Arc;
 
+use io::TaskSet;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 use crate::partitions::Partitions;
 use crate::replication_quotas::ReplicationQuotas;
@@ -82,7 +82,7 @@ impl ReplicaFetcherManager {
 /// Where a fetcher does: its partitions would stay behind without a word.
 #[io::boxed]
 pub async fn run(manager: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver<bool>) {
-    let mut fetchers = JoinSet::new();
+    let mut fetchers = TaskSet::new();
     loop {
         for (id, inbox) in manager.fetchers.unstarted() {
             fetchers.spawn(fetcher_driver::run(manager.clone(), id, inbox, stop.clone()));

@@ -27,9 +27,9 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use config::GroupConfig;
+use io::TaskSet;
 use share_coordinator::partition::Limits;
 use tokio::sync::{mpsc, oneshot};
-use tokio::task::JoinSet;
 
 use crate::TopicCreation;
 use crate::coordinators::groups::GroupCoordinator;
@@ -92,7 +92,7 @@ impl ShareGroups {
         else {
             return;
         };
-        let mut running = JoinSet::new();
+        let mut running = TaskSet::new();
         loop {
             tokio::select! {
                 biased;

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use io::TaskSet;
 use metadata::MetadataImage;
 use tiering::ledger_partition;
-use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use types::{LeaderEpoch, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
 use waits::TierWork;
@@ -31,7 +31,7 @@ type Hosted = (Arc<Partition>, Option<LeaderEpoch>);
 
 struct Rounds {
     tier: Arc<TieredStorage>,
-    tasks: JoinSet<(TopicIdPartition, TierWork)>,
+    tasks: TaskSet<(TopicIdPartition, TierWork)>,
     under_way: BTreeSet<(TopicIdPartition, TierWork)>,
     /// The partitions of deleted topics, each with the time at which this broker deletes the partition's remaining segments.
     orphans: BTreeMap<TopicIdPartition, Instant>,
@@ -50,7 +50,7 @@ pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
     let metadata = tier.partitions.metadata().clone();
     let mut rounds = Rounds {
         tier,
-        tasks: JoinSet::new(),
+        tasks: TaskSet::new(),
         under_way: BTreeSet::new(),
         orphans: BTreeMap::new(),
         led: BTreeSet::new(),

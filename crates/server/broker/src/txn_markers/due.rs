@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
-use tokio::task::{JoinError, JoinSet};
+use io::TaskSet;
+use tokio::task::JoinError;
 use tokio::time::Instant;
 use transaction_coordinator::{
     AbortTimedOut, Decision, DueMarkers, MarkersWritten, TimedOut, TransactionReply, TransactionRequest,
@@ -27,7 +28,7 @@ const FENCED: Duration = Duration::from_secs(10);
 /// Serves one shard until it does not answer any more.
 pub(super) async fn serve(writer: Arc<TransactionMarkers>, shard: PartitionIndex) -> PartitionIndex {
     // What cannot be done at once; it ends with this future.
-    let mut begun = JoinSet::new();
+    let mut begun = TaskSet::new();
     let mut is_anew = true;
     loop {
         let called = writer.transactions.shards().call(shard, TransactionRequest::AwaitDue { is_anew });
@@ -276,7 +277,7 @@ mod tests {
     #[tokio::test]
     async fn work_that_panics_takes_its_task_with_it() {
         let serving = tokio::spawn(async {
-            let mut begun = JoinSet::new();
+            let mut begun = TaskSet::new();
             begun.spawn(async { panic!("as the test wants it") });
             while let Some(ended) = begun.join_next().await {
                 pass_on(ended);

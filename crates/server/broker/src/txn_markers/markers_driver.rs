@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::task::JoinSet;
+use io::TaskSet;
 
 use super::{TransactionMarkers, due, remote};
 
@@ -17,8 +17,8 @@ const PAUSE_AFTER_PANIC: Duration = Duration::from_secs(1);
 pub async fn run(markers: Arc<TransactionMarkers>) {
     let mut loaded = markers.transactions.shards().loaded();
     let mut served = BTreeSet::new();
-    let mut tasks = JoinSet::new();
-    let mut senders = JoinSet::new();
+    let mut tasks = TaskSet::new();
+    let mut senders = TaskSet::new();
     loop {
         loaded.mark_unchanged();
         for shard in markers.transactions.shards().active() {

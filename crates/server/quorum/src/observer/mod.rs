@@ -23,9 +23,9 @@ mod open;
 use std::path::Path;
 use std::sync::Arc;
 
+use io::Task;
 use metadata::MetadataImage;
 use tokio::sync::watch;
-use tokio::task::JoinHandle;
 
 use crate::quorum_info::QuorumInfo;
 use crate::raft_driver::QuorumOptions;
@@ -47,7 +47,7 @@ pub struct Observer {
     /// What this node does in the quorum, in numbers.
     pub activity: Arc<QuorumActivity>,
     /// Ends when the observer is stopped, or with the error for which the node must stop.
-    pub task: JoinHandle<Result<(), ObserverError>>,
+    pub task: Task<Result<(), ObserverError>>,
     stop: watch::Sender<bool>,
 }
 
@@ -64,7 +64,7 @@ impl Observer {
         let driver = ObserverDriver::open(options, data_directory, publisher).await?;
         let (quorum, activity) = (driver.quorum(), driver.activity());
         let (stop, stopped) = watch::channel(false);
-        let task = tokio::spawn(driver.run(stopped));
+        let task = io::spawn(driver.run(stopped));
         Ok(Self { images, quorum, activity, task, stop })
     }
 

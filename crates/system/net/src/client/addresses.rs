@@ -5,8 +5,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use ::io::TaskSet;
 use tokio::net::{TcpSocket, TcpStream, lookup_host};
-use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 /// How long an attempt runs before the next one starts, as RFC 8305 recommends.
@@ -36,7 +36,7 @@ where
 {
     let mut refusal = io::ErrorKind::NotFound.into();
     // Attempts that are not needed any more end with the set.
-    let mut attempts = JoinSet::new();
+    let mut attempts = TaskSet::new();
     let mut waiting = addresses.iter();
     loop {
         if let Some(address) = waiting.next() {

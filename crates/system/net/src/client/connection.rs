@@ -9,12 +9,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use ::io::Task;
 use bytes::Bytes;
 use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
-use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::{ConnectionError, addresses};
@@ -59,7 +59,7 @@ pub struct Connection {
     /// Locked while a request is written, so that requests and `in_flight` have the same order.
     writer: tokio::sync::Mutex<Box<dyn AsyncWrite + Send + Unpin>>,
     in_flight: Arc<Mutex<InFlight>>,
-    reader: JoinHandle<()>,
+    reader: Task<()>,
 }
 
 /// A response that has been requested. If it is dropped, the response is ignored; the request is still served.
@@ -140,7 +140,7 @@ impl Connection {
     ) -> Self {
         let in_flight = Arc::new(Mutex::new(InFlight::default()));
         let answered = in_flight.clone();
-        let reader = tokio::spawn(async move {
+        let reader = ::io::spawn(async move {
             let failure = read_responses(reader, settings.response_bytes_max, &answered).await;
             fail(&answered, failure);
         });

@@ -21,6 +21,8 @@ mod settings;
 mod tls_transport;
 mod transport;
 
+use io::Task;
+
 #[cfg(test)]
 mod tests;
 
@@ -35,7 +37,7 @@ use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
-use tokio::task::{JoinError, JoinHandle};
+use tokio::task::JoinError;
 use tokio::time::Instant;
 
 use self::connection::Connection;
@@ -60,7 +62,7 @@ pub use self::settings::{FirstRequestLimits, ServerSettings};
 pub struct Server {
     shared: Arc<Shared>,
     /// The tasks that accept connections. Each waits for its connections before it ends.
-    accepting: Arc<Mutex<Vec<JoinHandle<()>>>>,
+    accepting: Arc<Mutex<Vec<Task<()>>>>,
 }
 
 /// What all connections share.
@@ -127,7 +129,7 @@ impl Server {
     pub fn serve(&self, listener: Listener, service: Arc<dyn Service>) {
         // Its numbers are on the page of metrics from now on.
         self.counters(listener.name());
-        let accepting = tokio::spawn(listener::accept_all(listener, self.shared.clone(), service));
+        let accepting = io::spawn(listener::accept_all(listener, self.shared.clone(), service));
         lock(&self.accepting).push(accepting);
     }
 

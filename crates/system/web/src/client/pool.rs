@@ -66,7 +66,7 @@ where
                 let (mut sender, connection) =
                     handshake(self.client.connect_in_time(&self.address).await?).await?;
                 // It ends with its sender. If it fails, the answer does, too, and names the error.
-                tokio::spawn(connection);
+                io::spawn(connection);
                 (sender.send_request(request).await.map_err(malformed)?, sender)
             }
         };

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use ::io::TaskSet;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -14,7 +15,7 @@ use hyper::{Method, Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
-use tokio::task::{AbortHandle, JoinSet};
+use tokio::task::AbortHandle;
 
 use super::answer::Parts;
 use super::{Answer, Routes, Status};
@@ -79,7 +80,7 @@ impl Drop for Server {
 }
 
 async fn serve(sockets: Vec<TcpListener>, routes: Arc<Routes>, stopped: oneshot::Receiver<Infallible>) {
-    let mut accepting = JoinSet::new();
+    let mut accepting = TaskSet::new();
     for socket in sockets {
         accepting.spawn(accept(socket, routes.clone()));
     }
@@ -88,7 +89,7 @@ async fn serve(sockets: Vec<TcpListener>, routes: Arc<Routes>, stopped: oneshot:
 }
 
 async fn accept(socket: TcpListener, routes: Arc<Routes>) {
-    let mut connections = JoinSet::new();
+    let mut connections = TaskSet::new();
     let mut oldest: VecDeque<AbortHandle> = VecDeque::new();
     loop {
         let stream = match socket.accept().await {

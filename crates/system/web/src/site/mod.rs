@@ -115,7 +115,7 @@ impl Site {
         });
         let Self { sockets, runtime } = self;
         for socket in sockets {
-            runtime.spawn(accept(socket, shared.clone()));
+            ::io::spawn_on(runtime.handle(), accept(socket, shared.clone()));
         }
         let drive = move || runtime.block_on(std::future::pending::<()>());
         std::thread::Builder::new().name("milena-site".to_owned()).spawn(drive).map(drop)
@@ -140,7 +140,7 @@ async fn accept(socket: TcpListener, shared: Arc<Shared>) {
             task.abort();
         }
         let connection = Arc::new(Connection::new(shared.clone(), peer.ip()));
-        open.push_back((connection.clone(), tokio::spawn(connection.serve(stream)).abort_handle()));
+        open.push_back((connection.clone(), ::io::spawn(connection.serve(stream)).abort_handle()));
     }
 }
 

@@ -32,14 +32,14 @@ impl GroupCoordinator {
         let groups = self.clone();
         // A job that was returned already starts now: the caller may disappear before the reply is awaited.
         let begun = match called {
-            ShardCall::Replied(Ok(job)) if job.is_job() => Err(tokio::spawn(groups.clone().assign(job))),
+            ShardCall::Replied(Ok(job)) if job.is_job() => Err(io::spawn(groups.clone().assign(job))),
             other => Ok(other),
         };
         async move {
             let assigning = match begun {
                 Err(assigning) => assigning,
                 Ok(called) => match called.reply().await {
-                    Ok(job) if job.is_job() => tokio::spawn(groups.assign(job)),
+                    Ok(job) if job.is_job() => io::spawn(groups.assign(job)),
                     reply => return reply,
                 },
             };
@@ -69,7 +69,7 @@ impl GroupCoordinator {
         may_describe: impl Fn(&TopicName) -> bool + Send + 'static,
     ) {
         let groups = self.clone();
-        tokio::spawn(async move {
+        io::spawn(async move {
             let group_id = resolve.group_id.clone();
             let resolved = groups.ports.blocking.run(move || {
                 let mut found = matching_topics(&resolve.regexes, resolve.cluster.topic_names());

@@ -18,9 +18,9 @@ mod fetch;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use io::TaskSet;
 use tiering::{Lineage, Span};
 use tokio::sync::Notify;
-use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 use types::Offset;
 use waits::TierWork;
@@ -53,7 +53,7 @@ impl ColdReads {
 /// If a download panics.
 #[io::boxed]
 pub async fn run(tier: Arc<TieredStorage>) {
-    let mut downloads = JoinSet::new();
+    let mut downloads = TaskSet::new();
     let mut ticks = interval(TIDY_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {

@@ -39,7 +39,7 @@ impl InternalTopics {
             return;
         }
         let denied = self.denied(&topics);
-        tokio::spawn(async move {
+        io::spawn(async move {
             let reasons = if denied.is_empty() { self.ask_controller(&topics).await } else { denied };
             // If the group has moved, its next coordinator tries again.
             let _ = self.groups.ask(&group_id.clone(), TopicsNotCreated { group_id, reasons }).answer().await;
