@@ -30,7 +30,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("controller", 2, &["types", "protocol", "config", "security", "metadata", "balance"]),
     ("security", 2, &["types"]),
     ("quota", 2, &["types"]),
-    ("cel-filter", 2, &[]),
+    ("cel-filter", 2, &["types"]),
     ("telemetry", 2, &["types", "config", "security"]),
     ("tiering", 2, &["types", "protocol", "config", "replication"]),
     ("io", 3, &["types"]),
@@ -285,7 +285,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         ],
     ),
     ("testkit", 0, &["types", "coordinator", "io"]),
-    ("xtask", 0, &[]),
+    ("xtask", 0, &["types"]),
 ];
 
 /// The layer of a crate, by its name.

@@ -1,5 +1,7 @@
 //! Times on the command line (ISO 8601).
 
+use types::calendar::{Date, DateTime};
+
 /// The number of digits of a time in seconds, as `date +%s` prints them from 2001 to 2286. As milliseconds they would be a day in
 /// early 1970.
 const SECONDS_DIGITS: usize = 10;
@@ -55,9 +57,8 @@ fn parse_seconds(text: &str) -> Option<i64> {
 fn parse(text: &str) -> Option<i64> {
     let (date, time) = text.split_once(['T', ' ']).unwrap_or((text, "00:00"));
     let [year, month, day] = numbers(date, '-')?;
-    let month_days = [31, if is_leap(year) { 29 } else { 28 }, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-    let days_in_month = *month_days.get(usize::try_from(month.checked_sub(1)?).ok()?)?;
-    if !(1..=days_in_month).contains(&day) || !(1970..=9999).contains(&year) {
+    let date = Date { year, month, day };
+    if !date.exists() || !(1970..=9999).contains(&year) {
         return None;
     }
     let (clock, zone_minutes) = zone(time)?;
@@ -68,8 +69,8 @@ fn parse(text: &str) -> Option<i64> {
     if hour > 23 || minute > 59 || second > 59 {
         return None;
     }
-    let minutes = (days_since_1970(year, month, day) * 24 + hour) * 60 + minute - zone_minutes;
-    Some((minutes * 60 + second) * 1000 + ms)
+    let seconds = DateTime { date, hour, minute, second }.seconds_since_1970() - zone_minutes * 60;
+    Some(seconds * 1000 + ms)
 }
 
 fn numbers(text: &str, separator: char) -> Option<[i64; 3]> {
@@ -104,17 +105,6 @@ fn fraction_ms(digits: &str) -> Option<i64> {
         return None;
     }
     format!("{digits:0<3}").get(..3)?.parse().ok()
-}
-
-fn is_leap(year: i64) -> bool {
-    year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
-}
-
-/// Days since 1970 in the Gregorian calendar. Years begin in March here, so that the leap day is the last day.
-fn days_since_1970(year: i64, month: i64, day: i64) -> i64 {
-    let (year, month) = if month <= 2 { (year - 1, month + 9) } else { (year, month - 3) };
-    let day_of_year = (153 * month + 2) / 5 + day - 1;
-    year * 365 + year / 4 - year / 100 + year / 400 + day_of_year - 719_468
 }
 
 #[cfg(test)]

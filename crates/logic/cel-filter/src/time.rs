@@ -1,9 +1,8 @@
 //! Timestamps and durations: their ranges and their texts.
 
+use types::calendar::{Date, DateTime};
+
 const SECOND: i128 = 1_000_000_000;
-const DAY_SECONDS: i64 = 86_400;
-/// From 0001-01-01 to 1970-01-01.
-const EPOCH_DAYS: i64 = 719_162;
 
 /// Packed, because the alignment of an `i128` would make every value a third larger.
 #[derive(Clone, Copy)]
@@ -52,11 +51,11 @@ pub(crate) fn parse_timestamp(text: &str) -> Option<Nanoseconds> {
         let (minutes, "") = digits(rest, ":", 2, 59)? else { return None };
         factor * (hours * 60 + minutes)
     };
-    let days = first_day(year, month) + day - 1;
-    if month == 0 || day == 0 || days >= first_day(year, month + 1) {
+    let date = Date { year, month, day };
+    if !date.exists() {
         return None;
     }
-    let seconds = days * DAY_SECONDS + hour * 3600 + (minute - east_minutes) * 60 + second;
+    let seconds = DateTime { date, hour, minute, second }.seconds_since_1970() - east_minutes * 60;
     Nanoseconds::timestamp(i128::from(seconds) * SECOND + billionths)
 }
 
@@ -90,32 +89,14 @@ pub(crate) fn parse_duration(text: &str) -> Option<Nanoseconds> {
 }
 
 pub(crate) fn timestamp_text(timestamp: Nanoseconds) -> String {
-    let seconds = timestamp.seconds();
-    let (days, time) = (seconds.div_euclid(DAY_SECONDS), seconds.rem_euclid(DAY_SECONDS));
-    let mut year = (days + EPOCH_DAYS) / 366 + 1;
-    while first_day(year + 1, 1) <= days {
-        year += 1;
-    }
-    let month = (1..=12).rfind(|month| first_day(year, *month) <= days).unwrap_or(1);
-    let day = days - first_day(year, month) + 1;
-    let (hour, minute, second) = (time / 3600, time / 60 % 60, time % 60);
     let fraction = fraction_text(timestamp.get().rem_euclid(SECOND));
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}{fraction}Z")
+    format!("{}{fraction}Z", DateTime::of_seconds(timestamp.seconds()))
 }
 
 pub(crate) fn duration_text(duration: Nanoseconds) -> String {
     let sign = if duration.get() < 0 { "-" } else { "" };
     let length = duration.get().abs();
     format!("{sign}{}{}s", (length / SECOND) as i64, fraction_text(length % SECOND))
-}
-
-/// The first day of a month, in days since 1970. Month 13 is the next January.
-fn first_day(year: i64, month: i64) -> i64 {
-    let is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    let lengths = [31, 28 + i64::from(is_leap), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-    let in_year: i64 = lengths.iter().take((month as usize).saturating_sub(1)).sum();
-    let past = year - 1;
-    past * 365 + past.div_euclid(4) - past.div_euclid(100) + past.div_euclid(400) + in_year - EPOCH_DAYS
 }
 
 /// The number of `count` digits after `prefix`, and the text after it.

@@ -4,6 +4,7 @@
 
 mod append;
 pub mod base64;
+pub mod calendar;
 mod durability;
 mod error_code;
 pub mod load;

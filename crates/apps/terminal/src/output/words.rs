@@ -1,5 +1,7 @@
 //! Numbers with units for people. Programs get plain numbers.
 
+use types::calendar::DateTime;
+
 /// Units with a factor of 1000, as for disks.
 const SIZES: [(&str, i64); 6] = [
     ("EB", 1_000_000_000_000_000_000),
@@ -42,22 +44,7 @@ pub fn time_ms(ms: i64) -> String {
     if ms < 0 {
         return String::new();
     }
-    let [year, month, day] = date(ms / DAY_MS);
-    let seconds = ms % DAY_MS / 1000;
-    let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{:03}Z", ms % 1000)
-}
-
-/// Year, month and day of the Gregorian calendar: years begin in March here, so that the leap day is the last day.
-fn date(days_since_1970: i64) -> [i64; 3] {
-    let days = days_since_1970 + 719_468;
-    let (era, day_of_era) = (days / 146_097, days % 146_097);
-    let year_of_era = (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let month = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * month + 2) / 5 + 1;
-    let year = era * 400 + year_of_era;
-    if month < 10 { [year, month + 3, day] } else { [year + 1, month - 9, day] }
+    format!("{}.{:03}Z", DateTime::of_seconds(ms / 1000), ms % 1000)
 }
 
 /// `1 broker`, `2 brokers`.

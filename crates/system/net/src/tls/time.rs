@@ -1,8 +1,8 @@
 //! Dates of certificates: read from DER, and written for people.
 
-use super::der::{DerError, DerValue, tag};
+use types::calendar::{Date, DateTime};
 
-const DAY_SECONDS: i64 = 86_400;
+use super::der::{DerError, DerValue, tag};
 
 /// Seconds since the Unix epoch of a UTCTime or GeneralizedTime.
 pub(super) fn read(value: DerValue<'_>) -> Result<i64, DerError> {
@@ -26,34 +26,13 @@ pub(super) fn read(value: DerValue<'_>) -> Result<i64, DerError> {
     if !(1..=12).contains(&month) || !(1..=31).contains(&day) {
         return Err(DerError);
     }
-    Ok(days(year, month, day) * DAY_SECONDS + part(2) * 3600 + part(3) * 60 + part(4))
+    let time = DateTime { date: Date { year, month, day }, hour: part(2), minute: part(3), second: part(4) };
+    Ok(time.seconds_since_1970())
 }
 
 /// Such as `2026-12-22T13:00:00Z`.
 pub(super) fn text(seconds: i64) -> String {
-    let (day, second) = (seconds.div_euclid(DAY_SECONDS), seconds.rem_euclid(DAY_SECONDS));
-    let (year, month, day) = date(day);
-    let (hour, minute, second) = (second / 3600, second / 60 % 60, second % 60);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}Z")
-}
-
-/// Days from 1970-01-01 to a date of the Gregorian calendar. Years begin in March here, so that a leap day is the last.
-fn days(year: i64, month: i64, day: i64) -> i64 {
-    let year = if month <= 2 { year - 1 } else { year };
-    let (era, year) = (year.div_euclid(400), year.rem_euclid(400));
-    let day = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-    era * 146_097 + year * 365 + year / 4 - year / 100 + day - 719_468
-}
-
-/// The reverse of [`days`].
-fn date(days: i64) -> (i64, i64, i64) {
-    let days = days + 719_468;
-    let (era, day) = (days.div_euclid(146_097), days.rem_euclid(146_097));
-    let year = (day - day / 1460 + day / 36_524 - day / 146_096) / 365;
-    let day = day - (365 * year + year / 4 - year / 100);
-    let month = (5 * day + 2) / 153;
-    let (day, month) = (day - (153 * month + 2) / 5 + 1, if month < 10 { month + 3 } else { month - 9 });
-    (era * 400 + year + i64::from(month <= 2), month, day)
+    format!("{}Z", DateTime::of_seconds(seconds))
 }
 
 #[cfg(test)]
