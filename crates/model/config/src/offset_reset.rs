@@ -23,32 +23,11 @@ impl OffsetReset {
 
 /// An ISO 8601 duration of days, hours, minutes and seconds that is not negative, such as `P1DT2H3M4.5S`.
 fn duration_ms(text: &str) -> Option<i64> {
-    let text = text
-        .strip_prefix('+')
-        .unwrap_or(text)
-        .strip_prefix('P')
-        .filter(|it| !it.is_empty() && !it.ends_with('T'))?;
-    let (days, mut time) = text.split_once('T').unwrap_or((text, ""));
-    let mut total_ms =
-        if days.is_empty() { 0 } else { whole(days.strip_suffix('D')?)?.saturating_mul(86_400_000) };
-    for (unit, unit_ms) in [('H', 3_600_000), ('M', 60_000)] {
-        if let Some((number, rest)) = time.split_once(unit) {
-            (total_ms, time) = (total_ms.saturating_add(whole(number)?.saturating_mul(unit_ms)), rest);
-        }
-    }
-    if time.is_empty() {
-        return Some(total_ms);
-    }
-    let seconds = time.strip_suffix('S')?;
-    let (seconds, fraction) = seconds.split_once(['.', ',']).unwrap_or((seconds, ""));
-    let is_fraction = fraction.len() <= 9 && fraction.bytes().all(|byte| byte.is_ascii_digit());
-    let fraction_ms = is_fraction.then(|| whole(&format!("{fraction:0<3.3}")))??;
-    Some(total_ms.saturating_add(whole(seconds)?.saturating_mul(1_000)).saturating_add(fraction_ms))
-}
-
-/// A whole number that is not negative, small enough for the seconds of any unit.
-fn whole(text: &str) -> Option<i64> {
-    text.parse().ok().filter(|number| (0..=i64::MAX / 86_400).contains(number))
+    // Each number has to be small enough for the seconds of any unit.
+    let is_small = |number: &str| number.parse().is_ok_and(|number: i64| number <= i64::MAX / 86_400);
+    let mut numbers = text.split(|sign: char| !sign.is_ascii_digit()).filter(|number| !number.is_empty());
+    let duration = types::parse_iso_duration(text).filter(|_| numbers.all(is_small))?;
+    Some(i64::try_from(duration.as_millis()).unwrap_or(i64::MAX))
 }
 
 #[cfg(test)]

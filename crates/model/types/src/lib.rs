@@ -7,6 +7,7 @@ pub mod base64;
 pub mod calendar;
 mod durability;
 mod error_code;
+mod iso_duration;
 pub mod load;
 pub mod measures;
 mod murmur;
@@ -22,6 +23,7 @@ mod uuid;
 pub use append::{AppendOrigin, TimestampType};
 pub use durability::ReplicaDurability;
 pub use error_code::ErrorCode;
+pub use iso_duration::parse_iso_duration;
 pub use murmur::murmur2;
 pub use numbers::{
     BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, Sequence,

@@ -115,32 +115,6 @@ fn offset_reset(values: &Values) -> Result<OffsetReset, SettingError> {
 /// Parses a duration of ISO 8601 with days, hours, minutes and seconds, such as `P2DT30M`. Seconds may have
 /// up to nine decimal places. Returns `None` if the text is invalid.
 pub fn iso_duration(text: &str) -> Option<Duration> {
-    let mut rest = text.strip_prefix('P')?;
-    let mut total = Duration::ZERO;
-    let mut units = [('D', 86_400), ('H', 3600), ('M', 60), ('S', 1)].as_slice();
-    let mut is_time = false;
-    let mut is_empty = true;
-    while !rest.is_empty() {
-        if let Some(time) = rest.strip_prefix('T').filter(|time| !is_time && !time.is_empty()) {
-            (rest, is_time) = (time, true);
-            units = units.strip_prefix(&[('D', 86_400)]).unwrap_or(units);
-        }
-        let end = rest.find(|it: char| !it.is_ascii_digit() && it != '.')?;
-        let (number, unit) = (&rest[..end], rest[end..].chars().next()?);
-        let at = units.iter().position(|(known, _)| *known == unit)?;
-        if is_time == (unit == 'D') {
-            return None;
-        }
-        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-        if !fraction.is_empty() && unit != 'S' {
-            return None;
-        }
-        let seconds = whole.parse::<u64>().ok()?.checked_mul(units[at].1)?;
-        let nanos = format!("{fraction:0<9}").parse().ok().filter(|_| fraction.len() <= 9)?;
-        total = total.checked_add(Duration::new(seconds, nanos))?;
-        units = &units[at + 1..];
-        rest = &rest[end + 1..];
-        is_empty = false;
-    }
-    (!is_empty).then_some(total)
+    // Clients take no signs, and no decimal comma.
+    types::parse_iso_duration(text).filter(|_| !text.contains(['+', '-', ',']))
 }
