@@ -1,6 +1,5 @@
 //! Which principal the owner of a certificate is: the certificate's subject, changed by `ssl.principal.mapping.rules`.
 
-mod der;
 mod java_regex;
 mod replacement;
 mod rules;

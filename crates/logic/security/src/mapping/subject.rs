@@ -2,8 +2,18 @@
 //!
 //! ACLs and mapping rules of existing clusters contain these texts, so that every character counts.
 
-pub use super::der::InvalidDer;
-use super::der::{OBJECT_IDENTIFIER, Reader, SEQUENCE, SET, Value, dotted};
+use crate::der::{DerError, DerReader, DerValue, dotted, tag};
+
+/// Contents that end too early, or a length that cannot be right.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("not a certificate or a name in DER")]
+pub struct InvalidDer;
+
+impl From<DerError> for InvalidDer {
+    fn from(_: DerError) -> Self {
+        Self
+    }
+}
 
 /// The attributes with names in RFC 2253. All others are printed as numbers, and their values in hexadecimal.
 const KEYWORDS: &[(&str, &str)] = &[
@@ -26,17 +36,17 @@ const TEXTS: &[u8] = &[12, 19, 20, 22, 27, 30];
 /// # Errors
 /// If it is not a certificate in DER.
 pub fn subject_of_certificate(certificate: &[u8]) -> Result<&[u8], InvalidDer> {
-    let mut signed = Reader::new(certificate).expect(SEQUENCE)?.expect(SEQUENCE)?;
+    let mut signed = DerReader::new(certificate).sequence()?.sequence()?;
     // The version is optional; serial number, algorithm, issuer and validity follow.
-    let explicit_version = 0xa0;
-    if signed.next()?.tag == explicit_version {
-        signed.next()?;
+    let explicit_version = tag::context_constructed(0);
+    if next(&mut signed)?.tag == explicit_version {
+        next(&mut signed)?;
     }
     for _ in ["algorithm", "issuer", "validity"] {
-        signed.next()?;
+        next(&mut signed)?;
     }
-    let subject = signed.next()?;
-    if subject.tag == SEQUENCE { Ok(subject.encoded) } else { Err(InvalidDer) }
+    let subject = next(&mut signed)?;
+    if subject.tag == tag::SEQUENCE { Ok(subject.encoded) } else { Err(InvalidDer) }
 }
 
 /// The text of a name, such as `CN=kafka1,OU=Brokers,O=Acme,C=DE`.
@@ -44,20 +54,21 @@ pub fn subject_of_certificate(certificate: &[u8]) -> Result<&[u8], InvalidDer> {
 /// # Errors
 /// If it is not a name in DER.
 pub fn distinguished_name(der: &[u8]) -> Result<String, InvalidDer> {
-    let mut all = Reader::new(der);
-    let mut name = all.expect(SEQUENCE)?;
+    let mut all = DerReader::new(der);
+    let mut name = all.sequence()?;
     let mut parts = Vec::new();
     while !name.is_empty() {
-        let mut set = name.expect(SET)?;
+        let mut set = name.inside(tag::SET)?;
         let mut attributes = Vec::new();
         while !set.is_empty() {
-            let mut attribute = set.expect(SEQUENCE)?;
-            let id = attribute.next()?;
-            let value = attribute.next()?;
-            if id.tag != OBJECT_IDENTIFIER || !attribute.is_empty() {
+            let mut attribute = set.sequence()?;
+            let id = next(&mut attribute)?;
+            let value = next(&mut attribute)?;
+            let is_finished = id.content.last().is_some_and(|byte| byte & 0x80 == 0);
+            if id.tag != tag::OBJECT_IDENTIFIER || !is_finished || !attribute.is_empty() {
                 return Err(InvalidDer);
             }
-            attributes.push(printed(&dotted(id.contents)?, value));
+            attributes.push(printed(&dotted(id.content)?, value));
         }
         parts.push(attributes.join("+"));
     }
@@ -65,12 +76,18 @@ pub fn distinguished_name(der: &[u8]) -> Result<String, InvalidDer> {
     if all.is_empty() { Ok(parts.join(",")) } else { Err(InvalidDer) }
 }
 
-fn printed(id: &str, value: Value<'_>) -> String {
+/// The next value. Types with a number above 30 have another form of tag, and occur nowhere in names.
+fn next<'a>(reader: &mut DerReader<'a>) -> Result<DerValue<'a>, InvalidDer> {
+    let value = reader.value()?;
+    if value.tag & 0x1f == 0x1f { Err(InvalidDer) } else { Ok(value) }
+}
+
+fn printed(id: &str, value: DerValue<'_>) -> String {
     let keyword = KEYWORDS.iter().find(|(known, _)| *known == id).map(|(_, keyword)| keyword);
     match keyword {
         // Whatever the type of the text, Java reads UTF-8.
         Some(keyword) if TEXTS.contains(&value.tag) => {
-            format!("{keyword}={}", escaped(&String::from_utf8_lossy(value.contents)))
+            format!("{keyword}={}", escaped(&String::from_utf8_lossy(value.content)))
         }
         _ => {
             let hex: String = value.encoded.iter().map(|byte| format!("{byte:02x}")).collect();

@@ -4,8 +4,8 @@
 use std::net::IpAddr;
 
 use rustls::pki_types::alg_id;
+use security::der::{DerError, DerReader, tag};
 
-use super::der::{DerError, DerReader, tag};
 use super::time;
 
 const COMMON_NAME: &str = "2.5.4.3";
@@ -171,7 +171,7 @@ pub(super) fn common_name(distinguished_name: &[u8]) -> Option<String> {
 }
 
 /// A string of any type that certificates use.
-fn text(value: super::der::DerValue<'_>) -> String {
+fn text(value: security::der::DerValue<'_>) -> String {
     const BMP_STRING: u8 = 0x1e;
     if value.tag != BMP_STRING {
         return String::from_utf8_lossy(value.content).into_owned();

@@ -10,7 +10,6 @@ mod bulk_reader;
 pub(crate) mod certificate;
 mod cipher_suites;
 mod client;
-mod der;
 mod error;
 mod handshake_error;
 mod host_name;

@@ -1,8 +1,7 @@
 //! Dates of certificates: read from DER, and written for people.
 
+use security::der::{DerError, DerValue, tag};
 use types::calendar::{Date, DateTime};
-
-use super::der::{DerError, DerValue, tag};
 
 /// Seconds since the Unix epoch of a UTCTime or GeneralizedTime.
 pub(super) fn read(value: DerValue<'_>) -> Result<i64, DerError> {

@@ -1,9 +1,9 @@
 //! The signatures of tokens, checked by the cryptography behind rustls.
 
 use rustls::pki_types::{AlgorithmIdentifier, alg_id};
+use security::der::tag;
 use security::sasl::{Algorithm, PublicKey, SignatureCheck};
 
-use super::der::tag;
 use super::provider;
 
 /// Checks who signed a token of OAUTHBEARER.
@@ -74,8 +74,8 @@ mod tests {
     use rcgen::{KeyPair, SigningKey};
     use security::sasl::Curve;
 
-    use super::super::der::DerReader;
     use super::*;
+    use security::der::DerReader;
 
     /// The two numbers of a sequence, each with at least `bytes` bytes.
     fn numbers(der: &[u8], bytes: usize) -> [Vec<u8>; 2] {

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use rustls::SignatureScheme;
 use rustls::sign::SigningKey;
 use security::Secret;
+use security::der::DerReader;
 use security::sasl::Algorithm;
 
-use super::der::DerReader;
 use super::{Store, provider};
 
 /// The length of each number in a signature on the curve P-256.
@@ -65,7 +65,7 @@ fn numbers(der: &[u8]) -> Option<Vec<u8>> {
     let mut inside = DerReader::new(der).sequence().ok()?;
     let mut signature = Vec::with_capacity(2 * P256_BYTES);
     for _ in 0..2 {
-        let digits = inside.content(super::der::tag::INTEGER).ok()?;
+        let digits = inside.content(security::der::tag::INTEGER).ok()?;
         let digits = &digits[digits.iter().take_while(|digit| **digit == 0).count()..];
         signature.resize(signature.len() + P256_BYTES.checked_sub(digits.len())?, 0);
         signature.extend_from_slice(digits);

@@ -17,9 +17,9 @@ use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{
     CertificateError, DigitallySignedStruct, DistinguishedName, Error, RootCertStore, SignatureScheme,
 };
+use security::der::DerReader;
 
 use super::certificate::{Certificate, common_name};
-use super::der::DerReader;
 use super::{ClientAuth, EndpointIdentification, TlsHandshakeError, host_name};
 
 /// Shorter keys of RSA are not verified by the cryptography behind rustls.

@@ -1,6 +1,6 @@
 //! BER (X.690), in which browsers and BouncyCastle write PKCS12: values without a length, and strings in pieces.
 
-use crate::tls::der::{DerError, DerReader, tag};
+use security::der::{DerError, DerReader, tag};
 
 /// Deeper values are refused. A key store needs about ten levels.
 const DEPTH_MAX: u32 = 32;

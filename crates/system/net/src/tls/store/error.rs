@@ -1,6 +1,6 @@
 //! Why a key store or trust store cannot be read.
 
-use crate::tls::der::DerError;
+use security::der::DerError;
 
 /// What is wrong with a store. Which setting names the store is added by [`crate::tls::TlsError`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -6,11 +6,11 @@
 //! of the password, a phrase and everything before it. Keys are encrypted with a stream of SHA-1 digests.
 
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use security::der::{DerReader, tag};
 use sha1::{Digest, Sha1};
 
 use super::password_encryption::decrypt;
 use super::{KeyEntry, Store, StoreError, checked_key};
-use crate::tls::der::{DerReader, tag};
 
 const MAGIC: [u8; 4] = [0xfe, 0xed, 0xfe, 0xed];
 const MAGIC_JCEKS: [u8; 4] = [0xce; 4];

@@ -11,9 +11,9 @@ mod pkcs12;
 mod tests;
 
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
+use security::der::{DerReader, tag};
 
 pub use self::error::StoreError;
-use crate::tls::der::{DerReader, tag};
 
 /// What a store has, whatever its format.
 #[derive(Debug, Default)]

@@ -4,12 +4,12 @@ use cbc::cipher::block_padding::Pkcs7;
 use cbc::cipher::{BlockCipherDecrypt, BlockModeDecrypt, InnerIvInit, KeyInit};
 use hmac::digest::{Digest, Mac};
 use pbkdf2::pbkdf2_hmac;
+use security::der::{DerReader, tag};
 use sha1::Sha1;
 use sha2::{Sha224, Sha256, Sha384, Sha512};
 
 use super::StoreError;
 use super::md5::md5;
-use crate::tls::der::{DerReader, tag};
 
 /// Rounds above this are refused, as in Java: a file can ask for hours of computing.
 const ROUNDS_MAX: u32 = 5_000_000;

@@ -4,10 +4,10 @@ use rustls::pki_types::pem::{PemObject, SectionKind};
 use rustls::pki_types::{
     CertificateDer, PrivateKeyDer, PrivatePkcs1KeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer,
 };
+use security::der::{DerReader, tag};
 
 use super::password_encryption::decrypt;
 use super::{KeyEntry, Store, StoreError};
-use crate::tls::der::{DerReader, tag};
 
 pub(super) const BEGIN: &str = "-----BEGIN ";
 const DASHES: &str = "-----";

@@ -1,12 +1,12 @@
 //! PKCS12 (RFC 7292): what `keytool` writes since Java 9, and `openssl pkcs12`.
 
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use security::der::{DerReader, tag};
 
 use super::ber::{joined, to_der};
 use super::password_encryption::{decrypt, is_authentic};
 use super::{KeyEntry, Store, StoreError, checked_key};
 use crate::tls::certificate::Certificate;
-use crate::tls::der::{DerReader, tag};
 
 const DATA: &str = "1.2.840.113549.1.7.1";
 const ENCRYPTED_DATA: &str = "1.2.840.113549.1.7.6";

@@ -1,21 +1,22 @@
 //! DER (X.690): values with a tag, a length and a content, read from bytes that may be anything.
 
 /// Tags that certificates and key stores use.
-pub(super) mod tag {
-    pub(in crate::tls) const INTEGER: u8 = 0x02;
-    pub(in crate::tls) const BIT_STRING: u8 = 0x03;
-    pub(in crate::tls) const OCTET_STRING: u8 = 0x04;
-    pub(in crate::tls) const OBJECT_IDENTIFIER: u8 = 0x06;
-    pub(in crate::tls) const UTC_TIME: u8 = 0x17;
-    pub(in crate::tls) const GENERALIZED_TIME: u8 = 0x18;
-    pub(in crate::tls) const SEQUENCE: u8 = 0x30;
-    pub(in crate::tls) const SET: u8 = 0x31;
+#[allow(missing_docs, reason = "the names are those of X.680")]
+pub mod tag {
+    pub const INTEGER: u8 = 0x02;
+    pub const BIT_STRING: u8 = 0x03;
+    pub const OCTET_STRING: u8 = 0x04;
+    pub const OBJECT_IDENTIFIER: u8 = 0x06;
+    pub const UTC_TIME: u8 = 0x17;
+    pub const GENERALIZED_TIME: u8 = 0x18;
+    pub const SEQUENCE: u8 = 0x30;
+    pub const SET: u8 = 0x31;
     /// `[number]`, primitive.
-    pub(in crate::tls) const fn context(number: u8) -> u8 {
+    pub const fn context(number: u8) -> u8 {
         0x80 | number
     }
     /// `[number]`, constructed: around other values.
-    pub(in crate::tls) const fn context_constructed(number: u8) -> u8 {
+    pub const fn context_constructed(number: u8) -> u8 {
         0xa0 | number
     }
 }
@@ -23,39 +24,43 @@ pub(super) mod tag {
 /// The bytes are not the DER that is expected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("malformed DER")]
-pub(super) struct DerError;
+pub struct DerError;
 
 /// Reads values one after the other.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct DerReader<'a> {
+pub struct DerReader<'a> {
     rest: &'a [u8],
 }
 
 /// One value.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct DerValue<'a> {
-    pub(super) tag: u8,
-    pub(super) content: &'a [u8],
+pub struct DerValue<'a> {
+    /// The type of the value.
+    pub tag: u8,
+    /// The bytes after tag and length.
+    pub content: &'a [u8],
     /// Tag, length and content.
-    pub(super) encoded: &'a [u8],
+    pub encoded: &'a [u8],
 }
 
 impl<'a> DerReader<'a> {
-    pub(super) fn new(bytes: &'a [u8]) -> Self {
+    /// A reader at the first value of `bytes`.
+    pub fn new(bytes: &'a [u8]) -> Self {
         Self { rest: bytes }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    /// Whether all values are read.
+    pub fn is_empty(&self) -> bool {
         self.rest.is_empty()
     }
 
     /// What has not been read yet.
-    pub(super) fn rest(&self) -> &'a [u8] {
+    pub fn rest(&self) -> &'a [u8] {
         self.rest
     }
 
     /// The next value, of any type. Indefinite lengths, which BER allows and DER does not, are refused.
-    pub(super) fn value(&mut self) -> Result<DerValue<'a>, DerError> {
+    pub fn value(&mut self) -> Result<DerValue<'a>, DerError> {
         let (tag, length, header) = match *self.rest {
             [tag, length, ..] if length < 0x80 => (tag, usize::from(length), 2),
             [tag, form, ..] if (0x81..=0x84).contains(&form) => {
@@ -72,28 +77,28 @@ impl<'a> DerReader<'a> {
     }
 
     /// The content of the next value, which has this tag.
-    pub(super) fn content(&mut self, tag: u8) -> Result<&'a [u8], DerError> {
+    pub fn content(&mut self, tag: u8) -> Result<&'a [u8], DerError> {
         let value = self.value()?;
         if value.tag == tag { Ok(value.content) } else { Err(DerError) }
     }
 
     /// The content of the next value if it has this tag; otherwise nothing is read.
-    pub(super) fn optional(&mut self, tag: u8) -> Result<Option<&'a [u8]>, DerError> {
+    pub fn optional(&mut self, tag: u8) -> Result<Option<&'a [u8]>, DerError> {
         if self.rest.first() == Some(&tag) { self.content(tag).map(Some) } else { Ok(None) }
     }
 
     /// The values in the next value, which has this tag.
-    pub(super) fn inside(&mut self, tag: u8) -> Result<Self, DerError> {
+    pub fn inside(&mut self, tag: u8) -> Result<Self, DerError> {
         self.content(tag).map(Self::new)
     }
 
     /// The values of the next sequence.
-    pub(super) fn sequence(&mut self) -> Result<Self, DerError> {
+    pub fn sequence(&mut self) -> Result<Self, DerError> {
         self.inside(tag::SEQUENCE)
     }
 
     /// An integer between 0 and 2^32 - 1.
-    pub(super) fn unsigned(&mut self) -> Result<u32, DerError> {
+    pub fn unsigned(&mut self) -> Result<u32, DerError> {
         let content = self.content(tag::INTEGER)?;
         let digits = content.strip_prefix(&[0]).unwrap_or(content);
         let is_negative = content.first().is_none_or(|first| first & 0x80 != 0);
@@ -104,26 +109,32 @@ impl<'a> DerReader<'a> {
     }
 
     /// An object identifier with dots, such as `1.2.840.113549.1.7.1`.
-    pub(super) fn object_identifier(&mut self) -> Result<String, DerError> {
+    pub fn object_identifier(&mut self) -> Result<String, DerError> {
         let content = self.content(tag::OBJECT_IDENTIFIER)?;
         if content.is_empty() || content.len() > 64 {
             return Err(DerError);
         }
-        let mut arcs: Vec<u64> = Vec::new();
-        let mut arc: u64 = 0;
-        for byte in content {
-            arc = arc.checked_mul(128).ok_or(DerError)? | u64::from(byte & 0x7f);
-            if byte & 0x80 == 0 {
-                if arcs.is_empty() {
-                    let first = (arc / 40).min(2);
-                    arcs.push(first);
-                    arc -= first * 40;
-                }
-                arcs.push(std::mem::take(&mut arc));
-            }
-        }
-        Ok(arcs.iter().map(u64::to_string).collect::<Vec<_>>().join("."))
+        dotted(content)
     }
+}
+
+/// The content of an object identifier with dots. Bytes at the end that finish no number are ignored.
+pub(crate) fn dotted(content: &[u8]) -> Result<String, DerError> {
+    let mut arcs: Vec<u64> = Vec::new();
+    let mut arc: u64 = 0;
+    for byte in content {
+        arc = arc.checked_mul(128).ok_or(DerError)? | u64::from(byte & 0x7f);
+        if byte & 0x80 == 0 {
+            if arcs.is_empty() {
+                // The first number of the encoding contains the first two numbers of the identifier.
+                let first = (arc / 40).min(2);
+                arcs.push(first);
+                arc -= first * 40;
+            }
+            arcs.push(std::mem::take(&mut arc));
+        }
+    }
+    Ok(arcs.iter().map(u64::to_string).collect::<Vec<_>>().join("."))
 }
 
 #[cfg(test)]
