@@ -146,7 +146,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     (
         "record-formats",
         7,
-        &["types", "record", "config", "security", "cel-filter", "client", "terminal", "internal-records"],
+        &["types", "record", "config", "cel-filter", "client", "terminal", "internal-records"],
     ),
     (
         "commands",

@@ -7,10 +7,10 @@
 use std::io::{self, Write};
 
 use record::{HeaderRef, RecordView};
-use security::base64;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use terminal::output::suggest::{nearest, or_nearest};
+use types::base64;
 
 use crate::datetime;
 

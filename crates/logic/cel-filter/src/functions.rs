@@ -1,10 +1,12 @@
 //! The functions: their names, and what each does for which types.
 
+use types::base64;
+
 use crate::budget::{Budget, ITEM_STEPS};
 use crate::errors::{EvaluationError, Outcome, failed};
 use crate::pattern::Pattern;
 use crate::values::{Value, wrong_types};
-use crate::{base64, conversions, strings};
+use crate::{conversions, strings};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Function {
@@ -137,9 +139,10 @@ impl Function {
                 Value::text(&strings::join(parts, separator, budget)?, budget)
             }
             (Self::Base64Encode, [Bytes(bytes)]) => Value::text(&base64::encode(bytes), budget),
-            (Self::Base64Decode, [Text(text)]) => {
-                Value::bytes(&base64::decode(text).ok_or_else(|| failed("the string is not base64"))?, budget)
-            }
+            (Self::Base64Decode, [Text(text)]) => Value::bytes(
+                &base64::decode_optional_padding(text).ok_or_else(|| failed("the string is not base64"))?,
+                budget,
+            ),
             (Self::Dyn, [same]) | (Self::String, [same @ Text(_)]) | (Self::Bytes, [same @ Bytes(_)]) => {
                 Ok(same.clone())
             }

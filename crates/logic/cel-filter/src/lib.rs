@@ -11,7 +11,6 @@
 //! There are no protobuf messages, optional values, `type` or parts of a timestamp such as `getHours`. Types are checked
 //! during evaluation, not in [`Filter::parse`].
 
-mod base64;
 mod budget;
 mod conversions;
 mod errors;

@@ -11,7 +11,6 @@
 //! *Boundary:* time, random bytes and the check of a token's signature are arguments.
 
 pub mod acl;
-pub mod base64;
 pub mod der;
 pub mod jaas;
 pub mod java_options;
@@ -22,3 +21,4 @@ mod secret;
 
 pub use principal::{ParsePrincipalError, Principal};
 pub use secret::Secret;
+pub use types::base64;

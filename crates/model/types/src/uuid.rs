@@ -3,6 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
+use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
+use base64::{Engine, alphabet};
+
 /// An id of a topic, directory or cluster: 128 bits, spelled as 22 characters of URL-safe base64 without padding.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Default)]
 pub struct Uuid([u8; 16]);
@@ -18,7 +21,9 @@ pub enum ParseUuidError {
     Character(u8),
 }
 
-const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+/// The last of the 22 characters has four bits that belong to no byte. They are ignored, as in Java.
+const SPELLING: GeneralPurpose =
+    GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
 impl Uuid {
     /// "No id": all bits zero.
@@ -52,20 +57,16 @@ impl Uuid {
         bytes[6] = (bytes[6] & 0x0f) | 0x40;
         bytes[8] = (bytes[8] & 0x3f) | 0x80;
         let id = Self(bytes);
-        let starts_with_dash = ALPHABET[usize::from(bytes[0] >> 2)] == b'-';
+        let starts_with_dash = alphabet::URL_SAFE.as_str().as_bytes()[usize::from(bytes[0] >> 2)] == b'-';
         (!starts_with_dash).then_some(id)
     }
 }
 
 impl fmt::Display for Uuid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let number = u128::from_be_bytes(self.0);
-        for digit in 0..22 {
-            // 21 digits of six bits, then the last two bits in the high end of a digit.
-            let bits = if digit < 21 { number >> (122 - 6 * digit) } else { number << 4 };
-            write!(f, "{}", char::from(ALPHABET[(bits & 63) as usize]))?;
-        }
-        Ok(())
+        let mut digits = [0; 22];
+        SPELLING.encode_slice(self.0, &mut digits).expect("16 bytes are 22 digits");
+        f.write_str(str::from_utf8(&digits).expect("base64 is ASCII"))
     }
 }
 
@@ -83,14 +84,14 @@ impl FromStr for Uuid {
         if digits.len() != 22 {
             return Err(ParseUuidError::Length(text.len()));
         }
-        let mut number: u128 = 0;
-        for (index, byte) in digits.iter().enumerate() {
-            let digit =
-                ALPHABET.iter().position(|known| known == byte).ok_or(ParseUuidError::Character(*byte))?;
-            let digit = digit as u128;
-            number = if index < 21 { number << 6 | digit } else { number << 2 | digit >> 4 };
+        if let Some(foreign) =
+            digits.iter().find(|byte| !byte.is_ascii_alphanumeric() && !b"-_".contains(byte))
+        {
+            return Err(ParseUuidError::Character(*foreign));
         }
-        Ok(Self(number.to_be_bytes()))
+        let mut bytes = [0; 16];
+        SPELLING.decode_slice(digits, &mut bytes).expect("22 digits of the alphabet are 16 bytes");
+        Ok(Self(bytes))
     }
 }
 
@@ -104,6 +105,7 @@ mod tests {
         let id = Uuid::from_halves(0x1234_5678_9abc_def0, 0xfedc_ba98_7654_3210);
         assert_eq!(id.to_string(), "EjRWeJq83vD-3LqYdlQyEA");
         assert_eq!(id.to_string().parse(), Ok(id));
+        assert_eq!("EjRWeJq83vD-3LqYdlQyEP==".parse(), Ok(id));
     }
 
     #[test]

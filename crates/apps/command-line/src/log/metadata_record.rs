@@ -9,8 +9,8 @@ use internal_records::constant;
 use metadata::{ConfigResourceType, FieldValue, MetadataRecord, decode_fields, decode_record};
 use quorum::METADATA_LOG_DIRECTORY;
 use record::{AnyBatch, RecordView};
-use security::base64;
 use serde::{Serialize, Serializer};
+use types::base64;
 
 /// A record's type and fields.
 #[derive(Serialize)]

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use controller_node::scram::{ITERATIONS, ScramMechanism, credential_record};
 use io::Entropy;
 use metadata::MetadataRecord;
-use security::base64;
+use types::base64;
 
 const ITERATIONS_BY_DEFAULT: u32 = 4096;
 

@@ -10,8 +10,8 @@ use std::io::{self, Write};
 use std::str::Chars;
 
 use record::{BatchHeader, Headers, RecordView};
-use security::base64;
 use terminal::output::suggest::{nearest, or_nearest};
+use types::base64;
 
 use self::number::{Digits, Number};
 use self::strftime::TimeFormat;
