@@ -4,7 +4,7 @@
 //! |---|---|
 //! | [`broker_address`] | the address of a broker on a command line |
 //! | [`client_settings`] | a file with settings of Kafka's clients, and the settings in it that a client gets |
-//! | [`librdkafka`] | librdkafka's names of settings, translated into those of Kafka's clients |
+//! | [`librdkafka`] | the table of librdkafka's settings, and their translation for Kafka's clients |
 //! | `runtime`, `randomness` | the threads and the random numbers that a client needs |
 //! | [`hanging`] | the search for hanging transactions, for `milena txn` and `kafka-transactions` |
 //!

@@ -7,8 +7,8 @@ use client::producer::ProducerConfig;
 use client::settings::ClientKind;
 use client::{AutoCreate, ClientConfig};
 use config::Properties;
+use connection::librdkafka::Key;
 
-use super::key::Key;
 use super::{BROKERS, Settings};
 use crate::error_texts::INVALID;
 use crate::messages::{Outcome, Stop, fatal};

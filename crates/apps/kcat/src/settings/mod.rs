@@ -2,12 +2,12 @@
 
 mod clients;
 pub(crate) mod file;
-mod key;
+mod value;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use self::key::Key;
+use connection::librdkafka::Key;
 
 pub(crate) const BROKERS: &str = "metadata.broker.list";
 pub(crate) const NO_AVRO: &str = "This build of kcat lacks Avro/Schema-Registry support";
@@ -25,7 +25,7 @@ impl Settings {
     pub(crate) fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let of_topic = name.strip_prefix("topic.").and_then(Key::named).filter(|key| key.scope != "global");
         let Some(key) = of_topic.or_else(|| Key::named(name)) else { return Err(unknown(name)) };
-        self.values.insert(key.name, key.checked(value)?);
+        self.values.insert(key.name, value::checked(&key, value)?);
         Ok(())
     }
 

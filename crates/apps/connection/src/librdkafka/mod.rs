@@ -1,19 +1,10 @@
 //! Settings as librdkafka names them, in the files of kcat and of clients in Python, Go, C# and C, by the names of Kafka's clients.
 
-/// Names of librdkafka, and those of Kafka's clients for the same value.
-const RENAMED: [(&str, &str); 11] = [
-    ("compression.codec", "compression.type"),
-    ("metadata.broker.list", "bootstrap.servers"),
-    ("queue.buffering.max.ms", "linger.ms"),
-    ("request.required.acks", "acks"),
-    ("sasl.mechanisms", "sasl.mechanism"),
-    ("sasl.oauthbearer.client.id", "sasl.oauthbearer.client.credentials.client.id"),
-    ("sasl.oauthbearer.client.secret", "sasl.oauthbearer.client.credentials.client.secret"),
-    ("ssl.ca.location", "ssl.truststore.location"),
-    ("ssl.ca.pem", "ssl.truststore.certificates"),
-    ("ssl.certificate.pem", "ssl.keystore.certificate.chain"),
-    ("ssl.key.pem", "ssl.keystore.key"),
-];
+mod key;
+
+use std::collections::BTreeMap;
+
+pub use key::Key;
 
 /// Names of files, and the settings of Kafka's clients for their content.
 const FILES: [(&str, &str); 2] = [
@@ -40,8 +31,10 @@ pub fn renamed(settings: Vec<(String, String)>) -> Result<Vec<(String, String)>,
         );
     }
     let mut found = Vec::new();
-    for (theirs, ours) in RENAMED {
-        found.extend(value(theirs).map(|value| (ours, value.to_owned())));
+    let renamed: BTreeMap<&str, &str> =
+        Key::all().filter_map(|key| Some((key.name, key.kafka_name?))).collect();
+    for (theirs, ours) in &renamed {
+        found.extend(value(theirs).map(|value| (*ours, value.to_owned())));
     }
     for (theirs, ours) in FILES {
         if let Some(path) = value(theirs) {
@@ -59,8 +52,9 @@ pub fn renamed(settings: Vec<(String, String)>) -> Result<Vec<(String, String)>,
     found.extend(login(LOGIN.map(value)).map(|module| (JAAS, module)));
     found.retain(|(key, _)| value(key).is_none());
     let found: Vec<_> = found.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
-    let is_theirs =
-        |key: &str| LOGIN.contains(&key) || RENAMED.iter().chain(&FILES).any(|(theirs, _)| *theirs == key);
+    let is_theirs = |key: &str| {
+        LOGIN.contains(&key) || renamed.contains_key(key) || FILES.iter().any(|(theirs, _)| *theirs == key)
+    };
     let kept = settings.into_iter().filter(|(key, _)| !is_theirs(key)).map(|(key, value)| {
         let is_none = (key.as_str(), value.as_str()) == IDENTIFICATION;
         (key, if is_none { String::new() } else { value })
