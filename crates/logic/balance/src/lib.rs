@@ -33,4 +33,7 @@ pub use continuous::{Balancer, Step};
 pub use disks::Disks;
 pub use measures::{Load, Measure};
 pub use plan::{Move, Obstacle, Plan, drain, even_out};
-pub use throttles::{THROTTLED_RATES, THROTTLED_REPLICAS, has_own_rates, throttled_replicas};
+pub use throttles::{
+    BROKER_RATES, DIRECTORY_RATE, THROTTLED_RATES, THROTTLED_REPLICAS, ThrottleLists, has_own_rates,
+    throttled_replicas,
+};

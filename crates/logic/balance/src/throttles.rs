@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use metadata::{ConfigResource, MetadataImage};
-use types::TopicName;
+use types::{NodeId, TopicName, TopicPartition};
 
 use crate::Move;
 
@@ -11,23 +11,44 @@ use crate::Move;
 pub const THROTTLED_RATES: [&str; 2] =
     ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
 
+/// The setting of brokers for the bytes a second that a broker copies between its directories (KIP-113).
+pub const DIRECTORY_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
+
+/// All rates of a broker.
+pub const BROKER_RATES: [&str; 3] = [THROTTLED_RATES[0], THROTTLED_RATES[1], DIRECTORY_RATE];
+
 /// The settings of topics: the replicas that send, and those that fetch.
 pub const THROTTLED_REPLICAS: [&str; 2] =
     ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
-/// The values of [`THROTTLED_REPLICAS`] for these moves, by topic. Moves that copy nothing need none.
-pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTreeMap<TopicName, [String; 2]> {
-    let mut topics: BTreeMap<TopicName, [Vec<String>; 2]> = BTreeMap::new();
-    for it in moves.into_iter().filter(|it| it.adding().next().is_some()) {
-        let [senders, fetchers] = topics.entry(it.partition.topic.clone()).or_default();
-        senders.extend(it.from.iter().map(|id| format!("{}:{id}", it.partition.partition)));
-        fetchers.extend(it.adding().map(|id| format!("{}:{id}", it.partition.partition)));
+/// The entries of [`THROTTLED_REPLICAS`] by topic. An entry is `PARTITION:BROKER`.
+#[derive(Debug, Default)]
+pub struct ThrottleLists(pub BTreeMap<TopicName, [Vec<String>; 2]>);
+
+impl ThrottleLists {
+    /// Adds the brokers that send a partition, and the brokers that fetch the partition.
+    pub fn add(&mut self, partition: &TopicPartition, senders: &[NodeId], fetchers: &[NodeId]) {
+        let lists = self.0.entry(partition.topic.clone()).or_default();
+        for (list, brokers) in lists.iter_mut().zip([senders, fetchers]) {
+            list.extend(brokers.iter().map(|broker| format!("{}:{broker}", partition.partition)));
+        }
     }
-    // The metadata log takes no longer values.
+}
+
+/// The values of [`THROTTLED_REPLICAS`] for these moves, by topic. A move that copies nothing needs no throttle.
+pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTreeMap<TopicName, [String; 2]> {
+    let mut lists = ThrottleLists::default();
+    for planned in moves {
+        let fetchers: Vec<NodeId> = planned.adding().collect();
+        if !fetchers.is_empty() {
+            lists.add(&planned.partition, &planned.from, &fetchers);
+        }
+    }
+    // The metadata log takes values of at most 32,767 bytes. `*` throttles all replicas of the topic.
     let value = |list: Vec<String>| {
-        Some(list.join(",")).filter(|it| it.len() <= 32_767).unwrap_or_else(|| "*".to_owned())
+        Some(list.join(",")).filter(|value| value.len() <= 32_767).unwrap_or_else(|| "*".to_owned())
     };
-    topics.into_iter().map(|(topic, lists)| (topic, lists.map(value))).collect()
+    lists.0.into_iter().map(|(topic, lists)| (topic, lists.map(value))).collect()
 }
 
 /// Whether the default rates of all brokers are `rate`, as continuous balancing sets them.

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use balance::THROTTLED_RATES;
+use balance::{DIRECTORY_RATE, THROTTLED_RATES};
 use client::ClientError;
 use client::admin::Admin;
 use terminal::output::{Column, Report, Value, View, column, words};
 use types::{NodeId, TopicPartition};
 
 use super::look::Look;
-use super::throttle::{self, BETWEEN_DIRECTORIES};
+use super::throttle;
 
 const FACTS: &[Column] = &[
     column("copies under way", "copy_count"),
@@ -80,7 +80,7 @@ pub(crate) async fn time_left_ms(
     copies: &[Copying],
 ) -> Result<Option<i64>, ClientError> {
     let mut longest = None;
-    for (is_between_directories, key) in [(false, THROTTLED_RATES[1]), (true, BETWEEN_DIRECTORIES)] {
+    for (is_between_directories, key) in [(false, THROTTLED_RATES[1]), (true, DIRECTORY_RATE)] {
         let of_kind = || copies.iter().filter(|it| it.is_between_directories == is_between_directories);
         let brokers: BTreeSet<NodeId> =
             of_kind().map(|it| it.node).filter(|it| look.reports.contains_key(it)).collect();

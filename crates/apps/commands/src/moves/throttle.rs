@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use balance::{Move, THROTTLED_RATES, THROTTLED_REPLICAS, throttled_replicas};
+use balance::{BROKER_RATES, Move, THROTTLED_REPLICAS, throttled_replicas};
 use client::ClientError;
 use client::admin::{Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
 use terminal::output::{Value, words};
@@ -10,12 +10,6 @@ use types::{ErrorCode, NodeId};
 
 use super::look::Look;
 use crate::config::value;
-
-/// The rate of copies between the directories of a broker.
-pub(crate) const BETWEEN_DIRECTORIES: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
-
-/// All rates of a broker.
-const RATES: [&str; 3] = [THROTTLED_RATES[0], THROTTLED_RATES[1], BETWEEN_DIRECTORIES];
 
 /// Bytes a second; `None`: as fast as possible.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +101,7 @@ pub(crate) async fn of_brokers(
 
 fn rates(look: &Look, rate: Rate) -> BTreeMap<ConfigResource, Vec<ConfigChange>> {
     let operation = rate.0.map_or(ConfigOperation::Delete, |rate| ConfigOperation::Set(rate.to_string()));
-    let changes = RATES.map(|key| ConfigChange { name: key.to_owned(), operation: operation.clone() });
+    let changes = BROKER_RATES.map(|key| ConfigChange { name: key.to_owned(), operation: operation.clone() });
     look.reports.keys().map(|node| (of_broker(*node), changes.to_vec())).collect()
 }
 

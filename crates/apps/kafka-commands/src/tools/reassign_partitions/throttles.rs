@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
-use balance::{THROTTLED_RATES, THROTTLED_REPLICAS};
+use balance::{BROKER_RATES, DIRECTORY_RATE, THROTTLED_RATES, THROTTLED_REPLICAS, ThrottleLists};
 use client::admin::{
     Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, FencedBrokers, Reassignment, ResourceType,
 };
@@ -13,10 +13,6 @@ use super::plan::{Plan, Replicas};
 use crate::exception::{Outcome, all};
 use crate::print::{joined, plural};
 use crate::say;
-
-/// Of brokers: for what leaders send, for what followers fetch, and for copies between directories.
-const RATES: [&str; 3] =
-    [THROTTLED_RATES[0], THROTTLED_RATES[1], "replica.alter.log.dirs.io.max.bytes.per.second"];
 
 /// Sets keys of a resource, or removes them if they have no value.
 async fn change(
@@ -57,18 +53,17 @@ pub(super) async fn between_brokers(
             moves.entry(partition).or_insert_with(|| [current[partition].clone(), Vec::new()]);
         *destinations = without(replicas, sources);
     }
-    let mut topics: BTreeMap<&str, [BTreeSet<String>; 2]> = BTreeMap::new();
-    for (it, ends) in &moves {
-        for (listed, brokers) in topics.entry(&it.topic).or_default().iter_mut().zip(ends) {
-            listed.extend(brokers.iter().map(|broker| format!("{}:{broker}", it.partition)));
-        }
+    let mut topics = ThrottleLists::default();
+    for (partition, [sources, destinations]) in &moves {
+        topics.add(partition, sources, destinations);
     }
-    for (topic, lists) in topics {
-        change(admin, ResourceType::Topic, topic, &THROTTLED_REPLICAS, &lists.map(|list| joined(list, ",")))
-            .await?;
+    for (topic, lists) in topics.0 {
+        // Kafka's command sorts the entries as texts.
+        let values = lists.map(|list| joined(BTreeSet::from_iter(list), ","));
+        change(admin, ResourceType::Topic, topic, &THROTTLED_REPLICAS, &values).await?;
     }
     for broker in moves.values().flatten().flatten().collect::<BTreeSet<_>>() {
-        change(admin, ResourceType::Broker, broker, &RATES[..2], &[rate.to_string(), rate.to_string()])
+        change(admin, ResourceType::Broker, broker, &THROTTLED_RATES, &[rate.to_string(), rate.to_string()])
             .await?;
     }
     say!("The inter-broker throttle limit was set to {rate} B/s");
@@ -78,7 +73,7 @@ pub(super) async fn between_brokers(
 /// Limits the brokers whose directories the plan names to `rate` bytes per second.
 pub(super) async fn between_directories(admin: &Admin, rate: i64, plan: &Plan) -> Outcome {
     for broker in plan.directories.keys().map(|(_, broker)| broker).collect::<BTreeSet<_>>() {
-        change(admin, ResourceType::Broker, broker, &RATES[2..], &[rate.to_string()]).await?;
+        change(admin, ResourceType::Broker, broker, &[DIRECTORY_RATE], &[rate.to_string()]).await?;
     }
     say!("The replica-alter-dir throttle limit was set to {rate} B/s");
     Ok(())
@@ -92,7 +87,7 @@ pub(super) async fn clear(admin: &Admin, plan: &Plan) -> Outcome {
         running.chain(plan.partitions.iter().flat_map(|(_, replicas)| replicas).copied()).collect();
     say!("Clearing broker-level throttles on broker{} {}", plural(brokers.len()), joined(&brokers, ","));
     for broker in brokers {
-        change(admin, ResourceType::Broker, broker, &RATES, &[]).await?;
+        change(admin, ResourceType::Broker, broker, &BROKER_RATES, &[]).await?;
     }
     let topics = plan.topics();
     say!("Clearing topic-level throttles on topic{} {}", plural(topics.len()), topics.join(","));
