@@ -1,4 +1,6 @@
 //! Reads the primitive types of the protocol from a buffer, without copying what can be shared.
+//!
+//! The generated code calls these functions for thousands of fields, so the frequent ones are never inlined.
 
 use bytes::Bytes;
 use types::Uuid;
@@ -102,16 +104,19 @@ impl Reader {
     ///
     /// # Errors
     /// This and all following: when the bytes end too early or are not of the type.
+    #[inline(never)]
     pub fn bool(&mut self) -> Result<bool> {
         Ok(self.i8()? != 0)
     }
 
     /// A signed byte.
+    #[inline(never)]
     pub fn i8(&mut self) -> Result<i8> {
         self.fixed().map(i8::from_be_bytes)
     }
 
     /// A signed 16-bit integer, big-endian like all of them.
+    #[inline(never)]
     pub fn i16(&mut self) -> Result<i16> {
         self.fixed().map(i16::from_be_bytes)
     }
@@ -122,6 +127,7 @@ impl Reader {
     }
 
     /// A signed 32-bit integer.
+    #[inline(never)]
     pub fn i32(&mut self) -> Result<i32> {
         self.fixed().map(i32::from_be_bytes)
     }
@@ -132,6 +138,7 @@ impl Reader {
     }
 
     /// A signed 64-bit integer.
+    #[inline(never)]
     pub fn i64(&mut self) -> Result<i64> {
         self.fixed().map(i64::from_be_bytes)
     }
@@ -142,11 +149,13 @@ impl Reader {
     }
 
     /// An id of 16 bytes.
+    #[inline(never)]
     pub fn uuid(&mut self) -> Result<Uuid> {
         self.fixed().map(Uuid::from_bytes)
     }
 
     /// An unsigned integer of up to 32 bits in one to five bytes.
+    #[inline(never)]
     pub fn unsigned_varint(&mut self) -> Result<u32> {
         let at = self.position;
         let value = self.unsigned_varlong_of(5)?;
@@ -202,6 +211,7 @@ impl Reader {
 
     /// A string of at most 32,767 bytes. Bytes that are not UTF-8 become U+FFFD, as in Kafka; it still has at most this
     /// length.
+    #[inline(never)]
     pub fn string(&mut self, flexible: bool) -> Result<String> {
         match self.string_length(flexible)? {
             Some(length) => self.string_of(length),
@@ -210,6 +220,7 @@ impl Reader {
     }
 
     /// A string or, if `nullable`, null.
+    #[inline(never)]
     pub fn nullable_string(&mut self, flexible: bool, nullable: bool) -> Result<Option<String>> {
         match self.string_length(flexible)? {
             Some(length) => self.string_of(length).map(Some),
@@ -246,6 +257,7 @@ impl Reader {
     }
 
     /// Bytes, as a slice of the input.
+    #[inline(never)]
     pub fn bytes(&mut self, flexible: bool) -> Result<Bytes> {
         match self.bytes_length(flexible)? {
             Some(length) => self.slice(length),
@@ -254,6 +266,7 @@ impl Reader {
     }
 
     /// Bytes, as a slice of the input, or, if `nullable`, null.
+    #[inline(never)]
     pub fn nullable_bytes(&mut self, flexible: bool, nullable: bool) -> Result<Option<Bytes>> {
         match self.bytes_length(flexible)? {
             Some(length) => self.slice(length).map(Some),
@@ -330,6 +343,7 @@ impl Reader {
         }
     }
 
+    #[inline(never)]
     pub(crate) fn array_length(&mut self, flexible: bool, minimum: usize) -> Result<Option<usize>> {
         let Some(count) = self.bytes_length(flexible)? else { return Ok(None) };
         let left = self.remaining();
@@ -352,6 +366,7 @@ impl Reader {
     }
 
     /// The next capacity of the array, taken from the budget: small at first, then doubled.
+    #[inline(never)]
     fn grow(&mut self, full: usize, count: usize, size: usize) -> Result<usize> {
         let first = (FIRST_ALLOCATION / size.max(1)).max(4);
         let room = count.min(if full == 0 { first } else { full.saturating_mul(2) });
@@ -360,6 +375,7 @@ impl Reader {
     }
 
     /// The tagged fields of a struct without known ones.
+    #[inline(never)]
     pub(crate) fn unknown_tagged_fields(&mut self) -> Result<TaggedFields> {
         let mut tags = TagReader::start(self)?;
         while tags.next(self)?.is_some() {

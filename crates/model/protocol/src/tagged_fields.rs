@@ -78,6 +78,7 @@ impl TagReader {
     }
 
     /// The next tag; the reader is then at its value.
+    #[inline(never)]
     pub(crate) fn next(&mut self, reader: &mut Reader) -> Result<Option<u32>, DecodeError> {
         let at = reader.position();
         let mut last = None;
@@ -110,6 +111,7 @@ impl TagReader {
     }
 
     /// Skips the value of the current tag and stores it.
+    #[inline(never)]
     pub(crate) fn keep_unknown(&mut self, reader: &mut Reader) -> Result<(), DecodeError> {
         let (start, end) = (self.start, self.open.map_or(self.start, |open| open.1));
         reader.skip(end - reader.position())?;
@@ -169,6 +171,7 @@ impl TagWriter {
     }
 
     /// Begins the value of a known tag; tags must ascend. Returns the position of its length.
+    #[inline(never)]
     pub(crate) fn open(&mut self, writer: &mut Writer, tag: u32) -> Result<usize, EncodeError> {
         self.write_unknown(writer, Some(tag))?;
         self.count += 1;
@@ -178,6 +181,7 @@ impl TagWriter {
     }
 
     /// Ends the value whose length belongs at `size_at`.
+    #[inline(never)]
     pub(crate) fn close(&mut self, writer: &mut Writer, size_at: usize) -> Result<(), EncodeError> {
         writer.tags_open -= 1;
         let size = writer.len() - size_at;
@@ -212,6 +216,7 @@ impl TagWriter {
 
 impl Writer {
     /// The tagged fields of a struct without known ones.
+    #[inline(never)]
     pub(crate) fn unknown_tagged_fields(&mut self, fields: &TaggedFields) -> Result<(), EncodeError> {
         if fields.is_empty() {
             self.unsigned_varint(0);

@@ -1,4 +1,6 @@
 //! Writes the primitive types of the protocol into a growing buffer.
+//!
+//! The generated code calls these functions for thousands of fields, so the frequent ones are never inlined.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use types::Uuid;
@@ -111,28 +113,33 @@ impl Writer {
     }
 
     /// The time that a client is told to wait. Its position is remembered: how long that is may be known only later.
+    #[inline(never)]
     pub fn throttle_time(&mut self, ms: i32) {
         self.throttle_time_at = Some(self.buffer.len());
         self.i32(ms);
     }
 
     /// An error code. It is counted, for metrics.
+    #[inline(never)]
     pub fn error_code(&mut self, code: i16) {
         self.errors.note(code);
         self.i16(code);
     }
 
     /// One byte, 1 for true.
+    #[inline(never)]
     pub fn bool(&mut self, value: bool) {
         self.buffer.put_u8(u8::from(value));
     }
 
     /// A signed byte.
+    #[inline(never)]
     pub fn i8(&mut self, value: i8) {
         self.buffer.put_i8(value);
     }
 
     /// A signed 16-bit integer, big-endian like all of them.
+    #[inline(never)]
     pub fn i16(&mut self, value: i16) {
         self.buffer.put_i16(value);
     }
@@ -143,6 +150,7 @@ impl Writer {
     }
 
     /// A signed 32-bit integer.
+    #[inline(never)]
     pub fn i32(&mut self, value: i32) {
         self.buffer.put_i32(value);
     }
@@ -153,6 +161,7 @@ impl Writer {
     }
 
     /// A signed 64-bit integer.
+    #[inline(never)]
     pub fn i64(&mut self, value: i64) {
         self.buffer.put_i64(value);
     }
@@ -163,6 +172,7 @@ impl Writer {
     }
 
     /// An id of 16 bytes.
+    #[inline(never)]
     pub fn uuid(&mut self, value: Uuid) {
         self.raw(value.as_bytes());
     }
@@ -173,6 +183,7 @@ impl Writer {
     }
 
     /// An unsigned integer in one to five bytes.
+    #[inline(never)]
     pub fn unsigned_varint(&mut self, value: u32) {
         self.unsigned_varlong(u64::from(value));
     }
@@ -207,6 +218,7 @@ impl Writer {
     }
 
     /// A length that is encoded plus one if `flexible`, in `i32` otherwise; `None` is null.
+    #[inline(never)]
     fn length(&mut self, length: Option<usize>, flexible: bool, field: &'static str) -> Result<()> {
         let checked =
             length.map(|length| i32::try_from(length).map_err(|_| EncodeError::TooLong { field, length }));
@@ -227,6 +239,7 @@ impl Writer {
     ///
     /// # Errors
     /// This and all following: when the value does not fit its encoding. `field` is its name in the error.
+    #[inline(never)]
     pub fn string(&mut self, value: &str, flexible: bool, field: &'static str) -> Result<()> {
         let length =
             i16::try_from(value.len()).map_err(|_| EncodeError::TooLong { field, length: value.len() })?;
@@ -240,6 +253,7 @@ impl Writer {
     }
 
     /// A string or, if `nullable`, null.
+    #[inline(never)]
     pub fn nullable_string(
         &mut self,
         value: Option<&str>,
@@ -258,6 +272,7 @@ impl Writer {
     }
 
     /// Bytes with their length.
+    #[inline(never)]
     pub fn bytes(&mut self, value: &[u8], flexible: bool, field: &'static str) -> Result<()> {
         self.length(Some(value.len()), flexible, field)?;
         self.raw(value);
@@ -265,6 +280,7 @@ impl Writer {
     }
 
     /// Bytes with their length or, if `nullable`, null.
+    #[inline(never)]
     pub fn nullable_bytes(
         &mut self,
         value: Option<&Bytes>,
@@ -285,6 +301,7 @@ impl Writer {
     }
 
     /// Record batches with their length; external ones leave a gap.
+    #[inline(never)]
     pub fn records(&mut self, value: &Records, flexible: bool, field: &'static str) -> Result<()> {
         match value {
             Records::Bytes(bytes) => self.bytes(bytes, flexible, field),
@@ -297,6 +314,7 @@ impl Writer {
     }
 
     /// Record batches with their length or, if `nullable`, null.
+    #[inline(never)]
     pub fn nullable_records(
         &mut self,
         value: Option<&Records>,
