@@ -5,7 +5,7 @@ mod programs;
 mod transcript;
 
 use std::process::Command;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use anyhow::{Context, bail};
 
@@ -14,7 +14,7 @@ use programs::TestProgram;
 use transcript::Transcript;
 
 /// Test programs that run at the same time: many of them mostly wait.
-const LANES: usize = 2;
+const WORKERS: usize = 2;
 
 /// Something with tests.
 enum Tests {
@@ -33,19 +33,19 @@ pub fn run() -> anyhow::Result<()> {
     let waiting = std::iter::once(Tests::Documentation).chain(programs.into_iter().map(Tests::Program));
     let waiting = Mutex::new(waiting);
     let ended = Mutex::new(Vec::new());
-    let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
+    let next = || waiting.lock().expect("no worker panics").next();
     std::thread::scope(|scope| {
         let work = || {
             while let Some(tests) = next() {
                 let transcript = tests.run(&[]);
-                ended.lock().unwrap_or_else(PoisonError::into_inner).push((tests, transcript));
+                ended.lock().expect("no worker panics").push((tests, transcript));
             }
         };
-        let lanes: [_; LANES] = std::array::from_fn(|_| scope.spawn(work));
-        lanes.map(|lane| lane.join().expect("a lane does not panic"))
+        let workers: [_; WORKERS] = std::array::from_fn(|_| scope.spawn(work));
+        workers.map(|worker| worker.join().expect("a worker does not panic"))
     });
     let (mut passed, mut repeated, mut failed_again) = (0, 0, Vec::new());
-    for (tests, transcript) in ended.into_inner().unwrap_or_else(PoisonError::into_inner) {
+    for (tests, transcript) in ended.into_inner().expect("no worker panics") {
         let transcript = transcript?;
         passed += transcript.passed();
         if transcript.has_ended_well {

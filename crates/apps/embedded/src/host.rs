@@ -145,7 +145,8 @@ async fn live(
         None => None,
     };
     let rules = Rules::default();
-    let scripted = move |handlers| ScriptedService::new(handlers, rules.clone());
+    let script = rules.clone();
+    let scripted = move |handlers| ScriptedService::new(handlers, script);
     let lived = match ServedNode::start_with(config, environment, Box::new(Silent), scripted).await {
         Err(error) => {
             ready(Err(error.into()));

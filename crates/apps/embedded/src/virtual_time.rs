@@ -4,12 +4,13 @@
 //! blocking threads. So a waiting blocking thread stops the time, and ending it for the length of a sleep lets all
 //! timers in this span expire in order, each at its own time.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use io::{Blocking, Clock};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until};
+use types::Mutex;
 
 /// Notified each time a runtime becomes idle.
 #[derive(Clone, Debug, Default)]
@@ -50,7 +51,7 @@ impl VirtualTime {
 
     /// Stops the time. Must be called within the runtime.
     pub(crate) fn freeze(&self) {
-        let mut hold = lock(&self.hold);
+        let mut hold = self.hold.lock();
         if hold.is_over {
             return;
         }
@@ -62,7 +63,7 @@ impl VirtualTime {
 
     /// Lets the time run permanently.
     pub(crate) fn let_go(&self) {
-        let mut hold = lock(&self.hold);
+        let mut hold = self.hold.lock();
         *hold = Hold { still: None, is_over: true };
     }
 
@@ -77,14 +78,10 @@ impl VirtualTime {
             std::task::Poll::Ready(())
         })
         .await;
-        lock(&self.hold).still = None;
+        self.hold.lock().still = None;
         until.await;
         self.freeze();
         self.parks.parks.notified().await;
         self.clock.now_ms()
     }
-}
-
-fn lock(hold: &Mutex<Hold>) -> MutexGuard<'_, Hold> {
-    hold.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,9 +1,10 @@
 //! Tracks when a connection was last used, and until when the broker throttles it.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
+use types::Mutex;
 
 /// The times of a connection. The connection shares them with its requests in flight.
 #[derive(Debug)]
@@ -60,7 +61,7 @@ impl ConnectionUse {
     }
 
     fn lock(&self) -> MutexGuard<'_, Times> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, MutexGuard, Weak};
 use std::time::Duration;
 
 use io::TaskSet;
 use net::client::ExpectedBroker;
 use tokio::time::{Instant, sleep_until};
+use types::Mutex;
 
 use crate::broker_connection::BrokerConnection;
 use crate::config::ClientConfig;
@@ -73,7 +74,7 @@ impl Connections {
         if let (Ok(connection), Some(idle_max)) = (&opened, config.connections_max_idle) {
             let mut watch = TaskSet::new();
             watch.spawn(close_when_idle(Arc::downgrade(&slot), Arc::downgrade(connection), idle_max));
-            *slot.idle_watch.lock().unwrap_or_else(PoisonError::into_inner) = watch;
+            *slot.idle_watch.lock() = watch;
         }
         *last = Some(opened.clone());
         opened
@@ -95,7 +96,7 @@ impl Connections {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Slot>>> {
-        self.slots.lock().unwrap_or_else(PoisonError::into_inner)
+        self.slots.lock()
     }
 }
 

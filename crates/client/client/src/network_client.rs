@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use net::client::ExpectedBroker;
@@ -12,7 +12,7 @@ use protocol::messages::metadata_response::MetadataResponse;
 use protocol::{AnyResponse, Request};
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
-use types::{ErrorCode, NodeId, TopicName, Uuid};
+use types::{ErrorCode, Mutex, NodeId, TopicName, Uuid};
 
 use crate::broker_connection::{BrokerConnection, OTHER_BROKER};
 use crate::call::{AnyCall, Call};
@@ -88,7 +88,7 @@ struct Known {
 
 impl Known {
     fn lock(&self) -> MutexGuard<'_, Arc<ClusterMetadata>> {
-        self.metadata.lock().unwrap_or_else(PoisonError::into_inner)
+        self.metadata.lock()
     }
 
     /// Discards the metadata, so that only the bootstrap servers are known.
@@ -207,7 +207,7 @@ impl NetworkClient {
     }
 
     async fn ask_or_join(&self, about: &(TopicName, AutoCreate)) -> (Role, Result<(), ClientError>) {
-        let topic_requests = || self.shared.topic_requests.lock().unwrap_or_else(PoisonError::into_inner);
+        let topic_requests = || self.shared.topic_requests.lock();
         let request = Arc::clone(topic_requests().entry(about.clone()).or_default());
         let mut role = Role::Waits;
         // If the caller that sends the request is dropped, the next one sends it.

@@ -3,7 +3,7 @@
 mod broker;
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use broker::{Act, Broker};
@@ -13,7 +13,7 @@ use client::producer::{
 };
 use client::{ClientConfig, ClientError, NetworkClient};
 use record::BatchHeader;
-use types::{ErrorCode, Offset, PartitionIndex, TopicPartition};
+use types::{ErrorCode, Mutex, Offset, PartitionIndex, TopicPartition};
 
 fn producer(broker: &Broker, config: ProducerConfig) -> Producer {
     let mut client = ClientConfig::new(vec![broker.address.clone()], "test");
@@ -228,8 +228,8 @@ impl ProducerInterceptor for Waits {
         _: Result<Option<Offset>, &ClientError>,
     ) {
         if self.failed.fetch_add(1, Ordering::SeqCst) == 1 {
-            self.begins.lock().expect("nobody panics").send(()).expect("the test listens");
-            let ended = self.ended.lock().expect("nobody panics").recv_timeout(Duration::from_secs(10));
+            self.begins.lock().send(()).expect("the test listens");
+            let ended = self.ended.lock().recv_timeout(Duration::from_secs(10));
             self.was_kept.store(ended.is_err(), Ordering::SeqCst);
         }
     }

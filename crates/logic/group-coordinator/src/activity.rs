@@ -1,10 +1,9 @@
 //! What happens to groups and offsets, in numbers: Kafka's `kafka.server:type=group-coordinator-metrics`.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use coordinator::Now;
-use types::Recent;
+use types::{Mutex, Recent};
 
 /// What is counted, at the same places as in Kafka.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +52,7 @@ struct Meter {
 impl GroupActivity {
     pub(crate) fn note(&self, event: GroupEvent, count: usize, now: Now) {
         if count > 0 {
-            let mut meter = self.meters[event as usize].lock().unwrap_or_else(PoisonError::into_inner);
+            let mut meter = self.meters[event as usize].lock();
             meter.count += count as u64;
             meter.recent.record(uptime(now.uptime_ms), count as f64);
         }
@@ -61,7 +60,7 @@ impl GroupActivity {
 
     /// How many events there were since the start of the broker, and how many for each second of the last minute.
     pub fn read(&self, event: GroupEvent, uptime_ms: i64) -> (u64, f64) {
-        let meter = self.meters[event as usize].lock().unwrap_or_else(PoisonError::into_inner);
+        let meter = self.meters[event as usize].lock();
         (meter.count, meter.recent.per_second(uptime(uptime_ms)))
     }
 }

@@ -9,6 +9,7 @@ mod durability;
 mod error_code;
 mod iso_duration;
 pub mod load;
+mod lock;
 pub mod measures;
 mod murmur;
 mod numbers;
@@ -24,6 +25,7 @@ pub use append::{AppendOrigin, TimestampType};
 pub use durability::ReplicaDurability;
 pub use error_code::ErrorCode;
 pub use iso_duration::parse_iso_duration;
+pub use lock::{Condvar, Mutex, RwLock};
 pub use murmur::murmur2;
 pub use numbers::{
     BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, Sequence,

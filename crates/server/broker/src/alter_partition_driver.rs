@@ -4,7 +4,7 @@
 //! them. What is not answered is sent again, as the partition has it then: newer metadata may have overtaken it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use controller_channel::ControllerChannel;
@@ -14,7 +14,7 @@ use protocol::messages::alter_partition_request::{
 use protocol::messages::alter_partition_response::{self, AlterPartitionResponse};
 use tokio::sync::Notify;
 use tokio::time::{MissedTickBehavior, interval, sleep};
-use types::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, PartitionIndex, TopicIdPartition};
+use types::{BrokerEpoch, ErrorCode, LeaderEpoch, Mutex, NodeId, PartitionIndex, TopicIdPartition};
 
 use crate::BrokerIdentity;
 use crate::partition::{IsrAnswer, IsrProposal, Partition};
@@ -39,14 +39,14 @@ pub(crate) struct IsrProposals {
 impl IsrProposals {
     /// Notes that a partition has a proposal that the controller does not know.
     pub(crate) fn add(&self, id: TopicIdPartition) {
-        self.due.lock().unwrap_or_else(PoisonError::into_inner).insert(id);
+        self.due.lock().insert(id);
         self.added.notify_one();
     }
 
     /// Waits until there are any, and takes them.
     async fn take(&self) -> BTreeSet<TopicIdPartition> {
         loop {
-            let due = std::mem::take(&mut *self.due.lock().unwrap_or_else(PoisonError::into_inner));
+            let due = std::mem::take(&mut *self.due.lock());
             if !due.is_empty() {
                 return due;
             }

@@ -1,13 +1,12 @@
 //! How much clients may produce, fetch and request from this broker (KIP-13, KIP-124, KIP-546).
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use metadata::ClientQuotasImage;
 use quota::{Client, Limits, QuotaKey, RateQuota, Usage};
 use tokio::time::Instant;
-use types::SampleWindows;
+use types::{Mutex, SampleWindows};
 
 /// The quotas of all clients, and what they have used. The limits follow the metadata.
 #[derive(Debug)]
@@ -58,7 +57,7 @@ impl ClientQuotas {
         ] {
             let limits = Limits::new(key, image.iter());
             is_limited |= !limits.is_empty();
-            lock(quota).set_limits(limits);
+            quota.lock().set_limits(limits);
         }
         self.is_limited.store(is_limited, Ordering::Relaxed);
     }
@@ -71,7 +70,7 @@ impl ClientQuotas {
     /// Records bytes that a client has produced. Returns how long it has to wait.
     pub fn record_produced(&self, client: Client<'_>, bytes: usize) -> Duration {
         let now = self.started_at.elapsed();
-        lock(&self.producer).record(client, bytes as f64, now)
+        self.producer.lock().record(client, bytes as f64, now)
     }
 
     /// Decides whether a client receives these bytes now, and records them if so.
@@ -80,7 +79,7 @@ impl ClientQuotas {
     /// never read on otherwise.
     pub fn record_fetched(&self, client: Client<'_>, bytes: usize) -> FetchDecision {
         let (now, amount) = (self.started_at.elapsed(), bytes as f64);
-        let mut quota = lock(&self.consumer);
+        let mut quota = self.consumer.lock();
         if quota.is_unlimited() {
             return FetchDecision::Send { wait: Duration::ZERO };
         }
@@ -97,13 +96,13 @@ impl ClientQuotas {
     /// The most bytes that a client can fetch at once, if it is limited.
     pub fn fetch_bytes_max(&self, client: Client<'_>) -> Option<usize> {
         // A conversion to an integer saturates.
-        lock(&self.consumer).burst(client).map(|bytes| bytes as usize)
+        self.consumer.lock().burst(client).map(|bytes| bytes as usize)
     }
 
     /// Records the time that requests of a client have occupied a thread. Returns how long it has to wait.
     pub fn record_request(&self, client: Client<'_>, time: Duration) -> Duration {
         let now = self.started_at.elapsed();
-        lock(&self.request).record_time(client, time, now)
+        self.request.lock().record_time(client, time, now)
     }
 
     /// What clients with limits use, for metrics.
@@ -115,10 +114,6 @@ impl ClientQuotas {
             // The controller measures it.
             QuotaKey::ControllerMutation => return Vec::new(),
         };
-        lock(quota).usage(self.started_at.elapsed())
+        quota.lock().usage(self.started_at.elapsed())
     }
-}
-
-fn lock(quota: &Mutex<RateQuota>) -> MutexGuard<'_, RateQuota> {
-    quota.lock().unwrap_or_else(PoisonError::into_inner)
 }

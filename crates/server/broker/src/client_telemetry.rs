@@ -1,7 +1,7 @@
 //! The metrics that clients report to this broker (KIP-714).
 
 use std::io::Read;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 use config::ClientMetricsSubscription;
@@ -15,7 +15,7 @@ use telemetry::{
     Assigned, ClientMetrics, ClientTraits, Connection, Instances, Refusal, Report, SeriesKind, Subscription,
     TelemetrySettings,
 };
-use types::Uuid;
+use types::{Mutex, Uuid};
 
 use crate::ports::Ports;
 
@@ -118,7 +118,7 @@ impl ClientTelemetry {
         let plain = self.decompress(report, payload).ok_or(ReportError::Unreadable)?;
         // Until the third report is missing.
         let keep_ms = IDLE_MS.max(3 * i64::from(interval_ms));
-        let mut metrics = self.metrics.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut metrics = self.metrics.lock();
         metrics
             .record(report.instance_id, &client, &plain, now_ms, keep_ms)
             .map_err(|Malformed| ReportError::Unreadable)
@@ -138,7 +138,7 @@ impl ClientTelemetry {
     pub fn write_metrics(&self, page: &mut Page) {
         let now_ms = self.ports.uptime_ms();
         page.add(&clients::INSTANCES, &[], self.instances().count(now_ms));
-        let mut metrics = self.metrics.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut metrics = self.metrics.lock();
         metrics.expire(now_ms);
         page.add(&clients::DROPPED, &[], metrics.dropped());
         for (id, client, properties) in metrics.clients() {
@@ -167,7 +167,7 @@ impl ClientTelemetry {
     }
 
     fn instances(&self) -> std::sync::MutexGuard<'_, Instances<Link>> {
-        self.instances.lock().unwrap_or_else(PoisonError::into_inner)
+        self.instances.lock()
     }
 }
 

@@ -4,7 +4,7 @@
 //! broker stops before that, it reports the directory after the next start, when it opens the replica's log.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use controller_channel::{ChannelError, ControllerChannel};
@@ -13,7 +13,7 @@ use protocol::messages::assign_replicas_to_dirs_request::{
     AssignReplicasToDirsRequest, DirectoryData, PartitionData, TopicData,
 };
 use tokio::sync::Notify;
-use types::{BrokerEpoch, ErrorCode, NodeId, TopicIdPartition, Uuid};
+use types::{BrokerEpoch, ErrorCode, Mutex, NodeId, TopicIdPartition, Uuid};
 
 use crate::BrokerIdentity;
 use crate::lifecycle::{LifecycleError, error_of};
@@ -84,7 +84,7 @@ impl DirectoryAssignments {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<TopicIdPartition, Uuid>> {
-        self.unreported.lock().unwrap_or_else(PoisonError::into_inner)
+        self.unreported.lock()
     }
 }
 

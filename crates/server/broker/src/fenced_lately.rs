@@ -1,12 +1,11 @@
 //! The brokers that were fenced in the last second: clients may not have heard of it.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use metadata::MetadataImage;
 use tokio::time::Instant;
-use types::NodeId;
+use types::{Mutex, NodeId};
 
 /// How long a broker counts as fenced lately.
 const LATELY: Duration = Duration::from_secs(1);
@@ -23,7 +22,7 @@ impl FencedLately {
         let now = Instant::now();
         let was_in_service = |node| before.cluster.broker(node).is_some_and(|broker| !broker.fenced);
         let is_fenced = |node| after.cluster.broker(node).is_some_and(|broker| broker.fenced);
-        let mut since = self.since.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut since = self.since.lock();
         since.retain(|node, since| now - *since < LATELY && is_fenced(*node));
         let nodes = after.cluster.brokers().map(|broker| broker.id);
         since.extend(nodes.filter(|node| is_fenced(*node) && was_in_service(*node)).map(|node| (node, now)));
@@ -31,7 +30,7 @@ impl FencedLately {
 
     /// Whether the broker was in service a second ago, and is fenced now.
     pub(crate) fn contains(&self, node: NodeId) -> bool {
-        let since = self.since.lock().unwrap_or_else(PoisonError::into_inner);
+        let since = self.since.lock();
         since.get(&node).is_some_and(|since| since.elapsed() < LATELY)
     }
 }

@@ -3,12 +3,12 @@
 //! Counters are read every few seconds. A rate is their mean, in which older times count less and less.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use tokio::time::{MissedTickBehavior, interval};
-use types::TopicPartition;
 use types::load::Rates;
+use types::{Mutex, TopicPartition};
 
 use crate::partitions::Partitions;
 
@@ -82,7 +82,7 @@ impl LoadMeter {
     }
 
     fn lock(&self) -> MutexGuard<'_, Means> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -5,12 +5,13 @@
 //! alone. Without records there is nothing to do.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use io::TaskSet;
 use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
+use types::Mutex;
 
 use crate::partition::Partition;
 use crate::replica_fetcher::ReplicaFetcherManager;
@@ -30,13 +31,13 @@ pub(crate) struct LogSyncs {
 impl LogSyncs {
     /// Called only by the partition itself, once for each sync.
     pub(crate) fn add(&self, partition: Weak<Partition>) {
-        self.due.lock().unwrap_or_else(PoisonError::into_inner).push(partition);
+        self.due.lock().push(partition);
         self.added.notify_one();
     }
 
     async fn take(&self) -> Vec<Arc<Partition>> {
         loop {
-            let due = std::mem::take(&mut *self.due.lock().unwrap_or_else(PoisonError::into_inner));
+            let due = std::mem::take(&mut *self.due.lock());
             if !due.is_empty() {
                 return due.iter().filter_map(Weak::upgrade).collect();
             }

@@ -1,13 +1,13 @@
 //! The other brokers of the cluster, called on the listener for brokers.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use metadata::MetadataImage;
 use net::client::{ApiConnection, ApiConnectionSettings, CallError};
 use protocol::{Request, load_tags};
-use types::NodeId;
 use types::load::BrokerLoad;
+use types::{Mutex, NodeId};
 
 /// Connections to other brokers, opened when they are needed; all calls to a broker share one.
 #[derive(Debug)]
@@ -90,7 +90,7 @@ impl Peers {
 
     #[io::boxed]
     async fn connection(&self, node: NodeId, address: &str) -> Result<Arc<ApiConnection>, CallError> {
-        let connections = || self.connections.lock().unwrap_or_else(PoisonError::into_inner);
+        let connections = || self.connections.lock();
         let known = connections().get(&node).cloned();
         if let Some(open) = known.filter(|open| open.address() == address && !open.is_closed()) {
             return Ok(open);

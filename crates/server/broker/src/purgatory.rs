@@ -12,14 +12,15 @@
 use std::future::Future;
 use std::hash::Hash;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use ::purgatory::OperationId;
 use tokio::sync::Notify;
 use tokio::time::Instant;
+use types::Mutex;
 
 /// Deadlines are kept to one millisecond, as Kafka keeps them.
 const TICK_MS: u64 = 1;
@@ -123,7 +124,7 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
     ) -> Wait<K, N, C> {
         let slot = Arc::new(Slot { flags: AtomicU8::new(TOUCHED), waker: Mutex::new(None), note });
         let deadline_ms = self.shared.millis(deadline, Duration::from_nanos(999_999));
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         let id = state.machine.register(slot.clone(), keys, Some(deadline_ms));
         let is_earlier = state.sleeps_until_ms.is_none_or(|until_ms| deadline_ms < until_ms);
         drop(state);
@@ -147,13 +148,13 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
     }
 
     fn waiting(&self, key: &K) -> Vec<Arc<Slot<N>>> {
-        let state = lock(&self.shared.state);
+        let state = self.shared.state.lock();
         state.machine.touched(key).map(|(_, slot)| slot.clone()).collect()
     }
 
     /// Ends every wait as if its deadline had passed: the node shuts down.
     pub fn expire_all(&self) {
-        let waiting: Vec<Arc<Slot<N>>> = lock(&self.shared.state).machine.iter().cloned().collect();
+        let waiting: Vec<Arc<Slot<N>>> = self.shared.state.lock().machine.iter().cloned().collect();
         for slot in waiting {
             slot.raise(EXPIRED);
         }
@@ -161,7 +162,7 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
 
     /// Waits now (Kafka's `NumDelayedOperations`).
     pub fn len(&self) -> usize {
-        lock(&self.shared.state).machine.len()
+        self.shared.state.lock().machine.len()
     }
 
     /// Whether nothing waits.
@@ -171,7 +172,7 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
 
     /// Watches in all: a wait under three keys counts three times (Kafka's `PurgatorySize`).
     pub fn watches(&self) -> usize {
-        lock(&self.shared.state).machine.watches()
+        self.shared.state.lock().machine.watches()
     }
 
     /// Lets deadlines pass, until dropped. One of these must run for each purgatory.
@@ -180,7 +181,7 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
         loop {
             let until_ms = {
                 let now_ms = self.shared.millis(Instant::now(), Duration::ZERO);
-                let mut state = lock(&self.shared.state);
+                let mut state = self.shared.state.lock();
                 expired.extend(state.machine.expire(now_ms));
                 state.sleeps_until_ms = state.machine.next_expire_ms();
                 state.sleeps_until_ms
@@ -205,7 +206,7 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
 
     fn release(&self, id: OperationId) {
         // The slot is dropped after the lock: it may hold the last waker of a task that drops waits of its own.
-        let removed = lock(&self.shared.state).machine.remove(id);
+        let removed = self.shared.state.lock().machine.remove(id);
         drop(removed);
     }
 }
@@ -222,7 +223,7 @@ impl<N> Slot<N> {
     fn raise(&self, flag: u8) {
         // Who raises a flag that is up already need not wake: the wait has yet to see it.
         if self.flags.fetch_or(flag, Ordering::AcqRel) & flag == 0 {
-            let waker = lock(&self.waker).take();
+            let waker = self.waker.lock().take();
             if let Some(waker) = waker {
                 waker.wake();
             }
@@ -251,7 +252,7 @@ where
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let this = &mut *self;
         {
-            let mut waker = lock(&this.slot.waker);
+            let mut waker = this.slot.waker.lock();
             match &mut *waker {
                 Some(waker) => waker.clone_from(context.waker()),
                 None => *waker = Some(context.waker().clone()),
@@ -280,8 +281,4 @@ impl<K: Clone + Eq + Hash, N, C> Drop for Wait<K, N, C> {
             self.purgatory.release(id);
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

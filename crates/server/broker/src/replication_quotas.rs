@@ -1,12 +1,12 @@
 //! The quotas of throttled replicas, for replication from this broker and to it (KIP-73).
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use config::ReplicationRates;
 use replication::quota::ReplicationQuota;
 use tokio::time::Instant;
-use types::SampleWindows;
+use types::{Mutex, SampleWindows};
 
 /// The quotas of one broker.
 #[derive(Debug)]
@@ -63,6 +63,6 @@ impl SharedQuota {
     }
 
     fn lock(&self) -> MutexGuard<'_, ReplicationQuota> {
-        self.quota.lock().unwrap_or_else(PoisonError::into_inner)
+        self.quota.lock()
     }
 }

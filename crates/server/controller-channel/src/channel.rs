@@ -1,7 +1,7 @@
 //! Finds the active controller, and sends requests to it.
 
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use net::client::{ApiConnection, ApiConnectionSettings, CallError};
@@ -11,7 +11,7 @@ use protocol::messages::envelope_request::EnvelopeRequest;
 use quorum::QuorumInfo;
 use tokio::sync::watch;
 use tokio::time::timeout_at;
-use types::{ErrorCode, LeaderEpoch, NodeId};
+use types::{ErrorCode, LeaderEpoch, Mutex, NodeId};
 
 use crate::attempts::Attempts;
 use crate::controller_request::ControllerRequest;
@@ -105,7 +105,7 @@ impl ControllerChannel {
     /// Sets the controller of this process, which is used while this node is the leader of the quorum. Replaces an
     /// earlier one.
     pub fn connect_local(&self, controller: LocalController) {
-        *self.shared.local.lock().unwrap_or_else(PoisonError::into_inner) = Some(controller);
+        *self.shared.local.lock() = Some(controller);
     }
 
     /// The metadata quorum as this node knows it.
@@ -134,7 +134,7 @@ impl ControllerChannel {
                 timeout_at(attempts.deadline, self.until_another_leads(self.call_once(request))).await;
             if attempt.is_err() {
                 // The network may have lost the connection without a word: the next request gets another.
-                *self.shared.own.lock().unwrap_or_else(PoisonError::into_inner) = None;
+                *self.shared.own.lock() = None;
             }
             if let ControlFlow::Break(result) = attempts.after(attempt).await {
                 return result;
@@ -160,7 +160,7 @@ impl ControllerChannel {
     /// The newest version of an API that can be forwarded: the active controller may be of an earlier release. `None` if that
     /// lacks the API. Until there is a connection to it, it counts as of this release.
     pub fn newest_forwarded(&self, api: &Api) -> Option<i16> {
-        let connection = self.shared.own.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let connection = self.shared.own.lock().clone();
         match (self.active(), connection) {
             (Some(Active::At(address)), Some(open)) if open.address() == address => {
                 open.newest_served(api.key).map(|newest| newest.min(api.stable_max_version))
@@ -267,7 +267,7 @@ impl ControllerChannel {
         let quorum = self.shared.quorum.borrow();
         let leader = quorum.leader_id?;
         if leader == self.shared.node_id
-            && let Some(local) = &*self.shared.local.lock().unwrap_or_else(PoisonError::into_inner)
+            && let Some(local) = &*self.shared.local.lock()
         {
             return Some(Active::Here(local.clone()));
         }
@@ -280,12 +280,12 @@ impl ControllerChannel {
         by: &Mutex<Option<Arc<ApiConnection>>>,
         address: &str,
     ) -> Result<Arc<ApiConnection>, CallError> {
-        let known = by.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let known = by.lock().clone();
         if let Some(open) = known.filter(|open| open.address() == address && !open.is_closed()) {
             return Ok(open);
         }
         let opened = Arc::new(ApiConnection::open(address, &self.shared.settings).await?);
-        *by.lock().unwrap_or_else(PoisonError::into_inner) = Some(opened.clone());
+        *by.lock() = Some(opened.clone());
         Ok(opened)
     }
 }

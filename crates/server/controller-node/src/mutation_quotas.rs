@@ -1,13 +1,13 @@
 //! How many partitions clients may create and delete (`controller_mutation_rate`, KIP-599).
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use controller::ControllerError;
 use metadata::ClientQuotasImage;
 use quota::{Client, Limits, QuotaKey, TokenQuota};
 use tokio::time::Instant;
-use types::SampleWindows;
+use types::{Mutex, SampleWindows};
 
 /// The quotas of all clients of this controller, and what they have used. Another controller starts with full quotas, as in Kafka.
 #[derive(Debug)]
@@ -47,7 +47,7 @@ impl MutationQuotas {
         client: Client<'_>,
         is_strict: bool,
     ) -> Payer {
-        let state = &mut *self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let state = &mut *self.state.lock();
         if state.limits_of != *quotas {
             state.quota.set_limits(Limits::new(QuotaKey::ControllerMutation, quotas.iter()));
             state.limits_of = quotas.clone();
@@ -70,7 +70,7 @@ impl Payer {
     pub(crate) fn charge(&self, partitions: usize) -> Result<(), ControllerError> {
         let (client, amount) = (Client { user: &self.user, client_id: &self.client_id }, partitions as f64);
         let now = self.quotas.started_at.elapsed();
-        let quota = &mut self.quotas.state.lock().unwrap_or_else(PoisonError::into_inner).quota;
+        let quota = &mut self.quotas.state.lock().quota;
         let (wait, result) = match self.is_strict {
             false => (quota.record(client, amount, now), Ok(())),
             true => match quota.try_record(client, amount, now) {
@@ -81,15 +81,14 @@ impl Payer {
             },
         };
         if !wait.is_zero() {
-            *self.waits_until.lock().unwrap_or_else(PoisonError::into_inner) =
-                Instant::now().checked_add(wait);
+            *self.waits_until.lock() = Instant::now().checked_add(wait);
         }
         result
     }
 
     /// How long the client has to wait from now on.
     pub(crate) fn throttle_time(&self) -> Duration {
-        let until = *self.waits_until.lock().unwrap_or_else(PoisonError::into_inner);
+        let until = *self.waits_until.lock();
         until.map_or(Duration::ZERO, |until| until.saturating_duration_since(Instant::now()))
     }
 }

@@ -1,12 +1,11 @@
 //! How long clients may occupy threads of this controller (`request_percentage`, KIP-124).
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use metadata::ClientQuotasImage;
 use quota::{Client, Limits, QuotaKey, RateQuota};
 use tokio::time::Instant;
-use types::SampleWindows;
+use types::{Mutex, SampleWindows};
 
 /// The quotas of all clients of this controller, and what they have used.
 #[derive(Debug)]
@@ -31,7 +30,7 @@ impl RequestQuota {
     /// Records the time that a request has occupied a thread. `quotas` are those in the metadata now. Returns how long its client
     /// has to wait.
     pub(crate) fn record(&self, quotas: &ClientQuotasImage, client: Client<'_>, time: Duration) -> Duration {
-        let state = &mut *self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let state = &mut *self.state.lock();
         if state.limits_of != *quotas {
             state.quota.set_limits(Limits::new(QuotaKey::Request, quotas.iter()));
             state.limits_of = quotas.clone();

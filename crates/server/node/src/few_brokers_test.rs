@@ -1,6 +1,6 @@
 //! A node whose settings require more replicas of `__consumer_offsets` than there are brokers, as Kafka's default does.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use io::disk::SimulatedDisk;
@@ -10,7 +10,7 @@ use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::messages::find_coordinator_response::FindCoordinatorResponse;
 use protocol::{Reader, Writer, api};
 use tokio::time::Instant;
-use types::ErrorCode;
+use types::{ErrorCode, Mutex};
 
 use crate::Node;
 use crate::assembly::Silent;
@@ -46,7 +46,7 @@ struct Lines(Arc<Mutex<Vec<u8>>>);
 
 impl std::io::Write for Lines {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        self.0.lock().expect("not poisoned").extend_from_slice(bytes);
+        self.0.lock().extend_from_slice(bytes);
         Ok(bytes.len())
     }
 
@@ -68,7 +68,7 @@ async fn groups_are_not_served_and_the_log_names_the_setting() {
     let answer = find_coordinator(&node).await;
     assert_eq!(answer.error_code, ErrorCode::CoordinatorNotAvailable.code());
     assert_eq!((answer.node_id, answer.port), (-1, -1));
-    let told = String::from_utf8(lines.0.lock().expect("not poisoned").clone()).expect("text");
+    let told = String::from_utf8(lines.0.lock().clone()).expect("text");
     let warning = told.lines().find(|line| line.contains("WARN")).expect("a warning");
     assert!(
         warning.contains("offsets.topic.replication.factor") && warning.contains("replication_factor=3"),

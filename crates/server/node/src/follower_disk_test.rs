@@ -9,7 +9,7 @@ use types::Offset;
 
 use crate::node_test::{NOW_MS, time_passes_until};
 use crate::replica_fetcher_test::{
-    FOLLOWER, LEADER, Leader, Setup, batch, elect_leader, follows, lock, open, partition, start_with,
+    FOLLOWER, LEADER, Leader, Setup, batch, elect_leader, follows, open, partition, start_with,
 };
 
 const FLUSHES: &[(&str, &str)] = &[("flush.messages", "1")];
@@ -20,12 +20,12 @@ async fn a_follower_tells_its_leader_of_records_after_it_has_synced_them() {
         let leader = Leader::new();
         let disk = SimulatedDisk::default();
         let node = start_with(&disk, &leader, Setup { configs, ..Setup::default() }).await;
-        *lock(&leader.0.flushing) = Some(partition(&node));
+        *leader.0.flushing.lock() = Some(partition(&node));
         for _ in 0..5 {
             leader.append(0, 3);
             follows(&node, &leader).await;
         }
-        let told = || lock(&leader.0.asked).values().next().map(|asked| asked.fetch_offset);
+        let told = || leader.0.asked.lock().values().next().map(|asked| asked.fetch_offset);
         time_passes_until(async || told() == Some(15)).await;
     }
 }
@@ -38,7 +38,7 @@ async fn a_follower_that_counts_written_records_does_not_sync_them() {
     let node = start_with(&disk, &leader, Setup { settings, ..Setup::default() }).await;
     leader.append(0, 3);
     follows(&node, &leader).await;
-    let told = || lock(&leader.0.asked).values().next().map(|asked| asked.fetch_offset);
+    let told = || leader.0.asked.lock().values().next().map(|asked| asked.fetch_offset);
     time_passes_until(async || told() == Some(3)).await;
     assert_eq!(partition(&node).log().recovery_point(), Offset(0));
 }
@@ -53,7 +53,7 @@ async fn a_follower_whose_flush_failed_tells_of_nothing_more_until_it_has_recove
         follows(&node, &leader).await;
         let copy = partition(&node);
         time_passes_until(async || copy.log().recovery_point() == Offset(3)).await;
-        *lock(&leader.0.flushing) = Some(copy.clone());
+        *leader.0.flushing.lock() = Some(copy.clone());
         disk.set_syncs_left(Some(0));
         leader.append(0, 3);
         while !copy.log().has_failed() {
@@ -62,7 +62,7 @@ async fn a_follower_whose_flush_failed_tells_of_nothing_more_until_it_has_recove
         disk.set_syncs_left(None);
         sleep(Duration::from_secs(5)).await;
         assert_eq!(copy.log().recovery_point(), Offset(3));
-        *lock(&leader.0.flushing) = None;
+        *leader.0.flushing.lock() = None;
         drop((node, copy));
         disk.release_locks();
         let node = open(&disk, &leader, &[]).await;
@@ -77,13 +77,13 @@ async fn a_follower_without_a_file_descriptor_for_its_flush_continues_when_there
         let leader = Leader::new();
         let disk = SimulatedDisk::default();
         let node = start_with(&disk, &leader, Setup { configs: FLUSHES, ..Setup::default() }).await;
-        *lock(&leader.0.flushing) = Some(partition(&node));
+        *leader.0.flushing.lock() = Some(partition(&node));
         disk.set_opens_left(Some(opens));
         leader.append(0, 3);
         sleep(Duration::from_secs(3)).await;
         disk.set_opens_left(None);
         follows(&node, &leader).await;
-        let told = || lock(&leader.0.asked).values().next().map(|asked| asked.fetch_offset);
+        let told = || leader.0.asked.lock().values().next().map(|asked| asked.fetch_offset);
         time_passes_until(async || told() == Some(3)).await;
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use broker::Broker;
@@ -23,7 +23,7 @@ use protocol::messages::metadata_request::MetadataRequest;
 use protocol::messages::metadata_response::MetadataResponse;
 use tokio::io::duplex;
 use tokio::task::AbortHandle;
-use types::NodeId;
+use types::{Mutex, NodeId};
 
 use crate::assembly::{Progress, Silent};
 use crate::directories::forget_directory;
@@ -62,7 +62,7 @@ struct Reached {
 
 impl Network {
     fn reached(&self) -> MutexGuard<'_, Reached> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn connect(&self, node: &LoneController) {
@@ -168,7 +168,7 @@ impl Progress for Fenced {
     fn logs_opened(&self, _: usize, _: usize) {
         let image = self.0.metadata().image();
         let fenced = image.cluster.broker(self.0.identity().node_id).is_none_or(|broker| broker.fenced);
-        self.1.lock().expect("no panic").push(fenced);
+        self.1.lock().push(fenced);
     }
 }
 
@@ -189,7 +189,7 @@ async fn a_broker_beside_others_leads_after_its_logs_are_open() {
     let mut broker = register_broker(&own_disk, &network, broker_config(&cluster_id, &settings)).await;
     let noted = Arc::new(Mutex::new(Vec::new()));
     broker.open(Fenced(broker.broker().clone(), noted.clone())).await.expect("opened");
-    let noted = noted.lock().expect("no panic").clone();
+    let noted = noted.lock().clone();
     assert!(logs > 0 && noted.len() == logs && noted.iter().all(|is_fenced| *is_fenced), "{noted:?}");
     let image = broker.broker().metadata().image();
     assert!(image.cluster.broker(NodeId(2)).is_some_and(|broker| broker.is_active()));

@@ -1,6 +1,6 @@
 //! A node without sockets, across restarts.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use broker::Broker;
@@ -8,6 +8,7 @@ use config::NodeConfig;
 use controller_node::{DeleteAccess, Heartbeat, NewTopic, TopicToDelete};
 use io::disk::SimulatedDisk;
 use io::{Blocking, Clock, Disk, Entropy};
+use types::Mutex;
 
 use crate::assembly::{Progress, Silent};
 use crate::{BoundListener, Descriptors, Environment, Node};
@@ -112,7 +113,7 @@ struct Served {
 
 impl Progress for Served {
     fn logs_opened(&self, opened: usize, _total: usize) {
-        self.noted.lock().expect("not poisoned").push((opened, self.broker.partitions().all().len()));
+        self.noted.lock().push((opened, self.broker.partitions().all().len()));
     }
 }
 
@@ -130,7 +131,7 @@ async fn each_partition_is_served_and_led_as_soon_as_its_log_is_open() {
     let progress = Served { broker: node.broker().clone(), noted: noted.clone() };
     let report = node.open(progress).await.expect("opened");
     assert_eq!((report.opened, report.failed, report.stray), (3, 0, 0));
-    assert_eq!(*noted.lock().expect("not poisoned"), [(1, 1), (2, 2), (3, 3)]);
+    assert_eq!(*noted.lock(), [(1, 1), (2, 2), (3, 3)]);
     for partition in node.broker().partitions().all() {
         assert!(partition.check_epoch(None).is_ok(), "{} is led here", partition.name());
     }

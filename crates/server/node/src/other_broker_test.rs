@@ -2,7 +2,7 @@
 //! others.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use broker::coordinators::groups::OFFSETS_TOPIC;
@@ -38,7 +38,8 @@ use transaction_coordinator::{
     TransactionRequest, TransactionShard, TransactionState,
 };
 use types::{
-    ErrorCode, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, Sequence, TransactionVersion, Uuid,
+    ErrorCode, Mutex, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, Sequence,
+    TransactionVersion, Uuid,
 };
 
 use crate::assembly::Silent;
@@ -61,7 +62,7 @@ impl Network {
     fn connector(&self) -> Connector {
         let network = self.clone();
         Connector::Simulated(Arc::new(move |address| {
-            let found = network.0.lock().unwrap_or_else(PoisonError::into_inner).get(address).cloned();
+            let found = network.0.lock().get(address).cloned();
             Box::pin(async move {
                 let refused = || std::io::Error::from(std::io::ErrorKind::ConnectionRefused);
                 let handlers = found.ok_or_else(refused)?;
@@ -88,11 +89,11 @@ impl Network {
     }
 
     fn put(&self, id: NodeId, handlers: Option<Handlers>) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(format!("{}:9092", host(id)), handlers);
+        self.0.lock().insert(format!("{}:9092", host(id)), handlers);
     }
 
     fn cut(&self, id: NodeId) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&format!("{}:9092", host(id)));
+        self.0.lock().remove(&format!("{}:9092", host(id)));
     }
 }
 

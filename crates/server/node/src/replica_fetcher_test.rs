@@ -1,7 +1,7 @@
 //! A broker that follows another one, whose responses come from a real log.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use broker::metadata_applier;
@@ -32,7 +32,7 @@ use storage::{AppendContext, Log, OpenOptions, ReadRequest, ReadUpTo};
 use tokio::io::duplex;
 use tokio::sync::watch;
 use tokio::time::Instant;
-use types::{ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, Uuid};
+use types::{ErrorCode, LeaderEpoch, Mutex, NodeId, Offset, PartitionIndex, Uuid};
 
 use crate::assembly::Silent;
 use crate::cold_fetch_test::Watchdog;
@@ -106,7 +106,7 @@ impl Leader {
         assert_eq!(request.replica_state.replica_id, FOLLOWER.0);
         assert!(request.replica_state.replica_epoch >= 0, "the ISR is not for a broker of an unknown epoch");
         let asked = {
-            let mut asked = lock(&self.0.asked);
+            let mut asked = self.0.asked.lock();
             if request.session_epoch == 0 {
                 asked.clear();
             }
@@ -119,7 +119,7 @@ impl Leader {
             }
             asked.clone()
         };
-        if let Some(flushing) = &*lock(&self.0.flushing) {
+        if let Some(flushing) = &*self.0.flushing.lock() {
             let told = asked.values().map(|partition| partition.fetch_offset).max().unwrap_or(0);
             assert!(told <= flushing.log().recovery_point().0, "the leader is told of what may be lost");
         }
@@ -148,7 +148,7 @@ impl Leader {
             log_start_offset: log.log_start_offset().0,
             ..Default::default()
         };
-        if let Some(error) = lock(&self.0.error).take() {
+        if let Some(error) = self.0.error.lock().take() {
             data.error_code = error.code();
             return data;
         }
@@ -225,10 +225,6 @@ fn answer(request: &Request, message: &impl Message) -> Answer {
     encode_response_header(&mut writer, key, version, request.header.correlation_id);
     message.encode(&mut writer, version).expect("it fits its version");
     Answer::Now(Response::from(writer.into_bytes()))
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Records that contain their epoch.
@@ -439,7 +435,7 @@ async fn a_leader_that_was_away_or_refused_is_asked_again() {
     assert_eq!(partition(&node).log().log_end_offset(), Offset(5));
     leader.0.is_reachable.send_replace(true);
     follows(&node, &leader).await;
-    *lock(&leader.0.error) = Some(ErrorCode::KafkaStorageError);
+    *leader.0.error.lock() = Some(ErrorCode::KafkaStorageError);
     leader.append(0, 5);
     follows(&node, &leader).await;
 }
@@ -449,7 +445,7 @@ async fn a_leader_that_does_not_know_yet_that_it_leads_is_asked_again_at_once() 
     let leader = Leader::new();
     let node = start(&SimulatedDisk::default(), &leader, [LEADER, FOLLOWER]).await;
     follows(&node, &leader).await;
-    *lock(&leader.0.error) = Some(ErrorCode::NotLeaderOrFollower);
+    *leader.0.error.lock() = Some(ErrorCode::NotLeaderOrFollower);
     leader.append(0, 5);
     let asked_at = Instant::now();
     follows(&node, &leader).await;

@@ -1,14 +1,14 @@
 //! A network between nodes of one process, for tests.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use net::Service;
 use net::client::Connector;
 use net::server::{Server, ServerSettings};
 use tokio::io::{DuplexStream, duplex};
 use tokio::task::AbortHandle;
-use types::NodeId;
+use types::{Mutex, NodeId};
 
 /// Listeners by address, and the connections to them.
 #[derive(Clone, Default)]
@@ -26,7 +26,7 @@ type Accept = Arc<dyn Fn(DuplexStream) -> AbortHandle + Send + Sync>;
 
 impl Network {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Lets a node listen at an address.

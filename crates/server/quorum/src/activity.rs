@@ -2,13 +2,13 @@
 //! counted at the same places as in Kafka, and latencies are those of its last 60 to 90 seconds.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use net::client::Traffic;
 use raft::{ElectionState, Replica, RoleName};
 use tokio::time::Instant;
-use types::{LeaderEpoch, NodeId, Offset, Recent};
+use types::{LeaderEpoch, Mutex, NodeId, Offset, Recent};
 
 /// The numbers of one replica. Its driver adds to them, and the page of metrics reads them.
 #[derive(Debug)]
@@ -138,7 +138,7 @@ impl QuorumActivity {
     }
 
     fn counted(&self) -> (Duration, MutexGuard<'_, Counted>) {
-        (self.started_at.elapsed(), self.counted.lock().unwrap_or_else(PoisonError::into_inner))
+        (self.started_at.elapsed(), self.counted.lock())
     }
 }
 

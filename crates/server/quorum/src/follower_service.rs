@@ -3,7 +3,7 @@
 //! It reads independently of the task that appends, so that decisions of the controller never wait for a follower. Only
 //! what voters have is reported to that task first, because their copies count for the high watermark.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -14,7 +14,7 @@ use raft::{
 };
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout_at};
-use types::{LeaderEpoch, NodeId, Offset};
+use types::{LeaderEpoch, Mutex, NodeId, Offset};
 
 use crate::metadata_log::MetadataLogError;
 use crate::metadata_reader::MetadataReader;
@@ -318,7 +318,7 @@ impl FollowerService {
     }
 
     fn followers(&self) -> MutexGuard<'_, Followers> {
-        self.followers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.followers.lock()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use io::disk::OpenMode;
 use io::{Disk, DiskFile, FileRegion};
@@ -10,7 +10,7 @@ use raft::snapshot::{SnapshotFileName, SnapshotFileState};
 use raft::{OffsetAndEpoch, ReplicaLog};
 use record::Batches;
 use storage::{Log, ReadRequest, ReadUpTo};
-use types::{LeaderEpoch, Offset};
+use types::{LeaderEpoch, Mutex, Offset};
 
 use crate::metadata_batch::{MetadataBatch, MetadataBatchError};
 use crate::metadata_log::MetadataLogError;
@@ -46,7 +46,7 @@ impl MetadataReader {
 
     /// The snapshots, locked.
     pub(crate) fn snapshots(&self) -> MutexGuard<'_, BTreeSet<OffsetAndEpoch>> {
-        self.snapshots.lock().unwrap_or_else(PoisonError::into_inner)
+        self.snapshots.lock()
     }
 
     /// The file of a snapshot and its length; `None` if it has been removed.

@@ -1,8 +1,8 @@
 //! Randomness as a port: used for ids, jitter and placement, so that a seed reproduces a run.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
-use types::Uuid;
+use types::{Mutex, Uuid};
 
 use crate::system;
 
@@ -32,7 +32,7 @@ impl Entropy {
 
     /// The next number; every value is equally likely.
     pub fn next_u64(&self) -> u64 {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = *state;
         mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -4,9 +4,10 @@
 //! [`Authentication::succeeded`], requests are bounded by [`crate::server::ListenerSettings::authentication`].
 
 use std::any::Any;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
 use tokio::time::Instant;
+use types::Mutex;
 
 const SASL_HANDSHAKE: i16 = 17;
 /// The API to which messages without headers go.
@@ -84,7 +85,7 @@ impl Authentication {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -1,8 +1,9 @@
 //! Something that is fetched again from time to time.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use io::{Clock, TaskSet};
+use types::Mutex;
 
 /// After a failure, nobody asks again for so long.
 const PAUSE_MS: i64 = 1000;
@@ -62,7 +63,7 @@ impl<T: Clone + Send + 'static> Renewed<T> {
         let _alone = match (earlier, alone) {
             (Some(earlier), Ok(alone)) if !shared.lock().is_outdated => {
                 let (shared, fetched) = (shared.clone(), fetch());
-                let mut background = self.background.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut background = self.background.lock();
                 while background.try_join_next().is_some() {}
                 background.spawn(async move {
                     let fetched = fetched.await;
@@ -120,7 +121,7 @@ impl<T: Clone> Shared<T> {
     }
 
     fn lock(&self) -> MutexGuard<'_, State<T>> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

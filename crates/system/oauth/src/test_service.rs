@@ -1,12 +1,13 @@
 //! A service on loopback that answers as a test wants.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use security::base64;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
+use types::Mutex;
 
 /// What the service does with a request.
 #[derive(Clone, Debug)]
@@ -39,7 +40,7 @@ impl Service {
                 let (mut stream, _) = listener.accept().await.expect("somebody connects");
                 let request = read(&mut stream).await;
                 let count = {
-                    let mut seen = seen.lock().expect("no test panics in between");
+                    let mut seen = seen.lock();
                     seen.push(request);
                     seen.len()
                 };
@@ -51,7 +52,7 @@ impl Service {
 
     /// The requests so far, head and body.
     pub(crate) fn requests(&self) -> Vec<String> {
-        self.requests.lock().expect("no test panics in between").clone()
+        self.requests.lock().clone()
     }
 }
 

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use io::disk::SimulatedDisk;
 use io::{Blocking, Clock, Disk, Entropy};
+use types::Mutex;
 
 use crate::directory::Directory;
 use crate::{Cause, Key, ObjectStore, Page, StoreError, Upload};
@@ -81,7 +82,7 @@ impl SimulatedStore {
     }
 
     fn faults(&self) -> MutexGuard<'_, BTreeMap<Operation, Fault>> {
-        self.faults.lock().unwrap_or_else(PoisonError::into_inner)
+        self.faults.lock()
     }
 
     fn fault(&self, operation: Operation) -> Option<Fault> {

@@ -6,12 +6,13 @@
 
 use std::io::IoSlice;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use ::io::disk::OpenMode;
 use ::io::{Disk, DiskFile};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
+use types::Mutex;
 
 /// Bytes each measurement writes.
 const TOTAL_BYTES: usize = 512 << 20;
@@ -49,7 +50,7 @@ async fn with_mutex(path: &Path, batch: Arc<[u8]>, connections: usize, each: usi
             tokio::spawn(async move {
                 for _ in 0..each {
                     {
-                        let mut tail = tail.lock().unwrap_or_else(PoisonError::into_inner);
+                        let mut tail = tail.lock();
                         std::hint::black_box(tail.append(&mut [IoSlice::new(&batch)]));
                     }
                     tokio::task::yield_now().await;

@@ -4,8 +4,6 @@
 //! of the log: no append waits for this file. Until then, a recovery finds them in the batches, because it begins below
 //! the first epoch that is not in the file ([`Log::recovery_start`]).
 
-use std::sync::PoisonError;
-
 use replication::{EpochEnd, LeaderEpochs};
 use types::{LeaderEpoch, Offset};
 
@@ -77,7 +75,7 @@ impl Log {
         from: Offset,
         change: impl FnOnce(&mut LeaderEpochs) -> bool,
     ) {
-        if change(&mut self.epochs.write().unwrap_or_else(PoisonError::into_inner)) {
+        if change(&mut self.epochs.write()) {
             let unwritten_from = state.unwritten_epochs_from.map_or(from, |before| before.min(from));
             state.unwritten_epochs_from = Some(unwritten_from);
         }
@@ -85,7 +83,7 @@ impl Log {
 
     /// Writes the checkpoint if it is outdated.
     pub(crate) fn write_epochs(&self) -> Result<(), LogError> {
-        let _turn = self.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.flush_turn.lock();
         self.write_epochs_in_turn()
     }
 

@@ -1,10 +1,10 @@
 //! The names of a log's files, and their directory.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use ::io::Disk;
-use types::Offset;
+use types::{Offset, RwLock};
 
 use crate::OpenFiles;
 
@@ -88,12 +88,12 @@ impl LogDirectory {
     }
 
     pub(crate) fn path(&self) -> Arc<PathBuf> {
-        self.path.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.path.read().clone()
     }
 
     /// Renames the directory.
     pub(crate) fn rename(&self, to: PathBuf) -> std::io::Result<()> {
-        let mut path = self.path.write().unwrap_or_else(PoisonError::into_inner);
+        let mut path = self.path.write();
         self.disk.rename(&path, &to)?;
         *path = Arc::new(to);
         Ok(())
@@ -101,7 +101,7 @@ impl LogDirectory {
 
     /// Renames the directory to `retired`, durably, and continues in `copy`, which is renamed to `current`.
     pub(crate) fn exchange(&self, retired: &Path, copy: &Path, current: &Path) -> Result<(), FailedExchange> {
-        let mut path = self.path.write().unwrap_or_else(PoisonError::into_inner);
+        let mut path = self.path.write();
         let sync = || self.disk.sync_directory(retired.parent().unwrap_or(retired));
         self.disk.rename(&path, retired).map_err(|source| FailedExchange { source, is_undone: true })?;
         if let Err(source) = sync().and_then(|()| self.disk.rename(copy, current)) {
@@ -120,7 +120,7 @@ impl LogDirectory {
         mark: &str,
         act: impl FnOnce(&Path) -> T,
     ) -> T {
-        let directory = self.path.read().unwrap_or_else(PoisonError::into_inner);
+        let directory = self.path.read();
         act(&file(&directory, base_offset, kind, if mark.is_empty() { self.mark } else { mark }))
     }
 

@@ -1,7 +1,7 @@
 //! Making the log durable, and stopping.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError};
 
 use types::Offset;
 
@@ -35,7 +35,7 @@ impl Log {
         if offset.min(self.log_end_offset()) <= self.recovery_point() {
             return Ok(());
         }
-        let _turn = self.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.flush_turn.lock();
         if offset.min(self.log_end_offset()) <= self.recovery_point() { Ok(()) } else { self.make_durable() }
     }
 
@@ -141,7 +141,7 @@ impl Log {
             !state.snapshots.unsynced().is_empty()
         };
         let log_end = self.log_end_offset();
-        let _turn = self.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.flush_turn.lock();
         if has_new_snapshot || log_end > self.recovery_point() {
             self.make_durable()?;
         }

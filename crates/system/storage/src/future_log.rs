@@ -9,7 +9,7 @@
 use std::collections::VecDeque;
 use std::io::IoSlice;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use ::io::disk::OpenMode;
 use ::io::{Disk, DiskFile};
@@ -105,7 +105,7 @@ impl FutureLog {
     /// left: then nothing has changed. After an error, this copy cannot continue.
     pub(crate) fn switch(&mut self, retired: &Path, current: &Path) -> Result<bool, LogError> {
         let log = self.log.clone();
-        let _turn = log.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = log.flush_turn.lock();
         let mut state = log.lock();
         log.check_not_failed(&state)?;
         let sources = log.sources(&state);

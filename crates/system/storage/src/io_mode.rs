@@ -1,9 +1,10 @@
 //! Whether a read may wait for the disk.
 
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, TryLockError};
+use std::sync::{MutexGuard, RwLockReadGuard};
 
 use ::io::DiskFile;
+use types::{Mutex, RwLock};
 
 use crate::LogError;
 
@@ -38,29 +39,21 @@ impl IoMode {
     /// Locks for reading; the holder of the lock may be waiting for the disk.
     pub(crate) fn read_lock<T>(self, lock: &RwLock<T>) -> Result<RwLockReadGuard<'_, T>, LogError> {
         match self {
-            Self::Blocking => Ok(lock.read().unwrap_or_else(PoisonError::into_inner)),
-            Self::NonBlocking => held(lock.try_read()),
+            Self::Blocking => Ok(lock.read()),
+            Self::NonBlocking => lock.try_read().ok_or(LogError::NotInMemory),
         }
     }
 
     /// As [`Self::read_lock`].
     pub(crate) fn lock<T>(self, mutex: &Mutex<T>) -> Result<MutexGuard<'_, T>, LogError> {
         match self {
-            Self::Blocking => Ok(mutex.lock().unwrap_or_else(PoisonError::into_inner)),
-            Self::NonBlocking => held(mutex.try_lock()),
+            Self::Blocking => Ok(mutex.lock()),
+            Self::NonBlocking => mutex.try_lock().ok_or(LogError::NotInMemory),
         }
     }
 
     /// Whether a closed file may be opened.
     pub(crate) fn check_open(self, is_open: bool) -> Result<(), LogError> {
         if is_open || self == Self::Blocking { Ok(()) } else { Err(LogError::NotInMemory) }
-    }
-}
-
-fn held<G>(locked: Result<G, TryLockError<G>>) -> Result<G, LogError> {
-    match locked {
-        Ok(guard) => Ok(guard),
-        Err(TryLockError::Poisoned(poisoned)) => Ok(poisoned.into_inner()),
-        Err(TryLockError::WouldBlock) => Err(LogError::NotInMemory),
     }
 }

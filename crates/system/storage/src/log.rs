@@ -5,13 +5,13 @@
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::{Arc, MutexGuard, RwLockReadGuard};
 
 use ::io::Entropy;
 use arc_swap::{ArcSwap, Guard};
 use config::TopicConfig;
 use replication::{LeaderEpochs, ProducerState};
-use types::Offset;
+use types::{Mutex, Offset, RwLock};
 
 use crate::cleaner::CleanerMarks;
 use crate::expiration::Expiration;
@@ -133,11 +133,11 @@ impl Log {
 
     /// Takes the append mutex. A panic while it was held has not changed the view, so poisoning is ignored.
     pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     pub(crate) fn epochs(&self) -> RwLockReadGuard<'_, LeaderEpochs> {
-        self.epochs.read().unwrap_or_else(PoisonError::into_inner)
+        self.epochs.read()
     }
 
     /// Publishes a changed view; the append mutex must be held.

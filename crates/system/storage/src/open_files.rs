@@ -8,7 +8,9 @@
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, MutexGuard, Weak};
+
+use types::Mutex;
 
 use crate::segment_file::SegmentFile;
 
@@ -113,7 +115,7 @@ impl OpenFiles {
     }
 
     fn turns(&self) -> MutexGuard<'_, VecDeque<Weak<SegmentFile>>> {
-        self.shared.turns.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.turns.lock()
     }
 }
 

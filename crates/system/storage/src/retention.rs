@@ -3,7 +3,7 @@
 //! Removal has two steps: files are marked `.deleted` at once and removed after `file.delete.delay.ms` by
 //! [`Log::remove_expired_files`], so that readers can still send a segment that they have found.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use config::Extent;
 use types::Offset;
@@ -63,7 +63,7 @@ impl Log {
     /// If the disk fails.
     pub fn delete_old_segments(&self, now_ms: i64) -> Result<usize, LogError> {
         // A cleaning that is about to replace segments relies on them.
-        let _turn = self.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.flush_turn.lock();
         let settings = self.removal_settings();
         // What does not depend on the flush is removed also if it fails, as on a full disk.
         let flushed = self.local_retention(settings).map_or(Ok(()), |_| self.flush_copied());

@@ -3,11 +3,11 @@
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, PoisonError, RwLock, RwLockWriteGuard, Weak};
+use std::sync::{Arc, RwLockWriteGuard, Weak};
 
 use ::io::DiskFile;
 use ::io::disk::{OpenMode, no_descriptor};
-use types::Offset;
+use types::{Offset, RwLock};
 
 use crate::files::{FileKind, LogDirectory};
 use crate::{IoMode, LogError};
@@ -82,7 +82,7 @@ impl SegmentFile {
 
     /// Closes the file unless it is in use.
     pub(crate) fn close(&self) {
-        if let Ok(mut state) = self.state.try_write() {
+        if let Some(mut state) = self.state.try_write() {
             self.close_unless_held(&mut state);
         }
     }
@@ -100,7 +100,7 @@ impl SegmentFile {
             return ControlFlow::Continue(());
         }
         // If another thread has the lock, the file is in use.
-        let Ok(mut state) = self.state.try_write() else { return ControlFlow::Continue(()) };
+        let Some(mut state) = self.state.try_write() else { return ControlFlow::Continue(()) };
         self.close_unless_held(&mut state);
         state.has_turns = state.open.is_some();
         if state.has_turns { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
@@ -129,7 +129,7 @@ impl SegmentFile {
 
     /// When the file was last written, in milliseconds.
     pub(crate) fn modified_ms(&self) -> Result<i64, LogError> {
-        let state = self.state.read().unwrap_or_else(PoisonError::into_inner);
+        let state = self.state.read();
         self.directory.with_file(self.base_offset, self.kind, state.mark, |path| {
             self.directory.disk.modified_ms(path).map_err(LogError::io(path))
         })
@@ -137,12 +137,12 @@ impl SegmentFile {
 
     /// The current path of the file.
     pub(crate) fn path(&self) -> PathBuf {
-        let mark = self.state.read().unwrap_or_else(PoisonError::into_inner).mark;
+        let mark = self.state.read().mark;
         self.directory.file(self.base_offset, self.kind, mark)
     }
 
     fn write(&self) -> RwLockWriteGuard<'_, State> {
-        self.state.write().unwrap_or_else(PoisonError::into_inner)
+        self.state.write()
     }
 
     /// Its first bytes.
@@ -155,7 +155,7 @@ impl SegmentFile {
 
 impl Drop for SegmentFile {
     fn drop(&mut self) {
-        if self.state.get_mut().unwrap_or_else(PoisonError::into_inner).open.is_some() {
+        if self.state.get_mut().open.is_some() {
             self.directory.open_files.note_closed();
         }
     }

@@ -1,6 +1,6 @@
 //! Truncation of the log where it has diverged from its leader's.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use replication::ProducerState;
 use types::Offset;
@@ -21,7 +21,7 @@ impl Log {
     /// removed epochs would return after a crash.
     pub fn truncate_to(&self, offset: Offset, now_ms: i64) -> Result<bool, LogError> {
         // Otherwise a flush in progress would consider later appends as synced.
-        let _turn = self.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.flush_turn.lock();
         let mut state = self.lock();
         self.check_not_failed(&state)?;
         let view = View::clone(&self.view());
@@ -90,7 +90,7 @@ impl Log {
     /// # Errors
     /// If the disk fails. If it is only full, either nothing has changed, or as for [`Log::truncate_to`].
     pub fn truncate_fully_and_start_at(&self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
-        let _turn = self.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.flush_turn.lock();
         let mut state = self.lock();
         self.check_not_failed(&state)?;
         self.start_over(&mut state, offset, now_ms)

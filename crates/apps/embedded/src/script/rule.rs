@@ -1,10 +1,10 @@
 //! The rules: which request, and which failure.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use protocol::frame::RequestHeader;
 use tokio::sync::watch;
-use types::ErrorCode;
+use types::{ErrorCode, Mutex};
 
 use super::Api;
 use super::fences::Fences;
@@ -203,6 +203,6 @@ impl Rules {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Rule>> {
-        self.rules.lock().unwrap_or_else(PoisonError::into_inner)
+        self.rules.lock()
     }
 }

@@ -1,12 +1,12 @@
 //! Scripted failures, and the reactions of a client.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc};
 
 use client::ClientError;
 use client::admin::{Effect, NewTopic};
 use client::consumer::{Callback, Consumer, ConsumerConfig, GroupProtocol, OffsetReset, RebalanceListener};
 use embedded::{Api, ErrorCode, Milena, RebalanceError};
-use types::{Offset, TopicPartition};
+use types::{Mutex, Offset, TopicPartition};
 
 use crate::clients::{admin, create, eager, ends, group, member, producer, read, send};
 
@@ -169,12 +169,12 @@ struct Notes(Arc<Mutex<Vec<&'static str>>>);
 impl Notes {
     fn add(&self, what: &'static str, partitions: &[TopicPartition]) {
         if !partitions.is_empty() {
-            self.0.lock().expect("nobody panics").push(what);
+            self.0.lock().push(what);
         }
     }
 
     fn all(&self) -> Vec<&'static str> {
-        self.0.lock().expect("nobody panics").clone()
+        self.0.lock().clone()
     }
 }
 

@@ -1,7 +1,7 @@
 //! An access policy that denies selected authorizations, and lists all that were checked.
 
-use std::sync::Mutex;
 
+use types::{Mutex};
 use handlers::{AccessPolicy, Operation, Resource};
 use net::ConnectionContext;
 
@@ -40,7 +40,7 @@ impl Denying {
 
     /// Every authorization that was checked so far, in order.
     pub fn asked(&self) -> Vec<String> {
-        self.asked.lock().expect("no test panics while it holds this").clone()
+        self.asked.lock().clone()
     }
 }
 
@@ -48,7 +48,7 @@ impl AccessPolicy for Denying {
     fn allows(&self, _client: &ConnectionContext, operation: Operation, resource: Resource<'_>) -> bool {
         let question = words(operation, resource);
         let is_denied = self.denied.iter().any(|denied| *denied == question);
-        self.asked.lock().expect("no test panics while it holds this").push(question);
+        self.asked.lock().push(question);
         !is_denied
     }
 }

@@ -2,7 +2,7 @@
 //! results to it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use io::TaskSet;
 use protocol::messages::fetch_response::FetchResponse;
@@ -10,7 +10,7 @@ use protocol::messages::list_offsets_request::ListOffsetsRequest;
 use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
-use types::{NodeId, TopicName, TopicPartition, Uuid};
+use types::{Mutex, NodeId, TopicName, TopicPartition, Uuid};
 
 use crate::call::Call;
 use crate::consumer::assignor::{Offered, OfferedTopic};
@@ -39,7 +39,7 @@ impl Shared {
     }
 
     pub(super) fn machine(&self) -> MutexGuard<'_, ConsumerMachine> {
-        self.machine.lock().unwrap_or_else(PoisonError::into_inner)
+        self.machine.lock()
     }
 }
 

@@ -1,11 +1,11 @@
 //! The records of one partition from one Fetch response.
 
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use record::{AnyBatch, BatchHeader, Batches, Limits, RecordBatch, RecordView, RecordsPosition};
-use types::{LeaderEpoch, Offset, TopicPartition};
+use types::{LeaderEpoch, Mutex, Offset, TopicPartition};
 
 use crate::consumer::aborted_transactions::AbortedTransactions;
 use crate::consumer::machine::Position;
@@ -52,11 +52,11 @@ pub(super) struct SharedCursor(Arc<Mutex<Option<Cursor>>>);
 
 impl SharedCursor {
     fn take(&self) -> Option<Cursor> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.0.lock().take()
     }
 
     fn put(&self, cursor: Cursor) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(cursor);
+        *self.0.lock() = Some(cursor);
     }
 }
 

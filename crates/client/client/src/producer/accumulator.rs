@@ -2,12 +2,12 @@
 //! [sender](super::sender) takes the batches.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use record::BatchBuilder;
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{Instant, timeout_at};
-use types::{ErrorCode, Offset, PartitionIndex, TopicName, TopicPartition};
+use types::{ErrorCode, Mutex, Offset, PartitionIndex, TopicName, TopicPartition};
 
 use crate::error::ClientError;
 use crate::network_client::{NetworkClient, topic_error};
@@ -356,7 +356,7 @@ impl RecordAccumulator {
     }
 
     fn lock(&self) -> MutexGuard<'_, Queues> {
-        self.queues.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queues.lock()
     }
 }
 

@@ -2,7 +2,7 @@
 //! failed.
 
 use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, MutexGuard, OnceLock};
 
 use bytes::Bytes;
 use record::compression::Compressor;
@@ -11,7 +11,7 @@ use record::{
 };
 use tokio::sync::Notify;
 use tokio::time::Instant;
-use types::{Offset, ProducerEpoch, ProducerId, Sequence, TopicPartition};
+use types::{Mutex, Offset, ProducerEpoch, ProducerId, Sequence, TopicPartition};
 
 use crate::error::ClientError;
 use crate::producer::ProducerRecord;
@@ -414,7 +414,7 @@ impl ProduceResult {
     }
 
     fn lock(&self) -> MutexGuard<'_, PendingParts> {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
+        self.pending.lock()
     }
 }
 

@@ -1,9 +1,8 @@
 //! Kafka's RoundRobinPartitioner: each record goes to the next partition. Keys are ignored.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
-use types::{PartitionIndex, TopicName};
+use types::{Mutex, PartitionIndex, TopicName};
 
 use crate::metadata::TopicMetadata;
 use crate::producer::{Partitioner, ProducerRecord};
@@ -18,7 +17,7 @@ pub(crate) struct RoundRobin {
 impl Partitioner for RoundRobin {
     fn partition(&self, _: &ProducerRecord<'_>, topic: &TopicMetadata) -> PartitionIndex {
         let turn = {
-            let mut records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut records = self.records.lock();
             let count = records.entry(topic.name.clone()).or_default();
             *count = count.wrapping_add(1);
             count.wrapping_sub(1)

@@ -1,6 +1,6 @@
 //! What the application is told, what it may plug in, and for how long it waits.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc};
 use std::time::Duration;
 
 use client::producer::{
@@ -8,7 +8,7 @@ use client::producer::{
 };
 use client::serialization::Plain;
 use client::{ClientError, TopicMetadata};
-use types::{ErrorCode, Offset, PartitionIndex};
+use types::{ErrorCode, Mutex, Offset, PartitionIndex};
 
 use crate::broker::{Act, Broker};
 use crate::{established, offset, producer, send, sent, small_batches};
@@ -193,7 +193,7 @@ impl ProducerInterceptor for Marking {
     ) {
         let outcome = outcome.map(|offset| offset.map(|offset| offset.0)).map_err(ClientError::code);
         let told = format!("{topic} {:?} {outcome:?}", partition.map(|partition| partition.0));
-        self.told.lock().expect("nobody panicked").push(told);
+        self.told.lock().push(told);
     }
 }
 
@@ -215,7 +215,7 @@ async fn interceptors_change_records_and_are_told_of_each() {
     producer.flush().await;
     let elsewhere = ProducerRecord { topic: "t", partition: Some(7.into()), ..ProducerRecord::default() };
     producer.send(elsewhere).await.expect_err("there is no such partition");
-    let told = marking.told.lock().expect("nobody panicked").clone();
+    let told = marking.told.lock().clone();
     let each_twice: Vec<&String> = told.iter().collect();
     assert_eq!(told.len(), 8, "{each_twice:?}");
     for expected in [

@@ -1,12 +1,12 @@
 //! Which shards there are: one for each partition of the topic that this broker leads.
 
+use std::sync::Arc;
 use std::sync::atomic::AtomicI64;
-use std::sync::{Arc, Mutex, PoisonError, TryLockError};
 
 use coordinator::Shard;
 use coordinator::runtime::Runtime;
 use metadata::MetadataImage;
-use types::PartitionIndex;
+use types::{Mutex, PartitionIndex};
 use waits::UnreadLog;
 
 use super::list::{PassingTime, ShardedTopic};
@@ -49,7 +49,7 @@ where
     fn forget(self: Arc<Self>, partition: &Partition) {
         let index = partition.id().partition;
         let removed = {
-            let mut slots = self.slots.write().unwrap_or_else(PoisonError::into_inner);
+            let mut slots = self.slots.write();
             match slots.get(&index) {
                 Some(slot) if slot.partition.id() == partition.id() => slots.remove(&index),
                 _ => None,
@@ -65,17 +65,16 @@ where
         // The mutex is locked during writes to the shard's log, and a follower's fetch, which may have called this, must not wait
         // for a disk.
         match slot.state.try_lock() {
-            Err(TryLockError::WouldBlock) => {
+            None => {
                 let slot = slot.clone();
                 self.blocking.spawn(move || self.committed(&slot, &mut slot.lock()));
             }
-            Err(TryLockError::Poisoned(state)) => self.committed(&slot, &mut state.into_inner()),
-            Ok(mut state) => self.committed(&slot, &mut state),
+            Some(mut state) => self.committed(&slot, &mut state),
         }
     }
 
     fn unload_all(self: Arc<Self>) {
-        let all = std::mem::take(&mut *self.slots.write().unwrap_or_else(PoisonError::into_inner));
+        let all = std::mem::take(&mut *self.slots.write());
         for slot in all.values() {
             self.unload(slot);
         }
@@ -124,7 +123,7 @@ where
                 is_flushing: false,
             }),
         });
-        self.slots.write().unwrap_or_else(PoisonError::into_inner).insert(index, slot.clone());
+        self.slots.write().insert(index, slot.clone());
         slot
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use coordinator::Shard;
 use coordinator::runtime::LoadNumber;
@@ -153,7 +153,7 @@ where
     }
 
     fn load_queue(&self) -> MutexGuard<'_, LoadQueue<S>> {
-        self.loads.lock().unwrap_or_else(PoisonError::into_inner)
+        self.loads.lock()
     }
 }
 

@@ -32,7 +32,7 @@ pub mod transactions;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+use std::sync::{Arc, MutexGuard};
 
 use coordinator::runtime::Runtime;
 use coordinator::{Now, Token};
@@ -41,7 +41,7 @@ use hashbrown::HashMap;
 use io::{Blocking, Clock};
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
-use types::PartitionIndex;
+use types::{Mutex, PartitionIndex, RwLock};
 
 use crate::fetch::DelayedFetches;
 use crate::partition::{Partition, VerificationGuard};
@@ -136,7 +136,7 @@ struct SlotState<S: Shard> {
 impl<S: Shard> Slot<S> {
     /// The state. Its shard knows how large a batch may be by now.
     fn lock(&self) -> MutexGuard<'_, SlotState<S>> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         state.runtime.set_batch_bytes_max(batch_bytes_max(&self.partition));
         state
     }
@@ -197,15 +197,15 @@ where
 
     /// The partitions whose shards are here, loaded or not.
     pub(crate) fn partitions(&self) -> Vec<PartitionIndex> {
-        self.slots.read().unwrap_or_else(PoisonError::into_inner).keys().copied().collect()
+        self.slots.read().keys().copied().collect()
     }
 
     fn slot(&self, partition: PartitionIndex) -> Option<Arc<Slot<S>>> {
-        self.slots.read().unwrap_or_else(PoisonError::into_inner).get(&partition).cloned()
+        self.slots.read().get(&partition).cloned()
     }
 
     fn slots(&self) -> Vec<Arc<Slot<S>>> {
-        self.slots.read().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+        self.slots.read().values().cloned().collect()
     }
 
     fn next_token(&self) -> Token {

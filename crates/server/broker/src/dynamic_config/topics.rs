@@ -1,11 +1,11 @@
 //! The effective settings of topics. A topic's own settings override those of the cluster, which override the node's file.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use config::{TopicConfig, TopicLayers};
 use metadata::{ConfigResource, MetadataImage};
-use types::{Offset, REMOTE_LOG_METADATA_TOPIC};
+use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC};
 
 use super::DynamicConfig;
 use crate::coordinators::durability;
@@ -44,7 +44,7 @@ impl DynamicConfig {
     /// The settings of topics without settings of their own.
     pub(crate) fn topic_default(&self, image: &MetadataImage) -> Arc<TopicConfig> {
         let layers = self.topic_layers(image);
-        let mut cached = self.topic_defaults.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.topic_defaults.cached.lock();
         match &*cached {
             Some(cached)
                 if cached.dynamic_default == *layers.dynamic_default
@@ -67,7 +67,7 @@ impl DynamicConfig {
     /// [`durability::is_asked_for`], evaluated once for all partitions of a start.
     fn flushes_coordinators(&self, image: &MetadataImage) -> bool {
         let cached = &self.topic_defaults.flushes_coordinators;
-        let mut cached = cached.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = cached.lock();
         let offset = image.provenance.offset;
         match *cached {
             Some((of, is_asked_for)) if of == offset => is_asked_for,

@@ -1,10 +1,11 @@
 //! A bounded number of sessions, and which one is evicted when the cache is full.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hashbrown::HashMap;
 use io::Entropy;
+use types::Mutex;
 
 use super::session::Session;
 
@@ -107,7 +108,7 @@ impl SessionCache {
         let id = self.free_id(entropy);
         let session = make();
         let session = Arc::new(Mutex::new(session));
-        session.lock().unwrap_or_else(PoisonError::into_inner).set_id(id);
+        session.lock().set_id(id);
         let entry = Entry { session, is_follower, size, created_ms: now_ms, last_used_ms: now_ms };
         self.place(id, entry, now_ms);
         Some(id)

@@ -8,10 +8,10 @@ mod cache;
 mod fetch_sessions_test;
 mod session;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use io::Entropy;
-use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicName, Uuid};
+use types::{ErrorCode, LeaderEpoch, Mutex, Offset, PartitionIndex, TopicName, Uuid};
 
 use cache::SessionCache;
 use session::Session;
@@ -131,7 +131,7 @@ impl FetchSessions {
         name_of: impl Fn(&Uuid) -> Option<TopicName>,
         now_ms: i64,
     ) -> FetchContext {
-        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.cache.lock();
         let is_full = request.epoch == INITIAL_EPOCH || request.epoch == FINAL_EPOCH;
         if is_full {
             cache.remove(request.session_id);
@@ -146,7 +146,7 @@ impl FetchSessions {
         let Some(session) = cache.get(request.session_id) else {
             return refuse(ErrorCode::FetchSessionIdNotFound);
         };
-        let mut state = session.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = session.lock();
         if state.epoch() != request.epoch {
             return refuse(ErrorCode::InvalidFetchSessionEpoch);
         }
@@ -170,9 +170,7 @@ impl FetchSessions {
     /// continues it. A new session is not created.
     pub fn skip(&self, context: &mut FetchContext) -> i32 {
         match &context.kind {
-            ContextKind::Incremental { session, .. } => {
-                session.lock().unwrap_or_else(PoisonError::into_inner).id()
-            }
+            ContextKind::Incremental { session, .. } => session.lock().id(),
             _ => {
                 self.decline(context);
                 0
@@ -184,8 +182,8 @@ impl FetchSessions {
     pub fn decline(&self, context: &mut FetchContext) {
         match std::mem::replace(&mut context.kind, ContextKind::Sessionless) {
             ContextKind::Incremental { session, .. } => {
-                let id = session.lock().unwrap_or_else(PoisonError::into_inner).id();
-                self.cache.lock().unwrap_or_else(PoisonError::into_inner).remove(id);
+                let id = session.lock().id();
+                self.cache.lock().remove(id);
             }
             refused @ ContextKind::Refused(_) => context.kind = refused,
             ContextKind::Full { .. } | ContextKind::Sessionless => {}
@@ -206,14 +204,14 @@ impl FetchSessions {
             ContextKind::Sessionless => all(0),
             ContextKind::Refused(error) => none(*error, 0),
             ContextKind::Full { is_follower, uses_topic_ids } => {
-                let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut cache = self.cache.lock();
                 let id = cache.insert(*is_follower, context.partitions.len(), now_ms, &self.entropy, || {
                     Session::new(*uses_topic_ids, &context.partitions, results)
                 });
                 all(id.unwrap_or(0))
             }
             ContextKind::Incremental { session, epoch } => {
-                let mut state = session.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut state = session.lock();
                 // Another request of the session came in between: most likely this one was sent twice.
                 if state.epoch() != *epoch {
                     return none(ErrorCode::InvalidFetchSessionEpoch, state.id());
@@ -226,7 +224,7 @@ impl FetchSessions {
 
     /// How many sessions there are.
     pub fn len(&self) -> usize {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner).len()
+        self.cache.lock().len()
     }
 
     /// Whether there is no session.

@@ -1,11 +1,11 @@
 //! Makes the logs of many new partitions at the same time: the disk syncs them together.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use metadata::{MetadataImage, PartitionImage, TopicChange};
 use storage::log_dirs::NewLog;
-use types::{TopicIdPartition, TopicPartition};
+use types::{Mutex, TopicIdPartition, TopicPartition};
 
 use crate::Broker;
 
@@ -33,7 +33,7 @@ pub(super) async fn make_logs(
         let (broker, missing, made) = (broker.clone(), missing.clone(), made.clone());
         blocking.spawn(move || {
             let next = || {
-                let mut missing = lock(&missing);
+                let mut missing = missing.lock();
                 let others = missing.len().saturating_sub(together);
                 missing.split_off(others)
             };
@@ -47,7 +47,7 @@ pub(super) async fn make_logs(
                 new.retain(|new| !log_dirs.has_log_of(&new.partition));
                 for (new, log) in new.iter().zip(log_dirs.create_all(&new, clock.now_ms())) {
                     if log.is_ok() {
-                        lock(&made).insert(TopicIdPartition {
+                        made.lock().insert(TopicIdPartition {
                             topic_id: new.topic_id,
                             partition: new.partition.partition,
                         });
@@ -64,7 +64,7 @@ pub(super) async fn make_logs(
             std::panic::resume_unwind(error.into_panic());
         }
     }
-    std::mem::take(&mut lock(&made))
+    std::mem::take(&mut made.lock())
 }
 
 /// The new partitions whose logs are missing.
@@ -93,8 +93,4 @@ fn missing(broker: &Broker, image: &MetadataImage) -> Vec<NewLog> {
         }
     }
     missing
-}
-
-fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,11 +1,11 @@
 //! The start: logs in the data directories are opened, created, set aside or deleted.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use metadata::MetadataImage;
 use storage::log_dirs::{DirectoryKind, FoundLog};
-use types::{NodeId, TopicIdPartition, TopicPartition};
+use types::{Mutex, NodeId, TopicIdPartition, TopicPartition};
 
 use super::hosting::{host, serve};
 use super::{settings, unopened};
@@ -83,7 +83,7 @@ pub async fn begin(
             blocking.spawn(move || {
                 while let Some(found) = pop(&queue) {
                     let opened = open(&broker, &found);
-                    let mut counts = counts.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut counts = counts.lock();
                     if opened {
                         counts.0 += 1
                     } else {
@@ -110,7 +110,7 @@ pub async fn begin(
             create_missing(&creating);
         })
         .await;
-    let (opened, failed) = *counts.lock().unwrap_or_else(PoisonError::into_inner);
+    let (opened, failed) = *counts.lock();
     BeginReport { opened, failed, stray, offline }
 }
 
@@ -165,7 +165,7 @@ pub(super) fn is_claimed(node_id: NodeId, image: &MetadataImage, found: &FoundLo
 }
 
 fn pop(queue: &Mutex<VecDeque<FoundLog>>) -> Option<FoundLog> {
-    queue.lock().unwrap_or_else(PoisonError::into_inner).pop_front()
+    queue.lock().pop_front()
 }
 
 pub(super) fn open(broker: &Arc<Broker>, found: &FoundLog) -> bool {

@@ -24,13 +24,13 @@ mod written;
 
 use std::hint::spin_loop;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
-use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, TryLockError, Weak};
+use std::sync::{Arc, OnceLock, RwLockReadGuard, RwLockWriteGuard, Weak};
 
 use ::replication::Leadership;
 use ::replication::leadership::{BrokerState, Conditions, LeaderLog};
 use config::TopicConfig;
 use storage::{Log, LogOffsets};
-use types::{LeaderEpoch, NodeId, Offset, TopicIdPartition, TopicPartition};
+use types::{LeaderEpoch, NodeId, Offset, RwLock, TopicIdPartition, TopicPartition};
 
 pub use ::record::validate::{RejectionKind, ValidateError};
 pub use ::replication::LeadershipChange;
@@ -151,11 +151,8 @@ impl Partition {
         }
         for _ in 0..TRIES {
             match self.writing.try_write() {
-                Ok(alone) => return Ok(self.change_leadership(new, Some(alone))),
-                Err(TryLockError::Poisoned(alone)) => {
-                    return Ok(self.change_leadership(new, Some(alone.into_inner())));
-                }
-                Err(TryLockError::WouldBlock) => spin_loop(),
+                Some(alone) => return Ok(self.change_leadership(new, Some(alone))),
+                None => spin_loop(),
             }
         }
         Err(new)
@@ -251,20 +248,20 @@ impl Partition {
 
     /// Keeps the leader epoch as it is, until what this returns is dropped.
     fn writing(&self) -> RwLockReadGuard<'_, ()> {
-        self.writing.read().unwrap_or_else(PoisonError::into_inner)
+        self.writing.read()
     }
 
     fn until_nothing_is_written(&self) -> RwLockWriteGuard<'_, ()> {
-        self.writing.write().unwrap_or_else(PoisonError::into_inner)
+        self.writing.write()
     }
 
     /// The leader, the followers and their positions. The guard must be dropped before anything is awaited.
     pub(crate) fn leadership(&self) -> RwLockReadGuard<'_, Leadership> {
-        self.leadership.read().unwrap_or_else(PoisonError::into_inner)
+        self.leadership.read()
     }
 
     fn leadership_mut(&self) -> RwLockWriteGuard<'_, Leadership> {
-        self.leadership.write().unwrap_or_else(PoisonError::into_inner)
+        self.leadership.write()
     }
 
     /// The leadership, if the client's epoch is the current one and this broker leads (KIP-320).

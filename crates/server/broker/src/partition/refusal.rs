@@ -2,11 +2,10 @@
 
 use std::error::Error;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use io::disk::is_no_space;
 use storage::AppendError;
-use types::NodeId;
+use types::{Mutex, NodeId};
 
 use super::Partition;
 
@@ -32,7 +31,7 @@ impl Refusals {
         // Other errors are caused by the records.
         if disk_error(error).is_some() {
             let refusal = Refusal { reason: error.to_string(), at_ms: now_ms };
-            *self.last.lock().unwrap_or_else(PoisonError::into_inner) = Some(refusal);
+            *self.last.lock() = Some(refusal);
             self.is_any.store(true, Ordering::Release);
         }
     }
@@ -40,7 +39,7 @@ impl Refusals {
     pub(super) fn note_success(&self) {
         if self.is_any.load(Ordering::Acquire) {
             self.is_any.store(false, Ordering::Release);
-            *self.last.lock().unwrap_or_else(PoisonError::into_inner) = None;
+            *self.last.lock() = None;
         }
     }
 }
@@ -71,6 +70,6 @@ impl Partition {
 
     /// The disk's error for the last append, if it was refused.
     pub(crate) fn last_refusal(&self) -> Option<Refusal> {
-        self.refusals.last.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.refusals.last.lock().clone()
     }
 }

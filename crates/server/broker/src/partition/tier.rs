@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Sum;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use remote_storage::Meter;
 use storage::ReadError;
 use tiering::Requests;
 use tokio::time::Instant;
-use types::{LeaderEpoch, Offset, Uuid};
+use types::{LeaderEpoch, Mutex, Offset, Uuid};
 use waits::{TierWait, TierWork};
 
 use super::{Partition, TierError};
@@ -87,7 +87,7 @@ struct Failure {
 
 impl TierStatus {
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     pub(crate) fn set_summary(&self, summary: TierSummary) {

@@ -1,12 +1,12 @@
 //! Which leaderships this broker wants to give away, and its attempts; [`crate::handover_driver`] makes them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use tokio::sync::Notify;
 use tokio::time::Instant;
-use types::{NodeId, TopicIdPartition};
+use types::{Mutex, NodeId, TopicIdPartition};
 
 /// How long no further attempt is made for a partition: the disk of the next leader may be full, too.
 const PAUSE: Duration = Duration::from_secs(5 * 60);
@@ -95,6 +95,6 @@ impl Handovers {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }

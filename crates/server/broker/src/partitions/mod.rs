@@ -19,13 +19,13 @@ pub(crate) mod unopened_logs;
 mod why_node;
 mod why_partition;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use ::replication::ReplicaDurability;
 use io::{Blocking, Clock};
 use storage::log_dirs::LogDirs;
-use types::{LeaderEpoch, NodeId, PartitionIndex, TopicIdPartition};
+use types::{LeaderEpoch, Mutex, NodeId, PartitionIndex, TopicIdPartition};
 
 use crate::AppliedMetadata;
 use crate::fetch_sessions::TopicKey;
@@ -157,7 +157,7 @@ impl Partitions {
     pub fn remove(&self, id: &TopicIdPartition) -> Option<Arc<Partition>> {
         let removed = self.registry.remove(id)?;
         let topic_exists = self.metadata.image().topics.by_name(&removed.name().topic).is_some();
-        let mut former = self.former_traffic.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut former = self.former_traffic.lock();
         former.add(&removed.name().topic, removed.traffic().counts(), topic_exists);
         drop(former);
         Some(removed)
@@ -165,7 +165,7 @@ impl Partitions {
 
     /// What clients have sent to partitions that are not here any more, and read from them.
     pub(crate) fn former_traffic(&self) -> FormerTraffic {
-        self.former_traffic.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.former_traffic.lock().clone()
     }
 
     /// The data directories.
@@ -207,6 +207,6 @@ impl Partitions {
 
     /// Locks the set of hosted partitions against other changes.
     pub(crate) fn hosting(&self) -> MutexGuard<'_, ()> {
-        self.hosting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.hosting.lock()
     }
 }

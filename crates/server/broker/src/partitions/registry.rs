@@ -1,9 +1,9 @@
 //! The partitions that this broker hosts, by topic id. Lookup only.
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use hashbrown::HashMap;
-use types::TopicIdPartition;
+use types::{RwLock, TopicIdPartition};
 
 use crate::partition::Partition;
 
@@ -15,20 +15,20 @@ pub(super) struct PartitionRegistry {
 
 impl PartitionRegistry {
     pub(super) fn get(&self, id: &TopicIdPartition) -> Option<Arc<Partition>> {
-        self.partitions.read().unwrap_or_else(PoisonError::into_inner).get(id).cloned()
+        self.partitions.read().get(id).cloned()
     }
 
     pub(super) fn insert(&self, partition: Arc<Partition>) {
-        self.partitions.write().unwrap_or_else(PoisonError::into_inner).insert(partition.id(), partition);
+        self.partitions.write().insert(partition.id(), partition);
     }
 
     pub(super) fn remove(&self, id: &TopicIdPartition) -> Option<Arc<Partition>> {
-        self.partitions.write().unwrap_or_else(PoisonError::into_inner).remove(id)
+        self.partitions.write().remove(id)
     }
 
     /// All partitions, ordered by id.
     pub(super) fn all(&self) -> Vec<Arc<Partition>> {
-        let partitions = self.partitions.read().unwrap_or_else(PoisonError::into_inner);
+        let partitions = self.partitions.read();
         let mut all: Vec<_> = partitions.values().cloned().collect();
         all.sort_unstable_by_key(|partition| partition.id());
         all

@@ -1,10 +1,10 @@
 //! Why logs of partitions that belong here are not open.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
 use storage::log_dirs::FoundLog;
-use types::TopicIdPartition;
+use types::{Mutex, TopicIdPartition};
 
 /// The partitions whose logs could not be opened or created.
 #[derive(Debug, Default)]
@@ -79,7 +79,7 @@ impl UnopenedLogs {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<TopicIdPartition, Unopened>> {
-        self.by_partition.lock().unwrap_or_else(PoisonError::into_inner)
+        self.by_partition.lock()
     }
 }
 

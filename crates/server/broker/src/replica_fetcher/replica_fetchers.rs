@@ -1,11 +1,11 @@
 //! Which partition is copied from which leader, and by which fetcher.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use storage::TierStart;
 use tokio::sync::Notify;
-use types::{LeaderEpoch, NodeId, TopicIdPartition, TopicPartition};
+use types::{LeaderEpoch, Mutex, NodeId, TopicIdPartition, TopicPartition};
 
 use crate::partition::{Partition, TierError};
 
@@ -116,7 +116,7 @@ impl ReplicaFetchers {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 
@@ -155,13 +155,13 @@ impl Inbox {
     }
 
     fn change<T>(&self, change: impl FnOnce(&mut News) -> T) {
-        change(&mut self.news.lock().unwrap_or_else(PoisonError::into_inner));
+        change(&mut self.news.lock());
         self.has_changed.notify_one();
     }
 
     /// What has changed since the last call.
     pub(super) fn take(&self) -> News {
-        std::mem::take(&mut *self.news.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.news.lock())
     }
 
     /// Returns once something may have changed.

@@ -1,12 +1,12 @@
 //! A share partition that this broker leads.
 
+use std::sync::MutexGuard;
 use std::sync::atomic::{AtomicI32, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use share_coordinator::SharePartitionKey;
 use share_coordinator::partition::{Checks, SharePartition, Ticket};
 use tokio::sync::{Notify, watch};
-use types::{ErrorCode, LeaderEpoch};
+use types::{ErrorCode, LeaderEpoch, Mutex};
 
 /// The state of a share partition, which requests and the partition's task (`partition_driver`) use together.
 #[derive(Debug)]
@@ -53,11 +53,11 @@ impl LedSharePartition {
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, Option<SharePartition>> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     pub(super) fn checks(&self) -> MutexGuard<'_, Checks> {
-        self.checks.lock().unwrap_or_else(PoisonError::into_inner)
+        self.checks.lock()
     }
 
     /// Asks the task to compare the state in memory with the share coordinator's state.

@@ -24,12 +24,13 @@ mod requests;
 mod sessions;
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use config::GroupConfig;
 use io::TaskSet;
 use share_coordinator::partition::Limits;
 use tokio::sync::{mpsc, oneshot};
+use types::Mutex;
 
 use crate::TopicCreation;
 use crate::coordinators::groups::GroupCoordinator;
@@ -88,8 +89,7 @@ impl ShareGroups {
     /// If a task or a job panics.
     #[io::boxed]
     pub async fn run(self: Arc<Self>) {
-        let Some(mut waiting) = self.waiting_jobs.lock().unwrap_or_else(PoisonError::into_inner).take()
-        else {
+        let Some(mut waiting) = self.waiting_jobs.lock().take() else {
             return;
         };
         let mut running = TaskSet::new();
@@ -151,6 +151,6 @@ impl ShareGroups {
     }
 
     fn registry(&self) -> MutexGuard<'_, Registry> {
-        self.registry.lock().unwrap_or_else(PoisonError::into_inner)
+        self.registry.lock()
     }
 }

@@ -1,9 +1,9 @@
 //! The counters of remote storage, by topic.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
-use types::TopicName;
+use types::{Mutex, TopicName};
 
 /// The kinds of counters.
 #[derive(Clone, Copy, Debug)]
@@ -48,6 +48,6 @@ impl Counts {
     }
 
     fn lock(&self) -> MutexGuard<'_, ByTopic> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

@@ -2,7 +2,7 @@
 //! a current view of a partition first reads the partition's shard to its end.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, RwLockReadGuard, RwLockWriteGuard};
 
 use bytes::Bytes;
 use config::LedgerTopicConfig;
@@ -11,7 +11,7 @@ use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicCo
 use record::{AnyBatch, BatchBuilder, BatchOptions, Batches, Limits};
 use storage::OffsetQuery;
 use tiering::{Event, Ledger, ledger_partition};
-use types::{ErrorCode, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
+use types::{ErrorCode, Mutex, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, RwLock, TopicIdPartition};
 
 use crate::leaders::Leaders;
 use crate::partition::TierError;
@@ -48,11 +48,11 @@ pub(super) struct ShardState {
 
 impl Shard {
     pub(super) fn state(&self) -> RwLockReadGuard<'_, ShardState> {
-        self.state.read().unwrap_or_else(PoisonError::into_inner)
+        self.state.read()
     }
 
     pub(super) fn state_mut(&self) -> RwLockWriteGuard<'_, ShardState> {
-        self.state.write().unwrap_or_else(PoisonError::into_inner)
+        self.state.write()
     }
 
     fn failed(&self, reason: String) -> TierError {
@@ -143,7 +143,7 @@ impl LedgerTopic {
 
     /// The shards of all partitions of `__remote_log_metadata`. If the topic was created again, new empty shards replace the old shards.
     pub(super) fn shards(&self) -> Result<Arc<[Arc<Shard>]>, TierError> {
-        let mut shards = self.shards.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shards = self.shards.lock();
         let image = self.partitions().metadata().image();
         let topic = image.topics.by_name(REMOTE_LOG_METADATA_TOPIC);
         let topic = topic.ok_or_else(|| TierError::Ledger("it does not exist".to_owned()))?;

@@ -4,14 +4,14 @@
 //! The caller of a write waits for its outcome. A marker whose caller has stopped waiting is not sent.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use protocol::messages::write_txn_markers_request::{
     WritableTxnMarker, WritableTxnMarkerTopic, WriteTxnMarkersRequest,
 };
 use protocol::messages::write_txn_markers_response::WriteTxnMarkersResponse;
 use tokio::sync::{Notify, oneshot};
-use types::{ErrorCode, NodeId, TopicPartition};
+use types::{ErrorCode, Mutex, NodeId, TopicPartition};
 
 use super::TransactionMarkers;
 use super::write::{MarkerError, MarkerWrite};
@@ -98,7 +98,7 @@ impl RemoteMarkers {
     }
 
     fn queues(&self) -> MutexGuard<'_, BTreeMap<NodeId, Queue>> {
-        self.by_broker.lock().unwrap_or_else(PoisonError::into_inner)
+        self.by_broker.lock()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Access control by the ACLs in the metadata, as Kafka's StandardAuthorizer has it.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
@@ -10,6 +10,7 @@ use net::ConnectionContext;
 use security::Principal;
 use security::acl::{AclOperation, CLUSTER_NAME, Client, IfNoAcl, ResourceType, StandardAuthorizer};
 use tokio::time::Instant;
+use types::Mutex;
 
 use crate::authorizer::{AccessPolicy, Operation, Resource};
 
@@ -44,7 +45,7 @@ impl AclPolicy {
 
     /// Decides by the ACLs of this image from now on.
     pub fn apply(&self, image: &MetadataImage) {
-        let mut applied = self.applied.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut applied = self.applied.lock();
         // Most changes of the metadata are about something else.
         if applied.as_ref() == Some(&image.acls) {
             return;
@@ -71,7 +72,7 @@ impl AclPolicy {
         let Some((kind, name)) = pattern(resource) else { return };
         let (principal, host) = (client.principal(), client.peer_ip());
         let line = format!("{principal} {host:?} {operation} {kind} {name}");
-        let mut logged = self.logged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged = self.logged.lock();
         if logged.0.elapsed() >= LOG_PAUSE {
             *logged = (Instant::now(), BTreeSet::new());
         }
@@ -121,7 +122,7 @@ mod tests {
     async fn what_is_refused_is_logged_and_what_is_only_not_seen_is_not() {
         let policy = Arc::new(AclPolicy::new(Vec::new(), IfNoAcl::Deny));
         let client = ConnectionContext::new(0, "SECURE".into(), None, None);
-        let logged = || policy.logged.lock().expect("nobody panics with it").1.len();
+        let logged = || policy.logged.lock().1.len();
         assert!(!policy.would_allow(&client, Operation::Create, Resource::Cluster));
         assert!(!policy.allows(&client, Operation::Write, Resource::AnyTopic));
         assert_eq!(Authorizer::Policy(policy.clone()).allowed_operations(&client, Resource::Topic("t")), 0);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use config::{ElectionConfig, NodeConfig};
@@ -19,7 +19,7 @@ use quorum::fixture::{NOW_MS, Node, replica};
 use quorum::{Endpoints, FetchLimits, LocalReplica, Observer, QuorumOptions, ReplicaKey, VoterSet};
 use tokio::io::duplex;
 use tokio::task::AbortHandle;
-use types::{NodeId, Uuid};
+use types::{Mutex, NodeId, Uuid};
 
 use crate::{Authorizer, ControllerHandlers};
 
@@ -38,7 +38,7 @@ struct Listener {
 
 impl Network {
     fn listener(&self) -> MutexGuard<'_, Listener> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn connect(&self, controller: ControllerHandle) {

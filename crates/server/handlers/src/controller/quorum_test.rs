@@ -2,7 +2,7 @@
 //! without it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use controller_node::{
@@ -18,7 +18,7 @@ use quorum::{ChangeRefusal, NewVoter, VoterChange};
 use tokio::io::duplex;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
-use types::{ErrorCode, NodeId, Uuid};
+use types::{ErrorCode, Mutex, NodeId, Uuid};
 
 use super::following_test::options;
 use crate::{Authorizer, ControllerHandlers};
@@ -36,7 +36,7 @@ struct Reached {
 
 impl Network {
     fn nodes(&self) -> MutexGuard<'_, BTreeMap<String, Reached>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn connector(&self) -> Connector {

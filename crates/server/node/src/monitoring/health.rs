@@ -1,10 +1,10 @@
 //! Whether a node lives, and whether clients can use it.
 
 use std::pin::Pin;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use tokio::runtime::Handle;
+use types::Mutex;
 use web::server::{Answer, Status};
 
 use crate::assembly::Progress;
@@ -44,11 +44,11 @@ impl Default for Health {
 
 impl Health {
     pub(crate) fn enter(&self, stage: Stage) {
-        *self.stage.lock().unwrap_or_else(PoisonError::into_inner) = stage;
+        *self.stage.lock() = stage;
     }
 
     fn stage(&self) -> Stage {
-        *self.stage.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.stage.lock()
     }
 
     /// The page `/readyz`. `is_fenced`: the controller gives this broker no leaderships.

@@ -1,6 +1,5 @@
 //! The process and the threads that serve clients.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use io::Clock;
@@ -8,6 +7,7 @@ use metrics::Page;
 use metrics::items::process;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
+use types::Mutex;
 
 /// Idle times are those of the last one to two minutes.
 const WINDOW: Duration = Duration::from_secs(60);
@@ -37,7 +37,7 @@ impl ServingThreads {
 
     /// The part of the time in which they had nothing to do.
     fn idle(&self) -> f64 {
-        let mut window = self.window.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut window = self.window.lock();
         let now = (Instant::now(), busy(&self.runtime));
         if now.0 - window.newer.0 >= WINDOW {
             window.older = std::mem::replace(&mut window.newer, now);

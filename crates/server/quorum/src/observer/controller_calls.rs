@@ -1,7 +1,7 @@
 //! The connection to the controller of the last request.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use net::client::{
@@ -9,7 +9,7 @@ use net::client::{
 };
 use protocol::messages::fetch_request::FetchRequest;
 use raft::{Endpoint, QuorumRequest, QuorumResponse};
-use types::NodeId;
+use types::{Mutex, NodeId};
 
 use crate::QuorumActivity;
 
@@ -50,12 +50,12 @@ impl ControllerCalls {
         let (address, settings, known) = (to.to_string(), self.settings.clone(), self.connection.clone());
         let activity = self.activity.clone();
         Box::pin(async move {
-            let open = known.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            let open = known.lock().clone();
             let connection = match open.filter(|open| open.address() == address && !open.is_closed()) {
                 Some(open) => open,
                 None => {
                     let opened = Arc::new(ApiConnection::open(&address, &settings).await?);
-                    *known.lock().unwrap_or_else(PoisonError::into_inner) = Some(opened.clone());
+                    *known.lock() = Some(opened.clone());
                     opened
                 }
             };

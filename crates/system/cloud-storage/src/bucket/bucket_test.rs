@@ -1,12 +1,13 @@
 //! Answers that a real server seldom gives, from one on loopback. The suite `object-stores` has a real one.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use config::Properties;
 use io::{Blocking, Disk};
 use remote_storage::StoreSettings;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
+use types::Mutex;
 
 use super::*;
 use crate::open_store;
@@ -29,7 +30,7 @@ async fn serve(answers: Vec<String>) -> (String, Requests) {
             let mut head = String::new();
             while stream.read_line(&mut head).await.is_ok_and(|length| length > 0) {
                 if head.ends_with("\r\n\r\n") {
-                    seen.lock().expect("no panic").push((connection, std::mem::take(&mut head)));
+                    seen.lock().push((connection, std::mem::take(&mut head)));
                     let answer = answers.next().expect("no more requests than answers");
                     stream.write_all(answer.trim_end_matches('…').as_bytes()).await.expect("sent");
                     if answer.ends_with('…') {
@@ -87,7 +88,7 @@ async fn each_refusal_has_its_cause_and_is_not_repeated() {
     ] {
         let (url, requests) = serve(vec![answer.clone()]).await;
         let error = get(&*bucket(&url, &KEYS)).await.expect_err("refused");
-        assert_eq!((error.cause, requests.lock().expect("no panic").len()), (cause, 1), "{answer}: {error}");
+        assert_eq!((error.cause, requests.lock().len()), (cause, 1), "{answer}: {error}");
         assert!(!error.detail.contains(['\x1b']) && !error.detail.contains("secret"), "{error}");
     }
 }
@@ -99,7 +100,7 @@ async fn a_connection_is_used_again_and_replaced_if_the_server_has_closed_it() {
     for _ in 0..3 {
         assert_eq!(get(&*store).await, Ok("ok".into()));
     }
-    let requests = requests.lock().expect("no panic");
+    let requests = requests.lock();
     assert_eq!(requests.iter().map(|it| it.0).collect::<Vec<_>>(), [0, 0, 0, 1]);
     assert!(requests[0].1.starts_with("GET /logs/t/a%20b HTTP/1.1\r\n"), "{requests:?}");
 }
@@ -123,7 +124,7 @@ async fn a_range_arrives_in_pieces_and_is_complete_or_fails() {
     for cause in [Cause::Other, Cause::Other, Cause::Away] {
         assert_eq!(lengths().await, Err(cause));
     }
-    assert_eq!(requests.lock().expect("no panic")[1].0, 0, "the connection is used again");
+    assert_eq!(requests.lock()[1].0, 0, "the connection is used again");
 }
 
 #[tokio::test]
@@ -138,7 +139,7 @@ async fn the_role_of_a_machine_is_asked_for_once() {
     for _ in 0..2 {
         assert_eq!(get(&*store).await, Ok("ok".into()));
     }
-    assert!(requests.lock().expect("no panic").iter().all(|it| it.1.contains("Credential=of-role/")));
+    assert!(requests.lock().iter().all(|it| it.1.contains("Credential=of-role/")));
 }
 
 #[tokio::test]
@@ -155,7 +156,7 @@ async fn the_uploads_of_an_object_are_listed_and_aborted() {
     let listing = "<R><UploadIdMarker/><Upload><UploadId>one</UploadId></Upload><Upload><UploadId>two</UploadId></Upload></R>";
     let (url, requests) = serve(vec![answer(200, listing), answer(204, ""), answer(204, "")]).await;
     bucket(&url, &KEYS).abort_uploads(&Key::new("t/a b").expect("a key")).await.expect("aborted");
-    let requests = requests.lock().expect("no panic");
+    let requests = requests.lock();
     assert_eq!(
         requests.iter().filter_map(|(_, head)| head.split(" HTTP").next()).collect::<Vec<_>>(),
         [

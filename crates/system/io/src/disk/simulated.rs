@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IoSlice};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use types::{Condvar, Mutex};
 
 use super::{DirectoryEntry, OpenMode, VolumeSpace};
 use crate::{Clock, Entropy};
@@ -42,45 +44,45 @@ pub struct Held {
 impl Held {
     /// Returns once a call waits.
     pub fn wait_for_one(&self) {
-        let mut queue = lock(&self.gate.queue);
+        let mut queue = self.gate.queue.lock();
         while queue.waiting == queue.passes {
-            queue = self.gate.changed.wait(queue).unwrap_or_else(PoisonError::into_inner);
+            queue = self.gate.changed.wait(queue);
         }
     }
 
     /// Lets one waiting call continue, or the next one.
     pub fn let_one_pass(&self) {
-        lock(&self.gate.queue).passes += 1;
+        self.gate.queue.lock().passes += 1;
         self.gate.changed.notify_all();
     }
 }
 
 impl Drop for Held {
     fn drop(&mut self) {
-        *lock(&self.gate.queue) = Queue::default();
+        *self.gate.queue.lock() = Queue::default();
         self.gate.changed.notify_all();
     }
 }
 
 impl Gate {
     fn close(self: &Arc<Self>) -> Held {
-        lock(&self.queue).is_closed = true;
+        self.queue.lock().is_closed = true;
         Held { gate: self.clone() }
     }
 
     fn is_closed(&self) -> bool {
-        lock(&self.queue).is_closed
+        self.queue.lock().is_closed
     }
 
     fn pass(&self) {
-        let mut queue = lock(&self.queue);
+        let mut queue = self.queue.lock();
         if !queue.is_closed {
             return;
         }
         queue.waiting += 1;
         self.changed.notify_all();
         while queue.is_closed && queue.passes == 0 {
-            queue = self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner);
+            queue = self.changed.wait(queue);
         }
         if queue.is_closed {
             queue.waiting -= 1;
@@ -168,20 +170,16 @@ struct Content {
     is_locked: bool,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl SimulatedDisk {
     /// Simulates a power failure: unsynced names revert, and each file keeps its synced content, plus, chosen by
     /// `entropy`, a prefix of later appends, whose last bytes may be damaged. Locks are released.
     pub fn crash(&self, entropy: &Entropy) {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         state.names = state.durable_names.clone();
         state.renamed.clear();
         for node in state.names.values() {
             let Node::File(content) = node else { continue };
-            let mut content = lock(content);
+            let mut content = content.lock();
             let appended = content.bytes.len().saturating_sub(content.durable.len());
             let is_extension = content.bytes.starts_with(&content.durable);
             let mut after = content.durable.clone();
@@ -203,9 +201,9 @@ impl SimulatedDisk {
 
     /// Ends the process that used this disk without a power failure: only locks are released.
     pub fn release_locks(&self) {
-        for node in lock(&self.state).names.values() {
+        for node in self.state.lock().names.values() {
             if let Node::File(content) = node {
-                lock(content).is_locked = false;
+                content.lock().is_locked = false;
             }
         }
     }
@@ -215,7 +213,7 @@ impl SimulatedDisk {
     #[must_use = "the files are there"]
     pub fn hand_over(&self) -> Self {
         self.release_locks();
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         state.lost.insert(PathBuf::from("/"));
         let (names, durable_names) = (state.names.clone(), state.durable_names.clone());
         let next = State { names, durable_names, clock: state.clock.clone(), ..State::default() };
@@ -239,12 +237,12 @@ impl SimulatedDisk {
 
     /// Lets `bytes` more bytes be written, then reports a full disk; `None` removes the limit.
     pub fn set_bytes_left(&self, bytes: Option<u64>) {
-        lock(&self.state).bytes_left = bytes;
+        self.state.lock().bytes_left = bytes;
     }
 
     /// Makes the disk full below a directory, like a separate device, or reverts this.
     pub fn set_full(&self, directory: &Path, is_full: bool) {
-        let full = &mut lock(&self.state).full;
+        let full = &mut self.state.lock().full;
         if is_full {
             full.insert(directory.to_owned());
         } else {
@@ -255,34 +253,34 @@ impl SimulatedDisk {
     /// Lets `opens` more files, or directories to sync them, be opened, then fails for lack of file descriptors; `None`
     /// removes the limit.
     pub fn set_opens_left(&self, opens: Option<u64>) {
-        lock(&self.state).opens_left = opens;
+        self.state.lock().opens_left = opens;
     }
 
     /// Lets `reads` more reads succeed, then fails each with an input/output error; `None` removes the limit.
     pub fn set_reads_left(&self, reads: Option<u64>) {
-        lock(&self.state).reads_left = reads;
+        self.state.lock().reads_left = reads;
     }
 
     /// Lets `syncs` more syncs succeed, then fails each with an input/output error; `None` removes the limit.
     pub fn set_syncs_left(&self, syncs: Option<u64>) {
-        lock(&self.state).syncs_left = syncs;
+        self.state.lock().syncs_left = syncs;
     }
 
     /// Lets `changes` more files or directories be renamed or removed, then fails each with an input/output error;
     /// `None` removes the limit.
     pub fn set_name_changes_left(&self, changes: Option<u64>) {
-        lock(&self.state).name_changes_left = changes;
+        self.state.lock().name_changes_left = changes;
     }
 
     /// Simulates the failure of a directory's device: nothing below it can be read or written any more, not even by
     /// files that are already open.
     pub fn lose(&self, directory: &Path) {
-        lock(&self.state).lost.insert(directory.to_owned());
+        self.state.lock().lost.insert(directory.to_owned());
     }
 
     /// Restores a lost directory with its content.
     pub fn bring_back(&self, directory: &Path) {
-        lock(&self.state).lost.remove(directory);
+        self.state.lock().lost.remove(directory);
     }
 
     /// Sets the modification time of files that are written later.
@@ -292,11 +290,11 @@ impl SimulatedDisk {
 
     /// Files that are written later get the time of this clock.
     pub fn set_clock(&self, clock: Clock) {
-        lock(&self.state).clock = clock;
+        self.state.lock().clock = clock;
     }
 
     pub(super) fn open(&self, path: &Path, mode: OpenMode) -> io::Result<SimulatedFile> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         take_descriptor(&mut state)?;
         state.reach(path)?;
         let content = match (state.names.get(path), mode) {
@@ -320,7 +318,7 @@ impl SimulatedDisk {
     }
 
     pub(super) fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         spend(&mut state.name_changes_left)?;
         state.reach(from)?;
         let node = state.names.remove(from).ok_or(io::ErrorKind::NotFound)?;
@@ -346,7 +344,7 @@ impl SimulatedDisk {
     }
 
     pub(super) fn remove_file(&self, path: &Path) -> io::Result<()> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         spend(&mut state.name_changes_left)?;
         state.reach(path)?;
         match state.names.get(path) {
@@ -357,7 +355,7 @@ impl SimulatedDisk {
     }
 
     pub(super) fn remove_directory(&self, path: &Path) -> io::Result<()> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         if !matches!(state.names.get(path), Some(Node::Directory)) {
             return Err(io::ErrorKind::NotFound.into());
         }
@@ -377,18 +375,18 @@ impl SimulatedDisk {
     }
 
     pub(super) fn is_directory(&self, path: &Path) -> bool {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         matches!(state.names.get(path), Some(Node::Directory)) && state.reach(path).is_ok()
     }
 
     pub(super) fn leads_to(&self, path: &Path, file: &SimulatedFile) -> bool {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         let is_it = |node: &Node| matches!(node, Node::File(content) if Arc::ptr_eq(content, &file.content));
         state.names.get(path).is_some_and(is_it) && state.reach(path).is_ok()
     }
 
     pub(super) fn create_directory(&self, path: &Path) -> io::Result<()> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         state.reach(path)?;
         for ancestor in path.ancestors().filter(|ancestor| !ancestor.as_os_str().is_empty()) {
             match state.names.get(ancestor) {
@@ -401,7 +399,7 @@ impl SimulatedDisk {
     }
 
     pub(super) fn read_directory(&self, path: &Path) -> io::Result<Vec<DirectoryEntry>> {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         state.reach(path)?;
         if !matches!(state.names.get(path), Some(Node::Directory)) {
             return Err(io::ErrorKind::NotFound.into());
@@ -416,7 +414,7 @@ impl SimulatedDisk {
 
     pub(super) fn sync_directory(&self, path: &Path) -> io::Result<()> {
         self.syncs.pass();
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         take_descriptor(&mut state)?;
         state.reach(path)?;
         spend(&mut state.syncs_left)?;
@@ -446,7 +444,7 @@ impl SimulatedDisk {
     }
 
     pub(super) fn exists(&self, path: &Path) -> bool {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         state.names.contains_key(path) && state.reach(path).is_ok()
     }
 
@@ -457,13 +455,13 @@ impl SimulatedDisk {
 
     /// The used and the available space; a disk without a limit has a tebibyte.
     pub(super) fn space(&self, path: &Path) -> io::Result<VolumeSpace> {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         state.reach(path)?;
         if !state.names.contains_key(path) {
             return Err(io::ErrorKind::NotFound.into());
         }
         let lengths = state.names.values().map(|node| match node {
-            Node::File(content) => lock(content).bytes.len() as u64,
+            Node::File(content) => content.lock().bytes.len() as u64,
             Node::Directory => 0,
         });
         let (used, usable) = (lengths.sum::<u64>(), state.bytes_left.unwrap_or(1 << 40));
@@ -471,8 +469,8 @@ impl SimulatedDisk {
     }
 
     pub(super) fn modified_ms(&self, path: &Path) -> io::Result<i64> {
-        match lock(&self.state).names.get(path) {
-            Some(Node::File(content)) => Ok(lock(content).modified_ms),
+        match self.state.lock().names.get(path) {
+            Some(Node::File(content)) => Ok(content.lock().modified_ms),
             // It does not keep that.
             Some(Node::Directory) => Err(io::ErrorKind::Unsupported.into()),
             None => Err(io::ErrorKind::NotFound.into()),
@@ -499,12 +497,12 @@ fn spend(left: &mut Option<u64>) -> io::Result<()> {
 impl SimulatedFile {
     pub(super) fn append(&self, slices: &mut [IoSlice<'_>], position: u64) -> io::Result<()> {
         self.disk.writes.pass();
-        let mut state = lock(&self.disk.state);
+        let mut state = self.disk.state.lock();
         state.reach(&self.path)?;
         if self.path.ancestors().any(|above| state.full.contains(above)) {
             return Err(io::ErrorKind::StorageFull.into());
         }
-        let mut content = lock(&self.content);
+        let mut content = self.content.lock();
         let mut position = usize::try_from(position).map_err(io::Error::other)?;
         content.modified_ms = state.clock.now_ms();
         for slice in slices.iter() {
@@ -526,7 +524,7 @@ impl SimulatedFile {
 
     /// Everything fails after the device is lost; else the result of `spend`.
     fn reach(&self, spend: impl FnOnce(&mut State) -> io::Result<()>) -> io::Result<()> {
-        let mut state = lock(&self.disk.state);
+        let mut state = self.disk.state.lock();
         state.reach(&self.path)?;
         spend(&mut state)
     }
@@ -547,7 +545,7 @@ impl SimulatedFile {
     pub(super) fn read_at(&self, buffer: &mut [u8], position: u64) -> io::Result<usize> {
         self.disk.reads.pass();
         self.reach(|state| spend(&mut state.reads_left))?;
-        let content = lock(&self.content);
+        let content = self.content.lock();
         let start = usize::try_from(position).unwrap_or(usize::MAX).min(content.bytes.len());
         let length = buffer.len().min(content.bytes.len() - start);
         buffer[..length].copy_from_slice(&content.bytes[start..start + length]);
@@ -559,30 +557,30 @@ impl SimulatedFile {
     }
 
     pub(super) fn len(&self) -> io::Result<u64> {
-        Ok(lock(&self.content).bytes.len() as u64)
+        Ok(self.content.lock().bytes.len() as u64)
     }
 
     pub(super) fn set_len(&self, length: u64) -> io::Result<()> {
         self.reach(|_| Ok(()))?;
-        lock(&self.content).bytes.resize(usize::try_from(length).map_err(io::Error::other)?, 0);
+        self.content.lock().bytes.resize(usize::try_from(length).map_err(io::Error::other)?, 0);
         Ok(())
     }
 
     pub(super) fn sync(&self) -> io::Result<()> {
         self.disk.syncs.pass();
         self.reach(|state| spend(&mut state.syncs_left))?;
-        let mut content = lock(&self.content);
+        let mut content = self.content.lock();
         content.durable = content.bytes.clone();
         Ok(())
     }
 
     pub(super) fn set_modified_ms(&self, at_ms: i64) -> io::Result<()> {
-        lock(&self.content).modified_ms = at_ms;
+        self.content.lock().modified_ms = at_ms;
         Ok(())
     }
 
     pub(super) fn try_lock(&self) -> io::Result<bool> {
-        let mut content = lock(&self.content);
+        let mut content = self.content.lock();
         Ok(!std::mem::replace(&mut content.is_locked, true))
     }
 }

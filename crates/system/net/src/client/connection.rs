@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
 use std::io::{self, IoSlice};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -16,6 +16,7 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
+use types::Mutex;
 
 use super::{ConnectionError, addresses};
 use crate::frame::FrameBuffer;
@@ -193,17 +194,17 @@ impl Connection {
 
     /// The number of requests without a response.
     pub fn in_flight(&self) -> usize {
-        lock(&self.in_flight).requests.len()
+        self.in_flight.lock().requests.len()
     }
 
     /// Why the connection cannot be used any more; `None` if it can.
     pub fn failure(&self) -> Option<ConnectionError> {
-        lock(&self.in_flight).failure.clone()
+        self.in_flight.lock().failure.clone()
     }
 
     /// What went over the connection since the last call.
     pub fn take_traffic(&self) -> Traffic {
-        std::mem::take(&mut lock(&self.in_flight).traffic)
+        std::mem::take(&mut self.in_flight.lock().traffic)
     }
 
     /// Writes a frame. Fails if that takes longer than `request_timeout`.
@@ -225,7 +226,7 @@ impl Connection {
         let mut writer = self.writer.lock().await;
         let length: usize = frame.iter().map(Bytes::len).sum();
         {
-            let mut in_flight = lock(&self.in_flight);
+            let mut in_flight = self.in_flight.lock();
             if let Some(failure) = &in_flight.failure {
                 return Err(failure.clone());
             }
@@ -319,7 +320,7 @@ async fn read_responses<R: AsyncRead + Unpin>(
         };
         let received = frame.first_chunk().map(|id| i32::from_be_bytes(*id));
         let oldest = {
-            let mut in_flight = lock(in_flight);
+            let mut in_flight = in_flight.lock();
             in_flight.traffic.responses += 1;
             in_flight.traffic.response_bytes += LENGTH_BYTES + frame.len() as u64;
             in_flight.requests.pop_front()
@@ -345,13 +346,9 @@ async fn read_responses<R: AsyncRead + Unpin>(
 
 /// Stores the first failure, and fails all requests without a response.
 fn fail(in_flight: &Mutex<InFlight>, failure: ConnectionError) {
-    let mut in_flight = lock(in_flight);
+    let mut in_flight = in_flight.lock();
     let failure = in_flight.failure.get_or_insert(failure).clone();
     for (_, waiting) in in_flight.requests.drain(..) {
         let _ = waiting.send(Err(failure.clone()));
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

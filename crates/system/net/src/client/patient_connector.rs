@@ -2,10 +2,11 @@
 //! the connection is established, and add more load with each attempt.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use io::Entropy;
+use types::Mutex;
 
 use super::{Connection, ConnectionError, ConnectionSettings, Connector};
 use crate::tls::ClientTls;
@@ -59,7 +60,7 @@ impl PatientConnector {
     }
 
     fn failures(&self) -> MutexGuard<'_, BTreeMap<String, u32>> {
-        self.failures.lock().unwrap_or_else(PoisonError::into_inner)
+        self.failures.lock()
     }
 }
 

@@ -2,14 +2,14 @@
 
 use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use tokio::sync::Notify;
 use tokio::time::Instant;
 use tracing::Level;
+use types::Mutex;
 
 use super::connection_quota::NotAdmitted;
-use super::lock;
 use super::repeated_lines::RepeatedLines;
 use crate::{CloseReason, ConnectionContext};
 
@@ -130,7 +130,7 @@ impl ConnectionLog {
     fn record(&self, mut line: Line, connection: Connection) {
         let now = Instant::now();
         let times = {
-            let mut lines = lock(&self.lines);
+            let mut lines = self.lines.lock();
             // An operator has to act on an error: its reason is never left out.
             if line.level != Level::ERROR && !lines.has_room(&line, now) {
                 let reason = "many clients, each for a reason of its own".to_owned();
@@ -148,20 +148,20 @@ impl ConnectionLog {
     pub(super) async fn write_repeated(&self) -> Infallible {
         loop {
             let changed = self.changed.notified();
-            let next_due = lock(&self.lines).next_due();
+            let next_due = self.lines.lock().next_due();
             let Some(due) = next_due else {
                 changed.await;
                 continue;
             };
             tokio::time::sleep_until(due).await;
-            let due = lock(&self.lines).take_due(Instant::now());
+            let due = self.lines.lock().take_due(Instant::now());
             due.into_iter().for_each(|(line, connection, times)| line.write(connection, times));
         }
     }
 
     /// Writes all delayed lines, because the server ends.
     pub(super) fn write_rest(&self) {
-        let rest = lock(&self.lines).take_all();
+        let rest = self.lines.lock().take_all();
         rest.into_iter().for_each(|(line, connection, times)| line.write(connection, times));
     }
 }

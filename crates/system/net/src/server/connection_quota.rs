@@ -6,14 +6,13 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Notify;
-use types::SampleWindows;
+use types::{Mutex, SampleWindows};
 
 use super::connection_rates::{AddressRates, ConnectionRates, ListenerRates, TooFast};
-use super::lock;
 
 /// Limits on the number of connections; `usize::MAX` is no limit.
 #[derive(Clone, Debug)]
@@ -107,24 +106,24 @@ impl ConnectionQuota {
     }
 
     pub(super) fn set_limits(&self, limits: ConnectionLimits) {
-        lock(&self.state).limits = limits;
+        self.state.lock().limits = limits;
         self.changed.notify_waiters();
     }
 
     pub(super) fn set_address_rates(&self, rates: AddressRates) {
-        lock(&self.state).rates.allowed = rates;
+        self.state.lock().rates.allowed = rates;
     }
 
     /// Notes a new connection, and returns how long it has to wait because there were many before it.
     pub(super) fn pace(&self, listener: &Arc<str>) -> Duration {
-        let state = &mut *lock(&self.state);
+        let state = &mut *self.state.lock();
         let rates = state.rates_of(listener);
         state.rates.connected(listener, rates)
     }
 
     /// Registers a listener.
     pub(super) fn add_listener(&self, listener: &Arc<str>) {
-        lock(&self.state).per_listener.entry(listener.clone()).or_default();
+        self.state.lock().per_listener.entry(listener.clone()).or_default();
     }
 
     /// Waits until the limits allow another connection, then counts it.
@@ -136,7 +135,7 @@ impl ConnectionQuota {
         loop {
             let changed = self.changed.notified();
             {
-                let mut state = lock(&self.state);
+                let mut state = self.state.lock();
                 if state.has_place(listener) {
                     return state.take_place(listener, ip).map(|()| Admission {
                         quota: self.clone(),
@@ -151,12 +150,12 @@ impl ConnectionQuota {
 
     /// Whether another connection on the listener is served at once.
     pub(super) fn has_place(&self, listener: &str) -> bool {
-        lock(&self.state).has_place(listener)
+        self.state.lock().has_place(listener)
     }
 
     /// How many connections there are above `max_connections`, and the listener whose connections may stay.
     pub(super) fn excess(&self) -> (usize, Option<Arc<str>>) {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         let protected = state.per_listener.keys().find(|listener| state.is_protected(listener)).cloned();
         (state.total.saturating_sub(state.limits.max_connections), protected)
     }
@@ -198,7 +197,7 @@ impl State {
 
 impl Drop for Admission {
     fn drop(&mut self) {
-        let mut state = lock(&self.quota.state);
+        let mut state = self.quota.state.lock();
         state.total -= 1;
         if let Some(count) = state.per_listener.get_mut(&self.listener) {
             *count -= 1;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, Waker};
 
 use tokio::time::Instant;
+use types::Mutex;
 
-use super::lock;
 use crate::ConnectionContext;
 
 /// How a connection is to end.
@@ -58,7 +58,7 @@ pub(super) struct Registration {
 impl ConnectionState {
     fn end(&self, ending: Ending) {
         if self.ending.set(ending).is_ok()
-            && let Some(waker) = lock(&self.waker).take()
+            && let Some(waker) = self.waker.lock().take()
         {
             waker.wake();
         }
@@ -75,7 +75,7 @@ impl ConnectionRegistry {
         let shared = Arc::<ConnectionState>::default();
         let registration = Registration { shared: shared.clone(), waker: None, origin: self.origin };
         registration.used(Instant::now());
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         if state.is_finishing {
             shared.end(Ending::Finish);
         }
@@ -84,17 +84,17 @@ impl ConnectionRegistry {
     }
 
     pub(super) fn remove(&self, id: u64) {
-        lock(&self.state).connections.remove(&id);
+        self.state.lock().connections.remove(&id);
     }
 
     pub(super) fn len(&self) -> usize {
-        lock(&self.state).connections.len()
+        self.state.lock().connections.len()
     }
 
     /// Closes the least recently used connections until `count` are closing, including those from earlier calls. Connections of
     /// the listener `protected` stay.
     pub(super) fn evict(&self, count: usize, protected: Option<&str>) {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         let is_leaving = |entry: &&Entry| entry.shared.ending.get().is_some();
         let leaving = state.connections.values().filter(is_leaving).count();
         for _ in leaving..count {
@@ -109,7 +109,7 @@ impl ConnectionRegistry {
 
     /// Ends all connections, and those that are added later.
     pub(super) fn finish_all(&self) {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         state.is_finishing = true;
         for entry in state.connections.values() {
             entry.shared.end(Ending::Finish);
@@ -128,7 +128,7 @@ impl Registration {
     pub(super) fn poll_ending(&mut self, context: &mut Context<'_>) -> Poll<Ending> {
         if !self.waker.as_ref().is_some_and(|waker| waker.will_wake(context.waker())) {
             self.waker = Some(context.waker().clone());
-            *lock(&self.shared.waker) = self.waker.clone();
+            *self.shared.waker.lock() = self.waker.clone();
         }
         // Read after the waker is stored, so that no change is missed.
         self.shared.ending.get().map_or(Poll::Pending, |ending| Poll::Ready(*ending))

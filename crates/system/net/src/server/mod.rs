@@ -22,6 +22,7 @@ mod tls_transport;
 mod transport;
 
 use io::Task;
+use types::Mutex;
 
 #[cfg(test)]
 mod tests;
@@ -30,8 +31,8 @@ use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
@@ -130,7 +131,7 @@ impl Server {
         // Its numbers are on the page of metrics from now on.
         self.counters(listener.name());
         let accepting = io::spawn(listener::accept_all(listener, self.shared.clone(), service));
-        lock(&self.accepting).push(accepting);
+        self.accepting.lock().push(accepting);
     }
 
     /// Serves one connection over any stream, as a connection of the listener named; returns why it ended. For
@@ -158,7 +159,7 @@ impl Server {
     /// Writes what the connections of these servers did onto the page of metrics.
     pub fn write_metrics<'a>(servers: impl Iterator<Item = &'a Self> + Clone, page: &mut metrics::Page) {
         for server in servers.clone() {
-            for (listener, counters) in lock(&server.shared.counters).iter() {
+            for (listener, counters) in server.shared.counters.lock().iter() {
                 counters.write(listener, page);
             }
         }
@@ -185,7 +186,7 @@ impl Server {
     /// Returns if the task of a listener has panicked, so that clients cannot connect any more. May be dropped and called again.
     pub async fn listener_failed(&self) -> JoinError {
         poll_fn(|context| {
-            let mut accepting = lock(&self.accepting);
+            let mut accepting = self.accepting.lock();
             for index in (0..accepting.len()).rev() {
                 if let Poll::Ready(ended) = Pin::new(&mut accepting[index]).poll(context) {
                     // A finished task must not be polled again.
@@ -206,7 +207,7 @@ impl Server {
     pub async fn shutdown(&self, grace: Duration) {
         self.shared.phase.send_replace(Phase::Finishing);
         self.shared.registry.finish_all();
-        let accepting = std::mem::take(&mut *lock(&self.accepting));
+        let accepting = std::mem::take(&mut *self.accepting.lock());
         let deadline = Instant::now() + grace;
         for mut task in accepting {
             if tokio::time::timeout_at(deadline, &mut task).await.is_err() {
@@ -243,7 +244,7 @@ impl Shared {
     }
 
     fn counters(&self, listener: &Arc<str>) -> Arc<ListenerCounters> {
-        lock(&self.counters).entry(listener.clone()).or_default().clone()
+        self.counters.lock().entry(listener.clone()).or_default().clone()
     }
 
     /// Serves one connection until it ends. Logs and returns the reason.
@@ -276,8 +277,4 @@ impl<F: FnMut()> Drop for OnDrop<F> {
     fn drop(&mut self) {
         (self.0)();
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

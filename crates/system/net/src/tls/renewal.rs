@@ -1,11 +1,12 @@
 //! Certificates that are renewed while a node runs: by settings that name other stores, or because their files have changed.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use arc_swap::ArcSwap;
 use io::Clock;
+use types::Mutex;
 
 use super::key_manager::KeyManager;
 use super::store_settings::{StorePurpose, StoreSettings};
@@ -63,7 +64,7 @@ impl<C> Renewable<C> {
 
     /// Uses other settings as if it had been made with them: only for the time before the first connection.
     pub(super) fn begin_anew(&self, settings: TlsSettings) -> Result<(), TlsError> {
-        let _alone = self.renewal.lock().unwrap_or_else(PoisonError::into_inner);
+        let _alone = self.renewal.lock();
         self.current.store(Arc::new(Current::load(settings, &self.clock, self.load)?));
         Ok(())
     }
@@ -75,7 +76,7 @@ impl<C: Send + Sync> Certificates for Renewable<C> {
     }
 
     fn renew(&self, settings: TlsSettings) -> Result<(), TlsError> {
-        let _alone = self.renewal.lock().unwrap_or_else(PoisonError::into_inner);
+        let _alone = self.renewal.lock();
         let old = self.current();
         check_renewal(&old.settings, &settings)?;
         let new = Current::load(settings, &self.clock, self.load)?;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::Read;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -10,6 +10,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use protocol::Writer;
 use tiering::RemoteSegment;
+use types::Mutex;
 
 use super::chunks::ChunkIndex;
 use super::manifest::{self, Encryption, Manifest, SegmentIndexes, Version};
@@ -74,10 +75,6 @@ impl Parts {
     }
 }
 
-fn lock(parts: &Mutex<Parts>) -> MutexGuard<'_, Parts> {
-    parts.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 fn failed(reason: String) -> StoreError {
     Cause::Other.because(reason)
 }
@@ -108,7 +105,7 @@ impl RemoteSegments {
         let transform = Arc::new(Transform { compresses, key });
         let parts = self.parts(segment, new.batches, format.chunk_bytes, transform.clone());
         self.write_log(segment, parts.clone(), meter, admit).await?;
-        let sizes = std::mem::take(&mut lock(&parts).sizes);
+        let sizes = std::mem::take(&mut parts.lock().sizes);
         let (chunk_bytes, bytes) = (format.chunk_bytes as u32, segment.bytes as u32);
         let chunk_index = match compresses {
             true => ChunkIndex::variable(chunk_bytes, bytes, &sizes).map_err(failed)?,
@@ -167,15 +164,15 @@ impl RemoteSegments {
     ) -> Result<(), StoreError> {
         let next = || async {
             let parts = parts.clone();
-            let part = self.blocking.run(move || lock(&parts).next()).await.map_err(failed)?;
+            let part = self.blocking.run(move || parts.lock().next()).await.map_err(failed)?;
             admit(part.len()).await.map(|()| part)
         };
         let first = next().await?;
-        if lock(&parts).is_done() {
+        if parts.lock().is_done() {
             return self.put(segment, LOG, first, meter).await;
         }
         let others = stream::unfold((), |()| async {
-            let is_done = lock(&parts).is_done();
+            let is_done = parts.lock().is_done();
             if is_done { None } else { Some((next().await, ())) }
         });
         // The requests that begin and finish the upload.

@@ -1,8 +1,9 @@
 //! Counts the requests that are made for a partition.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
 use tiering::Requests;
+use types::Mutex;
 
 /// Failed requests count, too.
 #[derive(Debug, Default)]
@@ -27,6 +28,6 @@ impl Meter {
     }
 
     fn lock(&self) -> MutexGuard<'_, Requests> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

@@ -10,7 +10,7 @@
 //! The content of the new segment is durable before its first file is renamed.
 
 use std::path::PathBuf;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use types::Offset;
 
@@ -92,7 +92,7 @@ impl Replacement {
         self.log.sync_names()?;
         let log = self.log.clone();
         // Truncation and retention wait here. Appends do not.
-        let _turn = log.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = log.flush_turn.lock();
         {
             let state = log.lock();
             log.check_not_failed(&state)?;

@@ -7,10 +7,10 @@
 
 use std::io::{self, IoSlice};
 use std::path::PathBuf;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, RwLockReadGuard, RwLockWriteGuard};
 
 use ::io::DiskFile;
-use types::Offset;
+use types::{Offset, RwLock};
 
 use crate::files::{FileKind, LogDirectory};
 use crate::segment_file::SegmentFile;
@@ -118,7 +118,7 @@ impl<const N: usize> EntryFile<N> {
 
     /// Whether so many entries wait in memory that they should be written.
     pub(super) fn is_write_due(&self) -> bool {
-        let state = self.state.read().unwrap_or_else(PoisonError::into_inner);
+        let state = self.state.read();
         state.len() - state.written >= UNWRITTEN_MAX
     }
 
@@ -140,7 +140,7 @@ impl<const N: usize> EntryFile<N> {
     /// file systems treat a file that is emptied and written again as a replacement, and write it to the device at
     /// once.
     pub(super) fn reset(&self) -> Result<(), LogError> {
-        let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.write();
         let file_bytes = self.file.get_or_create()?.len().map_err(LogError::io(self.path()))?;
         *state = State { is_known: true, file_bytes, ..State::UNKNOWN };
         Ok(())
@@ -148,7 +148,7 @@ impl<const N: usize> EntryFile<N> {
 
     /// Writes all entries to the file and truncates it to its exact size.
     pub(super) fn write_out(&self) -> Result<(), LogError> {
-        let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.write();
         // An index that was never used is complete in its file.
         if state.is_known { self.write_entries(&mut state) } else { Ok(()) }
     }
@@ -201,7 +201,7 @@ impl<const N: usize> EntryFile<N> {
 
     /// Writes all entries to the file and closes it until it is needed again: logs may have many old segments.
     pub(super) fn release(&self) -> Result<(), LogError> {
-        let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.write();
         self.write_entries(&mut state)?;
         *state = State::UNKNOWN;
         self.file.close();
@@ -216,11 +216,11 @@ impl<const N: usize> EntryFile<N> {
         drop(state);
         io_mode.check_open(false)?;
         drop(self.write()?);
-        Ok(self.state.read().unwrap_or_else(PoisonError::into_inner))
+        Ok(self.state.read())
     }
 
     fn write(&self) -> Result<RwLockWriteGuard<'_, State<N>>, LogError> {
-        let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.write();
         if !state.is_known {
             let file = self.file.get(IoMode::Blocking)?;
             let entries = valid_entries::<N>(&file).map_err(LogError::io(self.path()))?;

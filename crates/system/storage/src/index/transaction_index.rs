@@ -2,10 +2,10 @@
 
 use std::io::IoSlice;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use ::io::DiskFile;
-use types::{Offset, ProducerId};
+use types::{Mutex, Offset, ProducerId};
 
 use crate::files::{FileKind, LogDirectory};
 use crate::segment_file::SegmentFile;
@@ -193,7 +193,7 @@ impl TransactionIndex {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// The number of entries; read from the file if not known yet.

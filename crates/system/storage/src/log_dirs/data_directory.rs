@@ -5,11 +5,10 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use ::io::disk::OpenMode;
 use ::io::{Disk, DiskFile};
-use types::{BrokerEpoch, Offset, TopicPartition, Uuid};
+use types::{BrokerEpoch, Mutex, Offset, TopicPartition, Uuid};
 
 use super::CheckpointedOffsets;
 use super::shared_sync::SharedSync;
@@ -103,7 +102,7 @@ impl DataDirectory {
     /// [`DataDirectoryError::Gone`]; or errors of the file system.
     pub fn look(&self) -> Result<(), DataDirectoryError> {
         let path = self.path.join(LOCK);
-        let mut lock = self.lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lock = self.lock.lock();
         if self.disk.leads_to(&path, &lock) {
             return Ok(());
         }
@@ -212,7 +211,7 @@ impl DataDirectory {
         let mut digest = DefaultHasher::new();
         offsets.hash(&mut digest);
         let (digest, checkpoint) = (digest.finish(), self.checkpoint(kind));
-        let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut written = self.written.lock();
         if written.get(&kind) == Some(&digest) && checkpoint.exists() {
             return Ok(());
         }

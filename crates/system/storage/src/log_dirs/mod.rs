@@ -32,10 +32,10 @@ mod moves_test;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+use std::sync::{Arc, MutexGuard};
 
 use ::io::{Disk, Entropy};
-use types::{BrokerEpoch, TopicPartition, Uuid};
+use types::{BrokerEpoch, Mutex, RwLock, TopicPartition, Uuid};
 
 use crate::checkpoint::{MetaProperties, OffsetCheckpointKind};
 use crate::{Log, LogSettings, OpenFiles};
@@ -298,10 +298,10 @@ impl LogDirs {
     }
 
     fn checkpointing(&self) -> MutexGuard<'_, ()> {
-        self.checkpointing.lock().unwrap_or_else(PoisonError::into_inner)
+        self.checkpointing.lock()
     }
 
     fn lock(&self) -> MutexGuard<'_, OpenLogs> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.open.lock()
     }
 }

@@ -9,9 +9,9 @@
 //! *Locks:* `moving`, then `switching`, then the others of [`LogDirs`] and those of the log.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLockReadGuard};
+use std::sync::{Arc, MutexGuard, RwLockReadGuard};
 
-use types::{TopicPartition, Uuid};
+use types::{Mutex, TopicPartition, Uuid};
 
 use super::{DeletedLog, DirectoryKind, DirectoryName, FoundLog, LogDirs, OpenLog, OpenLogs};
 use crate::checkpoint::PartitionMetadataFile;
@@ -77,11 +77,11 @@ impl Move {
 
     /// How far it was after its last step.
     pub fn progress(&self) -> CopyProgress {
-        *self.progress.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.progress.lock()
     }
 
     fn copy(&self) -> MutexGuard<'_, FutureLog> {
-        self.copy.lock().unwrap_or_else(PoisonError::into_inner)
+        self.copy.lock()
     }
 }
 
@@ -96,7 +96,7 @@ impl LogDirs {
             return Err(MoveError::NameTooLong);
         }
         let directory = self.target(to)?;
-        let _one_at_a_time = self.moving.lock().unwrap_or_else(PoisonError::into_inner);
+        let _one_at_a_time = self.moving.lock();
         let _staying = self.while_nothing_switches();
         let mut open = self.lock();
         let Some(current) = open.current.get(partition).cloned() else {
@@ -123,7 +123,7 @@ impl LogDirs {
 
     /// Continues a move of an earlier run, if the log is open in another directory; else the copy is removed.
     pub fn resume_move(&self, found: &FoundLog) {
-        let _one_at_a_time = self.moving.lock().unwrap_or_else(PoisonError::into_inner);
+        let _one_at_a_time = self.moving.lock();
         if found.topic_id.is_none() || !self.add_move(found.name.clone(), found.directory, found.path.clone())
         {
             self.discard_future(found);
@@ -164,7 +164,7 @@ impl LogDirs {
         match stepped {
             Ok(None) => Ok(None),
             Ok(Some(progress)) => {
-                *moving.progress.lock().unwrap_or_else(PoisonError::into_inner) = progress;
+                *moving.progress.lock() = progress;
                 Ok(Some(progress))
             }
             Err(MoveError::Disk(error)) if error.is_no_descriptor() => Ok(None),
@@ -184,7 +184,7 @@ impl LogDirs {
     /// # Errors
     /// The move has ended.
     pub fn finish_move(&self, moving: &Arc<Move>, now_ms: i64) -> Result<bool, MoveError> {
-        let _alone = self.switching.write().unwrap_or_else(PoisonError::into_inner);
+        let _alone = self.switching.write();
         let (partition, target) = (moving.partition(), moving.directory);
         let source = {
             let open = self.lock();
@@ -268,7 +268,7 @@ impl LogDirs {
 
     /// Keeps each log in its data directory, until what this returns is dropped.
     pub(super) fn while_nothing_switches(&self) -> RwLockReadGuard<'_, ()> {
-        self.switching.read().unwrap_or_else(PoisonError::into_inner)
+        self.switching.read()
     }
 
     /// Ends the move of a partition, if there is one.

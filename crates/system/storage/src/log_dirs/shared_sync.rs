@@ -1,7 +1,8 @@
 //! One sync for all that wait for it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
+
+use types::Mutex;
 
 /// Syncs the same thing for many changes, of any threads: all that were noted before a sync began share it.
 #[derive(Debug, Default)]
@@ -22,7 +23,7 @@ impl SharedSync {
     /// # Errors
     /// Those of `sync`. Others that wait try again themselves.
     pub(super) fn perform<E>(&self, change: u64, sync: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
-        let mut synced = self.synced.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut synced = self.synced.lock();
         if *synced < change {
             let changes = self.changes.load(Ordering::SeqCst);
             sync()?;

@@ -11,14 +11,14 @@ mod segments;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, RwLock};
 
 use ::io::{Disk, Entropy};
 use arc_swap::ArcSwap;
 use config::TopicConfig;
 use replication::{LeaderEpochs, ProducerState};
-use types::Offset;
+use types::{Mutex, Offset, RwLock};
 
 use crate::checkpoint::LeaderEpochCheckpoint;
 use crate::cleaner::CleanerMarks;

@@ -9,10 +9,10 @@ pub(crate) mod scan;
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use ::io::DiskFile;
-use types::Offset;
+use types::{Mutex, Offset};
 
 use crate::files::{DELETED, FileKind, LogDirectory};
 use crate::index::{OffsetIndex, TimeIndex, TimestampOffset, TransactionIndex};
@@ -214,7 +214,7 @@ impl Segment {
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
-        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
+        self.progress.lock()
     }
 
     /// The largest timestamp, with the last offset of the first batch that has it; −1 if no batch has one.

@@ -1,6 +1,6 @@
 //! A replica that begins where remote storage ends.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use replication::{LeaderEpochs, ProducerState};
 use types::Offset;
@@ -27,7 +27,7 @@ impl Log {
     /// Moves the end of a log that is empty at `start.log_start`. Epochs and producers are durable before the new segment exists, and an
     /// opening removes both unless it does.
     pub(crate) fn skip_tier(&self, start: &TierStart, now_ms: i64) -> Result<(), LogError> {
-        let _turn = self.flush_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.flush_turn.lock();
         let mut state = self.lock();
         self.check_not_failed(&state)?;
         let (view, offset) = (self.view(), start.local_start);

@@ -1,7 +1,7 @@
 //! Many requests to one service, over connections that stay open.
 
 use std::error::Error;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -9,6 +9,7 @@ use hyper::body::{Body, Incoming};
 use hyper::client::conn::http1::SendRequest;
 use hyper::{Request, Response, Uri, header};
 use tokio::time::{Instant, timeout};
+use types::Mutex;
 
 use super::{Client, Content, HttpAddress, RequestError, handshake, malformed};
 
@@ -87,7 +88,7 @@ where
     }
 
     fn idle(&self) -> MutexGuard<'_, Vec<(Instant, SendRequest<B>)>> {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = self.idle.lock();
         idle.retain(|(since, sender)| since.elapsed() < IDLE_TIME_MAX && !sender.is_closed());
         idle
     }

@@ -1,9 +1,8 @@
 //! Shares the state machine between the sender, which sends its requests, and the calls of the application,
 //! which wait for results.
 
-use std::sync::{Mutex, PoisonError};
-
 use tokio::sync::watch;
+use types::Mutex;
 
 use super::TransactionMachine;
 
@@ -22,7 +21,7 @@ impl Transactions {
 
     /// Reads or changes the state machine without waking the waiting calls.
     pub(in crate::producer) fn look<T>(&self, look: impl FnOnce(&mut TransactionMachine) -> T) -> T {
-        look(&mut self.machine.lock().unwrap_or_else(PoisonError::into_inner))
+        look(&mut self.machine.lock())
     }
 
     /// Changes the state machine and wakes the waiting calls.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use config::{BrokerLayers, GroupConfig, Properties};
 use group_coordinator::consumer::ConsumerGroupSettings;
@@ -10,7 +10,7 @@ use group_coordinator::share::ShareGroupSettings;
 use group_coordinator::streams::StreamsGroupSettings;
 use group_coordinator::{Cluster, Topic};
 use metadata::{ConfigResource, ConfigResourceType, MetadataImage, TopicChange};
-use types::{NodeId, PartitionIndex, TopicName, Uuid};
+use types::{Mutex, NodeId, PartitionIndex, TopicName, Uuid};
 
 /// The cluster as one image of the metadata has it.
 pub(super) struct BrokerCluster {
@@ -54,12 +54,7 @@ impl BrokerCluster {
         if own.is_empty() {
             return self.defaults.get_or_init(resolve).clone();
         }
-        self.own
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .entry(resource.name)
-            .or_insert_with(resolve)
-            .clone()
+        self.own.lock().entry(resource.name).or_insert_with(resolve).clone()
     }
 }
 

@@ -15,14 +15,14 @@ mod cache;
 mod download;
 mod fetch;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use io::TaskSet;
 use tiering::{Lineage, Span};
 use tokio::sync::Notify;
 use tokio::time::{MissedTickBehavior, interval};
-use types::Offset;
+use types::{Mutex, Offset};
 use waits::TierWork;
 
 use super::ledger_topic::Shard;
@@ -43,7 +43,7 @@ pub(super) struct ColdReads {
 
 impl ColdReads {
     fn cache(&self) -> MutexGuard<'_, Cache> {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cache.lock()
     }
 }
 

@@ -13,14 +13,14 @@
 mod histogram;
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use metrics::{Metric, Page, items::requests};
 use protocol::api::{self, Api};
 use tokio::time::Instant;
-use types::ErrorCode;
+use types::{ErrorCode, Mutex};
 
 use self::histogram::{Distribution, Histogram};
 use super::response_order::Answered;
@@ -158,7 +158,7 @@ impl RequestMetrics {
         api.record(Stage::Total, ready_at.saturating_duration_since(timing.received_at));
         api.successes.fetch_add(errors.successes().into(), Relaxed);
         if !errors.failures().is_empty() {
-            let mut counted = self.errors.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut counted = self.errors.lock();
             for (code, count) in errors.failures() {
                 *counted.entry((timing.place.into(), *code)).or_default() += u64::from(*count);
             }
@@ -187,7 +187,7 @@ impl RequestMetrics {
                     counts.entry(place).or_default().add(api);
                 }
             }
-            for (key, count) in server.errors.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+            for (key, count) in server.errors.lock().iter() {
                 *errors.entry(*key).or_default() += count;
             }
         }
@@ -212,7 +212,7 @@ impl RequestMetrics {
         }
         let stages = counts.into_iter().map(|(place, counts)| (place, counts.filled())).collect();
         if let Some(first) = first {
-            first.window.lock().unwrap_or_else(PoisonError::into_inner).write(stages, page);
+            first.window.lock().write(stages, page);
         }
     }
 }

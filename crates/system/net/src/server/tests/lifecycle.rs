@@ -150,8 +150,8 @@ async fn our_own_client_connection_pipelines_against_the_server() {
 async fn a_listener_whose_task_panics_is_told() {
     let server = Server::new(ServerSettings::default());
     let _peer = over_tcp(&server, script(|request| async move { Answer::Now(answer(&request, b"")) })).await;
-    let broken = tokio::spawn(async { panic!("as the test wants it") });
-    super::super::lock(&server.accepting).push(broken);
+    let broken = ::io::spawn(async { panic!("as the test wants it") });
+    server.accepting.lock().push(broken);
     let panic = soon("the failure", server.listener_failed()).await;
     assert!(panic.to_string().contains("as the test wants it"), "{panic}");
     soon("the end of the others", server.shutdown(Duration::ZERO)).await;

@@ -12,7 +12,7 @@ mod tls;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -20,6 +20,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
 use tokio::net::TcpStream;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
+use types::Mutex;
 
 use super::transport::Plain;
 use super::{FirstRequestLimits, Listener, ListenerSettings, Server, ServerSettings};
@@ -148,12 +149,12 @@ struct Journal {
 
 impl Journal {
     fn write(&self, entry: impl Into<String>) {
-        self.entries.lock().unwrap().push(entry.into());
+        self.entries.lock().push(entry.into());
         self.changed.notify_waiters();
     }
 
     fn read(&self) -> Vec<String> {
-        self.entries.lock().unwrap().clone()
+        self.entries.lock().clone()
     }
 
     async fn has(&self, entry: &str) {
@@ -173,7 +174,7 @@ struct Gates(Arc<Mutex<BTreeMap<String, Arc<Notify>>>>);
 
 impl Gates {
     fn gate(&self, name: &str) -> Arc<Notify> {
-        self.0.lock().unwrap().entry(name.to_owned()).or_default().clone()
+        self.0.lock().entry(name.to_owned()).or_default().clone()
     }
 
     fn open(&self, name: &str) {
