@@ -22,7 +22,7 @@ use crate::{Console, openapi};
 
 impl Pages for Console {
     fn answer_at_once(&self, request: &Request) -> Option<Response> {
-        // Probes name the machine in ways of their own, and learn nothing here.
+        // Health probes may send any host name. The answer tells them nothing about a cluster.
         if matches!(self.door.inner(request.uri().path()), "/livez" | "/readyz") {
             return Some(response::whole(StatusCode::OK, TEXT, "ok\n"));
         }
@@ -59,7 +59,7 @@ fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
     }
 }
 
-/// Refuses what other sites can make a browser send.
+/// Refuses the requests that other sites can make a browser send.
 fn admit(console: &Console, request: &Request) -> Result<(), (StatusCode, &'static str)> {
     let host = headers(request, header::HOST).next().unwrap_or_default();
     let origin = headers(request, header::ORIGIN).next().unwrap_or_default();
@@ -90,7 +90,7 @@ fn bearer(console: &Console, request: &Request) -> Option<Arc<Session>> {
         .then(|| Arc::new(Session::new(login::with_token(console).collect())))
 }
 
-/// `None`: there is no such page.
+/// The response for a path below `/clusters/`; `None` if there is no such page.
 fn of_cluster(
     frame: &Frame<'_>,
     session: &Arc<Session>,

@@ -1,4 +1,4 @@
-//! A cluster that the console shows, and the ways into it.
+//! A cluster that the console shows, and the logins at this cluster.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
@@ -15,40 +15,42 @@ use crate::access::refused;
 use crate::lock;
 use crate::watch::{History, Watch};
 
-/// The mechanisms with a password, in the order in which they are tried. PLAIN shows it to the broker, so it comes last.
+/// The mechanisms with a password, in the order in which a login tries them. PLAIN comes last, because PLAIN shows the password
+/// to the broker.
 const MECHANISMS: [(&str, &str); 3] = [
     ("SCRAM-SHA-512", "scram.ScramLoginModule"),
     ("SCRAM-SHA-256", "scram.ScramLoginModule"),
     ("PLAIN", "plain.PlainLoginModule"),
 ];
 
-/// The users whose history is kept for their next login.
+/// The most users whose history is kept for their next login.
 const USERS_MAX: usize = 8;
 
-/// Returns metrics of the node in which the console runs, in Prometheus' text format. It may block.
+/// Returns metrics of the node in which the console runs, in Prometheus' text format. A call may block.
 pub type NodeMetrics = Arc<dyn Fn() -> String + Send + Sync>;
 
 /// How the console reaches a cluster.
 pub struct ClusterSettings {
-    /// Its name in pages and addresses.
+    /// The name of the cluster in pages and addresses.
     pub name: String,
-    /// The settings of Kafka's clients, with `bootstrap.servers`. If they are for SASL with passwords, each user logs in, and
-    /// a login among them is not used.
+    /// The settings of Kafka's clients, with `bootstrap.servers`. If the settings choose SASL with passwords, each user logs
+    /// in, and the console ignores a login in the settings.
     pub client: Vec<(String, String)>,
-    /// The options with which a command of `milena` reaches it.
+    /// The options with which a command of `milena` reaches the cluster.
     pub options: Vec<String>,
-    /// How long a question may take.
+    /// How long a request to the cluster may take.
     pub timeout: Duration,
-    /// The node in which the console runs, if any: its id and its metrics.
+    /// The id and the metrics of the node in which the console runs, if the console runs in a node.
     pub node: Option<(i32, NodeMetrics)>,
 }
 
 /// A cluster that the console shows.
 pub(crate) struct Cluster {
     pub(crate) settings: ClusterSettings,
-    /// Without users, everybody sees the same, and the samples begin with the console.
+    /// The client settings and the samples of a cluster without users. Everybody sees the same samples, which begin when the
+    /// console starts.
     shared: OnceLock<(ClientConfig, Arc<Watch>)>,
-    /// With users, what each has seen; the latest login last.
+    /// The users of a cluster with users, each with a history. The user with the latest login comes last.
     users: Mutex<VecDeque<User>>,
 }
 
@@ -60,9 +62,9 @@ struct User {
     watch: Weak<Watch>,
 }
 
-/// The way of one session into a cluster.
+/// The access of one session to a cluster.
 pub(crate) struct Login {
-    /// `None` with the token.
+    /// The name of the user; `None` after a login with the token.
     pub(crate) user: Option<String>,
     pub(crate) admin: Admin,
     pub(crate) watch: Arc<Watch>,
@@ -119,7 +121,7 @@ impl Cluster {
         self.settings.has_users()
     }
 
-    /// Whether a password that SCRAM has refused may be tried with PLAIN, without a question.
+    /// Whether a password that SCRAM has refused may be tried with PLAIN, without asking the user.
     pub(crate) fn may_try_plain(&self) -> bool {
         self.settings.protocol().is_some_and(SecurityProtocol::uses_tls)
             || self.settings.get("sasl.mechanism") == Some("PLAIN")
@@ -149,7 +151,7 @@ impl Cluster {
     /// if the user `allows_plain`.
     ///
     /// # Errors
-    /// If all are refused, which does not tell whether the user exists, or if the cluster does not answer.
+    /// If the cluster refuses all mechanisms, or does not answer. A refusal does not tell whether the user exists.
     pub(crate) fn log_in(
         &self,
         user: &str,
@@ -170,7 +172,7 @@ impl Cluster {
                 Err(error) if error.is_login_refused() => {
                     is_refused |= !error.to_string().contains("does not accept SCRAM")
                 }
-                // Only those who are logged in get an answer, even such a one.
+                // A broker answers only after a login, so an error in its answer shows a successful login, too.
                 Ok(_) | Err(ClientError::Server { .. }) => {
                     let watch = self.watch_of(user, password, &config, runtime)?;
                     return Ok(Login { user: Some(user.to_owned()), admin, watch });
@@ -213,7 +215,7 @@ impl Cluster {
     }
 }
 
-/// The settings for a login.
+/// The client settings for a login with this mechanism, user and password.
 fn login((mechanism, module): (&str, &str), user: &str, password: &Secret) -> [(String, String); 2] {
     let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
     let (user, password) = (quoted(user), quoted(password.reveal()));

@@ -1,4 +1,4 @@
-//! A command of `milena`: as text for people, and run as the user who looks. No shell is involved.
+//! A command of `milena`, which the console shows as text and runs as the user who is logged in. No shell is involved.
 
 use clap::Parser;
 use client::Secret;
@@ -43,7 +43,8 @@ enum Noun {
     Why(why::WhyVerb),
 }
 
-/// Verbs and the names of options are constants, so a user's text can only be a value: it cannot name a file or another cluster.
+/// A command line. Verbs and the names of options are constants, so the text of a user can only be a value: the text cannot
+/// name a file or another cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct Command {
     verb: &'static str,
@@ -55,22 +56,22 @@ pub(crate) struct Command {
 /// The part of a command in a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
-    /// It runs dry for the preview, and then really.
+    /// The command runs with `--dry-run` for the preview, and without that option after the confirmation.
     Previewed,
-    /// It needs the effect of an earlier one, so it cannot run dry.
+    /// The command needs the effect of an earlier command, so the preview cannot run the command.
     Dependent,
-    /// It only runs dry, to find a failure before the others begin.
+    /// The command runs only with `--dry-run`, to find a failure before the other commands begin.
     Check,
 }
 
-/// How a command has ended. It may have a result for some items, and a failure for others.
+/// How a command has ended. A command may have a report for some items, and a failure for others.
 pub(crate) struct Ran {
     pub(crate) report: Option<Report>,
     pub(crate) failure: Option<Failure>,
 }
 
 impl Command {
-    /// `verb`: with its noun, and with the words that always follow it.
+    /// A command without options. `verb` includes its noun and the words that always follow, such as `topic create`.
     pub(crate) fn new(verb: &'static str) -> Self {
         Self { verb, options: Vec::new(), arguments: Vec::new(), role: Role::Previewed }
     }
@@ -107,14 +108,14 @@ impl Command {
         self
     }
 
-    /// The same command, which only shows what it would do.
+    /// This command with `--dry-run`, so that the command only shows what would change.
     pub(crate) fn dry(&self) -> Self {
         let mut dry = self.clone();
         dry.options.retain(|option| option != "--execute");
         dry.flag("dry-run")
     }
 
-    /// For a shell, with the options that name the cluster.
+    /// The command line for a shell. `cluster` has the options that name the cluster.
     pub(crate) fn text(&self, cluster: &[String]) -> String {
         self.words(cluster).into_iter().map(quoted).collect::<Vec<_>>().join(" ")
     }
@@ -131,13 +132,13 @@ impl Command {
 
     fn parse(&self) -> Result<Noun, Failure> {
         Noun::try_parse_from(self.words(&[])).map_err(|error| {
-            // The rest is advice for a shell.
+            // Only the first paragraph of clap's message is kept: the rest is advice for a shell.
             let text = error.render().to_string();
             Failure::unparsed(text.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default())
         })
     }
 
-    /// Runs it on this thread. `password` takes the place of standard input.
+    /// Runs the command on this thread. `password` takes the place of standard input.
     pub(crate) fn run(&self, admin: &Admin, console: &Console, password: Option<Secret>) -> Ran {
         let program = Program::new(admin, &console.runtime, &console.last_moves, password);
         let caller = &Caller::Program(&program);
@@ -171,12 +172,12 @@ impl Ran {
         }
     }
 
-    /// The failure, if it says that the subject does not exist.
+    /// Fails if the command says that its subject does not exist. Any other failure stays in the result.
     pub(crate) fn existing(mut self) -> Result<Self, Failure> {
         self.failure.take_if(|failure| failure.is_not_found()).map_or(Ok(self), Err)
     }
 
-    /// The failure, if there is nothing else to show.
+    /// Fails if the command has failed and has no items to show.
     pub(crate) fn found(self) -> Result<Self, Failure> {
         match &self.failure {
             Some(failure) if self.items().is_empty() => Err(failure.clone()),
@@ -185,7 +186,7 @@ impl Ran {
     }
 }
 
-/// A word as a POSIX shell reads it back.
+/// Quotes a word so that a POSIX shell reads the same word.
 pub(crate) fn quoted(word: &str) -> String {
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "_-+=.,:/@%".contains(letter);
     match !word.is_empty() && word.chars().all(is_plain) && !word.starts_with('=') {

@@ -6,7 +6,7 @@
 //!
 //! | module | content |
 //! |---|---|
-//! | `access` | who gets in: hosts and origins, logins, sessions |
+//! | `access` | who may use the console: hosts and origins, logins, sessions |
 //! | `answer` | from a request to its response |
 //! | `routes`, `openapi` | every address, and their description |
 //! | `visit`, `query`, `command` | what a page is given: a cluster, parameters, and the verbs |
@@ -16,7 +16,8 @@
 //! | `watch` | samples of a cluster, and six hours of their history |
 //! | `html` | the parts of pages |
 //!
-//! *Boundary:* a cluster is reached only over the wire, as the user who looks at it. Nothing else is asked, and nothing is stored.
+//! *Boundary:* a cluster is reached only over the wire, as the user who is logged in. The console asks no other service,
+//! and stores nothing.
 
 mod access;
 mod answer;
@@ -49,7 +50,7 @@ pub use crate::cluster::{ClusterSettings, NodeMetrics};
 
 /// What a console shows, and to whom.
 pub struct Settings {
-    /// At least one, each with its own name.
+    /// The clusters: at least one, each with its own name.
     pub clusters: Vec<ClusterSettings>,
     /// The names of this machine under which browsers may reach the console, besides `localhost` and its addresses.
     pub host_names: Vec<String>,
@@ -59,11 +60,11 @@ pub struct Settings {
     pub is_read_only: bool,
 }
 
-/// What all requests share.
+/// The state that all requests share.
 struct Console {
     clusters: Vec<Arc<Cluster>>,
     door: Door,
-    /// The login for the clusters without users.
+    /// The token, which is the login for the clusters without users.
     token: Secret,
     sessions: Sessions,
     throttle: Throttle,
@@ -72,7 +73,7 @@ struct Console {
     runtime: Handle,
 }
 
-/// Serves the console on these sockets, which have one port, until the process ends. Returns the link for people; it has the
+/// Serves the console on these sockets, which have one port, until the process ends. Returns the link for people; the link has the
 /// token if a cluster has no users.
 ///
 /// # Errors
@@ -106,7 +107,8 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Fa
     Ok(link)
 }
 
-/// The content of a mutex. A page that panics must not take the others with it, and no lock here guards a change in steps.
+/// Locks a mutex, even a poisoned one. A page that panics must not break the other pages, and no lock here guards a change in
+/// several steps.
 fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }

@@ -91,7 +91,7 @@ fn operation(summary: &str, content_type: &str, parameters: Vec<Value>) -> Value
     }})
 }
 
-/// The variable parts of a path.
+/// The OpenAPI parameters for the variable parts of a path.
 fn parts(path: &str) -> Vec<Value> {
     let names = path.split('/').filter_map(|part| part.strip_prefix('{')?.strip_suffix('}'));
     names

@@ -6,12 +6,12 @@ use std::str::FromStr;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use terminal::failure::Failure;
 
-/// More parameters are not read.
+/// The most parameters that are read; further parameters are ignored.
 const PAIRS_MAX: usize = 64;
 
 const OF_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b':');
 
-/// Names with values. An empty value is the same as none, because forms send their empty fields.
+/// Parameters as names with values. An empty value counts as absent, because forms send their empty fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Query(Vec<(String, String)>);
 
@@ -29,7 +29,7 @@ impl Query {
         self.pairs().find(|(key, _)| *key == name).map(|(_, value)| value)
     }
 
-    /// The value, or an empty text.
+    /// The value of a parameter, or an empty text if the parameter is absent.
     pub(crate) fn text(&self, name: &str) -> &str {
         self.get(name).unwrap_or_default()
     }
@@ -42,13 +42,13 @@ impl Query {
         self.get(name).map(|text| number(name, text)).transpose()
     }
 
-    /// In milliseconds since 1970.
+    /// The value of a parameter as a time, in milliseconds since 1970.
     pub(crate) fn time(&self, name: &str) -> Result<Option<i64>, Failure> {
         let parsed = self.get(name).map(record_formats::datetime::parse_ms).transpose();
         parsed.map_err(|reason| Failure::unparsed(reason).about(name))
     }
 
-    /// The same with another value for this name.
+    /// These parameters with another value for `name`.
     pub(crate) fn with(mut self, name: &str, value: impl Display) -> Self {
         self.0.retain(|(key, _)| key != name);
         self.0.extend(Some((name.to_owned(), value.to_string())).filter(|(_, value)| !value.is_empty()));
@@ -63,13 +63,13 @@ impl Query {
         self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
-    /// As in the body of a form.
+    /// The parameters as the body of a form.
     pub(crate) fn encoded(&self) -> String {
         form_urlencoded::Serializer::new(String::new()).extend_pairs(self.pairs()).finish()
     }
 }
 
-/// As in an address, with its question mark.
+/// Displays the parameters as in an address, with the question mark.
 impl Display for Query {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.0.is_empty() { Ok(()) } else { write!(f, "?{}", self.encoded()) }
@@ -80,7 +80,7 @@ pub(crate) fn number<T: FromStr>(name: &str, text: &str) -> Result<T, Failure> {
     text.trim().parse().map_err(|_| Failure::unparsed(format!("{name}: expected a number, not {text:?}")))
 }
 
-/// A name as a part of a path.
+/// Encodes a name as a segment of a path.
 pub(crate) fn segment(name: &str) -> impl Display {
     utf8_percent_encode(name, OF_SEGMENT)
 }

@@ -1,4 +1,4 @@
-//! Responses, with the headers that each of them has.
+//! Responses, and the headers that every response has.
 
 use std::io;
 
@@ -16,7 +16,7 @@ const HEADERS: [(HeaderName, &str); 5] = [
     (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     // With no-referrer, browsers would send no origin with a form.
     (header::REFERRER_POLICY, "same-origin"),
-    // nginx would hold streams back.
+    // Without this header, nginx would buffer streams.
     (HeaderName::from_static("x-accel-buffering"), "no"),
 ];
 
@@ -55,7 +55,7 @@ pub(crate) fn redirect(href: &str) -> Response {
     with(whole(StatusCode::SEE_OTHER, TEXT, ""), header::LOCATION, href)
 }
 
-/// Adds a header. A value that cannot be one is left out.
+/// Adds a header, unless the value is not allowed in a header.
 pub(crate) fn with(mut response: Response, name: HeaderName, value: &str) -> Response {
     if let Ok(value) = HeaderValue::from_str(value) {
         response.headers_mut().insert(name, value);
@@ -83,7 +83,7 @@ pub(crate) fn status_of(failure: &Failure) -> StatusCode {
     }
 }
 
-/// Sends an event for `EventSource`. Its data is a JSON text, which has no line feed that could begin another event.
+/// Sends an event for `EventSource`. The data is sent as a JSON string, which has no line feed that could begin another event.
 pub(crate) fn event(sink: &Sink, name: &str, data: &str) -> io::Result<()> {
     sink.send(format!("event: {name}\ndata: {}\n\n", serde_json::Value::from(data)))
 }

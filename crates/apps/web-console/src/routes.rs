@@ -14,21 +14,21 @@ use crate::pages::{
 use crate::query::Query;
 use crate::visit::Visit;
 
-/// An address.
+/// An address below a cluster, and the function that answers it.
 pub(crate) struct Route {
     pub(crate) path: &'static str,
-    /// What it shows.
+    /// What the address shows, for the description of the API.
     pub(crate) summary: &'static str,
-    /// The names of its parameters, and what they mean.
+    /// The names of the parameters, and what they mean.
     pub(crate) parameters: &'static [(&'static str, &'static str)],
     pub(crate) show: Show,
 }
 
 #[derive(Clone, Copy)]
 pub(crate) enum Show {
-    /// As HTML, and below `/api` as JSON.
+    /// A page, which is sent as HTML, and below `/api` as JSON.
     Page(fn(&Visit) -> Result<Page, Failure>),
-    /// Content of this type.
+    /// A response with this content type.
     Other(&'static str, fn(&Visit) -> Result<Response, Failure>),
     /// The form, the preview and the execution of a change.
     Change,

@@ -1,4 +1,4 @@
-//! What a page is given: a cluster, the login for it, and the parameters of the request.
+//! The input of a page: a cluster, the login for this cluster, and the parameters of the request.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -22,14 +22,14 @@ pub(crate) struct Visit {
     pub(crate) cluster: Arc<Cluster>,
     pub(crate) session: Arc<Session>,
     pub(crate) login: Arc<Login>,
-    /// The path below that of the cluster, as it was sent.
+    /// The path below `/clusters/NAME`, as the browser has sent the path.
     pub(crate) path: String,
     /// The variable parts of the path.
     pub(crate) parts: Query,
     pub(crate) query: Query,
 }
 
-/// A text that leads somewhere.
+/// The text and the address of a link.
 #[derive(Clone, Debug)]
 pub(crate) struct Link {
     pub(crate) text: String,
@@ -41,7 +41,7 @@ impl Visit {
         &self.login.admin
     }
 
-    /// Waits on this thread.
+    /// Runs `work` to its end, and blocks this thread meanwhile.
     pub(crate) fn wait<T>(&self, work: impl Future<Output = T>) -> T {
         connection::block_in(&self.console.runtime, work)
     }
@@ -50,7 +50,8 @@ impl Visit {
         command.run(self.admin(), &self.console, None)
     }
 
-    /// A topic as it is now. The session's client learns it, too: it may have been changed, or created again.
+    /// Describes a topic as it is now. The session's client refreshes its metadata, too: the topic may have been changed, or
+    /// created again.
     pub(crate) fn describe_anew(&self, topic: &str) -> Result<TopicDescription, Failure> {
         let described = self.wait(self.admin().describe_topics(&[topic.to_owned()]))?.into_values().next();
         let missing = || Failure::not_found("topic", format!("there is no topic {topic}"));
@@ -69,7 +70,7 @@ impl Visit {
         self.session.login(self.cluster.name()).is_some()
     }
 
-    /// A response that `write` fills while it is sent.
+    /// A response that `write` fills while the response is sent.
     pub(crate) fn stream(
         &self,
         content_type: &'static str,
@@ -83,10 +84,10 @@ impl Visit {
         }))
     }
 
-    /// The topic in the path.
+    /// The name of the topic in the path.
     pub(crate) fn topic(&self) -> Result<&str, Failure> {
         let name = self.parts.text("topic");
-        // For the verbs, these would be a pattern.
+        // The verbs would read a name with `*` or `?` as a pattern.
         match name.contains(['*', '?']) {
             true => Err(Failure::not_found("topic", format!("there is no topic {name}"))),
             false => Ok(name),
@@ -122,7 +123,8 @@ pub(crate) fn topic_path(topic: &str) -> String {
     format!("/topics/{}", segment(topic))
 }
 
-/// The name is a parameter, because it may be any text: browsers and proxies would change `..` and `/` in a path.
+/// The path of a group's page. The name is a parameter, because a name may be any text: browsers and proxies would change `..`
+/// and `/` in a path.
 pub(crate) fn group_path(group: &str) -> String {
     format!("/group{}", Query::of("name", group))
 }

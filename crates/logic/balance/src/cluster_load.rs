@@ -22,18 +22,18 @@ pub struct Broker {
     pub id: NodeId,
     pub rack: Option<String>,
     pub availability: Availability,
-    /// The bytes that a plan may bring to it.
+    /// The bytes that a plan may move to the broker.
     pub room: u64,
 }
 
 /// Whether a broker can get replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Availability {
-    /// It can.
+    /// The broker can get replicas.
     Serving,
-    /// All its directories are cordoned: controllers refuse every assignment that names it (KIP-1066).
+    /// All directories of the broker are cordoned: controllers refuse every assignment that names the broker (KIP-1066).
     Cordoned,
-    /// It is fenced, or about to stop.
+    /// The broker is fenced, or about to stop.
     Down,
 }
 
@@ -42,27 +42,27 @@ pub enum Availability {
 #[allow(missing_docs, reason = "the names say it")]
 pub struct Partition {
     pub name: TopicPartition,
-    /// The preferred leader is the first. Of a reassignment under way: those that it ends with.
+    /// The replicas, with the preferred leader first. During a reassignment, these are the replicas at its end.
     pub replicas: Vec<NodeId>,
     pub health: Health,
-    /// The size of its largest replica.
+    /// The size of the largest replica, in bytes.
     pub bytes: u64,
-    /// What its clients write and read, at all replicas together.
+    /// The bytes a second that clients write and read, at all replicas together.
     pub rates: Rates,
-    /// The share of its leader's CPU time, in seconds for each second.
+    /// The partition's share of the CPU time of its leader, in seconds for each second.
     pub cpu: f64,
 }
 
 /// The state of a partition's replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
-    /// All are in sync.
+    /// All replicas are in sync.
     InSync,
-    /// It has a leader, and some are not in sync.
+    /// The partition has a leader, and some replicas are not in sync.
     Behind,
-    /// It is being reassigned.
+    /// The partition is being reassigned.
     Moving,
-    /// It has no leader.
+    /// The partition has no leader.
     Offline,
 }
 
@@ -74,7 +74,7 @@ impl Partition {
 }
 
 impl Health {
-    /// That of a partition with so many replicas, and so many of them in sync.
+    /// The health of a partition that has `replicas` replicas, of which `in_sync` are in sync.
     pub fn of(has_leader: bool, is_reassigning: bool, replicas: usize, in_sync: usize) -> Self {
         match (has_leader, is_reassigning) {
             (false, _) => Self::Offline,
@@ -109,7 +109,8 @@ impl ClusterLoad {
         Self { brokers: brokers.collect(), partitions: partitions.collect() }
     }
 
-    /// Adds what brokers have reported. The CPU time of one is divided among the partitions that it leads, by their traffic.
+    /// Adds the load that brokers have reported. The CPU time of a broker is divided among the partitions that the broker
+    /// leads, by their traffic.
     pub fn add_reports(&mut self, reports: &BTreeMap<NodeId, BrokerLoad>) {
         let mut reported: BTreeMap<&TopicPartition, Vec<&ReplicaLoad>> = BTreeMap::new();
         for replica in reports.values().flat_map(BrokerLoad::replicas) {

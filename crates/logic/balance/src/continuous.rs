@@ -1,13 +1,13 @@
 //! Continuous balancing: when the active controller looks at the load, and which moves it begins.
 //!
-//! An event machine. Its driver calls [`Balancer::next`] now and then, and carries out the [`Step`]. A new controller begins with a
-//! new machine: moves under way end by themselves, and the rest is planned again.
+//! [`Balancer`] is an event machine. Its driver calls [`Balancer::next`] periodically, and carries out the [`Step`]. A new
+//! controller begins with a new balancer: moves under way end by themselves, and the rest is planned again.
 //!
-//! | it never | because |
+//! | the balancer never | because |
 //! |---|---|
 //! | moves for little | a plan has to be [worthwhile](Plan::is_worthwhile) |
-//! | endangers `min.insync.replicas` | only partitions with all replicas in sync move, and old replicas leave after the new ones are in sync |
-//! | adds to an outage | it waits while a broker with replicas is down, or others move partitions |
+//! | endangers `min.insync.replicas` | only partitions with all replicas in sync move, and old replicas leave after the new replicas are in sync |
+//! | adds to an outage | the balancer waits while a broker with replicas is down, or others move partitions |
 //! | oscillates | a plan ends well within the threshold, and a partition rests after its move |
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,44 +20,47 @@ use types::{NodeId, TopicPartition};
 
 use crate::{ClusterLoad, Health, Move, Plan, even_out, has_own_rates};
 
-/// The replicas that a broker copies at a time.
+/// The most replicas that a broker copies at a time.
 const COPIES_MAX: usize = 5;
-/// The partitions that change at a time.
+/// The most partitions that move at a time.
 const MOVES_MAX: usize = 1_000;
-/// How many intervals a partition stays where it was moved to, unless a broker comes or goes.
+/// How many intervals a moved partition stays in its new place, unless a broker comes or goes.
 const REST_INTERVALS: u32 = 10;
-/// How soon a new broker gets its share, if the interval is longer.
+/// How soon a new broker gets its share of the load, if the balancing interval is longer than this delay.
 const NEW_BROKER_DELAY: Duration = Duration::from_secs(30);
-/// How long a move waits for a broker that is down, before it is cancelled.
+/// How long a move waits for a broker that is down, before the move is cancelled.
 const PATIENCE: Duration = Duration::from_secs(300);
 
-/// See the module's text. Times are monotonic.
+/// The state of continuous balancing on the active controller. All times are monotonic.
 #[derive(Clone, Debug, Default)]
 pub struct Balancer {
     /// The moves of the plan that have not begun.
     queue: Vec<Move>,
-    /// Those that have, and since when one of them waits for a broker.
+    /// The moves that have begun.
     begun: Vec<Move>,
+    /// Since when a begun move waits for a broker that is down.
     stalled_since: Option<Duration>,
     /// Since when nothing has moved, and no replica has been on a broker that is down.
     calm_since: Option<Duration>,
     /// The brokers that could get replicas at the last plan.
     planned_for: BTreeSet<NodeId>,
+    /// When the last move of each resting partition began.
     moved_at: BTreeMap<TopicPartition, Duration>,
 }
 
 /// What the driver does next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// Nothing.
+    /// The driver does nothing.
     Wait,
-    /// It asks the brokers for their load, and calls [`Balancer::plan`].
+    /// The driver asks the brokers for their load, and calls [`Balancer::plan`].
     Measure,
-    /// It begins these moves (`Controller::decide_begin_moves`).
+    /// The driver begins these moves (`Controller::decide_begin_moves`).
     Begin(Vec<Move>),
-    /// It cancels the reassignments of these partitions.
+    /// The driver cancels the reassignments of these partitions.
     Cancel(Vec<TopicPartition>),
-    /// These partitions have moved (`Controller::decide_end_moves`); none: an earlier controller has left throttles.
+    /// The driver ends the moves of these partitions (`Controller::decide_end_moves`). An empty list removes the throttles that
+    /// an earlier controller has left.
     End(Vec<TopicPartition>),
 }
 
@@ -67,7 +70,7 @@ impl Balancer {
         !config.is_enabled && self.begun.is_empty()
     }
 
-    /// The next step. `image` has the records of all earlier ones.
+    /// The next step. `image` has to contain the records of all earlier steps.
     pub fn next(&mut self, image: &MetadataImage, config: &BalanceConfig, now: Duration) -> Step {
         if !self.begun.is_empty() {
             return self.follow(image, config, now);
@@ -93,7 +96,8 @@ impl Balancer {
         }
     }
 
-    /// Makes a plan, and returns it if it is carried out. Partitions count by their number alone where no broker has reported them.
+    /// Makes a plan, and returns the plan if the plan is worth carrying out. A partition that no broker has reported counts as
+    /// replicas without size and traffic.
     pub fn plan(
         &mut self,
         image: &MetadataImage,
@@ -114,7 +118,7 @@ impl Balancer {
         Some(plan)
     }
 
-    /// Waits for the moves that have begun. They end as they would even if balancing is turned off in the meantime.
+    /// Waits for the moves that have begun. These moves end normally, even if balancing is turned off in the meantime.
     fn follow(&mut self, image: &MetadataImage, config: &BalanceConfig, now: Duration) -> Step {
         let under_way = |it: &Move| partition(image, &it.partition).filter(|it| it.is_reassigning());
         let is_stalled = |it: &&Move| {
@@ -128,7 +132,8 @@ impl Balancer {
         if self.begun.iter().any(|it| under_way(it).is_some()) {
             return Step::Wait;
         }
-        // Somebody has cancelled a move, or the cluster is not what it was: the rest of the plan may be wrong.
+        // If a partition has not reached its target, somebody has cancelled the move, or the cluster has changed. The rest of
+        // the plan may then be wrong.
         let has_arrived = |it: &Move| partition(image, &it.partition).is_none_or(|now| now.replicas == it.to);
         if !config.is_enabled || !self.begun.iter().all(has_arrived) {
             self.queue.clear();

@@ -14,19 +14,19 @@ struct Disk<'a> {
 }
 
 impl<'a> Disks<'a> {
-    /// Those of these directories that are not cordoned.
+    /// The directories that are not cordoned.
     pub fn new(directories: impl IntoIterator<Item = &'a DirectoryLoad>) -> Self {
         let open = directories.into_iter().filter(|directory| !directory.is_cordoned);
         Self(open.map(|it| Disk { path: &it.path, room: it.room(), replicas: it.replicas.len() }).collect())
     }
 
-    /// Whether there is more than one.
+    /// Whether the broker has more than one directory that gets replicas.
     pub fn has_choice(&self) -> bool {
         self.0.len() > 1
     }
 
-    /// The directory for a replica of this size, which counts from now on: of those with about the most room, the one with the fewest
-    /// replicas. `None` if none has room.
+    /// Chooses the directory for a replica of this size, and counts the replica there. Of the directories whose room is within
+    /// 10 % of the largest room, the directory with the fewest replicas is chosen. Returns `None` if no directory has room.
     pub fn choose(&mut self, bytes: u64) -> Option<&'a str> {
         let most = self.0.iter().map(|disk| disk.room).max()?;
         let roomy = self.0.iter_mut().filter(|disk| disk.room >= bytes.max(most - most / 10));

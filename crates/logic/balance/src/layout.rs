@@ -1,5 +1,5 @@
-//! The replicas of a cluster while a plan is made, and what a move would gain. Brokers and partitions are named by their places in
-//! the [`ClusterLoad`].
+//! The replicas of a cluster while a plan is made, and what a move would gain. Brokers and partitions are named by their
+//! indexes in the [`ClusterLoad`].
 
 use std::collections::BTreeMap;
 
@@ -11,38 +11,39 @@ use crate::{Availability, ClusterLoad};
 /// What a new preferred leader costs, compared with the copy of a replica.
 const ELECTION_PRICE: f64 = 0.2;
 
-/// See the module's text.
+/// The assignment of replicas to brokers, which each step of a plan changes.
 pub(crate) struct Layout<'a> {
     pub(crate) cluster: &'a ClusterLoad,
     pub(crate) yardstick: Yardstick,
     pub(crate) brokers: Vec<Place>,
-    /// By partition: its brokers, the preferred leader first. `None` stands for one that is not registered.
+    /// The brokers of each partition, with the preferred leader first. `None` stands for a broker that is not registered.
     pub(crate) replicas: Vec<Vec<Option<usize>>>,
 }
 
-/// A broker.
+/// The state of a broker while a plan is made.
 pub(crate) struct Place {
     pub(crate) load: Load,
-    /// It may get replicas and leaderships.
+    /// Whether the broker may get replicas and leaderships.
     pub(crate) takes: bool,
     cost: f64,
     room: u64,
-    /// The same for the brokers of a rack. One without a rack has its own.
+    /// A number that all brokers of a rack share. A broker without a rack has its own number.
     rack: usize,
 }
 
-/// Another broker for a replica.
+/// A broker to which a replica could move.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Candidate {
     pub(crate) broker: usize,
-    /// How many more of the other replicas are in its rack than in that of the present broker.
+    /// How many more of the partition's other replicas are in the candidate's rack than in the rack of the present broker.
     pub(crate) crowding: isize,
-    /// By how much the cost of the cluster falls, for each share of a broker's replicas and bytes that is copied.
+    /// How much the cost of the cluster falls, divided by the size of the move. The size is a share of the replicas and bytes
+    /// of a mean broker.
     pub(crate) gain: f64,
 }
 
 impl<'a> Layout<'a> {
-    /// The cluster as it is. The load of the brokers that are `leaving` is to be shared by the others.
+    /// The present layout of a cluster. The other brokers are to share the load of the brokers that are `leaving`.
     pub(crate) fn new(cluster: &'a ClusterLoad, leaving: &[NodeId], tolerance: f64) -> Self {
         let places: BTreeMap<NodeId, usize> =
             cluster.brokers.iter().map(|broker| broker.id).zip(0..).collect();
@@ -77,7 +78,8 @@ impl<'a> Layout<'a> {
         Self { cluster, yardstick, brokers, replicas }
     }
 
-    /// The best other broker for a replica: in the emptiest rack, then with the highest gain. `None` if none has room for it.
+    /// The best other broker for a replica: first by the fewest replicas of the partition in the broker's rack, then by the
+    /// highest gain. Returns `None` if no broker has room for the replica.
     pub(crate) fn best_broker(&self, partition: usize, position: usize) -> Option<Candidate> {
         let (replicas, weight) = (&self.replicas[partition], weight(self.cluster, partition, position));
         let others_in = |rack: usize| {
@@ -120,7 +122,7 @@ impl<'a> Layout<'a> {
         gains.max_by(|a, b| a.1.total_cmp(&b.1))
     }
 
-    /// Gives a replica to another broker. The room that it leaves is not counted: it is free only after the move.
+    /// Gives a replica to another broker. The old broker gains no room, because its room is free only after the move.
     pub(crate) fn relocate(&mut self, partition: usize, position: usize, to: usize) {
         let from = self.replicas[partition][position].replace(to);
         self.shift(weight(self.cluster, partition, position), from, Some(to));
@@ -145,7 +147,7 @@ impl<'a> Layout<'a> {
     }
 }
 
-/// What a replica adds to its broker.
+/// The load that a replica adds to its broker.
 fn weight(cluster: &ClusterLoad, partition: usize, position: usize) -> Load {
     let partition = &cluster.partitions[partition];
     match position {

@@ -14,8 +14,9 @@
 //! The controller, `milena balance`, `milena node drain` and `kafka-reassign-partitions` make their plans here. The crate
 //! `controller` turns a plan into records.
 //!
-//! *Invariants:* a plan keeps the number of replicas of each partition. [`even_out`] never puts more of them into one rack, and each of
-//! its steps lowers the cost of the whole cluster: so it ends, and the plan for its result is empty.
+//! *Invariants:* a plan keeps the number of replicas of each partition. [`even_out`] never puts more replicas of a partition
+//! into one rack. Each step of [`even_out`] lowers the cost of the whole cluster, so the planning ends, and a second plan for
+//! the result is empty.
 
 mod cluster_load;
 mod continuous;

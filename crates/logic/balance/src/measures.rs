@@ -6,30 +6,31 @@ use crate::Partition;
 
 /// How far from the mean a broker may be without any cost, as a share of the mean.
 pub(crate) const TOLERANCE: f64 = 0.05;
-/// How far above the mean it should never be, unless a single partition is larger than this.
+/// How far above the mean a broker should never be, as a share of the mean. If a single partition is larger than this share,
+/// its size is the limit.
 const LIMIT: f64 = 0.2;
-/// What it costs to be above that limit at all, and for each square of the excess.
+/// The fixed cost of a broker above [`LIMIT`], and the factor for the square of the excess.
 const LIMIT_COST: (f64, f64) = (10.0, 100.0);
 
-/// Something of which brokers should have about the same.
+/// A quantity that should be about the same on all brokers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Measure {
     /// The number of replicas.
     Replicas,
-    /// Their bytes.
+    /// The bytes of all replicas.
     Size,
-    /// The bytes a second that are written to them, by producers or by replication.
+    /// The bytes a second that producers and replication write to the replicas.
     BytesIn,
-    /// The number of partitions of which it is the preferred leader.
+    /// The number of partitions whose preferred leader is the broker.
     Leaders,
-    /// The bytes a second that it sends to their consumers and followers.
+    /// The bytes a second that the broker sends as a leader, to consumers and followers.
     BytesOut,
     /// Seconds of CPU time for each second.
     Cpu,
 }
 
 impl Measure {
-    /// All, in the order of [`Load`].
+    /// All measures, in the order of [`Load`].
     pub const ALL: [Self; 6] =
         [Self::Replicas, Self::Size, Self::BytesIn, Self::Leaders, Self::BytesOut, Self::Cpu];
 
@@ -48,12 +49,12 @@ impl Measure {
 pub struct Load([f64; 6]);
 
 impl Load {
-    /// What each replica of a partition adds to its broker.
+    /// The load that each replica of a partition adds to its broker.
     pub(crate) fn of_replica(partition: &Partition) -> Self {
         Self([1.0, partition.bytes as f64, partition.rates.bytes_in as f64, 0.0, 0.0, 0.0])
     }
 
-    /// What its leadership adds.
+    /// The load that the leadership of a partition adds to its broker.
     pub(crate) fn of_leadership(partition: &Partition) -> Self {
         let to_followers =
             partition.rates.bytes_in as f64 * partition.replicas.len().saturating_sub(1) as f64;
@@ -89,19 +90,20 @@ impl Sub for Load {
     }
 }
 
-/// What the load of a broker is compared with.
+/// The mean load and the limits with which the load of a broker is compared.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Yardstick {
     mean: Load,
-    /// Makes an amount a share of the mean, or of more if the mean is near the noise.
+    /// The factor that turns an amount into a share of the mean. If the mean is near the noise, the share refers to a larger
+    /// amount than the mean.
     scale: Load,
-    /// The distance above the mean from which on the cost is steep, as such a share.
+    /// The distance above the mean from which the cost rises steeply, in the unit of `scale`.
     limit: Load,
     tolerance: f64,
 }
 
 impl Yardstick {
-    /// For `brokers` brokers that share `total`.
+    /// The baseline for `brokers` brokers that share the load `total`.
     pub(crate) fn new(total: Load, brokers: usize, partitions: &[Partition], tolerance: f64) -> Self {
         let mean = Load(total.0.map(|total| total / brokers.max(1) as f64));
         let noise = Load(Measure::ALL.map(Measure::noise));
@@ -117,7 +119,7 @@ impl Yardstick {
         }
     }
 
-    /// How far a load is above the mean in each measure, as a share of the mean; negative below it.
+    /// How far a load is above the mean in each measure, as a share of the mean. The distance is negative below the mean.
     pub(crate) fn distance(&self, load: Load) -> Load {
         self.share(load - self.mean)
     }
@@ -127,7 +129,8 @@ impl Yardstick {
         load.with(self.scale, |amount, scale| amount * scale)
     }
 
-    /// The cost of a broker with this load: the squares of what exceeds the tolerance, so that the worst are mended first.
+    /// The cost of a broker with this load: the sum of the squared distances beyond the tolerance, so that a plan relieves the
+    /// worst brokers first.
     pub(crate) fn cost(&self, load: Load) -> f64 {
         let cost = |distance: f64, limit: f64| {
             let (outside, above) = ((distance.abs() - self.tolerance).max(0.0), (distance - limit).max(0.0));

@@ -8,19 +8,19 @@ use crate::layout::Layout;
 use crate::measures::{Load, Measure, TOLERANCE};
 use crate::{Availability, ClusterLoad, Health};
 
-/// The gains that a step needs, round by round: what gains most for its bytes is taken first. The last one is the least for which
-/// anything moves: it is that of a move from a broker that is about 1 % outside the tolerance.
+/// The gain that a step needs in each round, so that the moves that gain most for their bytes come first. No replica moves for
+/// less than the last value, which is the gain of a move from a broker that is about 1 % outside the tolerance.
 const GAINS: [f64; 6] = [2.0, 1.0, 0.5, 0.2, 0.07, 0.02];
 
 /// How much nearer to the mean a broker has to come for a plan to be worth its moves, as a share of the mean.
 const IMPROVEMENT_MIN: f64 = 0.05;
 
-/// The moves of a plan, and what comes of them.
+/// The moves of a plan, and their effect on the load.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Plan {
-    /// By the names of their partitions.
+    /// The moves, sorted by the names of their partitions.
     pub moves: Vec<Move>,
-    /// The load of each broker before and after them.
+    /// The load of each broker before and after the moves.
     pub loads: BTreeMap<NodeId, (Load, Load)>,
     /// Whether a partition gets into more racks.
     mends_racks: bool,
@@ -28,29 +28,30 @@ pub struct Plan {
     mended_distance: f64,
 }
 
-/// A partition that gets other replicas, or another order of them.
+/// A partition that gets other replicas, or another order of its replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the names say it")]
 pub struct Move {
     pub partition: TopicPartition,
     pub from: Vec<NodeId>,
     pub to: Vec<NodeId>,
-    /// The size of one replica.
+    /// The size of one replica, in bytes.
     pub bytes: u64,
 }
 
 /// Why a partition cannot leave a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Obstacle {
-    /// It has this number of replicas, and fewer brokers can take any.
+    /// The partition has this number of replicas, and fewer brokers can take replicas.
     TooFewBrokers(usize),
-    /// It has no leader to be copied from.
+    /// The partition has no leader from which a broker could copy the records.
     Offline,
-    /// It is being reassigned, and keeps the broker.
+    /// The partition is being reassigned, and keeps its replica on the broker.
     Moving,
-    /// Another of its replicas is on this broker, which no assignment may name: it is cordoned, or not registered.
+    /// Another replica of the partition is on this broker, which is cordoned or not registered, so that no assignment may name
+    /// the broker.
     Unassignable(NodeId),
-    /// No broker that could take it has room.
+    /// No broker that could take the replica has room for the replica.
     NoRoom,
 }
 
@@ -62,8 +63,8 @@ impl Move {
 }
 
 impl Plan {
-    /// Whether it mends racks, or brings a broker that is more than `threshold` from the mean in some measure nearer to it by at least
-    /// 5 % of the mean. `threshold` is a share of the mean.
+    /// Whether the plan spreads a partition over more racks, or improves an outlier by at least 5 % of the mean. An outlier is
+    /// a broker that is more than `threshold` from the mean in some measure. `threshold` is a share of the mean.
     pub fn is_worthwhile(&self, threshold: f64) -> bool {
         self.mends_racks || self.mended_distance > threshold
     }
@@ -91,7 +92,7 @@ impl Plan {
 }
 
 /// Spreads the replicas of each partition over the racks, and brings the serving brokers within 5 % of their mean in every
-/// [`Measure`], as far as that is possible. Only partitions move whose replicas are all in sync, and on serving brokers.
+/// [`Measure`], as far as that is possible. A partition moves only if all its replicas are in sync and on serving brokers.
 pub fn even_out(cluster: &ClusterLoad) -> Plan {
     let mut layout = Layout::new(cluster, &[], TOLERANCE);
     let before: Vec<Load> = layout.brokers.iter().map(|place| place.load).collect();
@@ -100,7 +101,7 @@ pub fn even_out(cluster: &ClusterLoad) -> Plan {
         cluster.partitions[*at].health == Health::InSync && layout.replicas[*at].iter().all(is_serving)
     };
     let mut movable: Vec<usize> = (0..cluster.partitions.len()).filter(may_move).collect();
-    // A new broker gets some partitions of every topic, and not all of the first ones.
+    // This order gives a new broker some partitions of every topic, and not all partitions of the first topics.
     movable.sort_by_key(|at| (cluster.partitions[*at].name.partition, &cluster.partitions[*at].name.topic));
     let mut mends_racks = false;
     for (round, gain_min) in GAINS.into_iter().enumerate() {
@@ -126,8 +127,8 @@ pub fn even_out(cluster: &ClusterLoad) -> Plan {
     Plan::of(&layout, &before, mends_racks)
 }
 
-/// Gives the replicas of the brokers that are `leaving` to those with the least load, in other racks than the rest of their partitions
-/// if there are any. No other replica moves.
+/// Gives the replicas of the brokers that are `leaving` to the brokers with the least load. A replica goes to a rack without
+/// other replicas of its partition, if there is such a rack. No other replica moves.
 ///
 /// # Errors
 /// The partitions that cannot leave.
@@ -179,7 +180,7 @@ fn leave(layout: &mut Layout<'_>, at: usize, leaving: &[NodeId]) -> Result<(), O
     Ok(())
 }
 
-/// Gives a partition another preferred leader, if this gains enough.
+/// Gives a partition another preferred leader, if the gain is at least `gain_min`. Returns whether the leader has changed.
 fn choose_leader(layout: &mut Layout<'_>, partition: usize, gain_min: f64) -> bool {
     let best = layout.best_leader(partition).filter(|(_, gain)| *gain >= gain_min);
     best.inspect(|(position, _)| layout.promote(partition, *position)).is_some()

@@ -17,7 +17,7 @@ pub const DIRECTORY_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second
 /// All rates of a broker.
 pub const BROKER_RATES: [&str; 3] = [THROTTLED_RATES[0], THROTTLED_RATES[1], DIRECTORY_RATE];
 
-/// The settings of topics: the replicas that send, and those that fetch.
+/// The settings of topics: the replicas that send, and the replicas that fetch.
 pub const THROTTLED_REPLICAS: [&str; 2] =
     ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 

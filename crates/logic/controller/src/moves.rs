@@ -12,8 +12,9 @@ use crate::partitions::elect_leaders::ElectionKind;
 use crate::{Controller, Decision};
 
 impl Controller {
-    /// Begins those moves that are still possible and safe: the partition has the same replicas, all in sync, and the new ones are
-    /// on active brokers. They are throttled to `rate` bytes a second, unless rates are set. Returns their number.
+    /// Begins the moves that are still possible and safe: the partition still has the replicas of the plan, all of them are in
+    /// sync, and the target brokers are active. The moves are throttled to `rate` bytes a second, unless the brokers' default
+    /// rates are set already. Returns the number of begun moves.
     pub fn decide_begin_moves(&self, moves: &[Move], rate: u64) -> Decision<usize> {
         let reassignment = |it: &Move| {
             let topic = self.image().topics.by_name(&it.partition.topic)?;
@@ -45,8 +46,8 @@ impl Controller {
         Decision::sequence(records, begun.len())
     }
 
-    /// Elects the preferred leaders of partitions that have moved, and removes the throttles of their topics; of all topics if `moved`
-    /// is empty. The rates are removed if they are `rate`.
+    /// Elects the preferred leaders of the partitions that have `moved`, and removes the throttles of their topics. If `moved`
+    /// is empty, the throttles of all topics are removed. The brokers' default rates are removed if they equal `rate`.
     pub fn decide_end_moves(&self, moved: &[TopicPartition], rate: u64) -> Decision<()> {
         let election = |name: &TopicPartition| {
             let topic = self.image().topics.by_name(&name.topic)?;

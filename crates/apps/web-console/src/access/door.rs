@@ -1,4 +1,4 @@
-//! The hosts and origins that are the console's own, and its cookie.
+//! The host names and origins under which browsers reach the console, and the console's cookie.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -14,14 +14,14 @@ pub(crate) struct Door {
 }
 
 impl Door {
-    /// `addresses`: those of the sockets, at least one.
+    /// `addresses` are the addresses of the console's sockets; there is at least one.
     pub(crate) fn new(addresses: Vec<SocketAddr>, mut names: Vec<String>, url: Option<ConsoleUrl>) -> Self {
         names.push("localhost".to_owned());
         names.extend(url.as_ref().map(|url| without_port(&url.authority).to_owned()));
         Self { addresses, names, url }
     }
 
-    /// The first page.
+    /// The link to the first page of the console.
     pub(crate) fn link(&self) -> String {
         let mut address = *self.addresses.iter().min().expect("a console has a socket");
         if address.ip().is_unspecified() {
@@ -33,12 +33,12 @@ impl Door {
         }
     }
 
-    /// What all paths begin with; empty, or without a slash at its end.
+    /// The prefix of all paths of the console. The prefix is empty, or has no slash at its end.
     pub(crate) fn base(&self) -> &str {
         self.url.as_ref().map_or("", |url| &url.path)
     }
 
-    /// A path without the base. Some proxies remove it, and others do not.
+    /// The path of a request without [`Self::base`]. Some proxies remove the prefix, and others do not.
     pub(crate) fn inner<'a>(&self, path: &'a str) -> &'a str {
         match path.strip_prefix(self.base()) {
             Some("") => "/",
@@ -47,8 +47,8 @@ impl Door {
         }
     }
 
-    /// Whether `Host` names the console. Another site could otherwise point its own name here, and read the pages (DNS
-    /// rebinding). The port may be any: tunnels and containers change it.
+    /// Whether the header `Host` names the console. Without this check, another site could point its own name at the console,
+    /// and read the pages (DNS rebinding). Any port is accepted, because tunnels and containers change the port.
     pub(crate) fn is_own_host(&self, host: &str) -> bool {
         let host = without_port(host);
         let is_bound = |ip: IpAddr| {
@@ -57,7 +57,8 @@ impl Door {
         host.parse().is_ok_and(is_bound) || self.names.iter().any(|name| name.eq_ignore_ascii_case(host))
     }
 
-    /// Whether a request for this own `Host` comes from a page of the console.
+    /// Whether a request comes from a page of the console. `host` is the header `Host`, which [`Self::is_own_host`] has
+    /// accepted.
     pub(crate) fn is_own_origin(&self, origin: &str, host: &str) -> bool {
         match &self.url {
             Some(url) => origin == url.origin(),
@@ -79,8 +80,8 @@ impl Door {
         format!("{}={id}; Path={}/; HttpOnly; SameSite=Lax{secure}{end}", self.cookie_name(), self.base())
     }
 
-    /// Browsers share cookies between the ports of a host, and tunnels bring the consoles of many machines there: each needs
-    /// its own.
+    /// The name of the cookie, which differs for each console. Browsers share cookies between the ports of a host, and tunnels
+    /// bring the consoles of many machines to one host.
     pub(crate) fn cookie_name(&self) -> String {
         let mut hasher = DefaultHasher::new();
         (&self.addresses, &self.names).hash(&mut hasher);

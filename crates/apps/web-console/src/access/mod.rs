@@ -1,8 +1,8 @@
-//! Who gets in.
+//! Who may use the console.
 //!
 //! | file | content |
 //! |---|---|
-//! | `door` | the hosts and origins that are the console's own, and its cookie |
+//! | `door` | the host names and origins of the console, and its cookie |
 //! | `sessions` | who is logged in, and until when |
 //! | `throttle` | how often a login may fail |
 
@@ -17,12 +17,12 @@ pub(crate) use door::Door;
 pub(crate) use sessions::{Session, Sessions};
 pub(crate) use throttle::Throttle;
 
-/// Why a request without a login fails.
+/// The failure of a request without a login.
 pub(crate) fn login_needed() -> Failure {
     refused("log in first")
 }
 
-/// Why a login fails.
+/// The failure of a login that is refused.
 pub(crate) fn refused(reason: &str) -> Failure {
     Failure::new(FailureClass::Denied, ErrorCode::SaslAuthenticationFailed.name(), reason)
 }

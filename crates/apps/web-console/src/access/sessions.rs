@@ -14,16 +14,16 @@ use crate::lock;
 /// A session ends after this time without a request.
 const IDLE_MAX: Duration = Duration::from_secs(8 * 3600);
 
-/// It ends after this time in any case.
+/// A session ends at this age, even if the session is in use.
 const AGE_MAX: Duration = Duration::from_secs(24 * 3600);
 
-/// Another session takes the place of the one that has been idle longest.
+/// The most sessions of a console. A further session replaces the session that has been idle longest.
 const SESSIONS_MAX: usize = 64;
 
-/// The same among those of one user, who must not push all others out.
+/// The most sessions of one user, so that one user cannot push out the sessions of all others.
 const OF_USER_MAX: usize = 8;
 
-/// Browsers open no more connections to one host.
+/// The most streams of a session. Browsers open no more connections than this to one host.
 const STREAMS_MAX: usize = 6;
 
 const CONFIRMED_MAX: usize = 100;
@@ -31,13 +31,13 @@ const CONFIRMED_MAX: usize = 100;
 /// The logins of one browser.
 #[derive(Default)]
 pub(crate) struct Session {
-    /// By the name of the cluster.
+    /// The logins by the name of their cluster.
     pub(crate) logins: BTreeMap<String, Arc<Login>>,
     /// The result of a change, which the next page shows.
     pub(crate) notice: Mutex<Option<Markup>>,
-    /// The numbers of its last confirmed previews.
+    /// The numbers of the previews that the session has confirmed last.
     confirmed: Mutex<VecDeque<u64>>,
-    /// Each of its streams has a clone.
+    /// Counts the running streams of the session: each stream holds a clone.
     streams: Arc<()>,
     has_ended: AtomicBool,
 }
@@ -47,7 +47,7 @@ impl Session {
         Self { logins, ..Self::default() }
     }
 
-    /// The login for a cluster, unless the cluster no longer accepts it.
+    /// The login for a cluster, unless the cluster no longer accepts the login.
     pub(crate) fn login(&self, cluster: &str) -> Option<&Arc<Login>> {
         let is_valid = |login: &&Arc<Login>| login.user.is_none() || !login.watch.is_refused();
         self.logins.get(cluster).filter(is_valid).filter(|_| !self.has_ended.load(Ordering::Relaxed))
@@ -62,7 +62,7 @@ impl Session {
         is_first
     }
 
-    /// What a stream keeps while it runs; `None` if the session has too many.
+    /// A permit that a stream holds while the stream runs; `None` if the session has too many streams.
     pub(crate) fn begin_stream(&self) -> Option<Arc<()>> {
         Some(self.streams.clone()).filter(|stream| Arc::strong_count(stream) <= STREAMS_MAX + 1)
     }
@@ -88,7 +88,7 @@ impl Entry {
 }
 
 impl Drop for Entry {
-    /// Streams keep their session, and have to notice its end.
+    /// Marks the session as ended. Running streams still hold the session, and have to notice its end.
     fn drop(&mut self) {
         self.session.has_ended.store(true, Ordering::Relaxed);
     }
@@ -107,7 +107,7 @@ impl Sessions {
         all.insert(id, Entry { session: Arc::new(session), begun_at: now, used_at: now });
     }
 
-    /// The session with this id, which is used now.
+    /// The session with this id. The session counts as used at `now`.
     pub(crate) fn find(&self, id: &str, now: Instant) -> Option<Arc<Session>> {
         let mut all = lock(&self.0);
         let entry = all.get_mut(id).filter(|entry| entry.is_alive(now))?;
@@ -132,7 +132,7 @@ impl Sessions {
     }
 }
 
-/// If `max` sessions are `counted`, ends the one of them that has been idle longest.
+/// If `max` sessions are `counted`, ends the counted session that has been idle longest.
 fn make_room(all: &mut HashMap<String, Entry>, max: usize, counted: &dyn Fn(&Entry) -> bool) {
     let found: Vec<_> = all.iter().filter(|(_, entry)| counted(entry)).collect();
     let idlest = found.iter().min_by_key(|(_, entry)| entry.used_at).filter(|_| found.len() >= max);

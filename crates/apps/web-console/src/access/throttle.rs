@@ -1,4 +1,4 @@
-//! How often a login with a password may fail. The token needs no limit: nobody can guess it.
+//! How often a login with a password may fail. Logins with the token need no limit, because nobody can guess the token.
 
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, RandomState};
@@ -10,19 +10,19 @@ use tokio::time::Instant;
 
 use crate::lock;
 
-/// How long an attempt counts.
+/// How long a failed attempt counts against the limits.
 const WINDOW: Duration = Duration::from_secs(60);
 
-/// From one address.
+/// The most failed attempts for one user from one address.
 const OF_USER_THERE_MAX: usize = 5;
 
-/// From all addresses; one alone cannot lock a user out.
+/// The most failed attempts for one user from all addresses. One address alone cannot lock a user out.
 const OF_USER_MAX: usize = 20;
 
-/// Behind a proxy, everybody has one address.
+/// The most failed attempts from one address. Behind a proxy, all users have the same address.
 const OF_ADDRESS_MAX: usize = 30;
 
-/// It bounds the memory, and the work of the brokers.
+/// The most failed attempts in all. This limit bounds the memory of the console, and the work of the brokers.
 const OF_ALL_MAX: usize = 600;
 
 /// The attempts of the last minute that have not succeeded.
@@ -36,12 +36,13 @@ pub(crate) struct Throttle {
 pub(crate) struct Attempt {
     at: Instant,
     address: IpAddr,
-    /// A hash, because a name may be long.
+    /// The hash of the user's name, because a name may be long.
     user: u64,
 }
 
 impl Throttle {
-    /// Counts an attempt before it is made, so that those at the same time count, too. `None`: there were too many.
+    /// Counts an attempt before the attempt is made, so that concurrent attempts count, too. Returns `None` if a limit is
+    /// reached.
     pub(crate) fn admit(&self, address: IpAddr, user: &str, now: Instant) -> Option<Attempt> {
         let attempt = Attempt { at: now, address, user: self.names.hash_one(user) };
         let mut attempts = lock(&self.attempts);
@@ -54,7 +55,7 @@ impl Throttle {
         is_admitted.then(|| attempts.push_back(attempt)).map(|()| attempt)
     }
 
-    /// Only a refusal counts.
+    /// Forgets an attempt that the cluster has not refused: only refusals count.
     pub(crate) fn forgive(&self, attempt: Attempt) {
         lock(&self.attempts).retain(|other| *other != attempt);
     }

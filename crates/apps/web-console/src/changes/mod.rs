@@ -1,10 +1,10 @@
-//! Every change, with its form and its commands. All have one course: the form, a preview with the commands of `milena` that
+//! Every change, with its form and its commands. Every change has the same steps: the form, a preview with the commands of `milena` that
 //! do the same, and the confirmation. A new change needs a row in `table`, and a link.
 //!
 //! | file | content |
 //! |---|---|
 //! | `table` | the changes |
-//! | `send` | the one that no verb does for the console: sending a record |
+//! | `send` | the only change that the console makes without a verb: sending a record |
 
 pub(crate) mod send;
 mod table;
@@ -15,24 +15,24 @@ use crate::command::Command;
 use crate::html::Place;
 use crate::query::Query;
 
-/// Something that can be changed.
+/// A change that the console offers, such as the creation of a topic.
 pub(crate) struct Change {
-    /// In addresses.
+    /// The name of the change in addresses.
     pub(crate) name: &'static str,
-    /// Of its page, and of the button that confirms it.
+    /// The title of the change's page, and the text of the button that confirms the change.
     pub(crate) title: &'static str,
     pub(crate) place: Place,
-    /// What is lost by it; empty if nothing is.
+    /// A warning about what the change destroys; empty if nothing is lost.
     pub(crate) loss: &'static str,
     pub(crate) fields: &'static [Field],
     pub(crate) work: Work,
-    /// The path of the page that shows its result.
+    /// The path of the page that shows the result of the change.
     pub(crate) then: fn(&Query) -> String,
 }
 
 #[derive(Clone, Copy)]
 pub(crate) enum Work {
-    /// One after the other, until one fails.
+    /// Commands that run one after the other, until one fails.
     Commands(fn(&Query) -> Vec<Command>),
     Send,
 }
@@ -49,16 +49,16 @@ pub(crate) struct Field {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Kind {
-    /// The link has given its value.
+    /// A value that comes from the link to the form, and cannot be edited.
     Fixed,
     Text,
     Number,
     Lines,
     Time,
     Flag,
-    /// Values, each with its text.
+    /// A choice among values, each with its label.
     Choice(&'static [(&'static str, &'static str)]),
-    /// It is asked for with the confirmation, so that no page contains it.
+    /// A password. The console asks for the password with the confirmation, so that no page contains the password.
     Password,
 }
 
@@ -75,13 +75,14 @@ impl Field {
         Self { is_required: true, ..self }
     }
 
-    /// Whether this value is shown, but cannot be edited. A field of one line would drop line feeds, and so name something else.
+    /// Whether the form shows this value without an input. An input of one line would drop line feeds, and the value would then
+    /// name something else.
     pub(crate) fn is_fixed(&self, value: &str) -> bool {
         matches!(self.kind, Kind::Fixed)
             || matches!(self.kind, Kind::Text) && value.contains(['\r', '\n', '\0'])
     }
 
-    /// Whether it can have this value. Only choices are checked here; the commands check the others.
+    /// Whether the field can have this value. Only choices are checked here; the commands check the other fields.
     pub(crate) fn allows(&self, value: &str) -> bool {
         let Kind::Choice(choices) = self.kind else { return true };
         choices.iter().any(|(choice, _)| *choice == value)

@@ -43,7 +43,7 @@ pub(crate) struct Draft<'a> {
     partition: Option<i32>,
 }
 
-/// The fields for a record that is sent again, with the same bytes.
+/// The values of the form for sending a record again, with the same bytes.
 pub(crate) fn fields_of(record: &Found, mut values: Query) -> Query {
     // Forms change carriage returns, and fields of one line drop line feeds.
     let plain = |part: &'_ Part, lost: &[char]| {
@@ -88,14 +88,14 @@ impl<'a> Draft<'a> {
         Ok(Self { values, line, record, partition: values.number("partition")? })
     }
 
-    /// For a shell, with the options that name the cluster.
+    /// The command line for a shell that sends the same record. `cluster` has the options that name the cluster.
     pub(crate) fn command(&self, cluster: &[String]) -> String {
         let produce = Command::new("produce").argument(self.values.text("topic")).flag("json");
         let produce = produce.option("partition", self.values.get("partition"));
         format!("printf '%s\\n' {} | {}", quoted(&self.line), produce.text(cluster))
     }
 
-    /// As a page shows it.
+    /// The record in the form in which a page shows records.
     pub(crate) fn found(&self) -> Found {
         let part = |bytes: &[u8]| Part::of(bytes, usize::MAX);
         let RecordToProduce { key, value, headers, .. } = &self.record;
@@ -111,7 +111,8 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Fails if the topic does not exist, which a producer might create. The partition of a key depends on their present number.
+    /// Fails if the topic or the chosen partition does not exist; a producer might create a missing topic. The topic is
+    /// described anew, because the partition of a key depends on the present number of partitions.
     pub(crate) fn check(&self, visit: &Visit) -> Result<(), Failure> {
         let topic = visit.describe_anew(self.values.text("topic"))?;
         match self.partition.filter(|index| !topic.partitions.iter().any(|it| it.index.0 == *index)) {
@@ -122,7 +123,7 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Sends it, and waits until all in-sync replicas have it.
+    /// Sends the record, and waits until all in-sync replicas have the record.
     pub(crate) fn send(&self, visit: &Visit) -> Result<RecordMetadata, Failure> {
         let RecordToProduce { key, value, headers, .. } = &self.record;
         let headers: Vec<_> = headers

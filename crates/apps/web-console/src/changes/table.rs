@@ -1,4 +1,4 @@
-//! The changes.
+//! The table of all changes that the console offers.
 
 use super::Kind::{Choice, Fixed, Flag, Lines, Number, Password, Text, Time};
 use super::Work::{Commands, Send};
@@ -85,7 +85,7 @@ pub(crate) const CHANGES: &[Change] = &[
         loss: "All its records, and the offsets of groups in it, are deleted. This cannot be undone.",
         fields: &[TOPIC, PARTITIONS, REPLICAS, SETTINGS],
         work: Commands(|values| {
-// Of a topic that exists, the cluster checks only the right to create it.
+// For an existing name, the cluster checks only the right to create the topic. The unused name checks the rest.
             let unused = values.clone().with("topic", format!("{:.230}-milena-preview", values.text("topic")));
             let checks = [create(values).flag("if-not-exists"), create(&unused)].map(|it| it.in_role(Role::Check));
             [of_topic("topic delete", values), create(values).in_role(Role::Dependent)].into_iter().chain(checks).collect()}),

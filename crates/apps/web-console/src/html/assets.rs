@@ -1,4 +1,4 @@
-//! Style, script and icon, which are in the program.
+//! The style sheet, the script and the icon, which are compiled into the program.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::LazyLock;
@@ -13,7 +13,7 @@ const ASSETS: [(&str, &str, &str); 3] = [
     ("icon.svg", "image/svg+xml", include_str!("../../assets/icon.svg")),
 ];
 
-/// It changes with their content, so that browsers may keep them.
+/// A hash of the assets, for their addresses. The hash changes with the content, so browsers may cache the assets.
 static VERSION: LazyLock<u64> = LazyLock::new(|| {
     let mut hasher = DefaultHasher::new();
     ASSETS.hash(&mut hasher);

@@ -1,4 +1,4 @@
-//! A history as SVG. The lines stretch with the page, so all text is outside of it.
+//! A history as a chart in SVG. The lines stretch with the page, so all text is outside of the SVG.
 
 use std::fmt::Write;
 
@@ -68,8 +68,8 @@ fn figure(
     }
 }
 
-/// The line and the area below it. x is the minute since `first`, and y goes from 100 up to 0 at `peak`. Minutes without a
-/// value are gaps.
+/// The SVG paths of a line and of the area below the line. x is the minute since `first`; y is 100 at the value zero, and 0 at
+/// `peak`. Minutes without a value are gaps.
 fn paths(points: &[(i64, f64)], first: i64, peak: f64) -> (String, String) {
     let y = |mean: f64| 100.0 - if peak > 0.0 { mean / peak * 100.0 } else { 0.0 };
     let (mut line, mut area) = (String::new(), String::new());

@@ -36,7 +36,7 @@ pub(crate) fn field(field: &Field, values: &Query) -> Markup {
                 Kind::Password => (input("password", "")),
                 Kind::Time => (input("datetime-local", &without_zone(value))),
                 Kind::Flag => input id=(id) name=(name) type="checkbox" checked[!value.is_empty()] aria-describedby=[&described];,
-                // Browsers drop a line feed at the beginning.
+                // Browsers drop a line feed at the beginning of a textarea, so the value follows an additional line feed.
                 Kind::Lines => textarea id=(id) name=(name) rows=(value.lines().count().clamp(2, 16)) required[is_required]
                     aria-describedby=[&described] spellcheck="false" { "\n" (value) },
                 Kind::Choice(choices) => select id=(id) name=(name) aria-describedby=[&described] {
@@ -50,13 +50,13 @@ pub(crate) fn field(field: &Field, values: &Query) -> Markup {
     }
 }
 
-/// Any time that a command takes, as browsers' fields for times want it.
+/// Converts any time that a command takes into the notation of an input `datetime-local`.
 fn without_zone(text: &str) -> String {
     let ms = record_formats::datetime::parse_ms(text).unwrap_or(-1);
     terminal::output::words::time_ms(ms).trim_end_matches('Z').to_owned()
 }
 
-/// The field that limits a list to some names, and `more` beside it.
+/// The search field that limits a list to some names, with the markup `more` beside the field.
 pub(crate) fn find(visit: &Visit, label: &str, more: Markup) -> Markup {
     html! {
         form.bar #find role="search" action=(visit.href(&visit.path)) {
@@ -68,7 +68,7 @@ pub(crate) fn find(visit: &Visit, label: &str, more: Markup) -> Markup {
     }
 }
 
-/// A field for [`find`] that offers each of the `values` once, with its frequency.
+/// A choice for the form of [`find`] that offers each of the `values` once, with its frequency.
 pub(crate) fn choice_among<'a>(
     visit: &Visit,
     name: &str,
@@ -85,7 +85,8 @@ pub(crate) fn choice_among<'a>(
     }
 }
 
-/// Whether the field of [`find`] lets a name pass: it contains the text, or matches a `/pattern/`, in any case.
+/// A test of names against the search field of [`find`]: a name has to contain the text, or match a `/pattern/`, in upper or
+/// lower case.
 pub(crate) fn finder(visit: &Visit) -> impl Fn(&str) -> bool + use<> {
     let wanted = visit.query.text("find").trim();
     let pattern = wanted.strip_prefix('/').and_then(|rest| rest.strip_suffix('/'));

@@ -1,4 +1,4 @@
-//! What surrounds the content of a page, and its response.
+//! The HTML around the content of a page, and the response with the page.
 
 use maud::{DOCTYPE, Markup, html};
 use terminal::failure::{Failure, FailureClass};
@@ -11,12 +11,12 @@ use crate::response::{self, HTML};
 use crate::visit::{Link, Visit, cluster_href};
 use crate::{Console, lock};
 
-/// For whom a page is made.
+/// The console, the session and the format for which a page is made.
 #[derive(Clone, Copy)]
 pub(crate) struct Frame<'a> {
     pub(crate) console: &'a std::sync::Arc<Console>,
     pub(crate) session: &'a Session,
-    /// `None` outside of a cluster.
+    /// The visit; `None` on pages that belong to no cluster.
     pub(crate) visit: Option<&'a Visit>,
     pub(crate) is_json: bool,
 }

@@ -1,9 +1,9 @@
-//! The parts of pages. `maud` escapes every text; nothing here or in `pages` passes text around it.
+//! The parts of pages. `maud` escapes every text; no code here or in `pages` bypasses the escaping.
 //!
 //! | file | content |
 //! |---|---|
 //! | `page` | the content of a page, as HTML and as data |
-//! | `frame` | what surrounds it, and its response |
+//! | `frame` | the HTML around the content, and the response |
 //! | `table` | lists of items, sorted and in pages |
 //! | `parts` | facts, findings, failures, times |
 //! | `chart` | a history as SVG |

@@ -1,4 +1,4 @@
-//! The content of a page, as HTML and as data. Each part adds to both, so the JSON API has what people see.
+//! The content of a page, as HTML and as data. Each part of a page adds HTML and data, so the JSON API has what people see.
 
 use maud::{Markup, html};
 use terminal::failure::Failure;
@@ -41,14 +41,14 @@ impl Place {
 pub(crate) struct Page {
     pub(crate) title: String,
     pub(crate) place: Option<Place>,
-    /// The pages between its place and itself.
+    /// The links to the pages between the entry of the navigation and this page.
     pub(crate) trail: Vec<Link>,
     pub(crate) tabs: Vec<Link>,
     /// Buttons beside the title.
     pub(crate) actions: Vec<Link>,
-    /// Rarer ones, in a menu.
+    /// Links to rarer actions, in a menu.
     pub(crate) more_actions: Vec<Link>,
-    /// Whether the script renews it every few seconds.
+    /// Whether the script reloads the content every few seconds.
     pub(super) is_live: bool,
     pub(crate) status: StatusCode,
     pub(super) body: Vec<Markup>,
@@ -63,7 +63,7 @@ impl Page {
         Self { place: Some(place), ..Self::titled(title) }
     }
 
-    /// One that is not below an entry of the navigation.
+    /// A page that is not below an entry of the navigation.
     pub(crate) fn titled(title: impl Into<String>) -> Self {
         Self { title: title.into(), ..Self::default() }
     }
@@ -72,17 +72,17 @@ impl Page {
         Self { is_live: true, ..self }
     }
 
-    /// Adds what only people need.
+    /// Adds HTML that has no counterpart in the JSON API.
     pub(crate) fn html(&mut self, markup: Markup) {
         self.body.push(markup);
     }
 
-    /// Adds what only programs need.
+    /// Adds a field that only the JSON API has.
     pub(crate) fn data(&mut self, key: impl Into<String>, value: impl Into<Value>) {
         self.data.push((key.into(), value.into()));
     }
 
-    /// Adds what programs get of another page.
+    /// Adds the JSON fields of another page.
     pub(crate) fn data_of(&mut self, other: Self) {
         self.data.extend(other.data);
     }
@@ -98,7 +98,7 @@ impl Page {
         self.html(parts::failure(failure));
     }
 
-    /// Adds these fields of an item; programs get all that are no lists.
+    /// Adds the `columns` of an item to the HTML. The JSON gets all fields of the item that are not lists.
     pub(crate) fn facts(&mut self, visit: &Visit, key: &str, columns: &[Column], item: &Value) {
         self.html(parts::facts(Some(visit), columns, item));
         let Value::Object(fields) = item else { return };
@@ -116,7 +116,7 @@ impl Page {
         self.data(format!("{}_count", table.key), table.rows.len());
     }
 
-    /// Adds the result of a command in its own layout, and its failure. `table` says how a list is shown.
+    /// Adds the report of a command in the command's own layout, and the command's failure. `table` says how a list is shown.
     pub(crate) fn ran(&mut self, visit: &Visit, ran: &Ran, table: Table<'_>) {
         let Table { key, .. } = table;
         match ran.report.as_ref().map(|report| report.view()) {
@@ -156,7 +156,7 @@ impl Page {
         }
     }
 
-    /// Its content without the frame.
+    /// The content of the page without the frame.
     pub(crate) fn markup(&self) -> Markup {
         html! { @for part in &self.body { (part) } }
     }

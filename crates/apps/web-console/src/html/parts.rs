@@ -11,7 +11,7 @@ use super::Named;
 use crate::command::Ran;
 use crate::visit::Visit;
 
-/// Fields with amounts. Offsets and ids are not among them: people copy those.
+/// The fields whose numbers get commas between their thousands. Offsets and ids get none, because people copy them.
 const AMOUNTS: [&str; 10] = [
     "topics",
     "groups",
@@ -35,7 +35,7 @@ pub(crate) fn grouped(number: impl Display) -> String {
     text
 }
 
-/// A number with a fraction only while it is small.
+/// Rounds a number: to one decimal below 10, and to a whole number otherwise.
 pub(crate) fn rounded(number: f64) -> String {
     if number < 9.95 && number.fract() != 0.0 {
         format!("{number:.1}")
@@ -52,36 +52,36 @@ pub(crate) fn milliseconds(time: f64) -> String {
     format!("{} ms", rounded(time))
 }
 
-/// A measured number, with its words for people.
+/// A measured number for the JSON API, with the text that `in_words` makes for people.
 pub(crate) fn measured(number: Option<f64>, in_words: fn(f64) -> String) -> Value {
     number.map(|number| Value::from((number * 1000.0).round() / 1000.0).in_words(in_words(number))).into()
 }
 
-/// `IN-SYNC` and `in_sync` as a heading.
+/// Turns a name such as `IN-SYNC` or `in_sync` into a heading.
 pub(super) fn title(text: &str) -> String {
     let lower = text.replace('_', " ").to_lowercase();
     let mut letters = lower.chars();
     letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
 }
 
-/// A text of Milena's own, with its `code` marked.
+/// Marks the parts between backticks as code, in a text that Milena itself has written.
 pub(crate) fn with_code(text: &str) -> Markup {
     html! { @for (at, part) in text.split('`').enumerate() { @if at % 2 == 1 { code { (part) } } @else { (part) } } }
 }
 
-/// A text that no spreadsheet takes for a formula.
+/// Escapes a text so that no spreadsheet takes the text for a formula.
 pub(crate) fn inert(text: &str) -> String {
     let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
     if is_formula { format!("'{text}") } else { text.to_owned() }
 }
 
-/// A time in UTC, which the script turns into that of the browser.
+/// A time in UTC, which the script converts to the time zone of the browser.
 pub(crate) fn time(ms: i64) -> Markup {
     let text = words::time_ms(ms);
     html! { @if text.is_empty() { span.quiet { "–" } } @else { time datetime=(text) { (text) } } }
 }
 
-/// The field `key` of an item, as a link if it names something.
+/// The field `key` of an item, as a link if the field names something that has a page.
 pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str) -> Markup {
     let value = item.at(key).unwrap_or(&Value::Null);
     let text = match value {
@@ -110,7 +110,7 @@ pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str)
     }
 }
 
-/// A state, in a colour that says how good it is.
+/// A state, in a colour that says how good the state is.
 pub(crate) fn badge(state: &str) -> Markup {
     let tone = match state {
         "healthy" | "in sync" | "in service" | "online" | "voting" | "Stable" | "CompleteCommit" => "good",
@@ -151,7 +151,7 @@ pub(crate) fn finding(finding: &Finding) -> Markup {
     }
 }
 
-/// What a command prints for people.
+/// The lines that a command prints for people, as paragraphs.
 pub(super) fn sentences(ran: &Ran) -> Markup {
     let text = ran.report.as_ref().and_then(|report| report.render(&Format::Table).ok());
     html! { @for line in text.unwrap_or_default().lines() { p.sentence { (line) } } }

@@ -1,4 +1,4 @@
-//! Keys and values: JSON laid out, text as it is, other bytes in hex.
+//! Keys and values as HTML: JSON with indentation, text unchanged, other bytes in hex.
 
 use std::fmt::Write;
 
@@ -10,13 +10,14 @@ use super::parts;
 use crate::records::{Found, Part};
 use crate::visit::{Visit, topic_path};
 
-/// The characters of a key or value in its row.
+/// The most characters of a key or value in the row of a record.
 const PREVIEW_MAX: usize = 240;
 
-/// More bytes are not shown in hex.
+/// The most bytes that are shown in hex.
 const HEX_MAX: usize = 16 * 1024;
 
-/// Longer JSON is shown as it is, because its layout may be fifty times as long.
+/// The most bytes of JSON that get indentation. Longer JSON is shown unchanged, because indentation may make it fifty times as
+/// long.
 const LAID_OUT_MAX: usize = 128 * 1024;
 
 /// Deeper levels of JSON are not indented further.
@@ -74,7 +75,7 @@ fn chosen(record: &Found, paths: &str) -> Option<Markup> {
     })
 }
 
-/// Its beginning, on one line.
+/// The beginning of a key or value, on one line.
 fn preview(part: Option<&Part>) -> Markup {
     let Some(part) = part else { return html! { span.quiet { "null" } } };
     let text: String = match part.text() {
@@ -87,7 +88,7 @@ fn preview(part: Option<&Part>) -> Markup {
     }
 }
 
-/// All that was kept of it.
+/// All bytes that were kept of a key or value.
 pub(crate) fn whole(part: Option<&Part>) -> Markup {
     let Some(part) = part.filter(|part| part.length > 0) else { return html! { p { (preview(part)) } } };
     let is_json = |text| part.length <= LAID_OUT_MAX && serde_json::from_str::<IgnoredAny>(text).is_ok();
@@ -104,7 +105,7 @@ pub(crate) fn whole(part: Option<&Part>) -> Markup {
     }
 }
 
-/// Valid JSON with an item on each line. Numbers, escapes, order and duplicates stay as they were written.
+/// Indents valid JSON, with an item on each line. Numbers, escapes, order and duplicates stay as they were written.
 fn laid_out(json: &str) -> Markup {
     let tokens: Vec<&str> = tokens(json).collect();
     let mut depth = 0;
@@ -148,7 +149,7 @@ fn tokens(mut json: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Sixteen bytes on a line: position, digits, letters.
+/// A hex dump with sixteen bytes on each line: position, digits, letters.
 fn hex(bytes: &[u8]) -> String {
     let mut text = String::new();
     for (line, bytes) in bytes.chunks(16).enumerate() {

@@ -1,4 +1,4 @@
-//! Lists of items, sorted and in pages. Both are parameters of the address, so they need no script.
+//! Lists of items, sorted and in pages. Order and page are parameters of the address, so a table needs no script.
 
 use std::cmp::Ordering;
 
@@ -11,10 +11,10 @@ use crate::visit::{Link, Visit, group_path, topic_path};
 
 const ROWS: usize = 100;
 
-/// A shorter table does not offer to be saved.
+/// The fewest rows for which a table offers the link "Save as CSV".
 const SAVED_MIN: usize = 10;
 
-/// What the field `name` of the items names.
+/// The kind of thing that the field `name` of the items names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Named {
     Nothing,
@@ -28,21 +28,22 @@ pub(crate) enum Named {
 /// A list of items.
 #[derive(Clone, Copy)]
 pub(crate) struct Table<'a> {
-    /// Its field in JSON, and the beginning of its parameters.
+    /// The name of the table's field in JSON, and the prefix of the table's parameters.
     pub(crate) key: &'a str,
     pub(crate) columns: &'a [Column],
     pub(crate) rows: &'a [Value],
     pub(crate) named: Named,
-    /// The sentence in place of no rows.
+    /// The sentence that is shown if the table has no rows.
     pub(crate) empty: &'a str,
-    /// What can be done with a row.
+    /// Returns the links to the actions for a row.
     pub(crate) actions: &'a dyn Fn(&Value) -> Vec<Link>,
-    /// Whether it has all its rows in their order: the answer to a form has no address that could ask for others.
+    /// Whether the table shows all rows in their given order. The answer to a form needs this, because the answer has no
+    /// address that could ask for another page or order.
     pub(crate) is_fixed: bool,
 }
 
 impl<'a> Table<'a> {
-    /// One without columns and rows, which a command may provide.
+    /// A table without columns and rows. [`Self::of`] or the report of a command provides them.
     pub(crate) fn new(key: &'a str, named: Named, empty: &'a str) -> Self {
         Self { key, columns: &[], rows: &[], named, empty, actions: &|_| Vec::new(), is_fixed: false }
     }
@@ -59,7 +60,7 @@ impl<'a> Table<'a> {
         Self { is_fixed: true, ..self }
     }
 
-    /// All its rows as CSV, with the numbers of the JSON API.
+    /// All rows of the table as CSV, with the numbers of the JSON API.
     pub(super) fn csv(&self) -> Vec<u8> {
         let cells = |row: &Value| -> Vec<_> {
             self.columns
@@ -75,7 +76,7 @@ impl<'a> Table<'a> {
         table.into_inner().unwrap_or_default()
     }
 
-    /// The page of it that the visit asks for, and the items on this page.
+    /// The HTML of the table's page that the visit asks for, and the items on this page.
     pub(super) fn render(&self, visit: &Visit) -> (Markup, Vec<&'a Value>) {
         if self.rows.is_empty() {
             return (html! { @if !self.empty.is_empty() { p.empty { (self.empty) } } }, Vec::new());
@@ -90,7 +91,7 @@ impl<'a> Table<'a> {
         let is_number = |column: &Column| {
             let mut values =
                 rows.iter().filter_map(|row| row.at(column.key)).filter(|it| **it != Value::Null);
-            // The first column names its row.
+            // The first column is the name of its row, and never counts as a number.
             column.key != self.columns[0].key && values.all(Value::is_number)
         };
         let columns: Vec<_> =
@@ -98,7 +99,7 @@ impl<'a> Table<'a> {
         let actions: Vec<_> = rows.iter().map(|row| (self.actions)(row)).collect();
         let has_actions = actions.iter().any(|links| !links.is_empty());
         let sorting = |key: &str, is_number: bool| {
-            // Of numbers, the largest are wanted first.
+            // A column of numbers is first sorted with the largest number at the top.
             let is_descending = if order.trim_start_matches('-') == key { order == key } else { is_number };
             let sign = if is_descending { "-" } else { "" };
             visit.here(&visit.query.clone().without(&page).with(&sort, format!("{sign}{key}")))
@@ -153,7 +154,7 @@ impl<'a> Table<'a> {
 }
 
 impl Named {
-    /// The path of the page about what has this name.
+    /// The path of the page about the topic, partition, group, transaction or node with this name.
     pub(super) fn path(self, name: &str) -> Option<String> {
         match self {
             Self::Nothing => None,
@@ -168,7 +169,8 @@ impl Named {
     }
 }
 
-/// `order` is a field, with `-` before it for the largest first. What is not known comes last in both.
+/// Sorts rows by the field that `order` names; `-` before the name puts the largest first. Rows without a value come last in
+/// both directions.
 fn sorted<'a>(rows: &'a [Value], order: &str) -> Vec<&'a Value> {
     let key = order.trim_start_matches('-');
     let field = |row: &'a Value| row.at(key).map(bare).filter(|value| **value != Value::Null);
@@ -186,7 +188,7 @@ fn bare(value: &Value) -> &Value {
     if let Value::InWords(inner, _) = value { inner } else { value }
 }
 
-/// Numbers come before texts.
+/// Compares two cells. Numbers come before texts.
 fn compare(one: &Value, other: &Value) -> Ordering {
     let number = |value: &Value| match value {
         Value::Integer(number) => Some(*number as f64),

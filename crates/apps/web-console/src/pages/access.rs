@@ -59,7 +59,7 @@ fn additions(visit: &Visit, topic: &str) -> Vec<Link> {
         .collect()
 }
 
-/// Adds the ACLs that `list` finds, and the question with its answer.
+/// Adds the ACLs that `list` finds, and the form "May a user do this?" with its answer.
 fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: &Query) {
     let mut listed = visit.run(list);
     let is_open = |failure: &Failure| {
@@ -84,7 +84,7 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
             .with("resource", text(row, "resource_type").to_lowercase().replace('_', "-"))
             .with("name", text(row, "name"))
             .with("prefix", if text(row, "pattern") == "PREFIXED" { "on" } else { "" });
-        // Otherwise the form would show another ACL.
+        // A row gets a link only if the form has its operation and resource: otherwise the form would show another ACL.
         let is_possible =
             OPERATION.allows(given.text("operation")) && RESOURCE.allows(given.text("resource"));
         visit.change("Delete", "delete-acl", &given).into_iter().filter(|_| is_possible).collect()
@@ -144,7 +144,7 @@ pub(crate) fn quotas(visit: &Visit) -> Result<Page, Failure> {
         for kind in ["user", "client-id", "ip"] {
             match row.at("entity").and_then(|entity| entity.at(kind)) {
                 Some(Value::Null) => given = given.with(kind, "*"),
-                // The form could not tell it from the default.
+                // The form could not tell the name `*` or an empty name from the default entity, so the row gets no links.
                 Some(name) if matches!(&*name.plain(), "*" | "") => return Vec::new(),
                 Some(name) => given = given.with(kind, name.plain()),
                 None => {}

@@ -49,7 +49,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
 
 pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     events(visit, |visit, sink| {
-        // The links of its tables lead to the page.
+        // The links of the tables lead to the page of the analysis, and not to this stream.
         let visit = &Visit { path: topic_path(visit.topic()?) + "/analysis", ..visit.clone() };
         let tell = |analysis: &Analysis, progress| {
             event(sink, "results", &results(visit, analysis, progress).markup().into_string()).is_ok()
@@ -65,7 +65,8 @@ pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     })
 }
 
-/// Reads the topic while `goes_on` says so. Unless all is read, it also returns how much is, from 0 to 1.
+/// Reads the topic while `goes_on` returns true. Returns the analysis, and the share of the topic that was read, from 0 to 1;
+/// the share is `None` if the whole topic was read.
 fn run(
     visit: &Visit,
     goes_on: &mut dyn FnMut(&Analysis, f64) -> bool,

@@ -1,4 +1,4 @@
-//! The course of every change. GET shows its form. POST shows what would happen, with the commands that do the same; only POST
+//! The steps of every change. GET shows the form. POST shows what would happen, with the commands that do the same; only POST
 //! with `confirm` changes something.
 
 use client::Secret;
@@ -34,7 +34,7 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
         lock(&visit.session.notice).get_or_insert(notice);
         return Ok(response::redirect(&visit.href((change.then)(&values))));
     }
-    // The confirmation begins with a preview, too: of several commands, none runs if a later one is known to fail.
+    // The confirmation begins with a preview, too: no command of a change runs if a later command is known to fail.
     let preview = match check(change, &values).and_then(|()| preview(visit, change, &values)) {
         Ok(preview) => preview,
         Err(failure) => return Ok(frame.page(ask(visit, change, &values, Some(&failure)))),
@@ -72,7 +72,8 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     Ok(frame.page(done))
 }
 
-/// The value of each field. Forms change line ends, so what must stay as it is comes in the address or in `previewed`.
+/// The value of each field of a change. Forms change line ends, so a value that must stay unchanged comes in the address or in
+/// `previewed`.
 fn values(change: &Change, address: &Query, form: &Query) -> Query {
     let previewed = form.get("previewed").map(|encoded| Query::parse(encoded.as_bytes()));
     let asked = change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password));
@@ -96,12 +97,13 @@ fn check(change: &Change, values: &Query) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The values of the link, and those of the topic (`like`), the record (`again`) or the group that it names.
+/// The first values of a form: the parameters of the link, and the values of the topic (`like`), the record (`again`) or the
+/// group that the link names.
 fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
     let mut values = visit.query.clone();
     if let Some(like) = visit.query.get("like") {
         let described = topic::describe(visit, like)?;
-        // Without the right to see its settings, the new topic would lack them.
+        // If the user may not see the settings of the model topic, the new topic would lack these settings.
         described.failure.clone().map_or(Ok(()), Err)?;
         let [topic] = described.items() else { return Ok(values) };
         let Some(Value::Object(settings)) = topic.at("configs") else { return Ok(values) };
@@ -143,7 +145,7 @@ fn page(change: &Change, values: &Query) -> Page {
     Page::new(if values.text("resource") == "broker" { Place::Nodes } else { change.place }, change.title)
 }
 
-/// The form, with the reason why it came back.
+/// The page with the form of a change. `failure` is the reason why the form is shown again.
 fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>) -> Page {
     let mut page = page(change, values);
     if let Some(failure) = failure {
@@ -216,7 +218,7 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
     Ok(page)
 }
 
-/// A form that sends the values on.
+/// A form that sends `values` with the next step, in a hidden field.
 fn carrying(visit: &Visit, values: &Query, content: maud::Markup) -> maud::Markup {
     html! {
         form.narrow method="post" action=(visit.href(&visit.path)) {
@@ -226,7 +228,7 @@ fn carrying(visit: &Visit, values: &Query, content: maud::Markup) -> maud::Marku
     }
 }
 
-/// Makes the change, and returns the path of the page that shows its result.
+/// Makes the change, and returns the path of the page that shows the result.
 fn perform(
     page: &mut Page,
     visit: &Visit,
@@ -260,7 +262,7 @@ fn numbered(key: &str, number: usize) -> String {
     if number == 0 { key.to_owned() } else { format!("{key}_{}", number + 1) }
 }
 
-/// Runs a command, and adds its result.
+/// Runs a command, and adds the command's result to the page.
 fn run(
     page: &mut Page,
     visit: &Visit,

@@ -15,7 +15,7 @@ use crate::records::{Event, Next, Reader, Wanted};
 use crate::response;
 use crate::visit::Visit;
 
-/// The bytes that are sent at once.
+/// The size of the chunks in which an export is sent, in bytes.
 const CHUNK_BYTES: usize = 64 * 1024;
 
 /// Appends a record of this topic and partition.
@@ -50,7 +50,7 @@ pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
     })
 }
 
-/// A key or value as text, and in Base64 unless this text is exactly its bytes.
+/// Two cells for a key or value: its text, and its bytes in Base64 unless the text is exactly these bytes.
 fn cells(bytes: Option<&[u8]>) -> [String; 2] {
     let bytes = bytes.unwrap_or_default();
     let text = str::from_utf8(bytes).map(inert).unwrap_or_default();
@@ -58,7 +58,7 @@ fn cells(bytes: Option<&[u8]>) -> [String; 2] {
     [text, exact]
 }
 
-/// Sends all wanted records that exist now, those of each partition in their order.
+/// Sends all matching records that exist now. The records of each partition keep their order.
 fn export(
     visit: &Visit,
     (extension, content_type): (&str, &'static str),
@@ -72,7 +72,7 @@ fn export(
         let text = format!("partition {partition} has no leader, so its records would be missing");
         return Err(Failure::runtime("partition", text));
     }
-    // A missing right shows only in a Fetch, and has to be told before the file begins.
+    // Only a Fetch shows a missing right, and the failure has to be reported before the file begins.
     reader
         .read(&ranges, &mut |event| Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop }))?;
     let send = move |visit: &Visit, sink: &Sink| {

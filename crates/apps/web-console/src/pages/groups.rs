@@ -43,7 +43,7 @@ const OFFSETS: &[Column] = &[
     column("host", "host"),
 ];
 
-/// Those of a share group, whose partitions belong to no single member.
+/// The columns for the offsets of a share group, whose partitions belong to no single member.
 const START_OFFSETS: &[Column] = &[
     column("topic", "topic"),
     column("partition", "partition"),
@@ -63,7 +63,7 @@ const MEMBERS: &[Column] = &[
     column("member", "member_id"),
 ];
 
-/// What the state `NotReady` means. Only the members, and `milena why`, are told which cause it is.
+/// The explanation of the state `NotReady`. Only the members and `milena why` are told which of the causes applies.
 pub(super) const NOT_READY: &str = "It gets no tasks: source topics are missing, topics have the wrong numbers of partitions, or internal topics are not created yet.";
 
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
@@ -114,7 +114,7 @@ pub(super) fn item(name: &str, group: &GroupFigures) -> Value {
     ])
 }
 
-/// The visit's group, and a page without content that has the tabs of its type.
+/// A page without content that has the tabs for the type of the visit's group, and the description of this group.
 fn page(visit: &Visit) -> Result<(Page, Value), Failure> {
     let name = visit.query.text("name");
     let described = visit.run(&Command::new("group describe").argument(name)).found()?;
@@ -132,7 +132,7 @@ fn page(visit: &Visit) -> Result<(Page, Value), Failure> {
     Ok((page, group))
 }
 
-/// The same, for a page that only groups of one type have.
+/// Like [`page`], but fails unless the group has this type.
 pub(super) fn page_of_type(visit: &Visit, wanted: &str) -> Result<(Page, Value), Failure> {
     let (page, group) = page(visit)?;
     match text(&group, "type") == wanted {
@@ -205,7 +205,7 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     Ok(page)
 }
 
-/// The sums of offsets that are sorted by topic.
+/// The number of partitions and the lag for each topic. `offsets` are sorted by topic.
 fn by_topic(offsets: &[Value]) -> Vec<Value> {
     let item = |rows: &[Value]| {
         let lag = rows.iter().filter_map(|row| text(row, "lag").parse().ok()).reduce(i64::saturating_add);
@@ -224,7 +224,7 @@ fn written(figures: &Figures, group: &str) -> Option<f64> {
     topics.map(|(topic, _)| figures.topics.get(topic)?.flow.records).sum()
 }
 
-/// What the rates of the last seconds say about a lag. It needs no broker of Milena.
+/// Explains a lag by the rates of the last seconds. The explanation also works with brokers of Apache Kafka.
 fn reason(flow: Flow, written: Option<f64>, members: usize) -> Option<String> {
     let lag = flow.lag.filter(|lag| *lag > 0)?;
     let (read, written) = (flow.records.unwrap_or(0.0), written.unwrap_or(0.0));

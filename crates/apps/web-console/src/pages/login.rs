@@ -1,4 +1,4 @@
-//! Logging in, with the token or as a user of a cluster, and out.
+//! Logging in, with the token or as a user of a cluster, and logging out.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub(crate) fn with_token(console: &Console) -> impl Iterator<Item = (String, Arc
         .filter_map(|cluster| Some((cluster.name().to_owned(), Arc::new(cluster.with_token()?))))
 }
 
-/// The form, which leads to the path `back` of the cluster. `failed`: the last attempt.
+/// The login form, which leads to the path `back` of the cluster. `failed` has the status and the failure of the last attempt.
 pub(crate) fn ask(
     frame: &Frame<'_>,
     cluster: &Cluster,
@@ -71,7 +71,8 @@ pub(crate) fn ask(
     frame.page(page)
 }
 
-/// Begins a new session with the logins of the old ones, whose `ids` the browser has sent, and with one more.
+/// Begins a new session with one more login. The new session replaces the sessions whose `ids` the browser has sent, and keeps
+/// their logins.
 pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr) -> Response {
     let console = frame.console;
     let token = form.get("token").map(str::trim);

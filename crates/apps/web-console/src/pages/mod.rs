@@ -1,4 +1,5 @@
-//! A file for each subject. A page asks the cluster as the user who looks, and puts the answers into a `Page`.
+//! The pages, in a file for each subject. A page asks the cluster as the user who is logged in, and puts the answers into a
+//! `Page`.
 
 pub(crate) mod access;
 pub(crate) mod analysis;
@@ -23,12 +24,12 @@ pub(crate) mod transactions;
 
 use terminal::output::Value;
 
-/// A field of an item as text; empty if it has none.
+/// A field of an item as text; empty if the item lacks the field.
 fn text(item: &Value, key: &str) -> String {
     item.at(key).map(Value::plain).unwrap_or_default()
 }
 
-/// A field of an item that is a list.
+/// The entries of a list in an item; empty if the item lacks the list.
 fn list<'a>(item: &'a Value, key: &str) -> &'a [Value] {
     item.at(key).map_or(&[], Value::items)
 }

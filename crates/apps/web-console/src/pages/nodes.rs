@@ -48,7 +48,7 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
         ),
         ("Features", "feature list", Table::new("features", Named::Nothing, "There are no features.")),
     ];
-    // In an outage, each may wait for its time.
+    // The commands run in parallel, because in an outage each command may wait until its timeout.
     let answers = std::thread::scope(|threads| {
         let ask = |verb| {
             threads.spawn(move || {

@@ -1,4 +1,5 @@
-//! The first page of a cluster: what is wrong now, throughput, lag and latency. It asks the cluster nothing itself.
+//! The first page of a cluster: what is wrong now, throughput, lag and latency. The page shows the latest sample, and sends no
+//! request of its own.
 
 use commands::checks::{Finding, State};
 use maud::html;
@@ -11,7 +12,7 @@ use crate::html::{Named, Page, Place, Table, chart};
 use crate::visit::Visit;
 use crate::watch::{Figures, Measure, NodeFigures, Sample, Subject};
 
-/// The rows of the short lists.
+/// The most rows in the lists of the busiest topics and of the groups furthest behind.
 const TOP: usize = 8;
 
 const FACTS: &[Column] = &[
@@ -61,7 +62,8 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         lists(&mut page, visit, figures);
     }
     if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node)
-        // They come from the process, past the ACLs. Who may describe the cluster gets the sizes of its brokers.
+        // The figures of the node come from the process, so no ACL checks them. They are shown only to a user who sees the
+        // sizes of brokers, which needs the right to describe the cluster.
         && sample.figures.as_ref().is_ok_and(|it| it.nodes.get(id).is_some_and(|(_, flow)| flow.size.is_some()))
     {
         page.heading(&format!("Node {id}, in which this console runs"));
@@ -122,7 +124,7 @@ fn findings(page: &mut Page, sample: &Sample) {
 
 fn lists(page: &mut Page, visit: &Visit, figures: &Figures) {
     let mut busiest: Vec<_> = figures.topics.iter().filter(|(name, _)| !Figures::is_internal(name)).collect();
-    // Positive numbers have the order of their bits.
+    // The bits of positive floating-point numbers sort like the numbers.
     busiest.sort_by_key(|(_, it)| std::cmp::Reverse((it.flow.records.map(f64::to_bits), it.flow.size)));
     let busiest: Vec<_> = busiest.iter().take(TOP).map(|(name, topic)| topics::item(name, topic)).collect();
     page.heading("Busiest topics");

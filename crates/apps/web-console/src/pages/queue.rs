@@ -1,4 +1,4 @@
-//! What only share groups have: records in flight, and dead letters.
+//! The pages that only share groups have: records in flight, and dead letters.
 
 use maud::html;
 use terminal::failure::Failure;
@@ -11,7 +11,7 @@ use crate::html::{Named, Page, Table};
 use crate::query::Query;
 use crate::visit::{Link, Visit, topic_path};
 
-/// The dead letters on a page.
+/// The most dead letters on a page.
 const LETTERS_MAX: usize = 1_000;
 
 const LETTERS: &[Column] = &[
@@ -42,11 +42,11 @@ pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
     let empty = "No record is in flight. Delivery counts are known only while the group has members.";
     let actions = |row: &Value| Vec::from_iter(record(visit, "First record", row));
     page.ran(visit, &ran, Table::new("totals", Named::Nothing, empty).with(&actions));
-    // Brokers of Kafka close the connection at each such question.
+    // The page is not live with brokers of Kafka, which close the connection at each request for records in flight.
     Ok(if ran.items().is_empty() && ran.failure.is_none() { page } else { page.live() })
 }
 
-/// It is not live: each look reads the topic.
+/// The page of dead letters. The page is not live, because each request for the page reads the topic.
 pub(crate) fn dead_letters(visit: &Visit) -> Result<Page, Failure> {
     let (mut page, name, is_all) =
         (groups::page_of_type(visit, "share")?.0, visit.query.text("name"), visit.query.has("all"));

@@ -1,4 +1,4 @@
-//! One record.
+//! The page of one record.
 
 use ::record::TimestampType;
 use client::consumer::IsolationLevel;
@@ -13,10 +13,10 @@ use crate::records::{Event, Found, Next, Reader};
 use crate::response;
 use crate::visit::{Visit, topic_path};
 
-/// A page shows at most so many bytes of a value.
+/// The most bytes of a value that a page shows.
 const SHOWN_MAX: usize = 1 << 20;
 
-/// The same for a download.
+/// The most bytes of a value that can be downloaded.
 const SAVED_MAX: usize = 16 << 20;
 
 const FACTS: &[Column] = &[
@@ -74,7 +74,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     Ok(page)
 }
 
-/// Key, headers and value.
+/// The key, the headers and the value of a record as HTML.
 pub(super) fn content(found: &Found) -> maud::Markup {
     html! {
         h2 { "Key" } (record::whole(found.key.as_ref()))

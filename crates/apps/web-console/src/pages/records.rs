@@ -17,10 +17,10 @@ use crate::records::{Found, Order, Reader, Search, Wanted};
 use crate::response::{self, event};
 use crate::visit::{Visit, topic_path};
 
-/// How long a page searches before it is sent. Its script goes on from there.
+/// How long a page searches before the page is sent. The page's script continues the search.
 pub(super) const PAGE_TIME: Duration = Duration::from_secs(1);
 
-/// A search stops after this time, or after this many bytes, and offers to go on.
+/// A search stops after this time, or after this many bytes, and offers a link to continue.
 pub(super) const BOUND: (Duration, u64) = (Duration::from_secs(300), 10_000_000_000);
 
 const FORMS: Kind = Kind::Choice(&[
@@ -160,7 +160,7 @@ fn results(visit: &Visit, wanted: &Wanted, search: &Search, offline: &[i32]) -> 
     }
 }
 
-/// A stream of events that ends with `end`, which has the failure of `work` if there is one.
+/// Runs `work` as a stream of events. The last event is `end`, which has the failure of `work` if `work` fails.
 pub(super) fn events(
     visit: &Visit,
     work: fn(&Visit, &Sink) -> Result<(), Failure>,
@@ -171,7 +171,7 @@ pub(super) fn events(
     })
 }
 
-/// Sends the results again and again, until the search ends or the browser leaves.
+/// Sends the results of a search repeatedly, until the search ends or the browser leaves.
 pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     events(visit, |visit, sink| {
         let wanted = Wanted::of(&visit.query)?;
@@ -183,7 +183,7 @@ pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
         };
         let begun_at = Instant::now();
         let ended = wanted.run(&mut reader, &mut search, &mut |search| match begun_at.elapsed() {
-            // The page has shown as much.
+            // The page already shows the results of a search of this length.
             elapsed if elapsed < PAGE_TIME => !sink.is_closed(),
             elapsed => tell(search) && elapsed < BOUND.0 && search.read.1 < BOUND.1,
         });

@@ -1,6 +1,7 @@
-//! What a setting of a topic or a broker is about, by the words in its name. So it also works for those of later versions.
+//! The category of a setting of a topic or a broker. The words in the setting's name decide, so settings of later versions get
+//! a category, too.
 
-/// Each category with its words, between dots. The first one that matches counts.
+/// Each category with its words. A word has to stand between the dots of a name. The first category that matches counts.
 const CATEGORIES: &[(&str, &[&str])] = &[
     ("security", &["ssl", "sasl", "security", "token", "acl", "authorizer", "principal", "users", "reauth"]),
     ("tiered storage", &["remote", "local.retention", "tiered"]),

@@ -1,4 +1,4 @@
-//! The settings of a topic or a broker: first those that are set, then the defaults, each by category.
+//! The settings of a topic or a broker: first the settings that are set, then the defaults, each by category.
 
 use config::{KeyFamily, KeyType, KnownKey, Valid};
 use terminal::failure::Failure;
@@ -18,19 +18,20 @@ const COLUMNS: &[Column] = &[
     column("otherwise", "otherwise"),
 ];
 
-/// `resource` and `name` are those of `milena config describe`.
+/// Runs `milena config describe RESOURCE NAME --all`.
 pub(super) fn describe(visit: &Visit, resource: &str, name: &str) -> Ran {
     visit.run(&Command::new("config describe").arguments([resource, name]).flag("all"))
 }
 
-/// What Milena knows of a setting of this kind of resource. Kafka's own descriptions are HTML, and long.
+/// Milena's own description of a setting of this kind of resource. Kafka's descriptions are not used, because they are long and
+/// in HTML.
 pub(super) fn known(resource: &str, key: &str) -> Option<KnownKey> {
     KnownKey::named(key)
         .into_iter()
         .find(|it| !resource.is_empty() && (it.family == KeyFamily::Topic) == (resource == "topic"))
 }
 
-/// The values that a field suggests.
+/// The values that the field for a setting suggests.
 pub(super) fn choices(known: &KnownKey) -> &'static [&'static str] {
     match known.key.valid {
         Valid::OneOf(all) | Valid::OneOfAnyCase(all) | Valid::ListOf(all) | Valid::ListOfOrEmpty(all) => all,
@@ -73,7 +74,7 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
             Query::of("resource", resource).with("name", name).with("key", text(row, "name")),
             text(row, "value"),
         );
-        // A form would show a secret, and lose line feeds.
+        // Secrets and values with line feeds cannot be edited: a form would show the secret, and lose the line feeds.
         let is_editable =
             text(row, "read_only") != "true" && text(row, "sensitive") != "true" && !value.contains('\n');
         let unset = visit.change("Reset", "unset", &given).filter(|_| is_own(row));

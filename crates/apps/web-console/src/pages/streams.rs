@@ -1,4 +1,4 @@
-//! What only streams groups have: tasks, and a topology.
+//! The pages that only streams groups have: tasks, and the topology.
 
 use client::ClientError;
 use client::admin::{StoredTopologyDescription, StreamsGroupDetails};

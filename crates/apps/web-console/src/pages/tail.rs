@@ -1,4 +1,4 @@
-//! The live tail: new records of a topic, as rows for its page.
+//! The live tail: new records of a topic, as rows for the page of records.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,11 +15,11 @@ use crate::records::{Event, Found, Next, Reader, Wanted};
 use crate::response::event;
 use crate::visit::Visit;
 
-/// How often the topic is described: an outage must not look like a quiet topic.
+/// How often the live tail describes its topic, so that an outage does not look like a quiet topic.
 const CHECK: Duration = Duration::from_secs(4);
 
-/// Sends the records that come after the offsets in `next`, four times a second; if there are more than a page, the newest.
-/// When the topic has other partitions with leaders, the event `again` tells the page to begin anew.
+/// Sends the records that come after the offsets in `next`, four times a second. If more records arrive than fit on a page,
+/// only the newest are sent. When the partitions with leaders change, the event `again` tells the page to begin anew.
 pub(crate) fn tail(visit: &Visit) -> Result<Response, Failure> {
     events(visit, follow)
 }

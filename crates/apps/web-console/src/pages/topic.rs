@@ -1,4 +1,4 @@
-//! A topic: its partitions, settings, producers and remote storage, and the frame of all its pages.
+//! The pages about a topic's partitions, settings, producers and remote storage, and the tabs of all pages of a topic.
 
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};

@@ -1,4 +1,4 @@
-//! Transactions: those that hang, and what each waits for.
+//! The pages about transactions: the hanging transactions, and what each transaction waits for.
 
 use maud::html;
 use terminal::failure::Failure;

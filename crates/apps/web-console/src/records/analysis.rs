@@ -7,21 +7,21 @@ use hdrhistogram::Histogram;
 use record::RecordView;
 use terminal::output::Value;
 
-/// The bits of a hash that choose its register: the error is about 0.8 %.
+/// The number of bits of a hash that choose its register. With 14 bits, the error of the estimate is about 0.8 %.
 const BITS: u32 = 14;
 
-/// What is known of the records so far.
+/// The statistics of the records that were read so far.
 #[derive(Default)]
 pub(crate) struct Analysis {
     keys: Parts,
     values: Parts,
-    /// The first and the last time.
+    /// The earliest and the latest timestamp.
     times: Option<(i64, i64)>,
     /// The records and bytes of each partition.
     partitions: BTreeMap<i32, (i64, i64)>,
 }
 
-/// All keys, or all values.
+/// The statistics of all keys, or of all values.
 struct Parts {
     nulls: i64,
     bytes: i64,
@@ -85,7 +85,7 @@ impl Default for Parts {
 }
 
 impl Parts {
-    /// Returns its length.
+    /// Counts a key or value, and returns its length.
     fn add(&mut self, bytes: Option<&[u8]>) -> i64 {
         let Some(bytes) = bytes else {
             self.nulls += 1;
@@ -107,7 +107,7 @@ impl Parts {
         let sum: f64 = self.registers.iter().map(|run| 0.5_f64.powi(i32::from(*run))).sum();
         let estimate = 0.7213 * all * all / sum;
         let unused = self.registers.iter().filter(|run| **run == 0).count() as f64;
-        // For few items, the number of unused registers tells more.
+        // For few items, the number of unused registers gives a better estimate.
         let estimate =
             if estimate <= 2.5 * all && unused > 0.0 { all * (all / unused).ln() } else { estimate };
         (estimate.round() as i64).min(self.sizes.len() as i64)

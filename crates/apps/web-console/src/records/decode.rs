@@ -1,19 +1,19 @@
-//! The records of Kafka's own topics as JSON: those of the coordinators, and those of MirrorMaker 2 (KIP-382). And those of
-//! Kafka's serializers for numbers as text, if the visitor asks for it.
+//! Decodes the records of Kafka's own topics into JSON: the topics of the coordinators, and the topics of MirrorMaker 2
+//! (KIP-382). If the user asks for it, this module also decodes the numbers of Kafka's serializers.
 
 use internal_records::{Coordinator, Json};
 
 use super::packed;
 
-/// How the records of a topic are written.
+/// The format of the records in one of Kafka's own topics.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Decoder {
     Coordinator(Coordinator),
-    /// The fields of the key, and those of the value.
+    /// The fields of the key, and the fields of the value.
     Fields(Fields, Fields),
 }
 
-/// Names, each with the bytes of its number, or with [`STRING`].
+/// The names of fields, each with the size of its number in bytes, or with [`STRING`].
 type Fields = &'static [(&'static str, usize)];
 
 const STRING: usize = 0;
@@ -31,7 +31,7 @@ const CHECKPOINT: Decoder = Decoder::Fields(
 const OFFSET_SYNC: Decoder =
     Decoder::Fields(&[("topic", STRING), ("partition", 4)], &[("upstreamOffset", 8), ("offset", 8)]);
 
-/// How the visitor wants keys or values to be read.
+/// The format in which the user wants keys or values to be read.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Form {
     Integer,
@@ -55,7 +55,7 @@ impl Form {
         all.into_iter().find(|(known, _)| *known == name).map(|(_, form)| form)
     }
 
-    /// `None` for bytes of another length or form. Numbers are big-endian.
+    /// The text for the bytes; `None` if the bytes have another length or format. Numbers are big-endian.
     pub(super) fn decode(self, bytes: &[u8]) -> Option<String> {
         let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
         match (self, bytes.len()) {
@@ -85,7 +85,7 @@ impl Decoder {
         }
     }
 
-    /// Key and value; `None` for a record in another form.
+    /// The key and the value as JSON; `None` for a record in another format.
     pub(super) fn decode(self, key: &[u8], value: Option<&[u8]>) -> Option<(String, Option<String>)> {
         match self {
             Self::Coordinator(coordinator) => {
@@ -103,13 +103,13 @@ impl Decoder {
     }
 }
 
-/// A signed number of up to eight bytes.
+/// Reads a signed big-endian number of up to eight bytes.
 fn number(bytes: &[u8]) -> i64 {
     let sign = bytes.first().map_or(0, |first| i64::from(first.cast_signed() >> 7));
     bytes.iter().fold(sign, |number, byte| number << 8 | i64::from(*byte))
 }
 
-/// `None` unless the bytes are exactly these fields.
+/// The fields as a JSON object; `None` unless the bytes are exactly these fields.
 fn object(fields: Fields, mut bytes: &[u8]) -> Option<String> {
     let mut written = Vec::new();
     for (name, length) in fields {

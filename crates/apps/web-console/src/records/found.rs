@@ -1,4 +1,4 @@
-//! What is kept of a record.
+//! The copy that a page keeps of a record.
 
 use record::RecordView;
 use terminal::output::Value;
@@ -14,7 +14,7 @@ pub(crate) struct Found {
     pub(crate) key: Option<Part>,
     pub(crate) value: Option<Part>,
     pub(crate) headers: Vec<(Part, Option<Part>)>,
-    /// The number of all its headers.
+    /// The number of all headers of the record, including the headers that were not kept.
     pub(crate) header_count: usize,
 }
 
@@ -22,15 +22,16 @@ pub(crate) struct Found {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Part {
     pub(crate) bytes: Vec<u8>,
-    /// Of the whole.
+    /// The length of the whole key or value, in bytes.
     pub(crate) length: usize,
 }
 
 impl Found {
-    /// What a list keeps of a value, in bytes.
+    /// The most bytes of a value that a list of records keeps.
     pub(crate) const IN_LIST: usize = 4096;
 
-    /// Keeps `max` bytes of the value, a quarter of this of the key, and about as much of all headers.
+    /// Copies a record: `max` bytes of the value, `max / 4` bytes of the key, and about `max / 4` bytes of all headers
+    /// together.
     pub(crate) fn of(partition: i32, record: &RecordView<'_>, max: usize) -> Self {
         let mut room = max / 4;
         let headers = record.headers.iter().map_while(|header| {
@@ -51,14 +52,14 @@ impl Found {
         }
     }
 
-    /// Whether nothing of it was left out.
+    /// Whether the copy has the whole record.
     pub(crate) fn is_whole(&self) -> bool {
         let of_headers = self.headers.iter().flat_map(|(name, value)| [name].into_iter().chain(value));
         let mut parts = self.key.iter().chain(&self.value).chain(of_headers);
         self.headers.len() == self.header_count && parts.all(|part| part.bytes.len() == part.length)
     }
 
-    /// For programs, with the fields of `milena consume --json`.
+    /// The record for the JSON API, with the fields of `milena consume --json`.
     pub(crate) fn item(&self) -> Value {
         let place =
             [("partition", self.partition.into()), ("offset", self.offset), ("timestamp", self.timestamp)];
@@ -79,7 +80,7 @@ impl Found {
     }
 }
 
-/// The text in `name`, or other bytes in `name_base64`.
+/// The JSON fields for a key or value: a text in `name`, or other bytes in `name_base64`.
 fn field(name: &str, part: Option<&Part>) -> Vec<(String, Value)> {
     let text = part.and_then(Part::utf8);
     let bytes = part.filter(|_| text.is_none()).map(|part| base64::encode(&part.bytes).into());
@@ -94,7 +95,7 @@ impl Part {
         Self { bytes: bytes[..bytes.len().min(max)].to_vec(), length: bytes.len() }
     }
 
-    /// `None` for what people cannot read as text.
+    /// The bytes as text; `None` if the bytes are not UTF-8, or contain control characters other than tabs and line ends.
     pub(crate) fn text(&self) -> Option<&str> {
         self.utf8()
             .filter(|text| !text.contains(|letter: char| letter.is_control() && !"\t\n\r".contains(letter)))
@@ -102,7 +103,7 @@ impl Part {
 
     fn utf8(&self) -> Option<&str> {
         match str::from_utf8(&self.bytes) {
-            // It was cut within a character.
+            // The copy ends within a character.
             Err(error) if error.error_len().is_none() && self.bytes.len() < self.length => {
                 str::from_utf8(&self.bytes[..error.valid_up_to()]).ok()
             }

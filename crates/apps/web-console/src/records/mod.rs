@@ -5,7 +5,7 @@
 //! | `reader` | reads ranges of offsets from the partitions of a topic |
 //! | `decode` | the records of Kafka's own topics as JSON, and numbers as text |
 //! | `packed` | CBOR and MessagePack as JSON |
-//! | `found` | what is kept of a record |
+//! | `found` | the copy that a page keeps of a record |
 //! | `search` | which ranges are read next, and which records make a page; without IO |
 //! | `wanted` | the parameters of a search, and its run |
 //! | `analysis` | sizes, nulls and distinct keys |
@@ -30,7 +30,7 @@ pub(crate) use wanted::Wanted;
 /// Offsets by partition.
 pub(crate) type Ranges = BTreeMap<i32, Range<i64>>;
 
-/// The number of offsets.
+/// The number of offsets in all ranges.
 pub(crate) fn length(ranges: &Ranges) -> u64 {
     ranges.values().map(|range| range.end.saturating_sub(range.start).max(0).unsigned_abs()).sum()
 }

@@ -1,24 +1,24 @@
 //! CBOR (RFC 8949) and MessagePack as JSON.
 //!
-//! What JSON lacks becomes text, as in section 6.1 of the RFC: bytes in base64, and numbers that are keys. Tags are left
+//! Types that JSON lacks become text, as in section 6.1 of the RFC: bytes in base64, and numbers that are keys. Tags are left
 //! out. An extension of MessagePack is a list of its type and its bytes.
 
 use ciborium::Value;
 use serde::{Deserialize, Serialize, Serializer};
 use types::base64;
 
-/// Larger documents stay bytes: in memory, one takes up to 64 times its size.
+/// The largest document that is decoded, in bytes. A decoded document takes up to 64 times its size in memory.
 const BYTES_MAX: usize = 256 << 10;
 
-/// Of lists and maps in each other.
+/// The deepest nesting of lists and maps that is decoded.
 const DEPTH_MAX: usize = 64;
 
-/// `None` unless the bytes are exactly one document.
+/// A CBOR document as JSON; `None` unless the bytes are exactly one document.
 pub(super) fn cbor(bytes: &[u8]) -> Option<String> {
     json(bytes, |rest| ciborium::de::from_reader_with_recursion_limit(rest, DEPTH_MAX).ok())
 }
 
-/// `None` unless the bytes are exactly one document.
+/// A MessagePack document as JSON; `None` unless the bytes are exactly one document.
 pub(super) fn message_pack(bytes: &[u8]) -> Option<String> {
     json(bytes, |rest| {
         let mut reader = rmp_serde::Deserializer::new(rest);
@@ -40,7 +40,7 @@ impl Serialize for Json<'_> {
             Value::Bytes(bytes) => json.serialize_str(&base64::encode(bytes)),
             Value::Tag(_, tagged) => Json(tagged).serialize(json),
             Value::Array(items) => json.collect_seq(items.iter().map(Json)),
-            // Lists and maps as keys are refused: as text within text, each level would double their quotes.
+            // Lists and maps as keys are refused: as text within text, each level would double the number of escaped quotes.
             Value::Map(entries) => json.collect_map(entries.iter().map(|(key, it)| (Json(key), Json(it)))),
             plain => plain.serialize(json),
         }

@@ -19,24 +19,24 @@ use crate::visit::Visit;
 /// The time between two [`Event::Tick`]s.
 const TICK: Duration = Duration::from_millis(250);
 
-/// Partitions that are read at one time, each with up to a megabyte in memory.
+/// The most partitions that are read at one time. Each partition has up to a megabyte in memory.
 pub(super) const PARTITIONS_MAX: usize = 16;
 
-/// What happens while records are read.
+/// An event that a reader reports to its listener.
 pub(crate) enum Event<'a> {
-    /// A record of this partition.
+    /// A record, with the index of its partition.
     Record(i32, &'a RecordView<'a>),
-    /// The range of this partition is read.
+    /// The range of the partition with this index is read to its end.
     Finished(i32),
     /// Some time has passed, with or without records.
     Tick,
 }
 
-/// What is done after an event.
+/// The listener's answer to an event: how the reader continues.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Next {
     Read,
-    /// After a record: the rest of its partition is left out.
+    /// Skips the rest of the record's partition. This answer is only for [`Event::Record`].
     Skip,
     Stop,
 }
@@ -49,26 +49,26 @@ type Positions = Vec<(TopicPartition, Offset)>;
 pub(crate) struct Reader<'a> {
     visit: &'a Visit,
     topic: TopicName,
-    /// `None` only while it is dropped.
+    /// The consumer; `None` only while the reader is dropped.
     consumer: Option<Consumer>,
     decoder: Option<Decoder>,
-    /// Of keys and of values.
+    /// The formats that the user has chosen for keys and for values.
     forms: [Option<Form>; 2],
-    /// Those of the batch of the last record; `None` for the old formats.
+    /// The attributes of the last record's batch; `None` for the old message formats.
     pub(crate) attributes: Option<Attributes>,
     /// The id of the topic.
     pub(crate) id: Uuid,
     next_tick: Instant,
-    /// The number of records so far.
+    /// The number of records that were passed to the listener so far.
     passed: u64,
     /// The partitions with a leader.
     pub(crate) online: Vec<i32>,
-    /// Those without.
+    /// The partitions without a leader.
     pub(crate) offline: Vec<i32>,
 }
 
 impl<'a> Reader<'a> {
-    /// A reader of the visit's topic. `wait`: how long a broker holds a request when there is nothing to read.
+    /// A reader of the visit's topic. `wait` is how long a broker holds a request when there is nothing to read.
     pub(crate) fn new(
         visit: &'a Visit,
         isolation_level: IsolationLevel,
@@ -108,18 +108,18 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// One that reads what is there, and hardly waits.
+    /// A reader for the records that exist already, which hardly waits for new records.
     pub(crate) fn of_log(visit: &'a Visit, isolation_level: IsolationLevel) -> Result<Self, Failure> {
         Self::new(visit, isolation_level, Duration::from_millis(2))
     }
 
-    /// The same, but all records keep their bytes.
+    /// Switches the decoding off, so that all records keep their bytes.
     pub(crate) fn undecoded(mut self) -> Self {
         (self.decoder, self.forms) = (None, [None; 2]);
         self
     }
 
-    /// The offsets of the online partitions. For a time after its last record, a partition has none.
+    /// The offset of each online partition for `spec`. A partition has no offset for a time after its last record.
     pub(crate) fn offsets(&self, spec: OffsetSpec) -> Result<BTreeMap<i32, i64>, Failure> {
         let specs = self.online.iter().map(|index| (self.partition(*index), spec)).collect();
         let isolation_level = self.consumer().config().isolation_level;
@@ -138,7 +138,7 @@ impl<'a> Reader<'a> {
         Ok(begins.iter().filter_map(|(index, begin)| Some((*index, *begin..*ends.get(index)?))).collect())
     }
 
-    /// Reads the ranges, a few at a time. Returns `false` if the listener has stopped it.
+    /// Reads the ranges, a few partitions at a time. Returns `false` if the listener has stopped the reading.
     pub(crate) fn read(&mut self, ranges: &Ranges, listen: &mut Listener<'_>) -> Result<bool, Failure> {
         let ranges: Vec<_> = ranges.clone().into_iter().filter(|(_, range)| !range.is_empty()).collect();
         for some in ranges.chunks(PARTITIONS_MAX) {
@@ -150,7 +150,7 @@ impl<'a> Reader<'a> {
         Ok(true)
     }
 
-    /// Reads from these offsets on, until the listener stops it.
+    /// Reads from these offsets on, until the listener stops the reading.
     pub(crate) fn follow(
         &mut self,
         from: &BTreeMap<i32, i64>,
@@ -204,7 +204,7 @@ impl<'a> Reader<'a> {
         Ok(true)
     }
 
-    /// Waits at most until the next tick. Returns records, and the positions that have moved.
+    /// Polls the consumer, at most until the next tick. Returns the records, and the positions that have moved.
     fn poll(&self, left: &Ranges) -> Result<(Option<PartitionRecords>, Positions), Failure> {
         // A range may end with markers of transactions, which no poll returns.
         let is_read = |partition: &TopicPartition, end: Offset| {
@@ -224,7 +224,8 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Passes on the records in `range`, and shortens it: after a log was cut, the consumer may return earlier ones again.
+    /// Passes the records in `range` to the listener, and removes their offsets from `range`: after a log was truncated, the
+    /// consumer may return earlier records again.
     fn pass_on(
         &mut self,
         records: &PartitionRecords,
@@ -260,13 +261,13 @@ impl<'a> Reader<'a> {
         let record = RecordView { key: key.or(record.key), value: value.or(record.value), ..record };
         self.passed += 1;
         match listen(Event::Record(index, &record))? {
-            // An expression may take long for each record.
+            // The time is checked every 16 records, because a filter expression may take long for each record.
             Next::Read if self.passed.is_multiple_of(16) => self.tick(listen),
             next => Ok(next),
         }
     }
 
-    /// Tells the listener if it is time. The end of the session ends the reading.
+    /// Sends [`Event::Tick`] to the listener if a tick is due. Fails if the session has ended.
     fn tick(&mut self, listen: &mut Listener<'_>) -> Result<Next, Failure> {
         if Instant::now() < self.next_tick {
             return Ok(Next::Read);
@@ -285,7 +286,7 @@ impl<'a> Reader<'a> {
 }
 
 impl Drop for Reader<'_> {
-    /// Brokers would keep its fetch sessions, whose places other consumers need.
+    /// Closes the consumer. Otherwise brokers would keep its fetch sessions, whose places other consumers need.
     fn drop(&mut self) {
         if let Some(consumer) = self.consumer.take() {
             self.visit.console.runtime.spawn(consumer.close());

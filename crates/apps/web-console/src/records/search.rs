@@ -1,8 +1,8 @@
 //! Which ranges are read next, and which records make a page; without IO.
 //!
 //! A partition is read from its beginning, or from its end in windows that grow. The records of all partitions are merged by
-//! time, but those of one partition always keep the order of their offsets. So a partition is left as soon as one of its
-//! records does not fit on the page, and the next page begins with that record: none is missed or repeated.
+//! time, but the records of one partition always keep the order of their offsets. So the search leaves a partition as soon as
+//! one of its records does not fit on the page, and the next page begins with that record. No record is missed or repeated.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -10,7 +10,8 @@ use std::ops::Range;
 use super::reader::PARTITIONS_MAX;
 use super::{Found, Ranges, length};
 
-/// A window with fewer bytes is followed by a wider one, and one with far more by a narrower one.
+/// The target size of a window. A window with fewer bytes is followed by a wider window, and a window with four times as many
+/// bytes by a narrower window.
 const WINDOW_BYTES: u64 = 16 << 20;
 
 /// Which records come first.
@@ -28,25 +29,26 @@ pub(crate) struct Search {
     lanes: BTreeMap<i32, Lane>,
     /// The page so far, by rank, partition and place in the partition.
     best: BTreeMap<(i64, i32, i64), Found>,
-    /// The number of offsets at the beginning.
+    /// The number of offsets in all ranges when the search began.
     offsets: u64,
-    /// The records that were read, and the bytes of their keys and values.
+    /// The number of records that were read, and the bytes of their keys and values.
     pub(crate) read: (u64, u64),
 }
 
 #[derive(Debug)]
 struct Lane {
-    /// What is neither on the page nor known to be unwanted.
+    /// The offsets whose records are neither on the page nor known not to match.
     left: Range<i64>,
-    /// The end of the range at the beginning.
+    /// The end of the partition's range when the search began.
     end: i64,
-    /// Whether the record with which `left` begins, in the order of the search, is wanted and did not fit.
+    /// Whether the first record of `left`, in the order of the search, matches and did not fit on the page.
     is_closed: bool,
-    /// Of its next window.
+    /// The number of offsets in the partition's next window.
     width: i64,
-    /// The rank of its last wanted record. It never falls, even if times do.
+    /// The rank of the partition's last matching record. The rank never falls, even if timestamps do.
     rank: i64,
-    /// The last wanted records of its window, by offset. One more than a page closes the lane, so more are not needed.
+    /// The last matching records of the current window, by offset. One record more than a page closes the partition, so the
+    /// search keeps no more.
     wanted: VecDeque<Found>,
     window_bytes: u64,
 }
@@ -67,7 +69,7 @@ impl Search {
         Self { order, limit, lanes, best: BTreeMap::new(), offsets, read: (0, 0) }
     }
 
-    /// What has to be read next, that of the partitions which are least advanced; nothing if the page is complete.
+    /// The windows to read next, in the partitions that are least advanced; empty if the page is complete.
     pub(super) fn windows(&self) -> Ranges {
         let mut open: Vec<_> = self.lanes.iter().filter(|(_, lane)| lane.is_open()).collect();
         open.sort_by_key(|(_, lane)| lane.width);
@@ -77,8 +79,8 @@ impl Search {
             .collect()
     }
 
-    /// Takes the next record of a window, with this many bytes, and what is kept of it if it is wanted. Returns whether the rest
-    /// of the window is needed.
+    /// Takes the next record of a window. `bytes` is the size of its key and value, and `matched` is its copy if the record
+    /// matches. Returns whether the rest of the window is needed.
     pub(super) fn take(&mut self, partition: i32, offset: i64, bytes: usize, wanted: Option<Found>) -> bool {
         self.read = (self.read.0 + 1, self.read.1 + bytes as u64);
         let Some(lane) = self.lanes.get_mut(&partition).filter(|lane| !lane.is_closed) else { return false };
@@ -98,7 +100,7 @@ impl Search {
         true
     }
 
-    /// The window of this partition is read.
+    /// Notes that the window of this partition is read to its end.
     pub(super) fn finish(&mut self, partition: i32) {
         let Some(lane) = self.lanes.get_mut(&partition).filter(|lane| !lane.is_closed) else { return };
         lane.left.end = lane.window(self.order).start;
@@ -127,7 +129,7 @@ impl Search {
         }
     }
 
-    /// The page so far.
+    /// The records of the page so far.
     pub(crate) fn found(&self) -> impl ExactSizeIterator<Item = &Found> {
         self.best.values()
     }
@@ -136,13 +138,13 @@ impl Search {
         !self.lanes.values().any(Lane::is_open)
     }
 
-    /// What is left for further pages.
+    /// The ranges that are left for further pages.
     pub(crate) fn rest(&self) -> Ranges {
         let left = self.lanes.iter().map(|(partition, lane)| (*partition, lane.left.clone()));
         left.filter(|(_, range)| !range.is_empty()).collect()
     }
 
-    /// How much of the offsets is searched, from 0 to 1.
+    /// The share of the offsets that is searched, from 0 to 1.
     pub(crate) fn progress(&self) -> f64 {
         1.0 - length(&self.rest()) as f64 / self.offsets.max(1) as f64
     }
@@ -169,10 +171,10 @@ mod tests {
 
     use super::*;
 
-    /// For each offset of each partition, the time of its record if it is wanted.
+    /// For each offset of each partition, the time of its record if the record matches.
     type Topic = Vec<Vec<Option<i64>>>;
 
-    /// All pages, each of which is stopped after so many windows.
+    /// All pages of a search. The search for each page stops after `windows_max` windows.
     fn pages(topic: &Topic, order: Order, limit: usize, windows_max: usize) -> Vec<Vec<Found>> {
         let mut ranges: Ranges = (0..).zip(topic).map(|(index, log)| (index, 0..log.len() as i64)).collect();
         let mut pages = Vec::new();

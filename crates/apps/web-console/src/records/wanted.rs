@@ -1,4 +1,4 @@
-//! The parameters of a search, and its run.
+//! The parameters of a search, and the loop that runs the search.
 
 use std::collections::BTreeMap;
 
@@ -13,18 +13,18 @@ use crate::query::{Query, number};
 const LIMIT: usize = 50;
 const LIMIT_MAX: usize = 200;
 
-/// What is searched, and where.
+/// The parameters of a search: which records match, and where the search looks.
 #[derive(Debug)]
 pub(crate) struct Wanted {
     pub(crate) filter: Filter,
     pub(crate) order: Order,
     pub(crate) limit: usize,
     pub(crate) isolation_level: IsolationLevel,
-    /// None means all.
+    /// The partitions to search; empty means all partitions.
     partitions: Vec<i32>,
     offset: Option<i64>,
     from: Option<i64>,
-    /// Where the page before has ended in each partition that has more.
+    /// The offset at which the previous page has ended, for each partition that has more records.
     pub(crate) next: Option<BTreeMap<i32, i64>>,
 }
 
@@ -73,8 +73,8 @@ impl Wanted {
         positions.map(|(partition, offset)| format!("{partition}.{offset}")).collect::<Vec<_>>().join("_")
     }
 
-    /// The parameter `next` for the page after that of a search; empty after the last one. Partitions that are `offline` keep
-    /// their place, in case they return.
+    /// The parameter `next` for the page after the page of `search`; empty after the last page. Partitions that are `offline`
+    /// keep their position, in case they return.
     pub(crate) fn next_after(&self, search: &Search, offline: &[i32]) -> String {
         let position =
             |range: std::ops::Range<i64>| if self.order == Order::Oldest { range.start } else { range.end };
@@ -83,8 +83,8 @@ impl Wanted {
         Self::next_of(search.rest().into_iter().map(|(index, range)| (index, position(range))).chain(offline))
     }
 
-    /// Limits the reader to the wanted partitions, and returns the offsets in which their wanted records can be. A record
-    /// before `until` may be anywhere, because timestamps need not rise.
+    /// Limits the reader to the requested partitions, and returns the offsets in which matching records can be. A record before
+    /// `until` may be anywhere, because timestamps need not rise.
     pub(crate) fn ranges(&self, reader: &mut Reader<'_>) -> Result<Ranges, Failure> {
         let is_missing = |index: &&i32| !reader.online.contains(index) && !reader.offline.contains(index);
         if let Some(index) = self.partitions.iter().find(is_missing) {
@@ -116,7 +116,7 @@ impl Wanted {
         Ok(ranges)
     }
 
-    /// Searches until the page is complete, or until `goes_on` says no. It is asked four times a second.
+    /// Searches until the page is complete, or until `goes_on` returns false. `goes_on` is called four times a second.
     pub(crate) fn run(
         &self,
         reader: &mut Reader<'_>,

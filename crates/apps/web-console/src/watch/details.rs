@@ -1,4 +1,5 @@
-//! What lists show beyond a snapshot: records, cleanup policies and members. What is not answered stays unknown.
+//! The figures that lists show beyond a snapshot: records, cleanup policies and members. A figure stays unknown if its request
+//! fails.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,21 +13,21 @@ use types::TopicName;
 
 use super::Figures;
 
-/// Settings seldom change, and are the most expensive of these questions.
+/// How long cleanup policies are cached. Settings seldom change, and their request is the most expensive one in this file.
 const POLICIES_AGE_MAX: Duration = Duration::from_secs(60);
 
-/// The cleanup policies of topics, and when all were asked for.
+/// The cleanup policies of topics, and the time when the policies of all topics were requested.
 #[derive(Default)]
 pub(super) struct Details(BTreeMap<TopicName, Arc<str>>, Option<Instant>);
 
 impl Details {
-    /// Makes the next sample ask for everything.
+    /// Makes the next sample request the policies of all topics.
     pub(super) fn forget(&mut self) {
         self.1 = None;
     }
 
     pub(super) async fn add(&mut self, figures: &mut Figures, snapshot: &Snapshot, admin: &Admin) {
-        // In an outage, each question would wait for its time.
+        // The details are skipped in an outage, because each request would wait until its timeout.
         if snapshot.silent.is_empty() && !figures.is_partial {
             add_records(figures, snapshot, admin).await;
             add_members(figures, admin).await;
@@ -47,7 +48,8 @@ impl Details {
         }
         let names: Vec<_> = new.iter().map(|name| name.to_string()).collect();
         let policies = admin.topic_config_values(&names, "cleanup.policy").await.unwrap_or_default();
-        // One that this user may not see is empty, and not asked for again.
+        // A policy that this user may not see is stored as an empty text, so that the next sample does not request the policy
+        // again.
         self.0.extend(
             new.into_iter()
                 .map(|name| (name.clone(), policies.get(&**name).map_or("", String::as_str).into())),

@@ -1,4 +1,4 @@
-//! Two snapshots as sums and rates.
+//! Computes sums and rates from two snapshots.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -9,30 +9,31 @@ use commands::snapshot::{GroupSnapshot, PartitionSnapshot, Snapshot};
 use types::measures::lag;
 use types::{Offset, TopicName, TopicPartition};
 
-/// The figures of a cluster. What is `None` is not known.
+/// The figures of a cluster. A figure that is `None` is not known.
 #[derive(Debug, Default)]
 pub(crate) struct Figures {
     pub(crate) cluster_id: String,
-    /// Of all topics that are not internal; the lag is the sum over all groups.
+    /// The flow of all topics that are not internal. The lag is the sum over all groups.
     pub(crate) flow: Flow,
     pub(crate) topics: BTreeMap<TopicName, TopicFigures>,
     pub(crate) groups: BTreeMap<String, GroupFigures>,
-    /// The number of all groups, also of those that were not asked.
+    /// The number of all groups, including the groups whose offsets were not requested.
     pub(crate) group_count: usize,
     /// Whether groups or ends of logs are missing, so that sums of lags are too small.
     pub(crate) is_partial: bool,
-    /// The state of each broker, the flow of the partitions that it leads, and the size of all its replicas.
+    /// The state and the flow of each broker. The rates are those of the partitions that the broker leads; the size is that of
+    /// all its replicas.
     pub(crate) nodes: BTreeMap<i32, (&'static str, Flow)>,
 }
 
-/// What passes through partitions.
+/// The rates, the size and the lag of a set of partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Flow {
     /// Offsets per second.
     pub(crate) records: Option<f64>,
     /// The growth of logs in bytes per second.
     pub(crate) bytes: Option<f64>,
-    /// In bytes, of one replica.
+    /// The size in bytes, with one replica of each partition.
     pub(crate) size: Option<i64>,
     pub(crate) lag: Option<i64>,
 }
@@ -44,10 +45,10 @@ pub(crate) struct TopicFigures {
     pub(crate) under_replicated: usize,
     pub(crate) offline: usize,
     pub(crate) groups: usize,
-    /// The number of its offsets.
+    /// The number of offsets in the topic.
     pub(crate) records: Option<i64>,
     pub(crate) cleanup_policy: Option<Arc<str>>,
-    /// Its lag is that of the group that is furthest behind.
+    /// The flow of the topic. The lag is the lag of the group that is furthest behind.
     pub(crate) flow: Flow,
 }
 
@@ -56,16 +57,16 @@ pub(crate) struct GroupFigures {
     pub(crate) state: String,
     pub(crate) group_type: String,
     pub(crate) members: Option<usize>,
-    /// Its records are those that it commits.
+    /// The flow of the group. The records are the offsets that the group commits per second.
     pub(crate) flow: Flow,
-    /// Whether its lag has grown or shrunk since the sample before.
+    /// Whether the group's lag has grown or shrunk since the previous sample.
     pub(crate) trend: Option<Ordering>,
     /// The lag in each topic.
     pub(crate) topics: Vec<(TopicName, Option<i64>)>,
 }
 
 impl AddAssign for Flow {
-    /// Sums what is known.
+    /// Adds another flow. A figure that only one of the two flows knows keeps its value.
     fn add_assign(&mut self, other: Self) {
         let rates = |one: Option<f64>, other| one.into_iter().chain(other).reduce(|a, b| a + b);
         let counts = |one: Option<i64>, other| one.into_iter().chain(other).reduce(i64::saturating_add);
@@ -79,7 +80,7 @@ impl AddAssign for Flow {
 }
 
 impl Figures {
-    /// Without `before`, there are no rates.
+    /// The figures of the snapshot `after`. Rates need the earlier snapshot `before`.
     pub(super) fn of(before: Option<&Snapshot>, after: &Snapshot) -> Self {
         let mut figures =
             Self { cluster_id: after.cluster_id.clone(), group_count: after.group_count, ..Self::default() };
@@ -154,7 +155,7 @@ impl Figures {
     }
 }
 
-/// The lag of a group, if all of it is known.
+/// The lag of a group, if the ends of all its partitions are known.
 fn lag_of(snapshot: &Snapshot, group: &str) -> Option<i128> {
     let known = snapshot
         .groups
@@ -165,15 +166,17 @@ fn lag_of(snapshot: &Snapshot, group: &str) -> Option<i128> {
     known.map(|(partition, committed)| Some(i128::from(partition.end?) - i128::from(*committed))).sum()
 }
 
-/// The offsets that a group has committed since. Its first commit may be anywhere, and a reset may go back.
+/// The number of offsets that a group has committed in a partition since `earlier`. A first commit, which may be anywhere, and
+/// a reset to an earlier offset count as 0.
 fn progress(earlier: &BTreeMap<TopicPartition, i64>, partition: &TopicPartition, committed: i64) -> f64 {
     earlier.get(partition).map_or(0, |earlier| committed.saturating_sub(*earlier).max(0)) as f64
 }
 
-/// `before` is `Some(None)` if the earlier snapshot lacks the partition: it may be new, or only have become visible.
+/// The flow of a partition. `before` is `Some(None)` if the earlier snapshot lacks the partition, which may be new, or may only
+/// have become visible.
 fn flow(before: Option<Option<&PartitionSnapshot>>, after: &PartitionSnapshot, seconds: f64) -> Flow {
     let growth = |of: fn(&PartitionSnapshot) -> Option<i64>| Some(of(after)?.saturating_sub(of(before??)?));
-    // The offsets of a topic that is created again begin at 0.
+    // The growth is negative if the topic was created again, because its offsets then begin at 0.
     let records = growth(|it| it.end).map(|records| records.max(0));
     // While a segment is deleted, the size of a log does not tell what was written.
     let bytes = growth(|it| it.bytes).filter(|bytes| *bytes >= 0);
@@ -190,7 +193,8 @@ mod tests {
 
     use super::*;
 
-    /// The end and the size of each partition of a topic, and the offset of one group in the first.
+    /// A snapshot with the end and the size of each partition of a topic, and with the offset of one group in the first
+    /// partition.
     fn snapshot(taken_at: Instant, partitions: &[Option<(i64, i64)>], committed: i64) -> Snapshot {
         let partition = |(index, known): (i32, &Option<(i64, i64)>)| {
             let (end, bytes) = known.unzip();

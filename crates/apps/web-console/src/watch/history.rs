@@ -9,7 +9,7 @@ const MINUTES: usize = 360;
 const TOPICS_MAX: usize = 500;
 const GROUPS_MAX: usize = 1000;
 
-/// What has a history.
+/// A cluster, node, topic or group that has a history.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Subject {
     Cluster,
@@ -30,13 +30,13 @@ pub(crate) enum Measure {
 #[derive(Debug, Default)]
 pub(crate) struct History(BTreeMap<Subject, [Series; 4]>);
 
-/// The means of consecutive minutes; NaN for one without a sample.
+/// The means of consecutive minutes; NaN for a minute without a sample.
 #[derive(Debug, Default)]
 struct Series {
     means: VecDeque<f32>,
-    /// The last of these minutes, since 1970.
+    /// The minute of the last mean, in minutes since 1970.
     minute: i64,
-    /// The number of its samples.
+    /// The number of samples in the last mean.
     samples: f32,
 }
 
@@ -59,7 +59,7 @@ impl History {
         self.keep(GROUPS_MAX, Measure::Lag, minute, groups.collect(), |it| matches!(it, Subject::Group(_)));
     }
 
-    /// The minutes since 1970 that have a value.
+    /// The points of a chart: each minute since 1970 that has a value, with the mean of this minute.
     pub(crate) fn points(&self, subject: &Subject, measure: Measure) -> Vec<(i64, f64)> {
         let Some(all) = self.0.get(subject) else { return Vec::new() };
         let series = &all[measure as usize];
@@ -67,7 +67,8 @@ impl History {
         minutes.filter(|(_, mean)| !mean.is_nan()).map(|(minute, mean)| (minute, f64::from(*mean))).collect()
     }
 
-    /// Adds the flows of the `max` subjects of a kind that had most of `measure` in these hours, and forgets the others.
+    /// Adds the flows of the `max` subjects of a kind that have the highest sum of `measure` in their history, and forgets the
+    /// other subjects of this kind.
     fn keep(
         &mut self,
         max: usize,
@@ -79,13 +80,15 @@ impl History {
         let weight = |(subject, flow): &(Subject, Flow)| {
             let earlier = self.0.get(subject).map(|all| all[measure as usize].sum());
             let weight = earlier.unwrap_or(0.0) + value(flow, measure).unwrap_or(0.0);
-            // Positive numbers have the order of their bits. Among equal ones, those with a history stay.
+            // The bits of positive floating-point numbers sort like the numbers. Among equal weights, subjects with a history
+            // stay.
             std::cmp::Reverse((weight.to_bits(), earlier.is_some()))
         };
         flows.sort_by_cached_key(weight);
         flows.truncate(max);
         let kept: BTreeMap<Subject, Flow> = flows.into_iter().collect();
-        // One that is missing may be back soon, as the groups of a broker that restarts: it stays while there is room.
+        // A missing subject keeps its history while there is room. The subject may be back soon, like the groups of a broker
+        // that restarts.
         let mut room = max - kept.len();
         self.0.retain(|subject, _| {
             !is_of_kind(subject)
@@ -117,7 +120,7 @@ fn value(flow: &Flow, measure: Measure) -> Option<f64> {
 impl Series {
     fn add(&mut self, minute: i64, value: Option<f64>) {
         let Some(value) = value else { return };
-        // After a long pause, or if the clock was set back by more than a little, it begins anew.
+        // The series begins anew after a long pause, or if the clock was set back by more than a minute.
         if !(-1..MINUTES as i64).contains(&(minute - self.minute)) {
             *self = Self { minute: minute - 1, ..Self::default() };
         }
@@ -152,7 +155,7 @@ mod tests {
 
     const START: i64 = 29_000_000;
 
-    /// Topics with their numbers as names, and these rates.
+    /// Adds a sample whose topics have these rates, and their numbers as names.
     fn add(history: &mut History, minute: i64, rates: impl IntoIterator<Item = f64>) {
         let topic = |(number, rate): (usize, f64)| {
             let flow = Flow { records: Some(rate), ..Flow::default() };

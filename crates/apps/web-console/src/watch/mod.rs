@@ -1,9 +1,10 @@
-//! Samples of a cluster, so that no page has to ask for all of it: once a minute, and every few seconds while somebody looks.
+//! Samples of a cluster, so that no page has to ask for the whole cluster. A sample is taken once a
+//! minute, and every few seconds while somebody looks.
 //!
 //! | file | content |
 //! |---|---|
 //! | `figures` | two snapshots as sums and rates |
-//! | `details` | what lists show beyond these |
+//! | `details` | records, cleanup policies and members for the lists |
 //! | `node` | two pages of metrics as the figures of the console's own node |
 //! | `history` | six hours of figures, by the minute |
 
@@ -32,43 +33,47 @@ use crate::{NodeMetrics, lock};
 
 const SCOPE: Scope = Scope { internal: true, groups_max: 10_000 };
 
-/// The time between samples while nobody looks. It is less than a minute, so that each minute has one.
+/// The time between samples while nobody looks at a page. The time is less than a minute, so that each minute has a sample.
 const INTERVAL_IDLE: Duration = Duration::from_secs(50);
 
-/// The same while somebody does.
+/// The time between samples while somebody looks at a page.
 const INTERVAL_LOOKING: Duration = Duration::from_secs(4);
 
-/// The samples of a user pause when nobody has looked for this time, because each user has their own.
+/// The samples of a user pause when nobody has looked at them for this time. Without the pause, each user who has ever logged
+/// in would keep a sampler busy.
 const UNSEEN_MAX: Duration = Duration::from_secs(3600);
 
-/// A login is over when it is refused so often in a row: one broker may only be behind.
+/// A login ends when the cluster refuses it this many times in a row. A single refusal may come from a broker whose metadata is
+/// behind.
 const REFUSALS_MAX: u8 = 2;
 
-/// Rates need a second sample, which should not take long.
+/// The time between the first and the second sample. Rates need the second sample, so this time is short.
 const INTERVAL_FIRST: Duration = Duration::from_secs(1);
 
 /// A large cluster is asked less often: the pause is this many times as long as the sample took.
 const REST_FACTOR: u32 = 10;
 const REST_MAX: Duration = Duration::from_secs(16);
 
-/// How long a page waits for a sample that it has caused, before it shows the one before.
+/// How long a page waits for a sample that the page has caused, before the page shows the previous sample.
 const PATIENCE: Duration = Duration::from_millis(15);
 
-/// How long it waits for the first sample, or for the one after a change.
+/// How long a page waits for the sample after a change. The wait for the first sample is this time plus the timeout of a
+/// request.
 const PATIENCE_LONG: Duration = Duration::from_secs(3);
 
 /// A cluster at one moment.
 pub(crate) struct Sample {
     pub(crate) begun_at: Instant,
     pub(crate) figures: Result<Arc<Figures>, Failure>,
-    /// What `milena doctor` finds. In an outage they take longer than the figures: until then, they are those of before.
+    /// What `milena doctor` finds. In an outage, the findings take longer than the figures; until they arrive, the sample has
+    /// the previous findings.
     pub(crate) findings: Option<Arc<[Finding]>>,
     /// How long a small request took, in milliseconds.
     pub(crate) latency_ms: Option<f64>,
     pub(crate) node: Option<NodeFigures>,
 }
 
-/// The samples for one identity. They end when this is dropped.
+/// The samples for one identity. Dropping the watch ends its sampler.
 pub(crate) struct Watch(Arc<Shared>);
 
 struct Shared {
@@ -76,7 +81,7 @@ struct Shared {
     changed: Condvar,
     history: Arc<Mutex<History>>,
     timeout: Duration,
-    /// That of its user; `None` in a cluster without users.
+    /// The password of the watch's user; `None` in a cluster without users.
     password: Option<Secret>,
 }
 
@@ -87,7 +92,7 @@ struct State {
     is_looked_at: bool,
     /// Whether the next sample begins at once.
     is_wanted: bool,
-    /// The last samples for which the login was refused.
+    /// The number of consecutive samples, up to the latest, for which the cluster has refused the login.
     refusals: u8,
     has_ended: bool,
 }
@@ -126,7 +131,7 @@ impl Watch {
     /// The latest sample. Looking makes samples more frequent.
     ///
     /// # Errors
-    /// If the first one takes longer than a request may.
+    /// If the first sample takes longer than a request may.
     pub(crate) fn look(&self) -> Result<Arc<Sample>, Failure> {
         let since = Instant::now().checked_sub(REST_MAX + INTERVAL_LOOKING);
         let is_fresh = |state: &State| state.latest.as_ref().is_some_and(|it| Some(it.begun_at) > since);
@@ -205,7 +210,8 @@ impl Sampler<'_> {
                 }
                 (state.is_looked_at, state.is_wanted) = (false, false);
             });
-            // On a thread of its own: the allocator keeps what a thread has freed until this thread works again, or ends.
+            // Each sample runs on a thread of its own: the allocator keeps the memory that a thread has freed until this thread
+            // works again, or ends.
             let sampled = std::thread::scope(|threads| {
                 let sample = || {
                     let _context = self.runtime.enter();
@@ -215,11 +221,12 @@ impl Sampler<'_> {
                     .spawn_scoped(threads, sample)
                     .is_ok_and(|thread| thread.join().is_ok())
             });
-            // A panic was printed, and the next sample begins anew.
+            // The sample has panicked, or its thread could not start. The next sample begins without a snapshot.
             if !sampled {
                 self.snapshot = None;
             }
-            // A sample that has waited for a silent broker was no work, and an outage needs frequent ones.
+            // A sample that has waited for a silent broker gets no longer pause: waiting is no load, and an outage needs
+            // frequent samples.
             let is_whole =
                 self.snapshot.as_ref().is_some_and(|it| it.silent.is_empty() && it.problem.is_none());
             let rest = if is_whole { begun_at.elapsed() * REST_FACTOR } else { Duration::ZERO };

@@ -2,25 +2,25 @@
 
 use tokio::time::Instant;
 
-/// What only the node itself knows. What is `None` is not known yet.
+/// The figures that only the node itself knows. A figure that is `None` is not known yet.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct NodeFigures {
-    /// In percent of one core.
+    /// The CPU time, in percent of one core.
     pub(crate) processor: Option<f64>,
-    /// In bytes.
+    /// The resident memory, in bytes.
     pub(crate) memory: Option<f64>,
     pub(crate) connections: Option<f64>,
-    /// Per second.
+    /// The requests per second.
     pub(crate) requests: Option<f64>,
-    /// Bytes per second.
+    /// The received bytes per second.
     pub(crate) received: Option<f64>,
-    /// Bytes per second.
+    /// The sent bytes per second.
     pub(crate) sent: Option<f64>,
     /// The 99th percentile of the time of Produce, in milliseconds.
     pub(crate) produce_ms: Option<f64>,
 }
 
-/// The same before its counters become rates.
+/// The figures of one page of metrics with their time, before the counters are converted into rates.
 pub(super) struct Counts(Instant, NodeFigures);
 
 impl Counts {
