@@ -9,7 +9,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// How long the other one may take to accept a connection.
-const PATIENCE: Duration = Duration::from_secs(1);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Logs a line if somebody answers at the address of a new node before it listens. It starts nevertheless: what answers may also be a
 /// proxy in front of it.
@@ -31,7 +31,8 @@ pub(crate) async fn warn(config: &NodeConfig) {
 /// The first address of this node, if somebody accepts connections there.
 async fn answered(config: &NodeConfig) -> Option<String> {
     let endpoint = config.advertised_listeners.iter().find(|endpoint| endpoint.port != 0)?;
-    let connected = timeout(PATIENCE, TcpStream::connect((endpoint.host.as_str(), endpoint.port))).await;
+    let connected =
+        timeout(CONNECT_TIMEOUT, TcpStream::connect((endpoint.host.as_str(), endpoint.port))).await;
     connected.ok()?.ok()?;
     Some(format!("{}:{}", endpoint.host, endpoint.port))
 }

@@ -48,10 +48,10 @@ fn start_in(format: LogFormat, arguments: &StartArguments) -> Result<(), Failure
     let Some(address) = &arguments.join else {
         return serve(format, arguments, log, None)?.map_err(|it| failure(&it));
     };
-    let patience = join::join(address, arguments)?;
+    let timeout = join::join(address, arguments)?;
     loop {
-        match serve(format, arguments, log.clone(), patience)? {
-            Err(error) if patience.is_some() && error.is_id_taken() => {
+        match serve(format, arguments, log.clone(), timeout)? {
+            Err(error) if timeout.is_some() && error.is_id_taken() => {
                 join::take_another_id(address, arguments)?
             }
             ended => return ended.map_err(|error| failure(&error)),
@@ -69,21 +69,21 @@ fn log_format(arguments: &StartArguments) -> Result<LogFormat, Failure> {
     Ok(LogFormat::told(&arguments.log)?.or_else(written).unwrap_or_default())
 }
 
-/// Runs the node until it ends. `registration_patience` overrides how long it waits for an id that another broker has.
+/// Runs the node until it ends. `registration_timeout` overrides how long it waits for an id that another broker has.
 fn serve(
     format: LogFormat,
     arguments: &StartArguments,
     log: Arc<LogFilter>,
-    registration_patience: Option<Duration>,
+    registration_timeout: Option<Duration>,
 ) -> Result<Result<(), NodeError>, Failure> {
     let NodeSettings { mut config, options, warnings } = settings::resolve(arguments, std::env::vars_os())
         .map_err(|error| Failure::usage(error.code(), with_help(error.code(), &error, &error.help())))?;
     warn(&warnings);
     open_listeners::warn(&config);
     let console = NodeConsole::prepare(&config, arguments.console)?;
-    if let Some(patience) = registration_patience {
-        let patience_ms = i32::try_from(patience.as_millis()).unwrap_or(i32::MAX);
-        config.lifecycle.initial_broker_registration_timeout_ms = patience_ms;
+    if let Some(timeout) = registration_timeout {
+        let timeout_ms = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
+        config.lifecycle.initial_broker_registration_timeout_ms = timeout_ms;
     }
     if let Some(path) = &options.ready_file {
         ready_file::clear(path)
@@ -97,7 +97,7 @@ fn serve(
     let ended = runtime.block_on(run::run(config, options, console, format, log));
     match &ended {
         // The next attempt needs the directory and the port.
-        Err(error) if registration_patience.is_some() && error.is_id_taken() => {
+        Err(error) if registration_timeout.is_some() && error.is_id_taken() => {
             runtime.shutdown_timeout(RELEASE);
         }
         // What had to be done is done. What is left, such as the look-up of a name, would only hold the process up.

@@ -22,7 +22,7 @@ use super::fixed_completion::known_keys;
 pub use super::fixed_completion::{contexts, every_key, keys, words};
 
 /// How long a completion may take.
-const PATIENCE: Duration = Duration::from_millis(700);
+const COMPLETION_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// The topics of the cluster that the preceding words name.
 pub(crate) fn topics() -> ArgValueCandidates {
@@ -183,14 +183,15 @@ fn candidates(
             .map_or_else(Vec::new, |servers| servers.split(',').map(str::to_owned).collect()),
         context: typed(&words, "", "--context"),
         command_config: typed(&words, "", "--command-config").map(PathBuf::from),
-        timeout: PATIENCE,
+        timeout: COMPLETION_TIMEOUT,
     };
     let Ok(client) = connect::client(&cluster, "milena-completion") else { return Vec::new() };
     let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_all().build() else {
         return Vec::new();
     };
-    let names =
-        connection::block_on(&runtime, async { timeout(PATIENCE, question(&Admin::new(client))).await });
+    let names = connection::block_on(&runtime, async {
+        timeout(COMPLETION_TIMEOUT, question(&Admin::new(client))).await
+    });
     names.ok().and_then(Result::ok).unwrap_or_default().into_iter().map(CompletionCandidate::new).collect()
 }
 

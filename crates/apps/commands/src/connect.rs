@@ -27,7 +27,7 @@ pub(crate) fn client(arguments: &ClusterArguments, client_id: &str) -> Result<Ne
                 .map_err(|error| Failure::usage("setting", error))?
         }
     };
-    Ok(NetworkClient::new(patient(config, arguments)))
+    Ok(NetworkClient::new(with_timeout(config, arguments)))
 }
 
 /// Like [`client`], with settings by Kafka's names; later ones override earlier ones. `parse` reads them, and also returns the
@@ -46,14 +46,14 @@ pub(crate) fn client_with<T>(
     let typed = librdkafka::renamed(typed).map_err(|error| Failure::usage("setting", error))?;
     let all: Vec<_> = borrowed(&of_file).chain(common).chain(borrowed(&typed)).collect();
     let (config, own) = parse(&all).map_err(|error| Failure::usage("setting", error))?;
-    Ok((NetworkClient::new(patient(config, arguments)), own))
+    Ok((NetworkClient::new(with_timeout(config, arguments)), own))
 }
 
 fn borrowed(settings: &[(String, String)]) -> impl Iterator<Item = (&str, &str)> {
     settings.iter().map(|(key, value)| (key.as_str(), value.as_str()))
 }
 
-fn patient(mut config: ClientConfig, arguments: &ClusterArguments) -> ClientConfig {
+fn with_timeout(mut config: ClientConfig, arguments: &ClusterArguments) -> ClientConfig {
     config.metadata_timeout = arguments.timeout;
     config.request_timeout = config.request_timeout.min(arguments.timeout);
     config
@@ -127,11 +127,11 @@ fn context(arguments: &ClusterArguments) -> Result<Option<Context>, Failure> {
 }
 
 /// A client of the same cluster with short timeouts, for requests to every node: missing nodes must not delay the answer.
-pub fn impatient(admin: &Admin) -> Admin {
-    const PATIENCE: Duration = Duration::from_millis(500);
+pub fn with_short_timeouts(admin: &Admin) -> Admin {
+    const METADATA_TIMEOUT: Duration = Duration::from_millis(500);
     const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
     let mut config = admin.client().config().clone();
-    config.metadata_timeout = config.metadata_timeout.min(PATIENCE);
+    config.metadata_timeout = config.metadata_timeout.min(METADATA_TIMEOUT);
     config.request_timeout = config.request_timeout.min(REQUEST_TIMEOUT);
     Admin::new(NetworkClient::new(config))
 }

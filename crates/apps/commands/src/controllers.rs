@@ -35,7 +35,7 @@ impl TriedController {
 
 /// Whether the leader of the quorum has heard of a replica lately. Both times are of the leader's clock. Leaders before KIP-836 do
 /// not tell them.
-pub(super) fn is_heard_of(replica: &QuorumReplica, quorum: &QuorumDescription) -> bool {
+pub(super) fn has_fetched_lately(replica: &QuorumReplica, quorum: &QuorumDescription) -> bool {
     let newest = quorum.voters.iter().filter_map(|voter| voter.last_fetch_ms).max();
     let is_recent = |newest| replica.last_fetch_ms.is_some_and(|last| newest - last <= SILENT_MS);
     replica.node == quorum.leader || newest.is_none_or(is_recent)
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_controller_that_has_not_fetched_lately_is_not_heard_of() {
+    fn a_controller_that_has_not_fetched_lately_is_not_running() {
         let voter = |node, last_fetch_ms| QuorumReplica {
             node: NodeId(node),
             directory_id: Uuid::ZERO,
@@ -86,7 +86,7 @@ mod tests {
             last_fetch_ms,
             last_caught_up_ms: None,
         };
-        let heard_of = |voters: [QuorumReplica; 3]| {
+        let running = |voters: [QuorumReplica; 3]| {
             let quorum = QuorumDescription {
                 leader: NodeId(1),
                 leader_epoch: LeaderEpoch(3),
@@ -94,12 +94,12 @@ mod tests {
                 voters: voters.to_vec(),
                 observers: Vec::new(),
             };
-            voters.map(|voter| is_heard_of(&voter, &quorum))
+            voters.map(|voter| has_fetched_lately(&voter, &quorum))
         };
-        let told = heard_of([voter(1, Some(50_000)), voter(2, Some(49_600)), voter(3, Some(40_000))]);
+        let told = running([voter(1, Some(50_000)), voter(2, Some(49_600)), voter(3, Some(40_000))]);
         assert_eq!(told, [true, true, false]);
-        assert_eq!(heard_of([voter(1, Some(50_000)), voter(2, None), voter(3, None)]), [true, false, false]);
-        assert_eq!(heard_of([voter(1, None), voter(2, None), voter(3, None)]), [true; 3], "none is told");
+        assert_eq!(running([voter(1, Some(50_000)), voter(2, None), voter(3, None)]), [true, false, false]);
+        assert_eq!(running([voter(1, None), voter(2, None), voter(3, None)]), [true; 3], "none is told");
     }
 
     #[test]

@@ -10,10 +10,10 @@ use tokio::task::JoinSet;
 use types::NodeId;
 
 /// A running broker accepts a connection sooner.
-const CONNECT_PATIENCE: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A process that hangs accepts connections, and answers nothing.
-const ANSWER_PATIENCE: Duration = Duration::from_secs(3);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// What answers at the address of a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,8 +80,8 @@ fn only_at(config: &ClientConfig, address: String) -> Admin {
     let mut config = config.clone();
     config.bootstrap_servers = vec![address];
     config.metadata_timeout = Duration::ZERO;
-    config.connection_setup_timeout = config.connection_setup_timeout.min(CONNECT_PATIENCE);
-    config.request_timeout = config.request_timeout.min(ANSWER_PATIENCE);
+    config.connection_setup_timeout = config.connection_setup_timeout.min(CONNECT_TIMEOUT);
+    config.request_timeout = config.request_timeout.min(ANSWER_TIMEOUT);
     Admin::new(NetworkClient::new(config))
 }
 

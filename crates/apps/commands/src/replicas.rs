@@ -9,7 +9,7 @@ use tokio::time::timeout;
 use types::measures::ReplicaCounts;
 use types::{NodeId, PartitionIndex, TopicPartition};
 
-use super::connect::impatient;
+use super::connect::with_short_timeouts;
 
 /// The key with the minimum number of in-sync replicas for producers with `acks=all`.
 pub(crate) const MIN_IN_SYNC: &str = "min.insync.replicas";
@@ -26,7 +26,7 @@ pub(crate) struct TopicReplicas {
 }
 
 /// How long the controller may take to list the reassignments.
-const PATIENCE: Duration = Duration::from_millis(500);
+const REASSIGNMENTS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The problems of a partition, the most severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -101,8 +101,9 @@ pub(crate) async fn adding(admin: &Admin, is_any_behind: bool) -> BTreeMap<Topic
         return BTreeMap::new();
     }
     // On its own connection: while a broker waits for the controller, it answers no later request.
-    let apart = impatient(admin);
-    let moves = timeout(PATIENCE, apart.list_reassignments(None)).await.ok().and_then(Result::ok);
+    let apart = with_short_timeouts(admin);
+    let moves =
+        timeout(REASSIGNMENTS_TIMEOUT, apart.list_reassignments(None)).await.ok().and_then(Result::ok);
     let moves = moves.unwrap_or_default().into_iter();
     moves.map(|(partition, moving)| (partition, moving.adding.len())).collect()
 }

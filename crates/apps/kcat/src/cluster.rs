@@ -43,7 +43,7 @@ pub(crate) async fn metadata(
             }
         }
     };
-    timeout(options.patience, attempts).await.unwrap_or_else(|_| Err(TRANSPORT.to_owned()))
+    timeout(options.timeout, attempts).await.unwrap_or_else(|_| Err(TRANSPORT.to_owned()))
 }
 
 /// The first offset at or after a time in each partition, or −1. The time −1 is the end, and −2 the beginning.
@@ -66,7 +66,7 @@ pub(crate) async fn offsets_for_times(
     let failed = |error| no_offsets(&error_texts::of_client(&error));
     let admin = Admin::new(client.clone());
     let listed =
-        timeout(options.patience, admin.list_offsets(&specs, options.settings.isolation_level())).await;
+        timeout(options.timeout, admin.list_offsets(&specs, options.settings.isolation_level())).await;
     let mut offsets = BTreeMap::new();
     for (partition, listed) in listed.map_err(|_| no_offsets(TIMED_OUT))?.map_err(failed)? {
         offsets.insert(partition, listed.map_err(failed)?.offset.map_or(-1, |offset| offset.0));

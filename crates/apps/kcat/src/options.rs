@@ -61,7 +61,7 @@ pub(crate) struct Options {
     /// `-c`; there is no limit unless it is positive.
     pub(crate) count_max: i64,
     /// `-m`.
-    pub(crate) patience: Duration,
+    pub(crate) timeout: Duration,
     /// `-E`.
     tolerates_errors: bool,
     /// `-Z`.
@@ -100,7 +100,7 @@ struct Deferred<'a> {
 
 impl Options {
     pub(crate) fn parse(words: &[Vec<u8>]) -> Outcome<Self> {
-        let mut options = Self { patience: Duration::from_secs(5), ..Self::default() };
+        let mut options = Self { timeout: Duration::from_secs(5), ..Self::default() };
         let mut deferred = Deferred::default();
         for item in getopt::items(words, WITH_VALUES) {
             match item {
@@ -158,7 +158,7 @@ impl Options {
             b'p' => self.partition = Some(number_or_zero(value) as i32).filter(|index| *index != -1),
             b'c' => self.count_max = number_or_zero(value),
             b'm' => {
-                self.patience = Duration::from_secs(number_or_zero(value).clamp(0, i32::MAX.into()) as u64)
+                self.timeout = Duration::from_secs(number_or_zero(value).clamp(0, i32::MAX.into()) as u64)
             }
             b'o' => self.take_offset(value),
             b'k' => self.fixed_key = Some(value.to_vec()),

@@ -14,8 +14,8 @@ use crate::journal;
 use crate::log_format::{JsonLine, LogFormat};
 
 /// How long a write waits for a slow reader. While the reader is slow, later lines do not wait.
-const PATIENCE: Timespec = Timespec { tv_sec: 1, tv_nsec: 0 };
-const NO_PATIENCE: Timespec = Timespec { tv_sec: 0, tv_nsec: 0 };
+const WRITE_TIMEOUT: Timespec = Timespec { tv_sec: 1, tv_nsec: 0 };
+const NO_WAIT: Timespec = Timespec { tv_sec: 0, tv_nsec: 0 };
 
 /// A pipe that `poll` reports as writable accepts this many bytes without blocking.
 const WRITE_BYTES_MAX: usize = rustix::pipe::PIPE_BUF;
@@ -91,10 +91,10 @@ impl<W: Write + AsFd> LogOutput<W> {
 
     /// Writes the first bytes, and returns their number; `None` if the output accepts none.
     fn write_some(&mut self, bytes: &[u8]) -> Option<usize> {
-        let patience = if self.is_behind { NO_PATIENCE } else { PATIENCE };
+        let timeout = if self.is_behind { NO_WAIT } else { WRITE_TIMEOUT };
         loop {
             let mut polled = [PollFd::new(&self.output, PollFlags::OUT)];
-            match poll(&mut polled, Some(&patience)) {
+            match poll(&mut polled, Some(&timeout)) {
                 Ok(0) => {
                     self.is_behind = true;
                     return None;
@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     /// A log that never waits for its reader, and this reader.
-    fn impatient() -> (LogOutput<PipeWriter>, PipeReader) {
+    fn without_waiting() -> (LogOutput<PipeWriter>, PipeReader) {
         let (reader, writer) = pipe().expect("a pipe");
         let mut log = LogOutput::new(writer, LogFormat::Text);
         log.is_behind = true;
@@ -144,7 +144,7 @@ mod tests {
 
     #[test]
     fn a_closed_pipe_only_costs_lines() {
-        let (mut log, reader) = impatient();
+        let (mut log, reader) = without_waiting();
         drop(reader);
         log.write_all(b"nobody reads this\n").expect("never fails");
         assert_eq!(log.dropped_lines, 1);
@@ -161,7 +161,7 @@ mod tests {
 
     #[test]
     fn a_slow_reader_gets_the_number_of_dropped_lines() {
-        let (mut log, mut reader) = impatient();
+        let (mut log, mut reader) = without_waiting();
         let line = format!("{}\n", "x".repeat(99));
         let mut count = 0;
         while log.dropped_lines < 3 {
@@ -181,7 +181,7 @@ mod tests {
 
     #[test]
     fn a_line_longer_than_a_pipe_takes_at_once_arrives_whole() {
-        let (mut log, mut reader) = impatient();
+        let (mut log, mut reader) = without_waiting();
         let line = format!("{}\n", "x".repeat(3 * WRITE_BYTES_MAX));
         log.write_all(line.as_bytes()).expect("never fails");
         drop(log);

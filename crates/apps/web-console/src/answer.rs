@@ -23,7 +23,7 @@ use crate::{Console, openapi};
 impl Pages for Console {
     fn answer_at_once(&self, request: &Request) -> Option<Response> {
         // Health probes may send any host name. The answer tells them nothing about a cluster.
-        if matches!(self.door.inner(request.uri().path()), "/livez" | "/readyz") {
+        if matches!(self.address.inner(request.uri().path()), "/livez" | "/readyz") {
             return Some(response::whole(StatusCode::OK, TEXT, "ok\n"));
         }
         admit(self, request).err().map(|(status, reason)| response::whole(status, TEXT, reason))
@@ -35,9 +35,9 @@ impl Pages for Console {
 }
 
 fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
-    let path = console.door.inner(request.uri().path());
+    let path = console.address.inner(request.uri().path());
     let ids: Vec<&str> =
-        headers(request, header::COOKIE).flat_map(|it| console.door.sessions_in(it)).collect();
+        headers(request, header::COOKIE).flat_map(|it| console.address.sessions_in(it)).collect();
     let session = ids.iter().find_map(|id| console.sessions.find(id, Instant::now()));
     let session = session.or_else(|| bearer(console, request)).unwrap_or_default();
     let query = Query::parse(request.uri().query().unwrap_or_default().as_bytes());
@@ -64,12 +64,12 @@ fn admit(console: &Console, request: &Request) -> Result<(), (StatusCode, &'stat
     let host = headers(request, header::HOST).next().unwrap_or_default();
     let origin = headers(request, header::ORIGIN).next().unwrap_or_default();
     match *request.method() {
-        _ if !console.door.is_own_host(host) => Err((
+        _ if !console.address.is_own_host(host) => Err((
             StatusCode::MISDIRECTED_REQUEST,
             "The console does not answer to this host name. Set milena.console.url, or --url, to its address.\n",
         )),
         Method::GET | Method::HEAD => Ok(()),
-        Method::POST if console.door.is_own_origin(origin, host) => Ok(()),
+        Method::POST if console.address.is_own_origin(origin, host) => Ok(()),
         Method::POST => Err((
             StatusCode::FORBIDDEN,
             "A change needs the console's own address in the header Origin. Behind a proxy, set \

@@ -65,7 +65,7 @@ pub(crate) enum Role {
 }
 
 /// How a command has ended. A command may have a report for some items, and a failure for others.
-pub(crate) struct Ran {
+pub(crate) struct CommandResult {
     pub(crate) report: Option<Report>,
     pub(crate) failure: Option<Failure>,
 }
@@ -139,7 +139,7 @@ impl Command {
     }
 
     /// Runs the command on this thread. `password` takes the place of standard input.
-    pub(crate) fn run(&self, admin: &Admin, console: &Console, password: Option<Secret>) -> Ran {
+    pub(crate) fn run(&self, admin: &Admin, console: &Console, password: Option<Secret>) -> CommandResult {
         let program = Program::new(admin, &console.runtime, &console.last_moves, password);
         let caller = &Caller::Program(&program);
         let ended = self.parse().and_then(|noun| match &noun {
@@ -157,11 +157,11 @@ impl Command {
             Noun::User(verb) => user::perform(verb, caller),
             Noun::Why(verb) => why::perform(verb, caller),
         });
-        Ran { report: program.into_report(), failure: ended.err() }
+        CommandResult { report: program.into_report(), failure: ended.err() }
     }
 }
 
-impl Ran {
+impl CommandResult {
     pub(crate) fn items(&self) -> &[Value] {
         self.report.as_ref().map_or(&[], |report| &report.items)
     }

@@ -44,7 +44,7 @@ use terminal::failure::Failure;
 use tokio::runtime::Handle;
 use web::site::Site;
 
-use crate::access::{Door, Sessions, Throttle};
+use crate::access::{ConsoleAddress, Sessions, Throttle};
 use crate::cluster::Cluster;
 pub use crate::cluster::{ClusterSettings, NodeMetrics};
 
@@ -63,7 +63,7 @@ pub struct Settings {
 /// The state that all requests share.
 struct Console {
     clusters: Vec<Arc<Cluster>>,
-    door: Door,
+    address: ConsoleAddress,
     /// The token, which is the login for the clusters without users.
     token: Secret,
     sessions: Sessions,
@@ -81,17 +81,17 @@ struct Console {
 pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Failure> {
     let failed = |error| Failure::runtime("threads", format!("cannot start the console: {error}"));
     let addresses = sockets.iter().map(TcpListener::local_addr).collect::<Result<Vec<SocketAddr>, _>>();
-    let door = Door::new(addresses.map_err(failed)?, settings.host_names, settings.url);
+    let address = ConsoleAddress::new(addresses.map_err(failed)?, settings.host_names, settings.url);
     let clusters: Vec<_> = settings.clusters.into_iter().map(Cluster::new).collect::<Result<_, _>>()?;
     let token = connection::secret()?;
     let link = match clusters.iter().all(|cluster| cluster.has_users()) {
-        true => door.link(),
-        false => format!("{}?token={token}", door.link()),
+        true => address.link(),
+        false => format!("{}?token={token}", address.link()),
     };
     let site = Site::new(sockets).map_err(failed)?;
     let console = Arc::new(Console {
         clusters,
-        door,
+        address,
         token: token.into(),
         sessions: Sessions::default(),
         throttle: Throttle::default(),

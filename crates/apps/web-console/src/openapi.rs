@@ -30,13 +30,13 @@ pub(crate) fn describe(console: &Console) -> Response {
     let description = json!({
         "openapi": "3.1.0",
         "info": {"title": "Milena console", "version": env!("CARGO_PKG_VERSION"), "description": ABOUT},
-        "servers": [{"url": format!("{}/api", console.door.base())}],
+        "servers": [{"url": format!("{}/api", console.address.base())}],
         "security": [{"token": []}, {"session": []}],
         "paths": paths,
         "components": {
             "securitySchemes": {
                 "token": {"type": "http", "scheme": "bearer"},
-                "session": {"type": "apiKey", "in": "cookie", "name": console.door.cookie_name()},
+                "session": {"type": "apiKey", "in": "cookie", "name": console.address.cookie_name()},
             },
             "schemas": {"Page": {"type": "object", "properties": {"errors": {"type": "array", "items": error}}}},
         },

@@ -11,7 +11,7 @@ use web::site::{Response, Sink};
 use crate::Console;
 use crate::access::Session;
 use crate::cluster::{Cluster, Login};
-use crate::command::{Command, Ran};
+use crate::command::{Command, CommandResult};
 use crate::query::{Query, segment};
 use crate::watch::Sample;
 
@@ -46,7 +46,7 @@ impl Visit {
         connection::block_in(&self.console.runtime, work)
     }
 
-    pub(crate) fn run(&self, command: &Command) -> Ran {
+    pub(crate) fn run(&self, command: &Command) -> CommandResult {
         command.run(self.admin(), &self.console, None)
     }
 
@@ -116,7 +116,7 @@ impl Visit {
 
 /// The address of a cluster's first page.
 pub(crate) fn cluster_href(console: &Console, cluster: &Cluster) -> String {
-    format!("{}/clusters/{}", console.door.base(), segment(cluster.name()))
+    format!("{}/clusters/{}", console.address.base(), segment(cluster.name()))
 }
 
 pub(crate) fn topic_path(topic: &str) -> String {

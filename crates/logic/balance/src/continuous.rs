@@ -29,7 +29,7 @@ const REST_INTERVALS: u32 = 10;
 /// How soon a new broker gets its share of the load, if the balancing interval is longer than this delay.
 const NEW_BROKER_DELAY: Duration = Duration::from_secs(30);
 /// How long a move waits for a broker that is down, before the move is cancelled.
-const PATIENCE: Duration = Duration::from_secs(300);
+const STALL_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The state of continuous balancing on the active controller. All times are monotonic.
 #[derive(Clone, Debug, Default)]
@@ -126,7 +126,7 @@ impl Balancer {
         };
         let stalled: Vec<_> = self.begun.iter().filter(is_stalled).map(|it| it.partition.clone()).collect();
         self.stalled_since = (!stalled.is_empty()).then(|| self.stalled_since.unwrap_or(now));
-        if self.stalled_since.take_if(|since| now >= *since + PATIENCE).is_some() {
+        if self.stalled_since.take_if(|since| now >= *since + STALL_TIMEOUT).is_some() {
             return Step::Cancel(stalled);
         }
         if self.begun.iter().any(|it| under_way(it).is_some()) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use types::NodeId;
 
-use crate::measures::{Load, Measure, Yardstick};
+use crate::measures::{Baseline, Load, Measure};
 use crate::{Availability, ClusterLoad};
 
 /// What a new preferred leader costs, compared with the copy of a replica.
@@ -14,14 +14,14 @@ const ELECTION_PRICE: f64 = 0.2;
 /// The assignment of replicas to brokers, which each step of a plan changes.
 pub(crate) struct Layout<'a> {
     pub(crate) cluster: &'a ClusterLoad,
-    pub(crate) yardstick: Yardstick,
-    pub(crate) brokers: Vec<Place>,
+    pub(crate) baseline: Baseline,
+    pub(crate) brokers: Vec<BrokerState>,
     /// The brokers of each partition, with the preferred leader first. `None` stands for a broker that is not registered.
     pub(crate) replicas: Vec<Vec<Option<usize>>>,
 }
 
 /// The state of a broker while a plan is made.
-pub(crate) struct Place {
+pub(crate) struct BrokerState {
     pub(crate) load: Load,
     /// Whether the broker may get replicas and leaderships.
     pub(crate) takes: bool,
@@ -50,7 +50,7 @@ impl<'a> Layout<'a> {
         let replicas: Vec<Vec<Option<usize>>> = (cluster.partitions.iter())
             .map(|partition| partition.replicas.iter().map(|id| places.get(id).copied()).collect())
             .collect();
-        let place = |(at, broker): (usize, &crate::Broker)| Place {
+        let place = |(at, broker): (usize, &crate::Broker)| BrokerState {
             load: Load::default(),
             takes: broker.availability == Availability::Serving && !leaving.contains(&broker.id),
             cost: 0.0,
@@ -61,7 +61,7 @@ impl<'a> Layout<'a> {
                 .position(|it| it.rack.is_some() && it.rack == broker.rack)
                 .unwrap_or(at),
         };
-        let mut brokers: Vec<Place> = cluster.brokers.iter().enumerate().map(place).collect();
+        let mut brokers: Vec<BrokerState> = cluster.brokers.iter().enumerate().map(place).collect();
         for (partition, of_partition) in replicas.iter().enumerate() {
             for (position, broker) in of_partition.iter().enumerate() {
                 if let Some(broker) = *broker {
@@ -73,9 +73,9 @@ impl<'a> Layout<'a> {
             brokers.iter().zip(&cluster.brokers).filter(|(it, of)| it.takes || leaving.contains(&of.id));
         let total = shared.fold(Load::default(), |total, (place, _)| total + place.load);
         let takers = brokers.iter().filter(|place| place.takes).count();
-        let yardstick = Yardstick::new(total, takers, &cluster.partitions, tolerance);
-        brokers.iter_mut().for_each(|place| place.cost = yardstick.cost(place.load));
-        Self { cluster, yardstick, brokers, replicas }
+        let baseline = Baseline::new(total, takers, &cluster.partitions, tolerance);
+        brokers.iter_mut().for_each(|place| place.cost = baseline.cost(place.load));
+        Self { cluster, baseline, brokers, replicas }
     }
 
     /// The best other broker for a replica: first by the fewest replicas of the partition in the broker's rack, then by the
@@ -89,8 +89,8 @@ impl<'a> Layout<'a> {
         };
         let from = replicas[position].map(|at| &self.brokers[at]);
         let crowding = from.map_or(0, |from| others_in(from.rack));
-        let relief = from.map_or(0.0, |from| from.cost - self.yardstick.cost(from.load - weight));
-        let share = self.yardstick.share(weight);
+        let relief = from.map_or(0.0, |from| from.cost - self.baseline.cost(from.load - weight));
+        let share = self.baseline.share(weight);
         let price = (share[Measure::Replicas] + share[Measure::Size]) / 2.0;
         let bytes = self.cluster.partitions[partition].bytes;
         let mut best: Option<Candidate> = None;
@@ -100,7 +100,7 @@ impl<'a> Layout<'a> {
                 if best.is_some_and(|best| best.crowding < crowding) {
                     continue;
                 }
-                let gain = (relief + to.cost - self.yardstick.cost(to.load + weight)) / price;
+                let gain = (relief + to.cost - self.baseline.cost(to.load + weight)) / price;
                 if best.is_none_or(|best| crowding < best.crowding || gain > best.gain) {
                     best = Some(Candidate { broker, crowding, gain });
                 }
@@ -113,11 +113,11 @@ impl<'a> Layout<'a> {
     pub(crate) fn best_leader(&self, partition: usize) -> Option<(usize, f64)> {
         let weight = Load::of_leadership(&self.cluster.partitions[partition]);
         let from = &self.brokers[self.replicas[partition][0]?];
-        let relief = from.cost - self.yardstick.cost(from.load - weight);
-        let price = ELECTION_PRICE * self.yardstick.share(weight)[Measure::Leaders];
+        let relief = from.cost - self.baseline.cost(from.load - weight);
+        let price = ELECTION_PRICE * self.baseline.share(weight)[Measure::Leaders];
         let gains = self.replicas[partition].iter().enumerate().skip(1).filter_map(|(position, broker)| {
             let to = Some(&self.brokers[(*broker)?]).filter(|to| to.takes)?;
-            Some((position, (relief + to.cost - self.yardstick.cost(to.load + weight)) / price))
+            Some((position, (relief + to.cost - self.baseline.cost(to.load + weight)) / price))
         });
         gains.max_by(|a, b| a.1.total_cmp(&b.1))
     }
@@ -141,7 +141,7 @@ impl<'a> Layout<'a> {
         for (broker, change) in [(from, Load::default() - weight), (to, weight)] {
             if let Some(place) = broker.map(|at| &mut self.brokers[at]) {
                 place.load = place.load + change;
-                place.cost = self.yardstick.cost(place.load);
+                place.cost = self.baseline.cost(place.load);
             }
         }
     }

@@ -92,7 +92,7 @@ impl Sub for Load {
 
 /// The mean load and the limits with which the load of a broker is compared.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Yardstick {
+pub(crate) struct Baseline {
     mean: Load,
     /// The factor that turns an amount into a share of the mean. If the mean is near the noise, the share refers to a larger
     /// amount than the mean.
@@ -102,7 +102,7 @@ pub(crate) struct Yardstick {
     tolerance: f64,
 }
 
-impl Yardstick {
+impl Baseline {
     /// The baseline for `brokers` brokers that share the load `total`.
     pub(crate) fn new(total: Load, brokers: usize, partitions: &[Partition], tolerance: f64) -> Self {
         let mean = Load(total.0.map(|total| total / brokers.max(1) as f64));

@@ -82,7 +82,7 @@ impl Plan {
         let mut plan = Self { moves, mends_racks, ..Self::default() };
         for ((broker, place), before) in brokers.iter().zip(&layout.brokers).zip(before) {
             plan.loads.insert(broker.id, (*before, place.load));
-            let [before, after] = [*before, place.load].map(|load| layout.yardstick.distance(load));
+            let [before, after] = [*before, place.load].map(|load| layout.baseline.distance(load));
             let mended =
                 Measure::ALL.into_iter().filter(|it| before[*it].abs() - after[*it].abs() >= IMPROVEMENT_MIN);
             plan.mended_distance = mended.map(|it| before[it].abs()).fold(plan.mended_distance, f64::max);

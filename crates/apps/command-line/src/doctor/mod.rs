@@ -8,7 +8,7 @@ mod host;
 use clap::Args;
 use commands::arguments::AskArguments;
 use commands::checks::{self, Finding, State};
-use commands::connect::{impatient, named_servers};
+use commands::connect::{named_servers, with_short_timeouts};
 use terminal::failure::Failure;
 use terminal::output::{Report, View};
 
@@ -53,7 +53,7 @@ pub(crate) fn doctor(arguments: &DoctorArguments) -> Result<(), Failure> {
         {
             ask.cluster.bootstrap_server = vec![address];
         }
-        match ask.ask(async |admin| Ok(checks::check(&impatient(admin)).await?)) {
+        match ask.ask(async |admin| Ok(checks::check(&with_short_timeouts(admin)).await?)) {
             Ok(asked) => findings.extend(asked),
             Err(failure) => unreachable = Some(failure),
         }

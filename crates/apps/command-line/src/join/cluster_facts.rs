@@ -20,7 +20,7 @@ use super::refusal::refused;
 use super::{OWN_SETTINGS, peer_settings, replacement};
 
 /// A running cluster answers sooner.
-const PATIENCE: Duration = Duration::from_secs(15);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// The time limit for a connection to a controller.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -53,8 +53,8 @@ pub(super) async fn ask(
     let named = [("bootstrap.servers", address.as_str()), ("client.id", "milena-join")];
     let mut config = ClientConfig::from_settings(settings.chain(named))
         .map_err(|error| refused("join-settings", error, "correct it in the file of --config"))?;
-    config.metadata_timeout = PATIENCE;
-    config.request_timeout = config.request_timeout.min(PATIENCE);
+    config.metadata_timeout = REQUEST_TIMEOUT;
+    config.request_timeout = config.request_timeout.min(REQUEST_TIMEOUT);
     let admin = Admin::new(NetworkClient::new(config));
     let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
     expect_same_listener(&admin, &cluster.nodes, own).await?;

@@ -53,7 +53,7 @@ const FIRST_ANSWER: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// How long a broker that has just joined waits for its id: who has it meanwhile has joined at the same time, and keeps it.
-const REGISTRATION_PATIENCE: Duration = Duration::from_secs(10);
+const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Makes the data directory that of a new broker, unless an earlier start has done so. Returns how long the broker may wait for
 /// its id, where it may as well have another one ([`take_another_id`]).
@@ -79,7 +79,7 @@ pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<D
     format_fresh(&Disk::Real, &mut locked, &options, &entropy, Clock::System.now_ms())
         .map_err(|error| failed(&error))?;
     tracing::info!(node = node_id.0, cluster_id, directory = %directory.display(), "joins the cluster");
-    Ok(arguments.replace.is_none().then_some(REGISTRATION_PATIENCE))
+    Ok(arguments.replace.is_none().then_some(REGISTRATION_TIMEOUT))
 }
 
 /// Gives the broker that has just joined the next free id: another one, which joined at the same time, has registered with the

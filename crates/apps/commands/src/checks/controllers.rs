@@ -7,7 +7,7 @@ use tokio::time::sleep;
 
 use super::finding::{Finding, State};
 use super::{cluster_time, moves, new_topics, or_unanswered};
-use crate::controllers::{self, FIRST_FETCHES, TriedController, is_heard_of};
+use crate::controllers::{self, FIRST_FETCHES, TriedController, has_fetched_lately};
 use crate::reached::Reached;
 
 /// Checks the controllers, their time, and the moves that they have under way. `asked`: the brokers that answer.
@@ -42,7 +42,7 @@ pub(super) async fn check(
 }
 
 fn missing(quorum: &QuorumDescription) -> Vec<String> {
-    let missing = quorum.voters.iter().filter(|voter| !is_heard_of(voter, quorum));
+    let missing = quorum.voters.iter().filter(|voter| !has_fetched_lately(voter, quorum));
     missing.map(|voter| voter.node.to_string()).collect()
 }
 

@@ -16,7 +16,7 @@ mod replication;
 use client::ClientError;
 use client::admin::{Admin, FencedBrokers, NodeDescription};
 
-use crate::connect::impatient;
+use crate::connect::with_short_timeouts;
 use crate::reached::{self, Reached};
 use crate::replicas;
 
@@ -37,7 +37,7 @@ pub async fn check(admin: &Admin) -> Result<Vec<Finding>, ClientError> {
         |node: &&NodeDescription| !node.is_fenced && reached.get(&node.id) == Some(&Reached::Answers);
     let asked: Vec<NodeDescription> = cluster.nodes.iter().filter(is_asked).cloned().collect();
     // Each with its own connections: a broker that waits for the controller answers no later request on the same one.
-    let apart = [impatient(admin), impatient(admin), impatient(admin)];
+    let apart = [with_short_timeouts(admin), with_short_timeouts(admin), with_short_timeouts(admin)];
     let (of_nodes, of_topics, of_controllers, of_groups) = tokio::join!(
         nodes(admin, &asked),
         topics(&apart[0], cluster.nodes.len()),

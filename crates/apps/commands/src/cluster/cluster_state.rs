@@ -7,7 +7,7 @@ use client::admin::{Admin, ClusterDescription, FencedBrokers, NodeDescription, Q
 use types::NodeId;
 
 use super::stop_effects::{self, EffectKind, StopEffect};
-use crate::connect::impatient;
+use crate::connect::with_short_timeouts;
 use crate::reached::{self, Reached};
 use crate::replicas::{self, TopicReplicas};
 
@@ -38,7 +38,7 @@ impl ClusterState {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
         let reached = reached::brokers(admin, &cluster).await;
         let topics = replicas::of_cluster(admin).await?;
-        let quorum = match impatient(admin).describe_quorum().await {
+        let quorum = match with_short_timeouts(admin).describe_quorum().await {
             Err(error) if !error.is_retriable() => return Err(error),
             quorum => quorum,
         };

@@ -7,8 +7,8 @@ use terminal::output::{Column, Report, Value, View, column, wide};
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::connect::impatient;
-use crate::controllers::{self, TriedController, is_heard_of};
+use crate::connect::with_short_timeouts;
+use crate::controllers::{self, TriedController, has_fetched_lately};
 
 const FACTS: &[Column] =
     &[column("leader", "leader"), column("epoch", "leader_epoch"), column("committed", "high_watermark")];
@@ -41,7 +41,7 @@ pub(crate) fn quorum(arguments: &QuorumArguments, caller: &Caller<'_>) -> Result
             Ok(cluster) if error.is_retriable() => cluster,
             _ => return Err(error.into()),
         };
-        match controllers::tried(&impatient(admin), &cluster.nodes).await {
+        match controllers::tried(&with_short_timeouts(admin), &cluster.nodes).await {
             tried if tried.is_empty() => Err(error.into()),
             tried => Ok((item_without_leader(&tried), Some(Failure::from(error)))),
         }
@@ -89,7 +89,7 @@ fn item(quorum: &QuorumDescription) -> Value {
         Value::object([
             ("node", replica.node.into()),
             ("role", role.into()),
-            ("state", state(is_heard_of(&replica, quorum))),
+            ("state", state(has_fetched_lately(&replica, quorum))),
             ("log_end", replica.log_end.map(|end| end.0).into()),
             ("behind", behind.into()),
             ("directory_id", replica.directory_id.to_string().into()),

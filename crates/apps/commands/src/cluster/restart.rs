@@ -18,13 +18,13 @@ use super::can_restart::{refusal, summary};
 use super::cluster_state::{ClusterState, NodeAddress};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::connect::impatient;
+use crate::connect::with_short_timeouts;
 use crate::{completion, duration, missing};
 
 /// How often the cluster is asked while the command waits.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// How long a connection to a node may take.
-const CONNECT_PATIENCE: Duration = Duration::from_secs(1);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Args, Clone, Debug)]
 pub struct RestartArguments {
@@ -58,7 +58,7 @@ pub(crate) fn restart(arguments: &RestartArguments, caller: &Caller<'_>) -> Resu
             .iter()
             .map(|(node, address)| fill(&arguments.command, *node, address))
             .collect::<Result<_, _>>()?;
-        let admin = impatient(admin);
+        let admin = with_short_timeouts(admin);
         let mut restarted = Vec::new();
         for ((node, address), command) in nodes.iter().zip(commands) {
             if !arguments.change.dry_run
@@ -124,7 +124,7 @@ async fn restart_one(
     await_moment(admin, arguments, node).await?;
     // The end of this connection shows that the old process has ended, whatever the command waits for.
     let connecting = TcpStream::connect((address.host.as_str(), address.port));
-    let connection = timeout(CONNECT_PATIENCE, connecting).await.ok().and_then(Result::ok);
+    let connection = timeout(CONNECT_TIMEOUT, connecting).await.ok().and_then(Result::ok);
     log_output::print(format_args!("node {node}: {command}"));
     run(command).await?;
     let deadline = Instant::now() + arguments.patience;

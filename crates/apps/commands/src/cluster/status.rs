@@ -11,7 +11,7 @@ use super::cluster_state::ClusterState;
 use super::stop_effects::is_voting;
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::connect::impatient;
+use crate::connect::with_short_timeouts;
 use crate::controllers::{self, TriedController};
 use crate::reached;
 use crate::replicas::{self, Counts};
@@ -49,7 +49,7 @@ pub(crate) fn status(arguments: &StatusArguments, caller: &Caller<'_>) -> Result
         let state = ClusterState::ask(admin).await?;
         let tried = match state.quorum {
             Ok(_) => Vec::new(),
-            Err(_) => controllers::tried(&impatient(admin), &state.answering()).await,
+            Err(_) => controllers::tried(&with_short_timeouts(admin), &state.answering()).await,
         };
         Ok((state, tried))
     })?;

@@ -106,18 +106,18 @@ pub(crate) async fn refuse_slips(
         return refuse_unknown_loggers(admin, resource, changes).await;
     };
     let known: Vec<&str> = KnownKey::all().filter(|key| key.family == family).map(|key| key.name()).collect();
-    let is_doubtful = |change: &&ConfigChange| {
+    let is_unknown = |change: &&ConfigChange| {
         change.operation == ConfigOperation::Delete
             && !known.contains(&change.name.as_str())
             && NodeKey::of_listener(&change.name).is_none()
     };
-    let doubtful: Vec<&ConfigChange> = changes.iter().filter(is_doubtful).collect();
-    if doubtful.is_empty() {
+    let unknown: Vec<&ConfigChange> = changes.iter().filter(is_unknown).collect();
+    if unknown.is_empty() {
         return Ok(());
     }
     // Other versions of Kafka have other keys.
     let entries = entries(admin, resource).await?;
-    match doubtful.iter().find(|change| !entries.iter().any(|entry| entry.name == change.name)) {
+    match unknown.iter().find(|change| !entries.iter().any(|entry| entry.name == change.name)) {
         Some(slip) => Err(unknown_key(resource, &slip.name, known)),
         None => Ok(()),
     }

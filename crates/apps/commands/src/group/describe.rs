@@ -14,7 +14,7 @@ use super::tasks;
 use crate::any_group::{self, Described, Group, GroupType, Position};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::connect::impatient;
+use crate::connect::with_short_timeouts;
 use crate::{completion, missing};
 
 const FACTS: &[Column] = &[
@@ -98,7 +98,7 @@ async fn item(admin: &Admin, Described { common: group, streams }: Described) ->
         })
         .collect();
     let queries = committed.keys().chain(readers.keys()).map(|it| (it.clone(), OffsetSpec::Latest)).collect();
-    let ends = impatient(admin).list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
+    let ends = with_short_timeouts(admin).list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
     let mut total = (!queries.is_empty()).then_some(0);
     let mut offsets = Vec::new();
     for partition in queries.keys() {

@@ -11,7 +11,7 @@ use waits::{FlightState, RecordsInFlight};
 use crate::any_group::{Group, GroupType};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::connect::impatient;
+use crate::connect::with_short_timeouts;
 use crate::{by_broker, completion, missing};
 
 const FACTS: &[Column] = &[column("records in flight", "records"), column("not listed", "unlisted_records")];
@@ -45,7 +45,7 @@ pub(crate) fn in_flight(arguments: &InFlightArguments, caller: &Caller<'_>) -> R
         caller.ask(&arguments.ask, async |admin| match Group::find(admin, name).await?.description {
             None => Err(missing::group(admin, name).await),
             Some(group) if GroupType::of(&group) == GroupType::Share => {
-                Ok((group, impatient(admin).why_share_group(name).await?))
+                Ok((group, with_short_timeouts(admin).why_share_group(name).await?))
             }
             Some(group) => Err(Failure::unparsed(format!(
                 "{name} is a {} group: only share groups lock records",

@@ -150,8 +150,11 @@ async fn wait(admin: &Admin, work: &Work, progress: Progress) -> Result<Look, Fa
             Ok(look) => {
                 answered_at = asked_at;
                 let own: Vec<Copying> = copies::under_way(&look).into_iter().filter(is_own).collect();
-                let is_heard = shifted.iter().all(|(node, _)| look.reports.contains_key(node));
-                if is_heard && own.is_empty() && !look.reassignments.keys().any(|name| moved.contains(name)) {
+                let have_all_reported = shifted.iter().all(|(node, _)| look.reports.contains_key(node));
+                if have_all_reported
+                    && own.is_empty()
+                    && !look.reassignments.keys().any(|name| moved.contains(name))
+                {
                     return Ok(look);
                 }
                 let left = own.iter().map(Copying::left).sum::<u64>();

@@ -41,11 +41,11 @@ pub(super) async fn send(
     let records = Records::read(arguments, form, input, size_max)?;
     let (first, has_first) = oneshot::channel();
     let mut sent = Sent::new(first);
-    let patience = arguments.cluster.timeout;
+    let ack_timeout = arguments.cluster.timeout;
     tokio::select! {
         biased;
         ended = send_all(arguments, topic, &producer, records, &mut sent) => ended?,
-        () = nothing_acknowledged(has_first, patience) => {
+        () = nothing_acknowledged(has_first, ack_timeout) => {
             return Err(unacknowledged::failure(arguments, topic, acks, client).await);
         }
     }
@@ -81,9 +81,9 @@ fn producer(arguments: &ProduceArguments) -> Result<(NetworkClient, ProducerConf
 
 /// Returns if the first record is not acknowledged in time. After that, only the producer's own timeouts apply, because a broker
 /// may restart.
-async fn nothing_acknowledged(has_first: oneshot::Receiver<Delivery>, patience: Duration) {
+async fn nothing_acknowledged(has_first: oneshot::Receiver<Delivery>, ack_timeout: Duration) {
     if let Ok(first) = has_first.await
-        && timeout(patience, first.wait_for_batch()).await.is_err()
+        && timeout(ack_timeout, first.wait_for_batch()).await.is_err()
     {
         return;
     }

@@ -11,11 +11,11 @@ use terminal::output::words;
 use tokio::time::timeout;
 
 use super::ProduceArguments;
-use crate::connect::impatient;
+use crate::connect::with_short_timeouts;
 use crate::replicas::{MIN_IN_SYNC, TopicReplicas, Trouble};
 
 /// How long the cluster may take to tell its state, and never longer than it had for the first record.
-const PATIENCE_MAX: Duration = Duration::from_secs(5);
+const DIAGNOSIS_TIMEOUT_MAX: Duration = Duration::from_secs(5);
 
 /// The error if no record is acknowledged within `--timeout`.
 pub(super) async fn failure(
@@ -24,12 +24,16 @@ pub(super) async fn failure(
     acks: Acks,
     client: NetworkClient,
 ) -> Failure {
-    let patience = arguments.cluster.timeout;
+    let ack_timeout = arguments.cluster.timeout;
     let replicas = async {
         // The minimum only counts for acks=all.
-        if acks == Acks::All { replicas(&impatient(&Admin::new(client)), topic).await } else { None }
+        if acks == Acks::All {
+            replicas(&with_short_timeouts(&Admin::new(client)), topic).await
+        } else {
+            None
+        }
     };
-    let replicas = timeout(patience.min(PATIENCE_MAX), replicas).await.ok().flatten();
+    let replicas = timeout(ack_timeout.min(DIAGNOSIS_TIMEOUT_MAX), replicas).await.ok().flatten();
     let reason = replicas.and_then(|replicas| too_few_in_sync(&replicas, arguments.partition));
     let reason = reason.unwrap_or_else(|| {
         format!(
@@ -37,7 +41,7 @@ pub(super) async fn failure(
             arguments.partition.unwrap_or(0)
         )
     });
-    let words = format!("no record was acknowledged within {patience:?}{reason}");
+    let words = format!("no record was acknowledged within {ack_timeout:?}{reason}");
     Failure::new(FailureClass::Unanswered, "unanswered", words)
 }
 

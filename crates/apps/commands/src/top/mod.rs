@@ -28,7 +28,7 @@ use self::controls::{Controls, Reaction, Tab};
 use self::table::Table;
 use self::terminal::Terminal;
 use super::arguments::AskArguments;
-use super::connect::impatient;
+use super::connect::with_short_timeouts;
 use super::duration;
 use crate::snapshot::{Scope, Snapshot};
 
@@ -56,7 +56,7 @@ pub struct TopArguments {
 pub fn top(arguments: &TopArguments) -> Result<(), Failure> {
     if arguments.once {
         let [before, after] = arguments.ask.ask(async |admin| {
-            let admin = impatient(admin);
+            let admin = with_short_timeouts(admin);
             let before = look(arguments, &admin).await?;
             sleep(arguments.interval).await;
             let after = Snapshot::take(&admin, scope(arguments), &before.silent).await?;
@@ -70,7 +70,7 @@ pub fn top(arguments: &TopArguments) -> Result<(), Failure> {
             "standard input and output are not a terminal: milena top --once -o json prints the same data";
         return Err(Failure::usage("terminal", message));
     }
-    arguments.ask.ask(async |admin| follow(arguments, &impatient(admin)).await)
+    arguments.ask.ask(async |admin| follow(arguments, &with_short_timeouts(admin)).await)
 }
 
 async fn look(arguments: &TopArguments, admin: &Admin) -> Result<Snapshot, Failure> {

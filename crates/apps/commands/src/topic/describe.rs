@@ -14,7 +14,7 @@ use super::extent::{self, Extent};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::config::value;
-use crate::connect::impatient;
+use crate::connect::with_short_timeouts;
 use crate::replicas::{self, TopicReplicas, Trouble};
 use crate::{completion, missing, patterns};
 
@@ -58,7 +58,7 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
             let indexes = topic.partitions.iter().map(|partition| partition.index);
             indexes.map(|index| TopicPartition::new(name.as_str(), index))
         });
-        let extents = extent::of_partitions(&impatient(admin), partitions).await?;
+        let extents = extent::of_partitions(&with_short_timeouts(admin), partitions).await?;
         let is_any_behind = replicas::is_any_behind(found.iter().map(|(_, topic)| topic));
         let adding = replicas::adding(admin, is_any_behind).await;
         let mut items = Vec::new();

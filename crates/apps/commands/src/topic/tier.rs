@@ -13,7 +13,7 @@ use waits::FactValue;
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::connect::impatient;
+use crate::connect::with_short_timeouts;
 use crate::{completion, missing, patterns};
 
 const FACTS: &[Column] = &[
@@ -83,7 +83,7 @@ pub(crate) fn tier(arguments: &TierArguments, caller: &Caller<'_>) -> Result<(),
                 key.name == "remote.storage.enable"
                     && key.value.as_deref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
             }) {
-                items.push(item(name, true, &ask(&impatient(admin), &topic).await?));
+                items.push(item(name, true, &ask(&with_short_timeouts(admin), &topic).await?));
             } else if !arguments.topics.is_empty() {
                 items.push(item(name, false, &[]));
             }

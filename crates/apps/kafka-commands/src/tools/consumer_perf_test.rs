@@ -147,7 +147,7 @@ async fn consume(
     dates: Option<&DateFormat>,
 ) -> Outcome<Progress> {
     let wanted: i64 = options.number("messages")?.or(options.number("num-records")?).unwrap_or(0);
-    let patience_ms: i64 = options.number("timeout")?.unwrap_or(10_000);
+    let timeout_ms: i64 = options.number("timeout")?.unwrap_or(10_000);
     let interval_ms: i64 = options.number("reporting-interval")?.unwrap_or(5000);
     if interval_ms <= 0 {
         return Err(illegal("Reporting interval must be greater than 0."));
@@ -168,12 +168,12 @@ async fn consume(
     let (mut now, mut reported) = (start, start);
     while now.records < wanted {
         let polled =
-            tokio::time::timeout(Duration::from_millis(patience_ms.try_into().unwrap_or(0)), consumer.poll())
+            tokio::time::timeout(Duration::from_millis(timeout_ms.try_into().unwrap_or(0)), consumer.poll())
                 .await;
         (now.time_ms, now.joining_ms) = (Clock::System.now_ms(), joining_ms.load(Ordering::Relaxed));
         let Ok(records) = polled else {
             say!(
-                "WARNING: Exiting before consuming the expected number of records: timeout ({patience_ms} ms) exceeded. You can \
+                "WARNING: Exiting before consuming the expected number of records: timeout ({timeout_ms} ms) exceeded. You can \
                  use the --timeout option to increase the timeout."
             );
             break;

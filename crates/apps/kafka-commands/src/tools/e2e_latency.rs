@@ -51,7 +51,7 @@ const NUMBERS: [(&str, i32, &str); 6] = [
     ("num-headers", 0, "a non-negative integer"),
 ];
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const POLL_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) fn run(words: &[String]) -> Outcome {
     let options = SYNTAX.parse_with_usage(&named(words)?)?;
@@ -168,9 +168,12 @@ async fn measure(producer: &Producer, consumer: &Consumer, topic: &str, numbers:
         let begun = Instant::now();
         producer.send(sent).await?.wait().await?;
         let late = |_| {
-            failed(format!("poll() timed out before finding a result (timeout:[{}ms])", PATIENCE.as_millis()))
+            failed(format!(
+                "poll() timed out before finding a result (timeout:[{}ms])",
+                POLL_TIMEOUT.as_millis()
+            ))
         };
-        let records = timeout(PATIENCE, consumer.poll()).await.map_err(late)?.map_err(thrown)?;
+        let records = timeout(POLL_TIMEOUT, consumer.poll()).await.map_err(late)?.map_err(thrown)?;
         let latency = begun.elapsed();
         let mut mismatches = Vec::new();
         let visited = records.for_each(|read| {

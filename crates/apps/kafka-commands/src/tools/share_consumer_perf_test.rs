@@ -59,7 +59,7 @@ struct Test {
     /// Records that are still wanted.
     left: AtomicI64,
     is_done: watch::Sender<bool>,
-    patience: Duration,
+    timeout: Duration,
     /// Of detailed lines, if they are printed.
     interval_ms: Option<i64>,
     dates: DateFormat,
@@ -125,7 +125,7 @@ impl Test {
             start: Progress { time_ms: Clock::System.now_ms(), ..Progress::default() },
             left: AtomicI64::new(wanted),
             is_done: watch::Sender::new(wanted <= 0),
-            patience: Duration::from_millis(
+            timeout: Duration::from_millis(
                 options.number::<i64>("timeout")?.unwrap_or(10_000).max(0).unsigned_abs(),
             ),
             interval_ms: options.has("show-detailed-stats").then_some(interval_ms),
@@ -140,7 +140,7 @@ impl Test {
             let polled = tokio::select! {
                 biased;
                 _ = is_done.wait_for(|is_done| *is_done) => return Ok(now),
-                polled = tokio::time::timeout(self.patience, consumer.poll()) => polled,
+                polled = tokio::time::timeout(self.timeout, consumer.poll()) => polled,
             };
             let Ok(records) = polled else { return Ok(now) };
             let records = records.map_err(|error| Exception::from(&error))?;
@@ -178,7 +178,7 @@ impl Test {
             say!(
                 "WARNING: Exiting before consuming the expected number of records: timeout ({} ms) exceeded. You can use the --timeout \
                  option to increase the timeout.",
-                self.patience.as_millis()
+                self.timeout.as_millis()
             );
         }
         say!("{}", self.figures(self.start, all));

@@ -14,7 +14,7 @@ use crate::messages::{Outcome, fatal, tell};
 use crate::options::{Options, Start};
 
 /// A topic, or the pattern of a word that begins with `^`.
-type Wanted = (String, Option<Regex>);
+type Subscription = (String, Option<Regex>);
 
 pub(super) async fn subscribe(
     consumer: &Consumer,
@@ -28,28 +28,28 @@ pub(super) async fn subscribe(
     if consumer.config().group_id.is_none() {
         return Err(refused("Local: Unknown group"));
     }
-    let mut wanted: Vec<Wanted> = Vec::new();
+    let mut subscriptions: Vec<Subscription> = Vec::new();
     for word in options.operands.iter().map(|word| text(word)) {
         let pattern = word.starts_with('^').then(|| Regex::new(&word)).transpose();
         let pattern = pattern.inspect_err(|error| {
             tracing::warn!(word, reason = error.to_string().lines().last(), "the pattern is not understood")
         });
-        wanted.push((word, pattern.map_err(|_| refused(INVALID))?));
+        subscriptions.push((word, pattern.map_err(|_| refused(INVALID))?));
     }
-    if wanted.is_empty() || wanted.iter().any(|(word, _)| word.is_empty()) {
+    if subscriptions.is_empty() || subscriptions.iter().any(|(word, _)| word.is_empty()) {
         return Err(refused(INVALID));
     }
     tell!(1, "Waiting for group rebalance");
     watch.look().await?;
     let topics: Option<Vec<TopicName>> =
-        wanted.iter().map(|(word, pattern)| pattern.is_none().then(|| word.as_str().into())).collect();
-    check_topics(client, options, &wanted, topics.as_deref()).await?;
+        subscriptions.iter().map(|(word, pattern)| pattern.is_none().then(|| word.as_str().into())).collect();
+    check_topics(client, options, &subscriptions, topics.as_deref()).await?;
     let start = options.start.unwrap_or(Start::Stored);
     let listener =
         Listener { progress: progress.clone(), start, is_cooperative: options.settings.is_cooperative() };
     consumer.set_rebalance_listener(listener).await;
     // The consumer has one pattern, for whole names.
-    let alternatives = wanted.iter().map(|(word, pattern)| match pattern {
+    let alternatives = subscriptions.iter().map(|(word, pattern)| match pattern {
         Some(_) => format!(".*(?:{word}).*"),
         None => regex::escape(word),
     });
@@ -64,13 +64,13 @@ pub(super) async fn subscribe(
 async fn check_topics(
     client: &NetworkClient,
     options: &Options,
-    wanted: &[Wanted],
+    subscriptions: &[Subscription],
     topics: Option<&[TopicName]>,
 ) -> Outcome {
     let auto_create = options.settings.auto_create(AutoCreate::Forbidden);
     // With -E, the cluster may come later.
     let Ok(listing) = cluster::metadata(client, options, topics, auto_create).await else { return Ok(()) };
-    for (word, pattern) in wanted {
+    for (word, pattern) in subscriptions {
         let is_meant = |name: &str| pattern.as_ref().map_or(name == word, |pattern| pattern.is_match(name));
         let code = match listing.topics.iter().find(|topic| is_meant(&topic.name)).map(|topic| topic.error) {
             Some(None | Some(ErrorCode::LeaderNotAvailable)) => continue,

@@ -101,7 +101,7 @@ impl Run<'_> {
     }
 
     async fn in_transaction(mut self, producer: Producer, reports: Reports) -> Outcome {
-        let started = timeout(self.options.patience, producer.init_transactions()).await.ok();
+        let started = timeout(self.options.timeout, producer.init_transactions()).await.ok();
         let mut producer =
             step("init_transactions", started.map(|done| done.map_err(TransactionError::from)))?;
         let transaction = step("begin_transaction", Some(producer.begin().await))?;
@@ -125,7 +125,7 @@ impl Run<'_> {
             transaction.flush().await;
             Ok(reports.failures().await)
         };
-        let failures = step(STEP, timeout(self.options.patience, flushed).await.ok())??;
+        let failures = step(STEP, timeout(self.options.timeout, flushed).await.ok())??;
         if failures > 0 {
             if let Err(stop) = self.abort(transaction).await {
                 tracing::warn!(?stop, "the transaction is left to its coordinator");
@@ -134,13 +134,13 @@ impl Run<'_> {
                 "{STEP}(): {failures} message(s) failed delivery (see individual delivery reports)"
             )));
         }
-        step(STEP, timeout(self.options.patience, transaction.commit()).await.ok())?;
+        step(STEP, timeout(self.options.timeout, transaction.commit()).await.ok())?;
         tell!(1, "Transaction successfully committed");
         Ok(())
     }
 
     async fn abort(&mut self, transaction: Transaction<'_>) -> Outcome {
-        step("abort_transaction", timeout(self.options.patience, transaction.abort()).await.ok())
+        step("abort_transaction", timeout(self.options.timeout, transaction.abort()).await.ok())
     }
 
     /// The error is that no broker is there.

@@ -2,18 +2,18 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `door` | the host names and origins of the console, and its cookie |
+//! | `address` | the host names and origins of the console, and its cookie |
 //! | `sessions` | who is logged in, and until when |
 //! | `throttle` | how often a login may fail |
 
-mod door;
+mod address;
 mod sessions;
 mod throttle;
 
 use terminal::failure::{Failure, FailureClass};
 use types::ErrorCode;
 
-pub(crate) use door::Door;
+pub(crate) use address::ConsoleAddress;
 pub(crate) use sessions::{Session, Sessions};
 pub(crate) use throttle::Throttle;
 

@@ -47,7 +47,7 @@ impl Frame<'_> {
     }
 
     fn document(&self, page: &Page) -> Markup {
-        let base = self.console.door.base();
+        let base = self.console.address.base();
         let here = self.visit.map(|visit| visit.href(&visit.path));
         let is_here = |tab: &Link| tab.href.split('?').next() == here.as_deref();
         let tab = page.tabs.iter().find(|tab| is_here(tab));
@@ -86,7 +86,7 @@ impl Frame<'_> {
     }
 
     fn header(&self, place: Option<Place>) -> Markup {
-        let (console, base) = (self.console, self.console.door.base());
+        let (console, base) = (self.console, self.console.address.base());
         html! {
             header.site {
                 a.skip href="#main" { "Skip to the content" }

@@ -6,7 +6,7 @@ use terminal::output::{Column, Value, View};
 use web::site::StatusCode;
 
 use super::{Named, Table, parts};
-use crate::command::Ran;
+use crate::command::CommandResult;
 use crate::visit::{Link, Visit};
 
 /// The entries of the navigation.
@@ -117,13 +117,15 @@ impl Page {
     }
 
     /// Adds the report of a command in the command's own layout, and the command's failure. `table` says how a list is shown.
-    pub(crate) fn ran(&mut self, visit: &Visit, ran: &Ran, table: Table<'_>) {
+    pub(crate) fn result(&mut self, visit: &Visit, result: &CommandResult, table: Table<'_>) {
         let Table { key, .. } = table;
-        match ran.report.as_ref().map(|report| report.view()) {
-            Some(_) if ran.failure.is_some() && ran.items().is_empty() => {}
-            Some(View::Table(columns)) => self.table(visit, &Table { columns, rows: ran.items(), ..table }),
+        match result.report.as_ref().map(|report| report.view()) {
+            Some(_) if result.failure.is_some() && result.items().is_empty() => {}
+            Some(View::Table(columns)) => {
+                self.table(visit, &Table { columns, rows: result.items(), ..table })
+            }
             Some(View::Pages { facts, tables }) => {
-                for item in ran.items() {
+                for item in result.items() {
                     self.facts(visit, key, facts, item);
                     for (key, columns) in *tables {
                         let rows = item.at(key).map_or(&[][..], Value::items);
@@ -132,19 +134,19 @@ impl Page {
                 }
             }
             Some(View::Sentences(_) | View::Texts(_)) => {
-                self.html(parts::sentences(ran));
-                self.data(key, Value::List(ran.items().to_vec()));
+                self.html(parts::sentences(result));
+                self.data(key, Value::List(result.items().to_vec()));
             }
             None => {}
         }
-        if let Some(failure) = &ran.failure {
+        if let Some(failure) = &result.failure {
             self.failure(failure);
         }
     }
 
     /// Adds the answer of `milena why`.
-    pub(crate) fn why(&mut self, ran: &Ran) {
-        match (ran.items(), &ran.failure) {
+    pub(crate) fn why(&mut self, result: &CommandResult) {
+        match (result.items(), &result.failure) {
             ([answer], _) => {
                 self.html(parts::why(answer));
                 self.data("why", answer.clone());

@@ -8,7 +8,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Format, Value, words};
 
 use super::Named;
-use crate::command::Ran;
+use crate::command::CommandResult;
 use crate::visit::Visit;
 
 /// The fields whose numbers get commas between their thousands. Offsets and ids get none, because people copy them.
@@ -152,8 +152,8 @@ pub(crate) fn finding(finding: &Finding) -> Markup {
 }
 
 /// The lines that a command prints for people, as paragraphs.
-pub(super) fn sentences(ran: &Ran) -> Markup {
-    let text = ran.report.as_ref().and_then(|report| report.render(&Format::Table).ok());
+pub(super) fn sentences(result: &CommandResult) -> Markup {
+    let text = result.report.as_ref().and_then(|report| report.render(&Format::Table).ok());
     html! { @for line in text.unwrap_or_default().lines() { p.sentence { (line) } } }
 }
 

@@ -89,7 +89,7 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
             OPERATION.allows(given.text("operation")) && RESOURCE.allows(given.text("resource"));
         visit.change("Delete", "delete-acl", &given).into_iter().filter(|_| is_possible).collect()
     };
-    page.ran(
+    page.result(
         visit,
         &listed,
         Table::new(
@@ -111,7 +111,7 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
         let why = Command::new("acl why")
             .arguments([user, asked.text("operation")])
             .option("host", asked.get("host"));
-        page.ran(visit, &visit.run(&with_resource(why, asked)), Table::new("answer", Named::Nothing, ""));
+        page.result(visit, &visit.run(&with_resource(why, asked)), Table::new("answer", Named::Nothing, ""));
     }
 }
 
@@ -132,7 +132,7 @@ pub(crate) fn users(visit: &Visit) -> Result<Page, Failure> {
     page.html(form::find(visit, "Find users by name", html! {}));
     let (mut listed, is_found) = (visit.run(&Command::new("user list")), form::finder(visit));
     listed.retain(|user| is_found(&text(user, "name")));
-    page.ran(visit, &listed, table);
+    page.result(visit, &listed, table);
     Ok(page)
 }
 
@@ -158,6 +158,6 @@ pub(crate) fn quotas(visit: &Visit) -> Result<Page, Failure> {
             .collect()
     };
     let table = Table::new("quotas", Named::Nothing, "There are no quotas.").with(&actions);
-    page.ran(visit, &visit.run(&Command::new("quota describe")), table);
+    page.result(visit, &visit.run(&Command::new("quota describe")), table);
     Ok(page)
 }

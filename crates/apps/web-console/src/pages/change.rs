@@ -270,11 +270,11 @@ fn run(
     command: &Command,
     password: Option<Secret>,
 ) -> Result<(), Failure> {
-    let mut ran = command.run(visit.admin(), &visit.console, password);
-    let failure = ran.failure.take();
-    if ran.items().is_empty() && failure.is_none() {
+    let mut result = command.run(visit.admin(), &visit.console, password);
+    let failure = result.failure.take();
+    if result.items().is_empty() && failure.is_none() {
         page.html(html! { p.sentence { "There is nothing to change." } });
     }
-    page.ran(visit, &ran, Table::new(key, Named::Nothing, "").fixed());
+    page.result(visit, &result, Table::new(key, Named::Nothing, "").fixed());
     failure.map_or(Ok(()), Err)
 }

@@ -11,7 +11,7 @@ use types::base64;
 use web::site::{Response, Sink};
 
 use crate::html::parts::inert;
-use crate::records::{Event, Next, Reader, Wanted};
+use crate::records::{Event, Next, Reader, SearchRequest};
 use crate::response;
 use crate::visit::Visit;
 
@@ -65,9 +65,9 @@ fn export(
     head: &'static str,
     write: Write,
 ) -> Result<Response, Failure> {
-    let wanted = Wanted::of(&visit.query)?;
-    let mut reader = Reader::of_log(visit, wanted.isolation_level)?;
-    let ranges = wanted.ranges(&mut reader)?;
+    let request = SearchRequest::of(&visit.query)?;
+    let mut reader = Reader::of_log(visit, request.isolation_level)?;
+    let ranges = request.ranges(&mut reader)?;
     if let Some(partition) = reader.offline.first() {
         let text = format!("partition {partition} has no leader, so its records would be missing");
         return Err(Failure::runtime("partition", text));
@@ -80,7 +80,7 @@ fn export(
         let mut listen = |happened: Event<'_>| {
             let failed = |error| Failure::output(&error);
             if let Event::Record(partition, record) = happened
-                && wanted.filter.wants(partition, record)?
+                && request.filter.wants(partition, record)?
             {
                 check_headers(partition, record)?;
                 write(&mut chunk, visit.topic()?, partition, record).map_err(failed)?;
@@ -91,7 +91,7 @@ fn export(
             Ok(Next::Read)
         };
         let read =
-            Reader::of_log(visit, wanted.isolation_level).and_then(|mut it| it.read(&ranges, &mut listen));
+            Reader::of_log(visit, request.isolation_level).and_then(|mut it| it.read(&ranges, &mut listen));
         read.map_err(|failure| io::Error::other(failure.to_string()))?;
         sink.send(chunk)
     };

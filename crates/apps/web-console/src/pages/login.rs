@@ -39,7 +39,7 @@ pub(crate) fn ask(
         page.failure(&failure);
     }
     page.html(html! {
-        form.card.narrow method="post" action={ (frame.console.door.base()) "/login" } {
+        form.card.narrow method="post" action={ (frame.console.address.base()) "/login" } {
             input type="hidden" name="cluster" value=(cluster.name());
             input type="hidden" name="back" value=(back);
             @if cluster.has_users() {
@@ -113,13 +113,13 @@ pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr
     let response = match named {
         _ if frame.is_json => frame.page(Page::default()),
         Some(cluster) => response::redirect(&format!("{}{back}", cluster_href(console, cluster))),
-        None => response::redirect(&format!("{}/", console.door.base())),
+        None => response::redirect(&format!("{}/", console.address.base())),
     };
-    response::with(response, header::SET_COOKIE, &console.door.cookie(Some(&id)))
+    response::with(response, header::SET_COOKIE, &console.address.cookie(Some(&id)))
 }
 
 pub(crate) fn log_out(console: &Console, ids: &[&str]) -> Response {
     ids.iter().for_each(|id| console.sessions.end(id));
-    let response = response::redirect(&format!("{}/", console.door.base()));
-    response::with(response, header::SET_COOKIE, &console.door.cookie(None))
+    let response = response::redirect(&format!("{}/", console.address.base()));
+    response::with(response, header::SET_COOKIE, &console.address.cookie(None))
 }

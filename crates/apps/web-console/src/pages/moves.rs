@@ -15,7 +15,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         page.actions.extend(visit.change(text, change, &Query::default()));
     }
     let status = visit.run(&Command::new("balance").flag("status"));
-    page.ran(visit, &status, Table::new("moves", Named::Nothing, "Nothing moves."));
+    page.result(visit, &status, Table::new("moves", Named::Nothing, "Nothing moves."));
     page.heading("Data directories");
     let action = |directory: &Value| {
         let node = Query::of("node", text(directory, "node"));
@@ -27,7 +27,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         link.into_iter().collect()
     };
     let disks = visit.run(&Command::new("node disks"));
-    page.ran(
+    page.result(
         visit,
         &disks,
         Table::new("directories", Named::Nothing, "No broker has answered.").with(&action),

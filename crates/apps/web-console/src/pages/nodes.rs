@@ -53,7 +53,7 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
         let ask = |verb| {
             threads.spawn(move || {
                 let _context = visit.console.runtime.enter();
-                let admin = commands::connect::impatient(visit.admin());
+                let admin = commands::connect::with_short_timeouts(visit.admin());
                 Command::new(verb).run(&admin, &visit.console, None)
             })
         };
@@ -61,11 +61,11 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
             .map(|(_, verb, _)| ask(verb))
             .map(|asked| asked.join().unwrap_or_else(|it| std::panic::resume_unwind(it)))
     });
-    for ((heading, _, table), ran) in parts.into_iter().zip(answers) {
+    for ((heading, _, table), result) in parts.into_iter().zip(answers) {
         page.heading(heading);
-        match (table.named, &ran.failure) {
-            (Named::Node, None) => page.table(visit, &table.of(BROKERS, &with_load(visit, ran.items()))),
-            _ => page.ran(visit, &ran, table),
+        match (table.named, &result.failure) {
+            (Named::Node, None) => page.table(visit, &table.of(BROKERS, &with_load(visit, result.items()))),
+            _ => page.result(visit, &result, table),
         }
     }
     Ok(page)

@@ -27,23 +27,23 @@ const LETTERS: &[Column] = &[
 
 pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
     let mut page = groups::page_of_type(visit, "share")?.0;
-    let mut ran = visit.run(&Command::new("group in-flight").argument(visit.query.text("name")));
+    let mut result = visit.run(&Command::new("group in-flight").argument(visit.query.text("name")));
     let is_of_kafka = |failure: &mut Failure| failure.each().iter().all(|(code, _)| *code == "not-milena");
-    page.data("is_partial", ran.failure.is_some());
-    if ran.failure.take_if(is_of_kafka).is_some() {
+    page.data("is_partial", result.failure.is_some());
+    if result.failure.take_if(is_of_kafka).is_some() {
         page.html(html! {
             p.finding {
                 "Brokers of Apache Kafka do not tell which records are locked, by whom, and how often they were delivered. "
-                @if ran.items().is_empty() { "The lag in the overview includes these records." }
+                @if result.items().is_empty() { "The lag in the overview includes these records." }
                 @else { "The partitions that they lead are missing here." }
             }
         });
     }
     let empty = "No record is in flight. Delivery counts are known only while the group has members.";
     let actions = |row: &Value| Vec::from_iter(record(visit, "First record", row));
-    page.ran(visit, &ran, Table::new("totals", Named::Nothing, empty).with(&actions));
+    page.result(visit, &result, Table::new("totals", Named::Nothing, empty).with(&actions));
     // The page is not live with brokers of Kafka, which close the connection at each request for records in flight.
-    Ok(if ran.items().is_empty() && ran.failure.is_none() { page } else { page.live() })
+    Ok(if result.items().is_empty() && result.failure.is_none() { page } else { page.live() })
 }
 
 /// The page of dead letters. The page is not live, because each request for the page reads the topic.
@@ -51,15 +51,15 @@ pub(crate) fn dead_letters(visit: &Visit) -> Result<Page, Failure> {
     let (mut page, name, is_all) =
         (groups::page_of_type(visit, "share")?.0, visit.query.text("name"), visit.query.has("all"));
     let list = Command::new("group dead-letters").argument(name).flag_if("all", is_all);
-    let ran = visit.run(&list.option("limit", [(LETTERS_MAX + 1).to_string().as_str()]));
-    match &ran.failure {
+    let result = visit.run(&list.option("limit", [(LETTERS_MAX + 1).to_string().as_str()]));
+    match &result.failure {
         Some(failure) if matches!(failure.each()[..], [("dead-letters", _)]) => {
             page.html(html! {
                 p.empty { "The group keeps no dead letters: its setting " code { "errors.deadletterqueue.topic.name" } " names no topic." }
             });
         }
         Some(failure) => page.failure(failure),
-        None => letters(&mut page, visit, ran.items()),
+        None => letters(&mut page, visit, result.items()),
     }
     Ok(page)
 }

@@ -13,7 +13,7 @@ use super::topic;
 use crate::changes::{Field, Kind};
 use crate::html::parts::{self, grouped};
 use crate::html::{Page, form, record as shown};
-use crate::records::{Found, Order, Reader, Search, Wanted};
+use crate::records::{Found, Order, Reader, Search, SearchRequest};
 use crate::response::{self, event};
 use crate::visit::{Visit, topic_path};
 
@@ -61,24 +61,24 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
 }
 
 fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
-    let (mut wanted, is_live) = (Wanted::of(&visit.query)?, visit.query.has("live"));
+    let (mut request, is_live) = (SearchRequest::of(&visit.query)?, visit.query.has("live"));
     if is_live {
-        (wanted.order, wanted.next) = (Order::Newest, None);
+        (request.order, request.next) = (Order::Newest, None);
     }
-    let mut reader = Reader::of_log(visit, wanted.isolation_level)?;
-    let ranges = wanted.ranges(&mut reader)?;
-    let ends = Wanted::next_of(ranges.iter().map(|(partition, range)| (*partition, range.end)));
-    let (mut search, begun_at) = (Search::new(ranges, wanted.order, wanted.limit), Instant::now());
-    wanted.run(&mut reader, &mut search, &mut |_| begun_at.elapsed() < PAGE_TIME)?;
+    let mut reader = Reader::of_log(visit, request.isolation_level)?;
+    let ranges = request.ranges(&mut reader)?;
+    let ends = SearchRequest::next_of(ranges.iter().map(|(partition, range)| (*partition, range.end)));
+    let (mut search, begun_at) = (Search::new(ranges, request.order, request.limit), Instant::now());
+    request.run(&mut reader, &mut search, &mut |_| begun_at.elapsed() < PAGE_TIME)?;
     let events =
         |name, query| visit.href(format!("{}/events/{name}{query}", topic_path(visit.parts.text("topic"))));
     let tail = is_live.then(|| events("tail", visit.query.clone().with("next", ends)));
     let going_on = (!is_live && !search.is_complete()).then(|| events("search", visit.query.clone()));
     page.html(html! {
-        div #results data-tail=[tail] data-progress=[going_on] { (results(visit, &wanted, &search, &reader.offline)) }
+        div #results data-tail=[tail] data-progress=[going_on] { (results(visit, &request, &search, &reader.offline)) }
     });
     page.data("records", Value::list(search.found().map(Found::item)));
-    page.data("next", Some(wanted.next_after(&search, &reader.offline)).filter(|next| !next.is_empty()));
+    page.data("next", Some(request.next_after(&search, &reader.offline)).filter(|next| !next.is_empty()));
     page.data("is_complete", search.is_complete());
     page.data("offline_partitions", Value::list(reader.offline.clone()));
     Ok(())
@@ -117,11 +117,11 @@ fn search_form(visit: &Visit) -> Result<Markup, Failure> {
     })
 }
 
-fn results(visit: &Visit, wanted: &Wanted, search: &Search, offline: &[i32]) -> Markup {
+fn results(visit: &Visit, request: &SearchRequest, search: &Search, offline: &[i32]) -> Markup {
     let (next, (records, bytes), count) =
-        (wanted.next_after(search, offline), search.read, search.found().len());
+        (request.next_after(search, offline), search.read, search.found().len());
     let is_live = visit.query.has("live");
-    let order = if wanted.order == Order::Newest { ", newest first" } else { ", oldest first" };
+    let order = if request.order == Order::Newest { ", newest first" } else { ", oldest first" };
     html! {
         @if !offline.is_empty() {
             @let names: Vec<_> = offline.iter().map(i32::to_string).collect();
@@ -136,7 +136,7 @@ fn results(visit: &Visit, wanted: &Wanted, search: &Search, offline: &[i32]) -> 
                     progress value=(format!("{:.3}", search.progress())) aria-label="Searched" {}
                 }
             }
-            @if let Some((count, reason)) = wanted.filter.failures() {
+            @if let Some((count, reason)) = request.filter.failures() {
                 span.quiet { "The expression failed for " (grouped(count)) " of them, at first with: " (reason) }
             }
         }
@@ -174,15 +174,15 @@ pub(super) fn events(
 /// Sends the results of a search repeatedly, until the search ends or the browser leaves.
 pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     events(visit, |visit, sink| {
-        let wanted = Wanted::of(&visit.query)?;
-        let mut reader = Reader::of_log(visit, wanted.isolation_level)?;
-        let mut search = Search::new(wanted.ranges(&mut reader)?, wanted.order, wanted.limit);
+        let request = SearchRequest::of(&visit.query)?;
+        let mut reader = Reader::of_log(visit, request.isolation_level)?;
+        let mut search = Search::new(request.ranges(&mut reader)?, request.order, request.limit);
         let offline = reader.offline.clone();
         let tell = |search: &Search| {
-            event(sink, "results", &results(visit, &wanted, search, &offline).into_string()).is_ok()
+            event(sink, "results", &results(visit, &request, search, &offline).into_string()).is_ok()
         };
         let begun_at = Instant::now();
-        let ended = wanted.run(&mut reader, &mut search, &mut |search| match begun_at.elapsed() {
+        let ended = request.run(&mut reader, &mut search, &mut |search| match begun_at.elapsed() {
             // The page already shows the results of a search of this length.
             elapsed if elapsed < PAGE_TIME => !sink.is_closed(),
             elapsed => tell(search) && elapsed < BOUND.0 && search.read.1 < BOUND.1,

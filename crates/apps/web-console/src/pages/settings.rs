@@ -5,7 +5,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 
 use super::{list, setting_category, text};
-use crate::command::{Command, Ran};
+use crate::command::{Command, CommandResult};
 use crate::html::{Named, Page, Table, form};
 use crate::query::Query;
 use crate::visit::Visit;
@@ -19,7 +19,7 @@ const COLUMNS: &[Column] = &[
 ];
 
 /// Runs `milena config describe RESOURCE NAME --all`.
-pub(super) fn describe(visit: &Visit, resource: &str, name: &str) -> Ran {
+pub(super) fn describe(visit: &Visit, resource: &str, name: &str) -> CommandResult {
     visit.run(&Command::new("config describe").arguments([resource, name]).flag("all"))
 }
 
@@ -41,11 +41,11 @@ pub(super) fn choices(known: &KnownKey) -> &'static [&'static str] {
 }
 
 pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: &str) -> Result<(), Failure> {
-    let ran = describe(visit, resource, name).existing()?;
+    let result = describe(visit, resource, name).existing()?;
     let category = |row: &Value| setting_category::of(&text(row, "name"));
-    let choice = form::choice_among(visit, "category", "Category", ran.items().iter().map(category));
+    let choice = form::choice_among(visit, "category", "Category", result.items().iter().map(category));
     page.html(form::find(visit, "Find settings by name or meaning", choice));
-    if let Some(failure) = &ran.failure {
+    if let Some(failure) = &result.failure {
         page.failure(failure);
         return Ok(());
     }
@@ -63,7 +63,7 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
             ],
         )
     };
-    let mut rows: Vec<_> = ran.items().iter().map(explained).collect();
+    let mut rows: Vec<_> = result.items().iter().map(explained).collect();
     rows.retain(|row| is_found(&text(row, "name")) || is_found(&text(row, "meaning")));
     rows.retain(|row| visit.query.get("category").is_none_or(|wanted| wanted == category(row)));
     rows.sort_by_cached_key(|row| {

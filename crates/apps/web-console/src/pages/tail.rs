@@ -11,7 +11,7 @@ use web::site::{Response, Sink};
 use super::records::events;
 use crate::html::parts::grouped;
 use crate::html::record::rows;
-use crate::records::{Event, Found, Next, Reader, Wanted};
+use crate::records::{Event, Found, Next, Reader, SearchRequest};
 use crate::response::event;
 use crate::visit::Visit;
 
@@ -25,14 +25,14 @@ pub(crate) fn tail(visit: &Visit) -> Result<Response, Failure> {
 }
 
 fn follow(visit: &Visit, sink: &Sink) -> Result<(), Failure> {
-    let (wanted, topic) = (Wanted::of(&visit.query)?, visit.topic()?);
-    let mut reader = Reader::new(visit, wanted.isolation_level, Duration::from_millis(200))?;
+    let (request, topic) = (SearchRequest::of(&visit.query)?, visit.topic()?);
+    let mut reader = Reader::new(visit, request.isolation_level, Duration::from_millis(200))?;
     let (begun_with, mut checked_at) = ((reader.id, reader.online.clone()), Instant::now());
     let (mut new, mut count) = (VecDeque::new(), 0_u64);
-    reader.follow(&wanted.next.clone().unwrap_or_default(), &mut |happened| {
+    reader.follow(&request.next.clone().unwrap_or_default(), &mut |happened| {
         match happened {
-            Event::Record(partition, record) if wanted.filter.wants(partition, record)? => {
-                new.truncate(wanted.limit - 1);
+            Event::Record(partition, record) if request.filter.wants(partition, record)? => {
+                new.truncate(request.limit - 1);
                 new.push_front(Found::of(partition, record, Found::IN_LIST));
                 count += 1;
             }

@@ -4,7 +4,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 
 use super::{list, settings, text};
-use crate::command::{Command, Ran};
+use crate::command::{Command, CommandResult};
 use crate::html::{Named, Page, Place, Table, chart};
 use crate::query::Query;
 use crate::visit::{Visit, topic_path};
@@ -128,7 +128,7 @@ pub(crate) fn partitions(visit: &Visit) -> Result<Page, Failure> {
     Ok(page)
 }
 
-pub(super) fn describe(visit: &Visit, topic: &str) -> Result<Ran, Failure> {
+pub(super) fn describe(visit: &Visit, topic: &str) -> Result<CommandResult, Failure> {
     visit.run(&Command::new("topic describe").argument(topic)).found()
 }
 
@@ -149,8 +149,8 @@ pub(crate) fn settings(visit: &Visit) -> Result<Page, Failure> {
 
 pub(crate) fn tier(visit: &Visit) -> Result<Page, Failure> {
     let mut page = page(visit)?.live();
-    let ran = visit.run(&Command::new("topic tier").argument(visit.topic()?)).found()?;
-    page.ran(visit, &ran, Table::new("tier", Named::Nothing, ""));
+    let result = visit.run(&Command::new("topic tier").argument(visit.topic()?)).found()?;
+    page.result(visit, &result, Table::new("tier", Named::Nothing, ""));
     Ok(page)
 }
 
@@ -158,10 +158,10 @@ pub(crate) fn producers(visit: &Visit) -> Result<Page, Failure> {
     let (mut page, topic) = (page(visit)?, visit.topic()?);
     let partitions = visit.describe_anew(topic)?.partitions;
     let names = partitions.iter().map(|partition| format!("{topic}-{}", partition.index.0));
-    let ran = visit.run(&Command::new("partition producers").arguments(names));
-    page.ran(
+    let result = visit.run(&Command::new("partition producers").arguments(names));
+    page.result(
         visit,
-        &ran,
+        &result,
         Table::new("producers", Named::Partition, "No idempotent producer has written here lately."),
     );
     Ok(page)

@@ -30,13 +30,17 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
         visit.change("Abort", "abort", &given).into_iter().collect()
     };
     let hanging = visit.run(&Command::new("txn find-hanging").option("silent-for", [silent]));
-    page.ran(visit, &hanging, Table::new("hanging", Named::Partition, "No transaction hangs.").with(&abort));
+    page.result(
+        visit,
+        &hanging,
+        Table::new("hanging", Named::Partition, "No transaction hangs.").with(&abort),
+    );
     page.heading("Transactional ids");
     page.html(form::find(visit, "Find transactional ids", html! {}));
     let mut listed = visit.run(&Command::new("txn list"));
     let is_found = form::finder(visit);
     listed.retain(|item| is_found(&text(item, "name")));
-    page.ran(visit, &listed, Table::new("transactions", Named::Transaction, "There are none."));
+    page.result(visit, &listed, Table::new("transactions", Named::Transaction, "There are none."));
     Ok(page)
 }
 
@@ -44,7 +48,7 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     let name = visit.query.text("name");
     let mut page = Page::new(Place::Transactions, name).live();
     let described = visit.run(&Command::new("txn describe").argument(name)).found()?;
-    page.ran(visit, &described, Table::new("transaction", Named::Nothing, "No transaction is open."));
+    page.result(visit, &described, Table::new("transaction", Named::Nothing, "No transaction is open."));
     page.heading("What it waits for");
     page.why(&visit.run(&Command::new("why txn").argument(name)));
     Ok(page)

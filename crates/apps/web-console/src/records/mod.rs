@@ -7,7 +7,7 @@
 //! | `packed` | CBOR and MessagePack as JSON |
 //! | `found` | the copy that a page keeps of a record |
 //! | `search` | which ranges are read next, and which records make a page; without IO |
-//! | `wanted` | the parameters of a search, and its run |
+//! | `request` | the parameters of a search, and its run |
 //! | `analysis` | sizes, nulls and distinct keys |
 
 mod analysis;
@@ -15,8 +15,8 @@ mod decode;
 mod found;
 mod packed;
 mod reader;
+mod request;
 mod search;
-mod wanted;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -24,8 +24,8 @@ use std::ops::Range;
 pub(crate) use analysis::Analysis;
 pub(crate) use found::{Found, Part};
 pub(crate) use reader::{Event, Next, Reader};
+pub(crate) use request::SearchRequest;
 pub(crate) use search::{Order, Search};
-pub(crate) use wanted::Wanted;
 
 /// Offsets by partition.
 pub(crate) type Ranges = BTreeMap<i32, Range<i64>>;

@@ -142,8 +142,8 @@ impl<'a> Reader<'a> {
     pub(crate) fn read(&mut self, ranges: &Ranges, listen: &mut Listener<'_>) -> Result<bool, Failure> {
         let ranges: Vec<_> = ranges.clone().into_iter().filter(|(_, range)| !range.is_empty()).collect();
         for some in ranges.chunks(PARTITIONS_MAX) {
-            let patience = self.visit.cluster.settings.timeout;
-            if !self.read_together(some.iter().cloned().collect(), patience, listen)? {
+            let timeout = self.visit.cluster.settings.timeout;
+            if !self.read_together(some.iter().cloned().collect(), timeout, listen)? {
                 return Ok(false);
             }
         }
@@ -163,14 +163,14 @@ impl<'a> Reader<'a> {
     fn read_together(
         &mut self,
         mut left: Ranges,
-        patience: Duration,
+        timeout: Duration,
         listen: &mut Listener<'_>,
     ) -> Result<bool, Failure> {
         let starts: Vec<_> =
             left.iter().map(|(index, it)| (self.partition(*index), Offset(it.start))).collect();
         self.consumer().assign_at(starts.clone())?;
         self.consumer().resume(&starts.into_iter().map(|(partition, _)| partition).collect::<Vec<_>>())?;
-        let mut heard_at = Instant::now();
+        let mut advanced_at = Instant::now();
         while !left.is_empty() {
             let (records, reached) = self.poll(&left)?;
             let mut next = Next::Read;
@@ -180,7 +180,7 @@ impl<'a> Reader<'a> {
                 next = self.pass_on(records, range, listen)?;
             }
             for (partition, position) in reached {
-                heard_at = Instant::now();
+                advanced_at = Instant::now();
                 let index = partition.partition.0;
                 if next != Next::Stop
                     && left.get(&index).is_some_and(|it| next == Next::Skip || position.0 >= it.end)
@@ -192,7 +192,7 @@ impl<'a> Reader<'a> {
                     }
                 }
             }
-            if heard_at.elapsed() > patience {
+            if advanced_at.elapsed() > timeout {
                 let names: Vec<_> = left.keys().map(|index| self.partition(*index).to_string()).collect();
                 let text = format!("no records came from {}", names.join(", "));
                 return Err(Failure::new(FailureClass::Unanswered, "unanswered", text));

@@ -26,7 +26,7 @@ pub(crate) enum Order {
 pub(crate) struct Search {
     order: Order,
     limit: usize,
-    lanes: BTreeMap<i32, Lane>,
+    partitions: BTreeMap<i32, PartitionSearch>,
     /// The page so far, by rank, partition and place in the partition.
     best: BTreeMap<(i64, i32, i64), Found>,
     /// The number of offsets in all ranges when the search began.
@@ -36,7 +36,8 @@ pub(crate) struct Search {
 }
 
 #[derive(Debug)]
-struct Lane {
+/// The state of a search in one partition.
+struct PartitionSearch {
     /// The offsets whose records are neither on the page nor known not to match.
     left: Range<i64>,
     /// The end of the partition's range when the search began.
@@ -49,51 +50,53 @@ struct Lane {
     rank: i64,
     /// The last matching records of the current window, by offset. One record more than a page closes the partition, so the
     /// search keeps no more.
-    wanted: VecDeque<Found>,
+    matched: VecDeque<Found>,
     window_bytes: u64,
 }
 
 impl Search {
     pub(crate) fn new(ranges: Ranges, order: Order, limit: usize) -> Self {
         let (offsets, width) = (length(&ranges), limit as i64 + 1);
-        let lane = |left: Range<i64>| Lane {
+        let state = |left: Range<i64>| PartitionSearch {
             end: left.end,
             left,
             is_closed: false,
             width,
             rank: i64::MIN,
-            wanted: VecDeque::new(),
+            matched: VecDeque::new(),
             window_bytes: 0,
         };
-        let lanes = ranges.into_iter().map(|(partition, range)| (partition, lane(range))).collect();
-        Self { order, limit, lanes, best: BTreeMap::new(), offsets, read: (0, 0) }
+        let partitions = ranges.into_iter().map(|(partition, range)| (partition, state(range))).collect();
+        Self { order, limit, partitions, best: BTreeMap::new(), offsets, read: (0, 0) }
     }
 
     /// The windows to read next, in the partitions that are least advanced; empty if the page is complete.
     pub(super) fn windows(&self) -> Ranges {
-        let mut open: Vec<_> = self.lanes.iter().filter(|(_, lane)| lane.is_open()).collect();
-        open.sort_by_key(|(_, lane)| lane.width);
+        let mut open: Vec<_> = self.partitions.iter().filter(|(_, state)| state.is_open()).collect();
+        open.sort_by_key(|(_, state)| state.width);
         open.iter()
             .take(PARTITIONS_MAX)
-            .map(|(partition, lane)| (**partition, lane.window(self.order)))
+            .map(|(partition, state)| (**partition, state.window(self.order)))
             .collect()
     }
 
     /// Takes the next record of a window. `bytes` is the size of its key and value, and `matched` is its copy if the record
     /// matches. Returns whether the rest of the window is needed.
-    pub(super) fn take(&mut self, partition: i32, offset: i64, bytes: usize, wanted: Option<Found>) -> bool {
+    pub(super) fn take(&mut self, partition: i32, offset: i64, bytes: usize, matched: Option<Found>) -> bool {
         self.read = (self.read.0 + 1, self.read.1 + bytes as u64);
-        let Some(lane) = self.lanes.get_mut(&partition).filter(|lane| !lane.is_closed) else { return false };
+        let Some(state) = self.partitions.get_mut(&partition).filter(|state| !state.is_closed) else {
+            return false;
+        };
         match self.order {
             Order::Oldest => {
-                lane.left.start = offset + 1;
-                wanted.into_iter().for_each(|found| self.offer(found));
+                state.left.start = offset + 1;
+                matched.into_iter().for_each(|found| self.offer(found));
             }
             Order::Newest => {
-                lane.window_bytes += bytes as u64;
-                lane.wanted.extend(wanted);
-                if lane.wanted.len() > self.limit + 1 {
-                    lane.wanted.pop_front();
+                state.window_bytes += bytes as u64;
+                state.matched.extend(matched);
+                if state.matched.len() > self.limit + 1 {
+                    state.matched.pop_front();
                 }
             }
         }
@@ -102,29 +105,33 @@ impl Search {
 
     /// Notes that the window of this partition is read to its end.
     pub(super) fn finish(&mut self, partition: i32) {
-        let Some(lane) = self.lanes.get_mut(&partition).filter(|lane| !lane.is_closed) else { return };
-        lane.left.end = lane.window(self.order).start;
-        lane.width = match std::mem::take(&mut lane.window_bytes) / WINDOW_BYTES {
-            0 => lane.width.saturating_mul(4),
-            1..4 => lane.width,
-            _ => lane.width / 4 + 1,
+        let Some(state) = self.partitions.get_mut(&partition).filter(|state| !state.is_closed) else {
+            return;
         };
-        std::mem::take(&mut lane.wanted).into_iter().rev().for_each(|found| self.offer(found));
+        state.left.end = state.window(self.order).start;
+        state.width = match std::mem::take(&mut state.window_bytes) / WINDOW_BYTES {
+            0 => state.width.saturating_mul(4),
+            1..4 => state.width,
+            _ => state.width / 4 + 1,
+        };
+        std::mem::take(&mut state.matched).into_iter().rev().for_each(|found| self.offer(found));
     }
 
     fn offer(&mut self, found: Found) {
-        let Some(lane) = self.lanes.get_mut(&found.partition).filter(|lane| !lane.is_closed) else { return };
+        let Some(state) = self.partitions.get_mut(&found.partition).filter(|state| !state.is_closed) else {
+            return;
+        };
         let sign = if self.order == Order::Oldest { 1 } else { -1 };
-        lane.rank = lane.rank.max(found.timestamp.saturating_mul(sign));
-        self.best.insert((lane.rank, found.partition, found.offset * sign), found);
+        state.rank = state.rank.max(found.timestamp.saturating_mul(sign));
+        self.best.insert((state.rank, found.partition, found.offset * sign), found);
         if self.best.len() > self.limit
             && let Some((_, last)) = self.best.pop_last()
-            && let Some(lane) = self.lanes.get_mut(&last.partition)
+            && let Some(state) = self.partitions.get_mut(&last.partition)
         {
-            (lane.is_closed, lane.wanted) = (true, VecDeque::new());
+            (state.is_closed, state.matched) = (true, VecDeque::new());
             match self.order {
-                Order::Oldest => lane.left = last.offset..lane.end,
-                Order::Newest => lane.left.end = last.offset + 1,
+                Order::Oldest => state.left = last.offset..state.end,
+                Order::Newest => state.left.end = last.offset + 1,
             }
         }
     }
@@ -135,12 +142,12 @@ impl Search {
     }
 
     pub(crate) fn is_complete(&self) -> bool {
-        !self.lanes.values().any(Lane::is_open)
+        !self.partitions.values().any(PartitionSearch::is_open)
     }
 
     /// The ranges that are left for further pages.
     pub(crate) fn rest(&self) -> Ranges {
-        let left = self.lanes.iter().map(|(partition, lane)| (*partition, lane.left.clone()));
+        let left = self.partitions.iter().map(|(partition, state)| (*partition, state.left.clone()));
         left.filter(|(_, range)| !range.is_empty()).collect()
     }
 
@@ -150,7 +157,7 @@ impl Search {
     }
 }
 
-impl Lane {
+impl PartitionSearch {
     fn is_open(&self) -> bool {
         !self.is_closed && !self.left.is_empty()
     }

@@ -55,11 +55,11 @@ const REST_FACTOR: u32 = 10;
 const REST_MAX: Duration = Duration::from_secs(16);
 
 /// How long a page waits for a sample that the page has caused, before the page shows the previous sample.
-const PATIENCE: Duration = Duration::from_millis(15);
+const FRESH_SAMPLE_TIMEOUT: Duration = Duration::from_millis(15);
 
 /// How long a page waits for the sample after a change. The wait for the first sample is this time plus the timeout of a
 /// request.
-const PATIENCE_LONG: Duration = Duration::from_secs(3);
+const NEW_SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A cluster at one moment.
 pub(crate) struct Sample {
@@ -91,7 +91,7 @@ struct State {
     /// Whether somebody has looked since the latest sample began.
     is_looked_at: bool,
     /// Whether the next sample begins at once.
-    is_wanted: bool,
+    is_requested: bool,
     /// The number of consecutive samples, up to the latest, for which the cluster has refused the login.
     refusals: u8,
     has_ended: bool,
@@ -136,9 +136,11 @@ impl Watch {
         let since = Instant::now().checked_sub(REST_MAX + INTERVAL_LOOKING);
         let is_fresh = |state: &State| state.latest.as_ref().is_some_and(|it| Some(it.begun_at) > since);
         self.0.update(|state| state.is_looked_at = true);
-        self.0.wait(self.0.timeout + PATIENCE_LONG, &|state| state.latest.is_some());
+        self.0.wait(self.0.timeout + NEW_SAMPLE_TIMEOUT, &|state| state.latest.is_some());
         let is_checked = |it: &Arc<Sample>| it.findings.is_some() || it.figures.is_err();
-        self.0.wait(PATIENCE, &|state| is_fresh(state) && state.latest.as_ref().is_some_and(is_checked));
+        self.0.wait(FRESH_SAMPLE_TIMEOUT, &|state| {
+            is_fresh(state) && state.latest.as_ref().is_some_and(is_checked)
+        });
         let silent =
             || Failure::new(FailureClass::Unanswered, "unanswered", "the cluster has not answered yet");
         lock(&self.0.state).latest.clone().ok_or_else(silent)
@@ -147,8 +149,8 @@ impl Watch {
     /// Waits a short time for a sample that begins now, so that the next page shows a change.
     pub(crate) fn refresh(&self) {
         let now = Instant::now();
-        self.0.update(|state| state.is_wanted = true);
-        self.0.wait(PATIENCE_LONG, &|state| state.latest.as_ref().is_some_and(|it| it.begun_at >= now));
+        self.0.update(|state| state.is_requested = true);
+        self.0.wait(NEW_SAMPLE_TIMEOUT, &|state| state.latest.as_ref().is_some_and(|it| it.begun_at >= now));
     }
 
     /// Whether the cluster has refused the login, because its password was changed or its user deleted.
@@ -181,8 +183,8 @@ impl Shared {
         self.changed.notify_all();
     }
 
-    fn wait(&self, patience: Duration, is_over: &dyn Fn(&State) -> bool) {
-        let waited = self.changed.wait_timeout_while(lock(&self.state), patience, |state| !is_over(state));
+    fn wait(&self, timeout: Duration, is_over: &dyn Fn(&State) -> bool) {
+        let waited = self.changed.wait_timeout_while(lock(&self.state), timeout, |state| !is_over(state));
         drop(waited.unwrap_or_else(PoisonError::into_inner));
     }
 }
@@ -205,10 +207,10 @@ impl Sampler<'_> {
             let begun_at = Instant::now();
             self.shared.update(|state| {
                 seen_at = if state.is_looked_at { begun_at } else { seen_at };
-                if state.is_wanted {
+                if state.is_requested {
                     self.details.forget();
                 }
-                (state.is_looked_at, state.is_wanted) = (false, false);
+                (state.is_looked_at, state.is_requested) = (false, false);
             });
             // Each sample runs on a thread of its own: the allocator keeps the memory that a thread has freed until this thread
             // works again, or ends.
@@ -231,8 +233,8 @@ impl Sampler<'_> {
                 self.snapshot.as_ref().is_some_and(|it| it.silent.is_empty() && it.problem.is_none());
             let rest = if is_whole { begun_at.elapsed() * REST_FACTOR } else { Duration::ZERO };
             let rest = rest.clamp(interval, REST_MAX);
-            self.shared.wait(rest, &|state| state.has_ended || state.is_wanted);
-            let is_needed = |state: &State| state.has_ended || state.is_wanted || state.is_looked_at;
+            self.shared.wait(rest, &|state| state.has_ended || state.is_requested);
+            let is_needed = |state: &State| state.has_ended || state.is_requested || state.is_looked_at;
             if self.shared.password.is_some() && seen_at.elapsed() > UNSEEN_MAX {
                 (self.snapshot, interval) = (None, INTERVAL_FIRST);
                 self.shared.update(|state| state.latest = None);

@@ -64,7 +64,7 @@ pub struct BrokerLiveness {
     local: NodeId,
     listener: String,
     /// Without a heartbeat for so long, a broker is checked.
-    heartbeat_patience: Duration,
+    heartbeat_timeout: Duration,
     is_active: bool,
     brokers: BTreeMap<NodeId, Watched>,
     effects: VecDeque<LivenessEffect>,
@@ -100,7 +100,7 @@ impl BrokerLiveness {
         Self {
             local,
             listener,
-            heartbeat_patience: session_timeout / 3,
+            heartbeat_timeout: session_timeout / 3,
             is_active: false,
             brokers: BTreeMap::new(),
             effects: VecDeque::new(),
@@ -140,7 +140,7 @@ impl BrokerLiveness {
 
     /// A broker has sent a heartbeat over the connection with this number.
     pub fn handle_heartbeat(&mut self, broker: BrokerStart, connection: u64, now: Duration) {
-        let patience = self.heartbeat_patience;
+        let timeout = self.heartbeat_timeout;
         let Some(watched) = self.watched(broker) else { return };
         if watched.check == Check::Open {
             watched.check = Check::Outdated;
@@ -148,7 +148,7 @@ impl BrokerLiveness {
         let is_new = watched.connection.replace(connection) != Some(connection);
         watched.ending_until = Duration::ZERO;
         // If no check has reached the port yet, each new connection gives it another chance.
-        watched.check_at = if is_new && !watched.is_reachable { now } else { now + patience };
+        watched.check_at = if is_new && !watched.is_reachable { now } else { now + timeout };
         self.handle_time(now);
     }
 
@@ -185,7 +185,7 @@ impl BrokerLiveness {
             watched.check = Check::Open;
             watched.check_at = match self.is_active {
                 true if now < watched.ending_until => now + ENDING_INTERVAL,
-                true => now + self.heartbeat_patience,
+                true => now + self.heartbeat_timeout,
                 false => Duration::MAX,
             };
             let broker = BrokerStart { id: *id, epoch: watched.epoch };

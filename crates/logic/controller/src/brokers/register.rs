@@ -101,8 +101,8 @@ impl Controller {
         // Two processes cannot listen at one address. The earlier one only gets the time to send its next heartbeat.
         let has_same_address = known.listeners == new.listeners;
         let timeout = self.settings.broker_session_timeout;
-        let patience = if has_same_address { timeout / 3 } else { timeout };
-        self.sessions.is_valid(new.id, known.epoch, now, patience)
+        let silence_max = if has_same_address { timeout / 3 } else { timeout };
+        self.sessions.is_valid(new.id, known.epoch, now, silence_max)
     }
 
     /// The effects of an earlier incarnation. After an unclean stop, it may have lost records that were not synced.

@@ -80,14 +80,14 @@ async fn offset(
 /// Keeps the records of its last fetch, so that rising offsets of one partition are cheap.
 pub(super) struct Reader {
     consumer: Consumer,
-    patience: Duration,
+    timeout: Duration,
     /// `records` are all that this partition has in these offsets.
     covered: Option<(TopicPartition, Range<i64>)>,
     records: VecDeque<Record>,
 }
 
 impl Reader {
-    pub(super) fn new(admin: &Admin, patience: Duration) -> Self {
+    pub(super) fn new(admin: &Admin, timeout: Duration) -> Self {
         let config = ConsumerConfig {
             isolation_level: IsolationLevel::ReadCommitted,
             // Retention may delete records while they are read.
@@ -99,7 +99,7 @@ impl Reader {
         };
         Self {
             consumer: Consumer::new(admin.client(), config),
-            patience,
+            timeout,
             covered: None,
             records: VecDeque::new(),
         }
@@ -130,7 +130,7 @@ impl Reader {
                             format!("no records came from {partition}"),
                         )
                     };
-                    let end = tokio::time::timeout(self.patience, self.fetch(partition, &offsets))
+                    let end = tokio::time::timeout(self.timeout, self.fetch(partition, &offsets))
                         .await
                         .map_err(silent)??;
                     self.covered = Some((partition.clone(), offsets.start..end));
@@ -190,13 +190,13 @@ fn keep(fetched: &PartitionRecords, records: &mut VecDeque<Record>) -> Result<i6
 /// A producer for each codec.
 pub(super) struct Writer<'a> {
     admin: &'a Admin,
-    patience: Duration,
+    timeout: Duration,
     producers: BTreeMap<Codec, Producer>,
 }
 
 impl<'a> Writer<'a> {
-    pub(super) fn new(admin: &'a Admin, patience: Duration) -> Self {
-        Self { admin, patience, producers: BTreeMap::new() }
+    pub(super) fn new(admin: &'a Admin, timeout: Duration) -> Self {
+        Self { admin, timeout, producers: BTreeMap::new() }
     }
 
     /// The record gets the present time: with its own, retention might delete it at once.
@@ -211,8 +211,8 @@ impl<'a> Writer<'a> {
             let defaults = ProducerConfig::default();
             let config = ProducerConfig {
                 compression: Compression::of(codec),
-                delivery_timeout: self.patience,
-                max_block: self.patience,
+                delivery_timeout: self.timeout,
+                max_block: self.timeout,
                 // The topic decides how large a record may be.
                 max_request_size: defaults.buffer_memory,
                 ..defaults

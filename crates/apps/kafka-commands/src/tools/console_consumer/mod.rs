@@ -99,7 +99,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
     );
     let properties = consumer_properties(&options, options.one(file)?, &options.all(assignments))?;
     let start = start(&options)?;
-    let patience =
+    let timeout =
         options.number::<i64>("timeout-ms")?.and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis);
     let mut printer = Printer::new(&options, "skip-message-on-error")?;
     let is_classic =
@@ -117,7 +117,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         let ended = tokio::select! {
             biased;
             code = signals.next() => Err(Stop::Exit(code)),
-            ended = printer.read(&consumer, patience) => ended,
+            ended = printer.read(&consumer, timeout) => ended,
         };
         if let Err(error) = consumer.close().await {
             tracing::warn!(%error, "the offsets may not be committed");
@@ -272,10 +272,10 @@ impl Printer {
         self.count < self.count_max || self.count_max == -1
     }
 
-    /// Prints records until it has enough, none comes within `patience`, or reading or writing fails.
-    async fn read(&mut self, consumer: &Consumer, patience: Option<Duration>) -> Outcome {
+    /// Prints records until it has enough, none comes within `timeout`, or reading or writing fails.
+    async fn read(&mut self, consumer: &Consumer, timeout: Option<Duration>) -> Outcome {
         while self.wants_more() {
-            let polled = match patience {
+            let polled = match timeout {
                 Some(after) => {
                     let late = ClientError::CallTimeout { what: "poll", after };
                     tokio::time::timeout(after, consumer.poll()).await.unwrap_or(Err(late))

@@ -62,7 +62,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         (false, false) => AcknowledgeType::Accept,
     };
     let properties = properties(&options)?;
-    let patience = options
+    let timeout = options
         .number::<i32>("timeout-ms")?
         .and_then(|ms| u64::try_from(ms).ok())
         .map_or(Duration::MAX, Duration::from_millis);
@@ -74,7 +74,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         let ended = tokio::select! {
             biased;
             code = signals.next() => Err(Stop::Exit(code)),
-            ended = printer.take(&mut consumer, kind, patience) => ended,
+            ended = printer.take(&mut consumer, kind, timeout) => ended,
         };
         if let Err(error) = consumer.close().await {
             tracing::warn!(%error, "records may be delivered again");
@@ -98,17 +98,17 @@ fn properties(options: &Options) -> Outcome<Properties> {
 }
 
 impl Printer {
-    /// Prints records until it has enough, none comes within `patience`, or reading or writing fails. A record is acknowledged after it
+    /// Prints records until it has enough, none comes within `timeout`, or reading or writing fails. A record is acknowledged after it
     /// is written.
     async fn take(
         &mut self,
         consumer: &mut ShareConsumer,
         kind: AcknowledgeType,
-        patience: Duration,
+        timeout: Duration,
     ) -> Outcome {
         while self.wants_more() {
-            let late = ClientError::CallTimeout { what: "poll", after: patience };
-            let polled = tokio::time::timeout(patience, consumer.poll()).await.unwrap_or(Err(late));
+            let late = ClientError::CallTimeout { what: "poll", after: timeout };
+            let polled = tokio::time::timeout(timeout, consumer.poll()).await.unwrap_or(Err(late));
             let Ok(records) = polled.inspect_err(report) else { break };
             let mut text = Vec::new();
             let (kinds, ended) = self.format(&records, kind, &mut text);

@@ -7,13 +7,13 @@ use config::ConsoleUrl;
 
 /// Where browsers reach the console.
 #[derive(Debug)]
-pub(crate) struct Door {
+pub(crate) struct ConsoleAddress {
     addresses: Vec<SocketAddr>,
     names: Vec<String>,
     url: Option<ConsoleUrl>,
 }
 
-impl Door {
+impl ConsoleAddress {
     /// `addresses` are the addresses of the console's sockets; there is at least one.
     pub(crate) fn new(addresses: Vec<SocketAddr>, mut names: Vec<String>, url: Option<ConsoleUrl>) -> Self {
         names.push("localhost".to_owned());
@@ -101,26 +101,26 @@ fn without_port(authority: &str) -> &str {
 mod tests {
     use super::*;
 
-    fn door(address: &str, url: Option<&str>) -> Door {
+    fn address(address: &str, url: Option<&str>) -> ConsoleAddress {
         let url = url.map(|url| ConsoleUrl::parse(url).expect("an address"));
-        Door::new(vec![address.parse().expect("an address")], vec!["kafka-1".to_owned()], url)
+        ConsoleAddress::new(vec![address.parse().expect("an address")], vec!["kafka-1".to_owned()], url)
     }
 
     #[test]
     fn only_own_names_and_addresses_are_hosts() {
-        let local = door("127.0.0.1:9080", None);
+        let local = address("127.0.0.1:9080", None);
         for own in ["localhost", "LOCALHOST:1", "127.0.0.1:9080", "[::1]:9080", "[::1]", "kafka-1:80"] {
             assert!(local.is_own_host(own), "{own}");
         }
         for foreign in ["", "example.com", "localhost.example.com", "localhost:80@example.com", "192.0.2.1"] {
             assert!(!local.is_own_host(foreign), "{foreign}");
         }
-        assert!(door("0.0.0.0:9080", None).is_own_host("192.0.2.1:80"));
+        assert!(address("0.0.0.0:9080", None).is_own_host("192.0.2.1:80"));
     }
 
     #[test]
     fn another_port_is_another_origin() {
-        let local = door("127.0.0.1:9080", None);
+        let local = address("127.0.0.1:9080", None);
         assert!(local.is_own_origin("http://localhost:9080", "localhost:9080"));
         for foreign in ["http://localhost:9081", "https://localhost:9080", "null", ""] {
             assert!(!local.is_own_origin(foreign, "localhost:9080"), "{foreign}");
@@ -129,7 +129,7 @@ mod tests {
 
     #[test]
     fn behind_a_proxy_its_address_counts() {
-        let proxied = door("127.0.0.1:9080", Some("https://Example.com:443/kafka/"));
+        let proxied = address("127.0.0.1:9080", Some("https://Example.com:443/kafka/"));
         assert_eq!(proxied.link(), "https://example.com/kafka/");
         assert!(
             proxied.is_own_host("example.com") && proxied.is_own_origin("https://example.com", "localhost")

@@ -15,7 +15,7 @@ const LIMIT_MAX: usize = 200;
 
 /// The parameters of a search: which records match, and where the search looks.
 #[derive(Debug)]
-pub(crate) struct Wanted {
+pub(crate) struct SearchRequest {
     pub(crate) filter: Filter,
     pub(crate) order: Order,
     pub(crate) limit: usize,
@@ -28,7 +28,7 @@ pub(crate) struct Wanted {
     pub(crate) next: Option<BTreeMap<i32, i64>>,
 }
 
-impl Wanted {
+impl SearchRequest {
     pub(crate) fn of(query: &Query) -> Result<Self, Failure> {
         let (offset, from) = (query.number("offset")?, query.time("from")?);
         let order = match query.get("order") {
@@ -127,11 +127,11 @@ impl Wanted {
             let is_read = reader.read(&search.windows(), &mut |event| match event {
                 Event::Record(partition, record) => {
                     let bytes = record.key.into_iter().chain(record.value).map(<[u8]>::len).sum();
-                    let wanted = self
+                    let matched = self
                         .filter
                         .wants(partition, record)?
                         .then(|| Found::of(partition, record, Found::IN_LIST));
-                    Ok(if search.take(partition, record.offset.0, bytes, wanted) {
+                    Ok(if search.take(partition, record.offset.0, bytes, matched) {
                         Next::Read
                     } else {
                         Next::Skip
