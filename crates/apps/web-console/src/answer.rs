@@ -108,7 +108,9 @@ fn of_cluster(
     let Some(login) = session.login(&name).cloned() else {
         return Some(login::ask(frame, &cluster, &format!("{inner}{query}"), None));
     };
-    let (console, session, path) = (console.clone(), session.clone(), inner.to_owned());
+    let console = console.clone();
+    let session = session.clone();
+    let path = inner.to_owned();
     let visit = Visit { console, cluster, session, login, path, parts, query };
     let frame = Frame { visit: Some(&visit), ..*frame };
     let answered = match (route.show, form) {

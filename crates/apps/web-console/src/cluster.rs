@@ -218,7 +218,8 @@ impl Cluster {
 /// The client settings for a login with this mechanism, user and password.
 fn login((mechanism, module): (&str, &str), user: &str, password: &Secret) -> [(String, String); 2] {
     let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
-    let (user, password) = (quoted(user), quoted(password.reveal()));
+    let user = quoted(user);
+    let password = quoted(password.reveal());
     let module =
         format!("org.apache.kafka.common.security.{module} required username={user} password={password};");
     [("sasl.mechanism".to_owned(), mechanism.to_owned()), ("sasl.jaas.config".to_owned(), module)]

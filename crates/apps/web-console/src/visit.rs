@@ -77,7 +77,8 @@ impl Visit {
         write: impl FnOnce(&Self, &Sink) -> std::io::Result<()> + Send + 'static,
     ) -> Result<Response, Failure> {
         let busy = || Failure::unparsed("too many searches and exports of this session are running");
-        let (visit, turn) = (self.clone(), self.session.begin_stream().ok_or_else(busy)?);
+        let visit = self.clone();
+        let turn = self.session.begin_stream().ok_or_else(busy)?;
         Ok(crate::response::stream(content_type, move |sink| {
             let _turn = turn;
             write(&visit, sink)

@@ -28,7 +28,8 @@ fn cluster(used: u64) -> ClusterLoad {
         let replicas = (0..3).map(|at| NodeId((3 * below(used / 3) + (number + at) % 3) as i32)).collect();
         let mut skewed =
             |unit: u64| unit * [1, 1, 1, 1, 1, 1, 10, 10, 10, 100][below(10) as usize] * below(1000);
-        let (bytes, rates) = (skewed(100_000), Rates { bytes_in: skewed(100), bytes_out: skewed(200) });
+        let bytes = skewed(100_000);
+        let rates = Rates { bytes_in: skewed(100), bytes_out: skewed(200) };
         let name = TopicPartition::new(format!("topic-{}", number / 20), (number % 20) as i32);
         let cpu = (rates.bytes_in + rates.bytes_out) as f64 / 1e8;
         Partition { bytes, rates, cpu, ..Partition::new(name, replicas, Health::InSync) }
@@ -46,7 +47,8 @@ fn measure(title: &str, plan: impl FnOnce() -> balance::Plan) {
 }
 
 fn main() {
-    let (half, all) = (cluster(BROKERS / 2), cluster(BROKERS));
+    let half = cluster(BROKERS / 2);
+    let all = cluster(BROKERS);
     let leaving: Vec<NodeId> = (0..10).map(NodeId).collect();
     measure("half of the brokers are new", || balance::even_out(&half));
     measure("one broker is new", || balance::even_out(&all));

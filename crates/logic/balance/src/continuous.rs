@@ -76,7 +76,8 @@ impl Balancer {
             return self.follow(image, config, now);
         }
         if !config.is_enabled || !is_calm(image) {
-            (self.queue, self.calm_since) = (Vec::new(), None);
+            self.queue = Vec::new();
+            self.calm_since = None;
             return Step::Wait;
         }
         if !self.queue.is_empty() {

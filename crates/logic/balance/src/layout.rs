@@ -81,7 +81,8 @@ impl<'a> Layout<'a> {
     /// The best other broker for a replica: first by the fewest replicas of the partition in the broker's rack, then by the
     /// highest gain. Returns `None` if no broker has room for the replica.
     pub(crate) fn best_broker(&self, partition: usize, position: usize) -> Option<Candidate> {
-        let (replicas, weight) = (&self.replicas[partition], weight(self.cluster, partition, position));
+        let replicas = &self.replicas[partition];
+        let weight = weight(self.cluster, partition, position);
         let others_in = |rack: usize| {
             let others = replicas.iter().enumerate().filter(|(at, _)| *at != position);
             others.filter(|(_, broker)| broker.is_some_and(|at| self.brokers[at].rack == rack)).count()
@@ -132,7 +133,8 @@ impl<'a> Layout<'a> {
     /// Makes the replica at `position` the preferred leader.
     pub(crate) fn promote(&mut self, partition: usize, position: usize) {
         let replicas = &mut self.replicas[partition];
-        let (from, to) = (replicas[0], replicas[position]);
+        let from = replicas[0];
+        let to = replicas[position];
         replicas[..=position].rotate_right(1);
         self.shift(Load::of_leadership(&self.cluster.partitions[partition]), from, to);
     }

@@ -133,7 +133,8 @@ impl Baseline {
     /// worst brokers first.
     pub(crate) fn cost(&self, load: Load) -> f64 {
         let cost = |distance: f64, limit: f64| {
-            let (outside, above) = ((distance.abs() - self.tolerance).max(0.0), (distance - limit).max(0.0));
+            let outside = (distance.abs() - self.tolerance).max(0.0);
+            let above = (distance - limit).max(0.0);
             let breach = if above > 1e-9 { LIMIT_COST.0 + LIMIT_COST.1 * above * above } else { 0.0 };
             outside * outside + breach
         };

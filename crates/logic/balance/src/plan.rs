@@ -74,7 +74,8 @@ impl Plan {
         let changed = partitions.iter().zip(&layout.replicas).filter_map(|(partition, replicas)| {
             let to: Vec<NodeId> =
                 replicas.iter().map(|at| Some(brokers[(*at)?].id)).collect::<Option<_>>()?;
-            let (from, bytes) = (&partition.replicas, partition.bytes);
+            let from = &partition.replicas;
+            let bytes = partition.bytes;
             (to != *from).then(|| Move { partition: partition.name.clone(), from: from.clone(), to, bytes })
         });
         let mut moves: Vec<Move> = changed.collect();
@@ -154,7 +155,8 @@ pub fn drain(cluster: &ClusterLoad, leaving: &[NodeId]) -> Result<Plan, Vec<(Top
 }
 
 fn leave(layout: &mut Layout<'_>, at: usize, leaving: &[NodeId]) -> Result<(), Obstacle> {
-    let (brokers, partition) = (&layout.cluster.brokers, &layout.cluster.partitions[at]);
+    let brokers = &layout.cluster.brokers;
+    let partition = &layout.cluster.partitions[at];
     match partition.health {
         Health::Offline => return Err(Obstacle::Offline),
         Health::Moving => return Err(Obstacle::Moving),

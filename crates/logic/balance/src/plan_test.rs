@@ -46,7 +46,8 @@ fn random_cluster(seed: u64, brokers: i32, racks: i32, partitions: usize) -> Clu
         let replicas = (0..[1, 2, 3, 3][below(4)]).map(|_| old.swap_remove(below(old.len()))).collect();
         let mut skewed =
             |unit: u64| unit * [1, 1, 1, 1, 1, 1, 10, 10, 10, 100][below(10)] * below(1000) as u64;
-        let (bytes, rates) = (skewed(100_000), Rates { bytes_in: skewed(100), bytes_out: skewed(200) });
+        let bytes = skewed(100_000);
+        let rates = Rates { bytes_in: skewed(100), bytes_out: skewed(200) };
         let name = TopicPartition::new(format!("topic-{}", number / 12), (number % 12) as i32);
         let cpu = (rates.bytes_in + rates.bytes_out) as f64 / 1e8;
         cluster.partitions.push(Partition {
@@ -99,7 +100,8 @@ fn check_balanced(mut cluster: ClusterLoad, racks: i32, seed: u64) {
 fn no_broker_is_far_above_the_mean_of_a_random_load_and_the_second_run_moves_nothing() {
     for seed in 0..60 {
         let mut below = numbers(seed);
-        let (brokers, racks) = (3 * (1 + below(5) as i32), [0, 3][below(2)]);
+        let brokers = 3 * (1 + below(5) as i32);
+        let racks = [0, 3][below(2)];
         check_balanced(random_cluster(seed, brokers, racks, 20 + below(500)), racks, seed);
     }
 }
@@ -160,7 +162,8 @@ fn a_drain_names_every_partition_that_cannot_leave() {
     let mut cluster = cluster(4, 0, &[&[0, 1, 2], &[0], &[0], &[0, 3], &[0], &[0, 9], &[0], &[1, 3]]);
     cluster.brokers[3].availability = Availability::Cordoned;
     cluster.brokers.iter_mut().for_each(|broker| broker.room = 100);
-    (cluster.partitions[1].health, cluster.partitions[2].health) = (Health::Offline, Health::Moving);
+    cluster.partitions[1].health = Health::Offline;
+    cluster.partitions[2].health = Health::Moving;
     cluster.partitions[4].bytes = 101;
     let obstacles = drain(&cluster, &[NodeId(0)]).expect_err("most cannot leave");
     use Obstacle::*;

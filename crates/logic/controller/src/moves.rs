@@ -83,6 +83,7 @@ impl Controller {
 }
 
 fn record(resource: &ConfigResource, key: &str, value: Option<String>) -> MetadataRecord {
-    let (resource_type, resource_name) = (resource.resource_type.id(), resource.name.clone());
+    let resource_type = resource.resource_type.id();
+    let resource_name = resource.name.clone();
     ConfigRecord { resource_type, resource_name, name: key.to_owned(), value, ..Default::default() }.into()
 }

@@ -45,7 +45,8 @@ impl Play {
     fn new(brokers: i32) -> Self {
         let mut cluster = Cluster::of(brokers);
         cluster.create("t", PARTITIONS, 3);
-        let (balancer, bytes_in) = (Balancer::default(), vec![0; PARTITIONS as usize]);
+        let balancer = Balancer::default();
+        let bytes_in = vec![0; PARTITIONS as usize];
         Self { cluster, balancer, config: CONFIG, now: Duration::ZERO, bytes_in, moves: Vec::new() }
     }
 
@@ -61,7 +62,8 @@ impl Play {
     /// Ten seconds pass, and the balancer takes a step.
     fn tick(&mut self) {
         self.now += Duration::from_secs(10);
-        let (controller, rate) = (&self.cluster.controller, self.config.throttled_rate);
+        let controller = &self.cluster.controller;
+        let rate = self.config.throttled_rate;
         let records = match self.balancer.next(controller.image(), &self.config, self.now) {
             Step::Wait => return,
             Step::Measure => {
@@ -184,7 +186,8 @@ fn moves_to_a_broker_that_stays_away_are_cancelled() {
 #[test]
 fn rates_that_waver_by_a_tenth_move_nothing_once_the_cluster_is_even() {
     for seed in 0..10 {
-        let (mut play, mut below) = (Play::new(6), numbers(seed));
+        let mut play = Play::new(6);
+        let mut below = numbers(seed);
         let means: Vec<usize> = (0..PARTITIONS).map(|_| 1_000_000 + below(9_000_000)).collect();
         for tick in 0..400 {
             play.bytes_in = means.iter().map(|mean| (mean * (95 + below(11)) / 100) as u64).collect();
@@ -200,7 +203,8 @@ fn rates_that_waver_by_a_tenth_move_nothing_once_the_cluster_is_even() {
 #[test]
 fn a_cluster_that_grows_to_twelve_brokers_ends_even_whatever_fails_on_the_way() {
     for seed in 0..20 {
-        let (mut play, mut below) = (Play::new(3), numbers(seed));
+        let mut play = Play::new(3);
+        let mut below = numbers(seed);
         for id in 4..=12 {
             play.join(id);
             for _ in 0..below(12) {

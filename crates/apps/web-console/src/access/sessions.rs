@@ -149,7 +149,8 @@ mod tests {
 
     #[test]
     fn a_session_ends_when_it_is_idle_or_old() {
-        let (sessions, start) = (Sessions::default(), Instant::now());
+        let sessions = Sessions::default();
+        let start = Instant::now();
         for id in ["idle", "used"] {
             sessions.begin(id.to_owned(), Session::default(), start);
         }
@@ -160,7 +161,8 @@ mod tests {
 
     #[test]
     fn the_idlest_session_makes_room() {
-        let (sessions, start) = (Sessions::default(), Instant::now());
+        let sessions = Sessions::default();
+        let start = Instant::now();
         for number in 0..=SESSIONS_MAX as u32 {
             sessions.begin(
                 number.to_string(),

@@ -67,7 +67,8 @@ mod tests {
 
     #[test]
     fn failures_count_for_a_minute_by_user_and_by_address() {
-        let (throttle, now) = (Throttle::default(), Instant::now());
+        let throttle = Throttle::default();
+        let now = Instant::now();
         let address = |last: u8| IpAddr::from([192, 0, 2, last]);
         assert_eq!((0..9).filter_map(|_| throttle.admit(address(0), "ann", now)).count(), 5);
         assert_eq!((1..99).filter_map(|last| throttle.admit(address(last), "ann", now)).count(), 15);

@@ -146,7 +146,8 @@ impl<'a> Draft<'a> {
             max_request_size: 8 << 20,
             ..Default::default()
         };
-        let (client, entropy) = (visit.admin().client().clone(), connection::entropy()?);
+        let client = visit.admin().client().clone();
+        let entropy = connection::entropy()?;
         Ok(visit.wait(async {
             let producer = Producer::new(client, config, Clock::System, entropy);
             let delivery = producer.send(record).await?;

@@ -385,7 +385,8 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
             Field::new("outputs", "Topics that it writes", Lines),
         ],
         work: Commands(|values| {
-            let (to, id) = (|operation| allow(operation, values), [values.text("application")]);
+            let to = |operation| allow(operation, values);
+            let id = [values.text("application")];
             let own = to("all").option("topic", id).option("group", id).option("transactional-id", id).flag("prefix");
             let writes = lines(values, "outputs").next().map(|_| to("write").option("topic", lines(values, "outputs")));
             [own, to("read").option("topic", lines(values, "inputs"))].into_iter().chain(writes).collect()
@@ -522,7 +523,8 @@ fn to_group(values: &Query) -> String {
 }
 
 fn to_settings(values: &Query) -> String {
-    let (name, find) = (values.text("name"), Query::of("find", values.text("key")));
+    let name = values.text("name");
+    let find = Query::of("find", values.text("key"));
     match values.text("resource") {
         "topic" => format!("{}/settings{find}", topic_path(name)),
         _ => format!("/nodes/{}{find}", segment(name)),

@@ -23,7 +23,8 @@ pub(crate) fn add(
     charts: &[(Measure, &str, Option<f64>)],
 ) {
     let minute = Clock::System.now_ms() / MINUTE_MS;
-    let (mut figures, mut data) = (Vec::new(), Vec::new());
+    let mut figures = Vec::new();
+    let mut data = Vec::new();
     for (measure, title, now) in charts {
         let points = lock(visit.login.watch.history()).points(subject, *measure);
         let (key, in_words): (_, fn(f64) -> String) = match measure {
@@ -72,9 +73,11 @@ fn figure(
 /// `peak`. Minutes without a value are gaps.
 fn paths(points: &[(i64, f64)], first: i64, peak: f64) -> (String, String) {
     let y = |mean: f64| 100.0 - if peak > 0.0 { mean / peak * 100.0 } else { 0.0 };
-    let (mut line, mut area) = (String::new(), String::new());
+    let mut line = String::new();
+    let mut area = String::new();
     for run in points.chunk_by(|one, next| one.0 + 1 == next.0) {
-        let (begin, end) = (run[0].0 - first, run[run.len() - 1].0 + 1 - first);
+        let begin = run[0].0 - first;
+        let end = run[run.len() - 1].0 + 1 - first;
         let mut steps = format!("{begin} {:.0}", y(run[0].1));
         // Writing to a string cannot fail.
         for (minute, mean) in run {

@@ -12,7 +12,8 @@ use crate::visit::Visit;
 /// A field with its value in `values`.
 pub(crate) fn field(field: &Field, values: &Query) -> Markup {
     let Field { name, label, hint, kind, is_required } = *field;
-    let (value, id) = (values.text(name), format!("field-{name}"));
+    let value = values.text(name);
+    let id = format!("field-{name}");
     let kind = if field.is_fixed(value) { Kind::Fixed } else { kind };
     let described = (!hint.is_empty()).then(|| format!("hint-{name}"));
     let input = |kind: &str, value: &str| {
@@ -75,7 +76,8 @@ pub(crate) fn choice_among<'a>(
     label: &str,
     values: impl Iterator<Item = &'a str>,
 ) -> Markup {
-    let (wanted, mut counts) = (visit.query.get(name), BTreeMap::new());
+    let wanted = visit.query.get(name);
+    let mut counts = BTreeMap::new();
     values.for_each(|value| *counts.entry(value).or_insert(0) += 1);
     html! {
         select name=(name) aria-label=(label) {

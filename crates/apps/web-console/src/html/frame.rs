@@ -86,7 +86,8 @@ impl Frame<'_> {
     }
 
     fn header(&self, place: Option<Place>) -> Markup {
-        let (console, base) = (self.console, self.console.address.base());
+        let console = self.console;
+        let base = self.console.address.base();
         html! {
             header.site {
                 a.skip href="#main" { "Skip to the content" }

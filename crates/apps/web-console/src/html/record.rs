@@ -111,8 +111,10 @@ fn laid_out(json: &str) -> Markup {
     let mut depth = 0;
     html! {
         @for (at, token) in tokens.iter().enumerate() {
-            @let (last, next) = (at.checked_sub(1).map_or("", |at| tokens[at]), tokens.get(at + 1).copied());
-            @let (is_opened, closes) = (matches!(last, "{" | "["), matches!(*token, "}" | "]"));
+            @let last = at.checked_sub(1).map_or("", |at| tokens[at]);
+            @let next = tokens.get(at + 1).copied();
+            @let is_opened = matches!(last, "{" | "[");
+            @let closes = matches!(*token, "}" | "]");
             @let () = depth = depth + usize::from(is_opened) - usize::from(closes);
             @if last == "," || is_opened != closes { "\n" ("  ".repeat(depth.min(DEPTH_MAX))) }
             @match *token {

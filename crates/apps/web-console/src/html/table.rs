@@ -81,7 +81,8 @@ impl<'a> Table<'a> {
         if self.rows.is_empty() {
             return (html! { @if !self.empty.is_empty() { p.empty { (self.empty) } } }, Vec::new());
         }
-        let (sort, page) = (format!("{}-sort", self.key), format!("{}-page", self.key));
+        let sort = format!("{}-sort", self.key);
+        let page = format!("{}-page", self.key);
         let length = if self.is_fixed { self.rows.len() } else { ROWS };
         let pages = self.rows.len().div_ceil(length);
         let number = visit.query.number(&page).ok().flatten().unwrap_or(1).clamp(1, pages);

@@ -40,7 +40,8 @@ pub(crate) fn acls(visit: &Visit) -> Result<Page, Failure> {
 }
 
 pub(crate) fn of_topic(visit: &Visit) -> Result<Page, Failure> {
-    let (mut page, topic) = (topic::page(visit)?, visit.topic()?);
+    let mut page = topic::page(visit)?;
+    let topic = visit.topic()?;
     let asked = visit.query.clone().with("resource", "topic").with("name", topic);
     page.actions.splice(..0, additions(visit, topic));
     add(&mut page, visit, &Command::new("acl list").option("topic", [topic]), &QUESTION[..3], &asked);
@@ -130,7 +131,8 @@ pub(crate) fn users(visit: &Visit) -> Result<Page, Failure> {
     };
     let table = Table::new("users", Named::Nothing, "No such user has SCRAM credentials.").with(&actions);
     page.html(form::find(visit, "Find users by name", html! {}));
-    let (mut listed, is_found) = (visit.run(&Command::new("user list")), form::finder(visit));
+    let mut listed = visit.run(&Command::new("user list"));
+    let is_found = form::finder(visit);
     listed.retain(|user| is_found(&text(user, "name")));
     page.result(visit, &listed, table);
     Ok(page)

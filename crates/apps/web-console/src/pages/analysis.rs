@@ -73,7 +73,8 @@ fn run(
 ) -> Result<(Analysis, Option<f64>), Failure> {
     let mut reader = Reader::of_log(visit, IsolationLevel::ReadUncommitted)?.undecoded();
     let ranges = reader.ranges()?;
-    let (mut analysis, mut left) = (Analysis::default(), ranges.clone());
+    let mut analysis = Analysis::default();
+    let mut left = ranges.clone();
     let progress = |left: &_| 1.0 - length(left) as f64 / length(&ranges).max(1) as f64;
     let is_read = reader.read(&ranges, &mut |event| {
         match event {

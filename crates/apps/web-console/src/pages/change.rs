@@ -44,7 +44,8 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     }
     let mut done = page(change, &values);
     let then = perform(&mut done, visit, change, &values, form.get("password").map(Secret::from));
-    let (user, outcome) = (visit.login.user.as_deref(), if then.is_ok() { "done" } else { "failed" });
+    let user = visit.login.user.as_deref();
+    let outcome = if then.is_ok() { "done" } else { "failed" };
     tracing::info!(
         cluster = visit.cluster.name(),
         user,
@@ -129,7 +130,9 @@ fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
             Query::of("topic", values.text("topic")).with("partition", partition).with("offset", offset);
         let mut found = record::unchanged(&Visit { parts, ..visit.clone() }, SENT_AGAIN_MAX)?;
         if visit.query.has("tombstone") {
-            (found.value, found.headers, found.header_count) = (None, Vec::new(), 0);
+            found.value = None;
+            found.headers = Vec::new();
+            found.header_count = 0;
         }
         if !found.is_whole() {
             return Err(Failure::unparsed(
@@ -170,7 +173,8 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
 }
 
 fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failure> {
-    let (mut page, cluster) = (page(change, values), &visit.cluster.settings.options);
+    let mut page = page(change, values);
+    let cluster = &visit.cluster.settings.options;
     let commands: Vec<String> = match change.work {
         Work::Send => {
             let draft = Draft::of(values)?;
@@ -238,7 +242,8 @@ fn perform(
 ) -> Result<String, Failure> {
     let Work::Commands(commands) = change.work else {
         let sent = Draft::of(values)?.send(visit)?;
-        let (partition, offset) = (sent.partition.partition.0, sent.offset.map_or(0, |offset| offset.0));
+        let partition = sent.partition.partition.0;
+        let offset = sent.offset.map_or(0, |offset| offset.0);
         let href = visit.href(format!("{}/records/{partition}/{offset}", topic_path(values.text("topic"))));
         let like = Query::of("topic", values.text("topic")).with("again", format!("{partition}.{offset}"));
         page.html(html! {

@@ -29,7 +29,8 @@ pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
     // Excel needs the byte-order mark to read UTF-8.
     let head = "\u{feff}topic,partition,offset,timestamp,key,value,headers,key_base64,value_base64\n";
     export(visit, ("csv", "text/csv; charset=utf-8"), head, |out, topic, partition, record| {
-        let ([key, key_bytes], [value, value_bytes]) = (cells(record.key), cells(record.value));
+        let [key, key_bytes] = cells(record.key);
+        let [value, value_bytes] = cells(record.value);
         let headers =
             serde_json::to_value(JsonRecord::of(&RecordView { key: None, value: None, ..*record }))?;
         let place = [

@@ -69,7 +69,8 @@ pub(super) const NOT_READY: &str = "It gets no tasks: source topics are missing,
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     let mut page = Page::new(Place::Groups, "Groups").live();
     page.actions.extend(visit.change("Create a group", "reset-offsets", &Query::of("to", "earliest")));
-    let (figures, is_found) = (visit.sample()?.figures.clone()?, form::finder(visit));
+    let figures = visit.sample()?.figures.clone()?;
+    let is_found = form::finder(visit);
     let wanted = visit.query.get("state");
     let choice =
         form::choice_among(visit, "state", "State", figures.groups.values().map(|it| it.state.as_str()));
@@ -143,9 +144,12 @@ pub(super) fn page_of_type(visit: &Visit, wanted: &str) -> Result<(Page, Value),
 
 pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     let (page, group) = page(visit)?;
-    let (mut page, group, name) = (page.live(), &group, visit.query.text("name"));
+    let mut page = page.live();
+    let group = &group;
+    let name = visit.query.text("name");
     let is_share = text(group, "type") == "share";
-    let (offsets, members) = (super::list(group, "offsets"), super::list(group, "members"));
+    let offsets = super::list(group, "offsets");
+    let members = super::list(group, "members");
     let own = Query::of("group", name);
     page.actions.extend(visit.change("Reset offsets", "reset-offsets", &own));
     page.more_actions.extend(visit.change("Edit the offsets", "edit-offsets", &own));
@@ -176,7 +180,9 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
             .collect()
     };
     let actions = |row: &Value| {
-        let (topic, partition, offset) = (text(row, "topic"), text(row, "partition"), text(row, "committed"));
+        let topic = text(row, "topic");
+        let partition = text(row, "partition");
+        let offset = text(row, "committed");
         let next = visit.link(
             "Next records",
             format!("{}/records?partition={partition}&offset={offset}", topic_path(&topic)),
@@ -227,7 +233,8 @@ fn written(figures: &Figures, group: &str) -> Option<f64> {
 /// Explains a lag by the rates of the last seconds. The explanation also works with brokers of Apache Kafka.
 fn reason(flow: Flow, written: Option<f64>, members: usize) -> Option<String> {
     let lag = flow.lag.filter(|lag| *lag > 0)?;
-    let (read, written) = (flow.records.unwrap_or(0.0), written.unwrap_or(0.0));
+    let read = flow.records.unwrap_or(0.0);
+    let written = written.unwrap_or(0.0);
     let rates =
         format!("It commits {} records per second, and {} are written", rounded(read), rounded(written));
     Some(match () {

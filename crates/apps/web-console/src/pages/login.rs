@@ -88,7 +88,8 @@ pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr
                 let failure = refused("too many logins have failed; wait a minute");
                 return ask(frame, cluster, back, Some((StatusCode::TOO_MANY_REQUESTS, failure)));
             };
-            let (user, password) = (form.text("user"), form.text("password").into());
+            let user = form.text("user");
+            let password = form.text("password").into();
             let login = cluster.log_in(user, &password, form.has("plain"), &console.runtime);
             match &login {
                 Err(failure) if failure.is_denied() => {

@@ -48,8 +48,9 @@ pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
 
 /// The page of dead letters. The page is not live, because each request for the page reads the topic.
 pub(crate) fn dead_letters(visit: &Visit) -> Result<Page, Failure> {
-    let (mut page, name, is_all) =
-        (groups::page_of_type(visit, "share")?.0, visit.query.text("name"), visit.query.has("all"));
+    let mut page = groups::page_of_type(visit, "share")?.0;
+    let name = visit.query.text("name");
+    let is_all = visit.query.has("all");
     let list = Command::new("group dead-letters").argument(name).flag_if("all", is_all);
     let result = visit.run(&list.option("limit", [(LETTERS_MAX + 1).to_string().as_str()]));
     match &result.failure {
@@ -65,8 +66,8 @@ pub(crate) fn dead_letters(visit: &Visit) -> Result<Page, Failure> {
 }
 
 fn letters(page: &mut Page, visit: &Visit, rows: &[Value]) {
-    let (own, is_waiting) =
-        (Query::of("group", visit.query.text("name")), |row: &Value| text(row, "state") == "waiting");
+    let own = Query::of("group", visit.query.text("name"));
+    let is_waiting = |row: &Value| text(row, "state") == "waiting";
     if rows.iter().any(is_waiting) {
         page.actions.extend(visit.change("Send all back", "send-back", &own));
     }

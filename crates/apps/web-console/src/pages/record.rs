@@ -33,8 +33,11 @@ const FACTS: &[Column] = &[
 
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let mut reader = Reader::of_log(visit, IsolationLevel::ReadUncommitted)?;
-    let (topic, found) = (visit.topic()?, read(visit, &mut reader, SHOWN_MAX)?);
-    let (partition, offset, records) = (found.partition, found.offset, topic_path(topic) + "/records");
+    let topic = visit.topic()?;
+    let found = read(visit, &mut reader, SHOWN_MAX)?;
+    let partition = found.partition;
+    let offset = found.offset;
+    let records = topic_path(topic) + "/records";
     let mut page = Page::new(Place::Topics, format!("Record {offset} of {topic}-{partition}"));
     page.trail.push(visit.link(topic, &records));
     let around = |order| format!("{records}?partition={partition}&offset={offset}&order={order}");

@@ -61,14 +61,17 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
 }
 
 fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
-    let (mut request, is_live) = (SearchRequest::of(&visit.query)?, visit.query.has("live"));
+    let mut request = SearchRequest::of(&visit.query)?;
+    let is_live = visit.query.has("live");
     if is_live {
-        (request.order, request.next) = (Order::Newest, None);
+        request.order = Order::Newest;
+        request.next = None;
     }
     let mut reader = Reader::of_log(visit, request.isolation_level)?;
     let ranges = request.ranges(&mut reader)?;
     let ends = SearchRequest::next_of(ranges.iter().map(|(partition, range)| (*partition, range.end)));
-    let (mut search, begun_at) = (Search::new(ranges, request.order, request.limit), Instant::now());
+    let mut search = Search::new(ranges, request.order, request.limit);
+    let begun_at = Instant::now();
     request.run(&mut reader, &mut search, &mut |_| begun_at.elapsed() < PAGE_TIME)?;
     let events =
         |name, query| visit.href(format!("{}/events/{name}{query}", topic_path(visit.parts.text("topic"))));
@@ -85,7 +88,8 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
 }
 
 fn search_form(visit: &Visit) -> Result<Markup, Failure> {
-    let (query, path) = (&visit.query, visit.href(&visit.path));
+    let query = &visit.query;
+    let path = visit.href(&visit.path);
     let set = FILTERS.iter().filter(|field| query.has(field.name)).count();
     let exported = query.clone().without("next").without("live");
     Ok(html! {
@@ -118,8 +122,9 @@ fn search_form(visit: &Visit) -> Result<Markup, Failure> {
 }
 
 fn results(visit: &Visit, request: &SearchRequest, search: &Search, offline: &[i32]) -> Markup {
-    let (next, (records, bytes), count) =
-        (request.next_after(search, offline), search.read, search.found().len());
+    let next = request.next_after(search, offline);
+    let (records, bytes) = search.read;
+    let count = search.found().len();
     let is_live = visit.query.has("live");
     let order = if request.order == Order::Newest { ", newest first" } else { ", oldest first" };
     html! {

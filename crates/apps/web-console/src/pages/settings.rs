@@ -70,10 +70,8 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
         (!is_found(&text(row, "name")), !is_own(row), text(row, "source") == "default", category(row))
     });
     let actions = |row: &Value| {
-        let (given, value) = (
-            Query::of("resource", resource).with("name", name).with("key", text(row, "name")),
-            text(row, "value"),
-        );
+        let given = Query::of("resource", resource).with("name", name).with("key", text(row, "name"));
+        let value = text(row, "value");
         // Secrets and values with line feeds cannot be edited: a form would show the secret, and lose the line feeds.
         let is_editable =
             text(row, "read_only") != "true" && text(row, "sensitive") != "true" && !value.contains('\n');

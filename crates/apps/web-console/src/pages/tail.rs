@@ -25,10 +25,13 @@ pub(crate) fn tail(visit: &Visit) -> Result<Response, Failure> {
 }
 
 fn follow(visit: &Visit, sink: &Sink) -> Result<(), Failure> {
-    let (request, topic) = (SearchRequest::of(&visit.query)?, visit.topic()?);
+    let request = SearchRequest::of(&visit.query)?;
+    let topic = visit.topic()?;
     let mut reader = Reader::new(visit, request.isolation_level, Duration::from_millis(200))?;
-    let (begun_with, mut checked_at) = ((reader.id, reader.online.clone()), Instant::now());
-    let (mut new, mut count) = (VecDeque::new(), 0_u64);
+    let begun_with = (reader.id, reader.online.clone());
+    let mut checked_at = Instant::now();
+    let mut new = VecDeque::new();
+    let mut count = 0_u64;
     reader.follow(&request.next.clone().unwrap_or_default(), &mut |happened| {
         match happened {
             Event::Record(partition, record) if request.filter.wants(partition, record)? => {

@@ -48,7 +48,8 @@ pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
         ("Analysis", "/analysis"),
     ];
     page.tabs = tabs.map(|(text, path)| visit.link(text, topic_path(topic) + path)).into();
-    let (own, like) = (Query::of("topic", topic), Query::of("like", topic));
+    let own = Query::of("topic", topic);
+    let like = Query::of("like", topic);
     page.actions.extend(visit.change("Send a record", "send", &own));
     let changes = [
         ("Add partitions", "add-partitions", &own),
@@ -65,7 +66,8 @@ pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
 }
 
 pub(crate) fn partitions(visit: &Visit) -> Result<Page, Failure> {
-    let (mut page, topic) = (page(visit)?.live(), visit.topic()?);
+    let mut page = page(visit)?.live();
+    let topic = visit.topic()?;
     let described = describe(visit, topic)?;
     let Some(item) = described.items().first() else { return Ok(page) };
     let figures = visit.sample()?.figures.clone().unwrap_or_default();
@@ -111,7 +113,8 @@ pub(crate) fn partitions(visit: &Visit) -> Result<Page, Failure> {
         &Table::new("groups", Named::Group, "No group has offsets in this topic.").of(GROUPS, &groups),
     );
     let actions = |row: &Value| {
-        let (index, path) = (text(row, "partition"), topic_path(topic));
+        let index = text(row, "partition");
+        let path = topic_path(topic);
         let records = visit.link("Records", format!("{path}/records?partition={index}"));
         let why = visit.link("Why", format!("{path}/partitions/{index}"));
         let given = Query::of("topic", topic).with("partition", index);
@@ -155,7 +158,8 @@ pub(crate) fn tier(visit: &Visit) -> Result<Page, Failure> {
 }
 
 pub(crate) fn producers(visit: &Visit) -> Result<Page, Failure> {
-    let (mut page, topic) = (page(visit)?, visit.topic()?);
+    let mut page = page(visit)?;
+    let topic = visit.topic()?;
     let partitions = visit.describe_anew(topic)?.partitions;
     let names = partitions.iter().map(|partition| format!("{topic}-{}", partition.index.0));
     let result = visit.run(&Command::new("partition producers").arguments(names));

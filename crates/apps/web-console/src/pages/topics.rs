@@ -29,7 +29,8 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let internal = visit.query.has("internal");
     let flag = html! { label { input type="checkbox" name="internal" checked[internal]; "Internal topics" } };
     page.html(form::find(visit, "Find topics by name", flag));
-    let (figures, is_found) = (visit.sample()?.figures.clone()?, form::finder(visit));
+    let figures = visit.sample()?.figures.clone()?;
+    let is_found = form::finder(visit);
     let shown =
         figures.topics.iter().filter(|(name, _)| (internal || !Figures::is_internal(name)) && is_found(name));
     let rows: Vec<_> = shown.map(|(name, topic)| item(name, topic)).collect();

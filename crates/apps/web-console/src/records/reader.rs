@@ -115,7 +115,8 @@ impl<'a> Reader<'a> {
 
     /// Switches the decoding off, so that all records keep their bytes.
     pub(crate) fn undecoded(mut self) -> Self {
-        (self.decoder, self.forms) = (None, [None; 2]);
+        self.decoder = None;
+        self.forms = [None; 2];
         self
     }
 
@@ -134,7 +135,8 @@ impl<'a> Reader<'a> {
 
     /// All offsets that the online partitions have now.
     pub(crate) fn ranges(&self) -> Result<Ranges, Failure> {
-        let (begins, ends) = (self.offsets(OffsetSpec::Earliest)?, self.offsets(OffsetSpec::Latest)?);
+        let begins = self.offsets(OffsetSpec::Earliest)?;
+        let ends = self.offsets(OffsetSpec::Latest)?;
         Ok(begins.iter().filter_map(|(index, begin)| Some((*index, *begin..*ends.get(index)?))).collect())
     }
 
@@ -236,7 +238,8 @@ impl<'a> Reader<'a> {
             offset if offset < range.start => ControlFlow::Continue(()),
             offset if offset >= range.end => ControlFlow::Break(Ok(Next::Read)),
             offset => {
-                (range.start, self.attributes) = (offset + 1, batch.map(|batch| batch.attributes));
+                range.start = offset + 1;
+                self.attributes = batch.map(|batch| batch.attributes);
                 match self.pass(records.partition.partition.0, record, listen) {
                     Ok(Next::Read) => ControlFlow::Continue(()),
                     ended => ControlFlow::Break(ended),
@@ -257,7 +260,8 @@ impl<'a> Reader<'a> {
             Some((key, value)) => (Some(key), value),
             None => (chosen(self.forms[0], record.key), chosen(self.forms[1], record.value)),
         };
-        let (key, value) = (key.as_deref().map(str::as_bytes), value.as_deref().map(str::as_bytes));
+        let key = key.as_deref().map(str::as_bytes);
+        let value = value.as_deref().map(str::as_bytes);
         let record = RecordView { key: key.or(record.key), value: value.or(record.value), ..record };
         self.passed += 1;
         match listen(Event::Record(index, &record))? {

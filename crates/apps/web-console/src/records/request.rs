@@ -30,7 +30,8 @@ pub(crate) struct SearchRequest {
 
 impl SearchRequest {
     pub(crate) fn of(query: &Query) -> Result<Self, Failure> {
-        let (offset, from) = (query.number("offset")?, query.time("from")?);
+        let offset = query.number("offset")?;
+        let from = query.time("from")?;
         let order = match query.get("order") {
             Some("oldest") => Order::Oldest,
             None if offset.is_some() || from.is_some() => Order::Oldest,

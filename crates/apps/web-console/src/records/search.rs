@@ -56,7 +56,8 @@ struct PartitionSearch {
 
 impl Search {
     pub(crate) fn new(ranges: Ranges, order: Order, limit: usize) -> Self {
-        let (offsets, width) = (length(&ranges), limit as i64 + 1);
+        let offsets = length(&ranges);
+        let width = limit as i64 + 1;
         let state = |left: Range<i64>| PartitionSearch {
             end: left.end,
             left,
@@ -128,7 +129,8 @@ impl Search {
             && let Some((_, last)) = self.best.pop_last()
             && let Some(state) = self.partitions.get_mut(&last.partition)
         {
-            (state.is_closed, state.matched) = (true, VecDeque::new());
+            state.is_closed = true;
+            state.matched = VecDeque::new();
             match self.order {
                 Order::Oldest => state.left = last.offset..state.end,
                 Order::Newest => state.left.end = last.offset + 1,
@@ -186,7 +188,8 @@ mod tests {
         let mut ranges: Ranges = (0..).zip(topic).map(|(index, log)| (index, 0..log.len() as i64)).collect();
         let mut pages = Vec::new();
         while !ranges.is_empty() {
-            let (mut search, mut windows_left) = (Search::new(ranges, order, limit), windows_max);
+            let mut search = Search::new(ranges, order, limit);
+            let mut windows_left = windows_max;
             while !search.is_complete() && windows_left > 0 {
                 for (partition, window) in search.windows().into_iter().take(windows_left) {
                     for offset in window {

@@ -198,7 +198,8 @@ mod tests {
     fn snapshot(taken_at: Instant, partitions: &[Option<(i64, i64)>], committed: i64) -> Snapshot {
         let partition = |(index, known): (i32, &Option<(i64, i64)>)| {
             let (end, bytes) = known.unzip();
-            let (leader, replicas) = (known.map(|_| 1), vec![1]);
+            let leader = known.map(|_| 1);
+            let replicas = vec![1];
             let partition =
                 PartitionSnapshot { leader, replicas, end, bytes, ..PartitionSnapshot::default() };
             (TopicPartition::new("t", index), partition)

@@ -42,7 +42,8 @@ struct Series {
 
 impl History {
     pub(super) fn add(&mut self, now_ms: i64, sample: &Sample) {
-        let (Ok(figures), minute) = (&sample.figures, now_ms / MINUTE_MS) else { return };
+        let Ok(figures) = &sample.figures else { return };
+        let minute = now_ms / MINUTE_MS;
         self.0.retain(|_, all| all.iter().any(|series| minute - series.minute < MINUTES as i64));
         self.put(Subject::Cluster, minute, &figures.flow);
         if let Some(cluster) = self.0.get_mut(&Subject::Cluster) {
@@ -131,7 +132,8 @@ impl Series {
                 self.means.reserve_exact(MINUTES / 12);
             }
             self.means.push_back(f32::NAN);
-            (self.minute, self.samples) = (self.minute + 1, 0.0);
+            self.minute += 1;
+            self.samples = 0.0;
         }
         if let Some(mean) = self.means.back_mut() {
             self.samples += 1.0;

@@ -108,7 +108,8 @@ impl Watch {
         let timeout = config.metadata_timeout;
         let shared =
             Arc::new(Shared { state: Mutex::default(), changed: Condvar::new(), history, timeout, password });
-        let (own, runtime) = (shared.clone(), runtime.clone());
+        let own = shared.clone();
+        let runtime = runtime.clone();
         let sample = move || {
             let _context = runtime.enter();
             let admin = Admin::new(NetworkClient::new(config));
@@ -202,7 +203,8 @@ struct Sampler<'a> {
 
 impl Sampler<'_> {
     fn run(mut self) {
-        let (mut interval, mut seen_at) = (INTERVAL_FIRST, Instant::now());
+        let mut interval = INTERVAL_FIRST;
+        let mut seen_at = Instant::now();
         while !lock(&self.shared.state).has_ended && !self.shared.is_refused() {
             let begun_at = Instant::now();
             self.shared.update(|state| {
@@ -210,7 +212,8 @@ impl Sampler<'_> {
                 if state.is_requested {
                     self.details.forget();
                 }
-                (state.is_looked_at, state.is_requested) = (false, false);
+                state.is_looked_at = false;
+                state.is_requested = false;
             });
             // Each sample runs on a thread of its own: the allocator keeps the memory that a thread has freed until this thread
             // works again, or ends.
@@ -236,7 +239,8 @@ impl Sampler<'_> {
             self.shared.wait(rest, &|state| state.has_ended || state.is_requested);
             let is_needed = |state: &State| state.has_ended || state.is_requested || state.is_looked_at;
             if self.shared.password.is_some() && seen_at.elapsed() > UNSEEN_MAX {
-                (self.snapshot, interval) = (None, INTERVAL_FIRST);
+                self.snapshot = None;
+                interval = INTERVAL_FIRST;
                 self.shared.update(|state| state.latest = None);
                 self.shared.wait(Duration::MAX, &is_needed);
                 continue;
