@@ -1,4 +1,6 @@
 //! The table of all changes that the console offers.
+//!
+//! A long text is continued with `\`: rustfmt leaves the whole table unformatted if one text does not fit on its line.
 
 use super::Kind::{Choice, Fixed, Flag, Lines, Number, Password, Text, Time};
 use super::Work::{Commands, Send};
@@ -70,7 +72,16 @@ pub(crate) const CHANGES: &[Change] = &[
             Field::new("topic", "Name", Text).required(),
             PARTITIONS.hint("Empty for the brokers' default."),
             REPLICAS.hint("Empty for the brokers' default."),
-            Field::new("cleanup.policy", "Old records are", Choice(&[("", "treated as the brokers' default says"), ("delete", "deleted"), ("compact", "compacted: the last of each key stays"), ("compact,delete", "compacted and deleted")])),
+            Field::new(
+                "cleanup.policy",
+                "Old records are",
+                Choice(&[
+                    ("", "treated as the brokers' default says"),
+                    ("delete", "deleted"),
+                    ("compact", "compacted: the last of each key stays"),
+                    ("compact,delete", "compacted and deleted"),
+                ]),
+            ),
             Field::new("retention.ms", "Keep records for", Text).hint("Such as 7d or 12h; -1 for ever."),
             Field::new("retention.bytes", "Keep at most", Text).hint("In each partition, such as 10GiB."),
             SETTINGS,
@@ -85,10 +96,16 @@ pub(crate) const CHANGES: &[Change] = &[
         loss: "All its records, and the offsets of groups in it, are deleted. This cannot be undone.",
         fields: &[TOPIC, PARTITIONS, REPLICAS, SETTINGS],
         work: Commands(|values| {
-// For an existing name, the cluster checks only the right to create the topic. The unused name checks the rest.
-            let unused = values.clone().with("topic", format!("{:.230}-milena-preview", values.text("topic")));
-            let checks = [create(values).flag("if-not-exists"), create(&unused)].map(|it| it.in_role(Role::Check));
-            [of_topic("topic delete", values), create(values).in_role(Role::Dependent)].into_iter().chain(checks).collect()}),
+            // For an existing name, the cluster checks only the right to create the topic. The unused name checks the rest.
+            let unused =
+                values.clone().with("topic", format!("{:.230}-milena-preview", values.text("topic")));
+            let checks =
+                [create(values).flag("if-not-exists"), create(&unused)].map(|it| it.in_role(Role::Check));
+            [of_topic("topic delete", values), create(values).in_role(Role::Dependent)]
+                .into_iter()
+                .chain(checks)
+                .collect()
+        }),
         then: to_topic,
     },
     Change {
@@ -113,7 +130,8 @@ pub(crate) const CHANGES: &[Change] = &[
         name: "shorten-topic",
         title: "Delete records before a time",
         place: Place::Topics,
-        loss: "In each partition, all records before the first one at or after this time are deleted. This cannot be undone.",
+        loss: "In each partition, all records before the first one at or after this time are \
+               deleted. This cannot be undone.",
         fields: &[TOPIC, Field::new("time", "Time", Time).required()],
         work: Commands(|values| vec![of_topic("topic empty", values).option("before", values.get("time"))]),
         then: to_topic,
@@ -133,7 +151,8 @@ pub(crate) const CHANGES: &[Change] = &[
         }),
         then: |_| "/topics".to_owned(),
     },
-    Change { name: "delete-records",
+    Change {
+        name: "delete-records",
         title: "Delete old records",
         place: Place::Topics,
         loss: "The records before this offset are deleted. This cannot be undone.",
@@ -148,16 +167,20 @@ pub(crate) const CHANGES: &[Change] = &[
         name: "add-partitions",
         title: "Add partitions",
         place: Place::Topics,
-        loss: "New records may then be in another partition than older ones with their key. Partitions cannot be removed.",
+        loss: "New records may then be in another partition than older ones with their key. \
+               Partitions cannot be removed.",
         fields: &[TOPIC, PARTITIONS.hint("The new number of all partitions.").required()],
-        work: Commands(|values| vec![of_topic("topic alter", values).option("partitions", values.get("partitions"))]),
+        work: Commands(|values| {
+            vec![of_topic("topic alter", values).option("partitions", values.get("partitions"))]
+        }),
         then: to_topic,
     },
     Change {
         name: "change-replicas",
         title: "Change the number of replicas",
-place: Place::Topics,
-loss: "With fewer replicas, the others are deleted, and fewer brokers may fail without a loss.",
+        place: Place::Topics,
+        loss: "With fewer replicas, the others are deleted, and fewer brokers may fail without \
+               a loss.",
         fields: &[TOPIC, REPLICAS.hint("New ones are copied in the background.").required()],
         work: Commands(|values| {
             vec![of_topic("topic alter", values).option("replication-factor", values.get("replicas"))]
@@ -185,7 +208,11 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
             Field::new("value", "Value", Text).hint("Times and sizes may have units, such as 7d or 1GiB."),
         ],
         work: Commands(|values| {
-            vec![of_resource("config set", values).argument(format!("{}={}", values.text("key"), values.text("value")))]
+            vec![of_resource("config set", values).argument(format!(
+                "{}={}",
+                values.text("key"),
+                values.text("value")
+            ))]
         }),
         then: to_settings,
     },
@@ -204,9 +231,13 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         place: Place::Groups,
         loss: "The group reads records again, or skips them.",
         fields: &[
-            Field::new("group", "Group", Text).hint("It must have no members. A new group is created.").required(),
-            Field::new("topics", "Topics", Lines)
-                .hint("One on each line; orders:0,2 are two partitions. Empty for all in which the group has offsets."),
+            Field::new("group", "Group", Text)
+                .hint("It must have no members. A new group is created.")
+                .required(),
+            Field::new("topics", "Topics", Lines).hint(
+                "One on each line; orders:0,2 are two partitions. Empty for all in which the \
+                 group has offsets.",
+            ),
             TARGET,
             Field::new("time", "Time", Time),
             Field::new("number", "Offset, or number of records", Number).hint("A negative number goes back."),
@@ -235,7 +266,10 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         fields: &[
             GROUP,
             Field::new("offsets", "Offsets", Lines)
-                .hint("One on each line, such as orders-0=42. Other partitions keep theirs. The group must have no members.")
+                .hint(
+                    "One on each line, such as orders-0=42. Other partitions keep theirs. The group \
+                     must have no members.",
+                )
                 .required(),
         ],
         work: Commands(|values| {
@@ -263,11 +297,14 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         fields: &[
             GROUP,
             Field::new("letters", "Letters", Text).hint("Such as 0:17 1:5-9. Empty for all that wait."),
-            Field::new("destination", "To the topic", Text).hint("Empty for the partitions that they came from."),
+            Field::new("destination", "To the topic", Text)
+                .hint("Empty for the partitions that they came from."),
         ],
         work: Commands(|values| {
             let letters: Vec<_> = values.text("letters").split_whitespace().collect();
-            let send = Command::new("group send-back").argument(values.text("group")).flag_if("all", letters.is_empty());
+            let send = Command::new("group send-back")
+                .argument(values.text("group"))
+                .flag_if("all", letters.is_empty());
             vec![send.arguments(letters).option("to", values.get("destination"))]
         }),
         then: |values| format!("/group/dead-letters{}", Query::of("name", values.text("group"))),
@@ -288,7 +325,11 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         loss: "Consumers of committed records will never see its records in this partition.",
         fields: &[PARTITION, Field::new("start", "Its first offset", Fixed)],
         work: Commands(|values| {
-            vec![Command::new("txn abort").argument(values.text("partition")).option("start-offset", values.get("start"))]
+            vec![
+                Command::new("txn abort")
+                    .argument(values.text("partition"))
+                    .option("start-offset", values.get("start")),
+            ]
         }),
         then: |_| "/transactions".to_owned(),
     },
@@ -334,7 +375,9 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         place: Place::Nodes,
         loss: "",
         fields: &[NODE],
-        work: Commands(|values| ["node drain", "node disks"].map(|verb| moving(verb, values).flag("stop")).into()),
+        work: Commands(|values| {
+            ["node drain", "node disks"].map(|verb| moving(verb, values).flag("stop")).into()
+        }),
         then: to_moves,
     },
     Change {
@@ -360,7 +403,12 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         title: "Allow a user to read",
         place: Place::Access,
         loss: "",
-        fields: &[USER, Field::new("topic", "Topic", Text).required(), Field::new("group", "As a member of the group", Text), PREFIX],
+        fields: &[
+            USER,
+            Field::new("topic", "Topic", Text).required(),
+            Field::new("group", "As a member of the group", Text),
+            PREFIX,
+        ],
         work: Commands(|values| vec![allow("read", values).option("group", values.get("group"))]),
         then: to_acls,
     },
@@ -369,8 +417,15 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         title: "Allow a user to write",
         place: Place::Access,
         loss: "",
-        fields: &[USER, Field::new("topic", "Topic", Text).required(), Field::new("transactional-id", "With the transactional id", Text), PREFIX],
-        work: Commands(|values| vec![allow("write", values).option("transactional-id", values.get("transactional-id"))]),
+        fields: &[
+            USER,
+            Field::new("topic", "Topic", Text).required(),
+            Field::new("transactional-id", "With the transactional id", Text),
+            PREFIX,
+        ],
+        work: Commands(|values| {
+            vec![allow("write", values).option("transactional-id", values.get("transactional-id"))]
+        }),
         then: to_acls,
     },
     Change {
@@ -380,26 +435,36 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
         loss: "",
         fields: &[
             USER,
-            Field::new("application", "Application id", Text).hint("It gets every topic, group and transactional id that begins so.").required(),
+            Field::new("application", "Application id", Text)
+                .hint("It gets every topic, group and transactional id that begins so.")
+                .required(),
             Field::new("inputs", "Topics that it reads", Lines).required(),
             Field::new("outputs", "Topics that it writes", Lines),
         ],
         work: Commands(|values| {
             let to = |operation| allow(operation, values);
             let id = [values.text("application")];
-            let own = to("all").option("topic", id).option("group", id).option("transactional-id", id).flag("prefix");
-            let writes = lines(values, "outputs").next().map(|_| to("write").option("topic", lines(values, "outputs")));
+            let own = to("all")
+                .option("topic", id)
+                .option("group", id)
+                .option("transactional-id", id)
+                .flag("prefix");
+            let writes = lines(values, "outputs")
+                .next()
+                .map(|_| to("write").option("topic", lines(values, "outputs")));
             [own, to("read").option("topic", lines(values, "inputs"))].into_iter().chain(writes).collect()
         }),
         then: to_acls,
     },
-    Change { name: "add-acl",
+    Change {
+        name: "add-acl",
         title: "Add an ACL",
         place: Place::Access,
         loss: "",
         fields: &[
             USER.hint("* is every user."),
-            Field::new("permission", "Permission", Choice(&[("allow", "allow"), ("deny", "deny")])).required(),
+            Field::new("permission", "Permission", Choice(&[("allow", "allow"), ("deny", "deny")]))
+                .required(),
             OPERATION,
             RESOURCE,
             NAME,
@@ -452,7 +517,11 @@ loss: "With fewer replicas, the others are deleted, and fewer brokers may fail w
             Field::new("value", "Limit", Text).hint("Bytes may have a unit, such as 10MB.").required(),
         ],
         work: Commands(|values| {
-            vec![quota("quota set", values).argument(format!("{}={}", values.text("quota"), values.text("value")))]
+            vec![quota("quota set", values).argument(format!(
+                "{}={}",
+                values.text("quota"),
+                values.text("value")
+            ))]
         }),
         then: |_| "/quotas".to_owned(),
     },
