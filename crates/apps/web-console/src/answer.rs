@@ -1,4 +1,4 @@
-//! From a request to its response.
+//! Turns a request into its response: checks the host and the origin, finds the session, and calls the page.
 
 use std::net::IpAddr;
 use std::sync::Arc;

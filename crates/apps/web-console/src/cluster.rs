@@ -50,7 +50,7 @@ pub(crate) struct Cluster {
     /// The client settings and the samples of a cluster without users. Everybody sees the same samples, which begin when the
     /// console starts.
     shared: OnceLock<(ClientConfig, Arc<Watch>)>,
-    /// The users of a cluster with users, each with a history. The user with the latest login comes last.
+    /// The users who have logged in, each with a history of samples. The user with the latest login comes last.
     users: Mutex<VecDeque<User>>,
 }
 
@@ -127,7 +127,7 @@ impl Cluster {
             || self.settings.get("sasl.mechanism") == Some("PLAIN")
     }
 
-    /// Begins the samples of a cluster without users.
+    /// Starts to sample the cluster, unless people log in with their own passwords.
     pub(crate) fn begin_watch(&self, runtime: &Handle) -> Result<(), Failure> {
         if !self.has_users() {
             let config = self.settings.config(None)?;

@@ -53,7 +53,7 @@ pub(crate) struct Command {
     pub(crate) role: Role,
 }
 
-/// The part of a command in a change.
+/// When a command of a change runs: for the preview, after the confirmation, or both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     /// The command runs with `--dry-run` for the preview, and without that option after the confirmation.

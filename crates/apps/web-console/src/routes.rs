@@ -1,4 +1,5 @@
-//! Every address of a cluster, below `/clusters/NAME`. A new page needs a row here, and nothing else to be in the JSON API.
+//! Every address of a cluster, below `/clusters/NAME`. A new page needs a row here; that row also puts the page into the JSON
+//! API.
 
 use std::sync::LazyLock;
 

@@ -65,7 +65,7 @@ impl Visit {
         self.login.watch.look()
     }
 
-    /// Whether the session has not ended since the request.
+    /// Whether the session is still logged in at this cluster. A session can end while a response is streamed.
     pub(crate) fn is_logged_in(&self) -> bool {
         self.session.login(self.cluster.name()).is_some()
     }

@@ -5,9 +5,9 @@
 //!
 //! | the balancer never | because |
 //! |---|---|
-//! | moves for little | a plan has to be [worthwhile](Plan::is_worthwhile) |
+//! | moves partitions for a small gain | a plan has to be [worthwhile](Plan::is_worthwhile) |
 //! | endangers `min.insync.replicas` | only partitions with all replicas in sync move, and old replicas leave after the new replicas are in sync |
-//! | adds to an outage | the balancer waits while a broker with replicas is down, or others move partitions |
+//! | adds to an outage | the balancer waits while a broker with replicas is down, or while other reassignments run |
 //! | oscillates | a plan ends well within the threshold, and a partition rests after its move |
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,13 +38,13 @@ pub struct Balancer {
     queue: Vec<Move>,
     /// The moves that have begun.
     begun: Vec<Move>,
-    /// Since when a begun move waits for a broker that is down.
+    /// The time since which a running move has been waiting for a broker that is down.
     stalled_since: Option<Duration>,
-    /// Since when nothing has moved, and no replica has been on a broker that is down.
+    /// The time since which no partition has moved, and no replica has been on a broker that is down.
     calm_since: Option<Duration>,
     /// The brokers that could get replicas at the last plan.
     planned_for: BTreeSet<NodeId>,
-    /// When the last move of each resting partition began.
+    /// For each partition that has moved within the last [`REST_INTERVALS`] intervals, the time at which the move began.
     moved_at: BTreeMap<TopicPartition, Duration>,
 }
 
@@ -65,7 +65,7 @@ pub enum Step {
 }
 
 impl Balancer {
-    /// Whether nothing can happen before the settings change.
+    /// Whether balancing is disabled and no move is under way, so that the balancer has no work until the settings change.
     pub fn is_off(&self, config: &BalanceConfig) -> bool {
         !config.is_enabled && self.begun.is_empty()
     }

@@ -8,7 +8,7 @@ use types::NodeId;
 use crate::measures::{Baseline, Load, Measure};
 use crate::{Availability, ClusterLoad};
 
-/// What a new preferred leader costs, compared with the copy of a replica.
+/// The cost of changing a preferred leader, as a share of the cost of copying a replica.
 const ELECTION_PRICE: f64 = 0.2;
 
 /// The assignment of replicas to brokers, which each step of a plan changes.
@@ -35,7 +35,8 @@ pub(crate) struct BrokerState {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Candidate {
     pub(crate) broker: usize,
-    /// How many more of the partition's other replicas are in the candidate's rack than in the rack of the present broker.
+    /// How much the move would crowd a rack: the number of the partition's other replicas in the candidate's rack, minus their
+    /// number in the rack of the present broker.
     pub(crate) crowding: isize,
     /// How much the cost of the cluster falls, divided by the size of the move. The size is a share of the replicas and bytes
     /// of a mean broker.
@@ -43,7 +44,8 @@ pub(crate) struct Candidate {
 }
 
 impl<'a> Layout<'a> {
-    /// The present layout of a cluster. The other brokers are to share the load of the brokers that are `leaving`.
+    /// The present layout of a cluster. The mean load is computed as if the other brokers had taken over the load of the
+    /// `leaving` brokers.
     pub(crate) fn new(cluster: &'a ClusterLoad, leaving: &[NodeId], tolerance: f64) -> Self {
         let places: BTreeMap<NodeId, usize> =
             cluster.brokers.iter().map(|broker| broker.id).zip(0..).collect();

@@ -6,8 +6,8 @@ use crate::Partition;
 
 /// How far from the mean a broker may be without any cost, as a share of the mean.
 pub(crate) const TOLERANCE: f64 = 0.05;
-/// How far above the mean a broker should never be, as a share of the mean. If a single partition is larger than this share,
-/// its size is the limit.
+/// How far a broker may be above the mean before its cost rises steeply, as a share of the mean. If a single partition is larger
+/// than this share, the size of that partition is the limit.
 const LIMIT: f64 = 0.2;
 /// The fixed cost of a broker above [`LIMIT`], and the factor for the square of the excess.
 const LIMIT_COST: (f64, f64) = (10.0, 100.0);
@@ -34,7 +34,8 @@ impl Measure {
     pub const ALL: [Self; 6] =
         [Self::Replicas, Self::Size, Self::BytesIn, Self::Leaders, Self::BytesOut, Self::Cpu];
 
-    /// A distance from the mean that is too small to move anything for, however low the mean is.
+    /// The noise level, in the unit of the measure. A broker within this distance of the mean counts as balanced, even if the
+    /// mean is near zero.
     const fn noise(self) -> f64 {
         match self {
             Self::Replicas | Self::Leaders => 0.01,
@@ -94,8 +95,8 @@ impl Sub for Load {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Baseline {
     mean: Load,
-    /// The factor that turns an amount into a share of the mean. If the mean is near the noise, the share refers to a larger
-    /// amount than the mean.
+    /// The factor that turns an amount into a share of the mean: `1 / mean`. A mean below `noise / TOLERANCE` is replaced by that
+    /// value, so that noise stays within the tolerance.
     scale: Load,
     /// The distance above the mean from which the cost rises steeply, in the unit of `scale`.
     limit: Load,

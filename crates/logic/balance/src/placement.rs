@@ -1,12 +1,13 @@
 //! Striped placement: the replicas of a partition rotate over the racks, leaders over the brokers.
 //!
-//! Racks are taken in the order of their names starting at a random one, a rack's brokers in the order of their ids,
-//! starting at a random one. Each partition starts one rack further than the last, and each rack one broker further.
-//! A broker that has led is passed over as leader, and so is a rack whose brokers all have: every broker leads once before any
-//! leads again. In Kafka, three racks of three brokers get only three leaders.
-//! The first replica is an unfenced broker, because it becomes leader; for the others, a rack's unfenced brokers are
-//! used before its fenced ones. After as many partitions as there are unfenced brokers everything is shuffled, so that
-//! the same brokers do not always share partitions.
+//! - Racks are taken in the order of their names, and a rack's brokers in the order of their ids. Both orders start at a random
+//!   position. Each partition starts one rack further than the previous partition, and one broker further within each rack.
+//! - Every unfenced broker leads once before any broker leads again: the choice of a leader skips brokers that have led, and
+//!   racks whose brokers have all led. In Kafka, three racks of three brokers get only three leaders.
+//! - The first replica becomes the leader, and is therefore on an unfenced broker. For the other replicas, a rack's unfenced
+//!   brokers are used before its fenced brokers.
+//! - After as many partitions as there are unfenced brokers, racks and brokers are shuffled, so that the same brokers do not
+//!   always share partitions.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +42,7 @@ pub struct UsableBroker {
 /// The replicas of `partitions` new partitions, `factor` for each.
 ///
 /// # Errors
-/// When `factor` is not positive or exceeds the brokers, or no broker is unfenced.
+/// If `factor` is not positive or exceeds the number of brokers, or if all brokers are fenced.
 pub fn place(
     brokers: &[UsableBroker],
     partitions: usize,
@@ -62,16 +63,16 @@ pub fn place(
     Ok((0..partitions).map(|_| racks.next_partition(count, random)).collect())
 }
 
-/// Brokers that are returned in rotation.
+/// Brokers that are returned in rotation. An *epoch* is the placement of one partition, and has nothing to do with leader epochs.
 #[derive(Default)]
 struct RoundRobin {
     brokers: Vec<NodeId>,
-    /// Where the rotation of this epoch starts.
+    /// The index of the first broker for the current partition.
     offset: usize,
-    /// How many were returned in this epoch.
+    /// How many brokers were returned for the current partition.
     handed_out: usize,
     epoch: usize,
-    /// Those that have led in this round of all brokers.
+    /// The brokers that were chosen as leaders. The list is cleared when every unfenced broker of the cluster has been chosen.
     have_led: Vec<NodeId>,
 }
 
@@ -81,7 +82,8 @@ impl RoundRobin {
         self.offset = below(random, self.brokers.len());
     }
 
-    /// The first broker of this epoch, which leads: the next one that has not led yet. `None` if each has.
+    /// Chooses the leader of the partition with the number `epoch`: the next broker that is not in `have_led`. `None` if all
+    /// brokers are in `have_led`.
     fn lead(&mut self, epoch: usize) -> Option<NodeId> {
         if self.have_all_led() {
             return None;
@@ -99,7 +101,7 @@ impl RoundRobin {
         self.have_led.len() == self.brokers.len()
     }
 
-    /// The next broker of this epoch; `None` if each was returned once.
+    /// The next broker for the partition with the number `epoch`; `None` if all brokers were already returned for this partition.
     fn next(&mut self, epoch: usize) -> Option<NodeId> {
         if self.brokers.is_empty() {
             return None;
@@ -155,7 +157,7 @@ impl Racks {
         if self.racks.iter().all(|rack| rack.unfenced.have_all_led()) {
             self.racks.iter_mut().for_each(|rack| rack.unfenced.have_led.clear());
         }
-        // With a single unfenced broker there is nothing to vary.
+        // A single unfenced broker leads every partition, so the shuffle is skipped.
         if self.epoch == self.unfenced && self.unfenced > 1 {
             self.shuffle(random);
             self.epoch = 0;
@@ -174,7 +176,7 @@ impl Racks {
             }
         }
         let mut rack = self.offset;
-        // The leader's rack was already used in the first round.
+        // The leader's rack already has a replica, so the first round over the racks skips that rack.
         let mut passed_over = Some(leaders_rack);
         while replicas.len() < count {
             if passed_over == Some(rack) {
@@ -205,7 +207,7 @@ fn shuffle<T>(items: &mut [T], random: Random<'_>) {
     }
 }
 
-/// A number below `bound`; 0 if there is none.
+/// A random number below `bound`; 0 if `bound` is 0.
 fn below(random: Random<'_>, bound: usize) -> usize {
     match bound as u64 {
         0 => 0,

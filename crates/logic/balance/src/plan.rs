@@ -8,11 +8,12 @@ use crate::layout::Layout;
 use crate::measures::{Load, Measure, TOLERANCE};
 use crate::{Availability, ClusterLoad, Health};
 
-/// The gain that a step needs in each round, so that the moves that gain most for their bytes come first. No replica moves for
-/// less than the last value, which is the gain of a move from a broker that is about 1 % outside the tolerance.
+/// For each round of planning, the least gain that a step must have. The values fall, so the moves that gain most for their bytes
+/// come first. The last value is the gain of a move from a broker that is about 1 % outside the tolerance; no replica moves for
+/// less.
 const GAINS: [f64; 6] = [2.0, 1.0, 0.5, 0.2, 0.07, 0.02];
 
-/// How much nearer to the mean a broker has to come for a plan to be worth its moves, as a share of the mean.
+/// The least improvement that makes a plan worth its moves: a broker has to come nearer to the mean by this share of the mean.
 const IMPROVEMENT_MIN: f64 = 0.05;
 
 /// The moves of a plan, and their effect on the load.
@@ -24,7 +25,8 @@ pub struct Plan {
     pub loads: BTreeMap<NodeId, (Load, Load)>,
     /// Whether a partition gets into more racks.
     mends_racks: bool,
-    /// The largest distance from the mean that becomes noticeably smaller, as a share of the mean.
+    /// How far the worst broker that the plan improves was from the mean before the moves, as a share of the mean. Only
+    /// improvements of at least [`IMPROVEMENT_MIN`] count.
     mended_distance: f64,
 }
 

@@ -7,17 +7,17 @@ use types::{NodeId, TopicName, TopicPartition};
 
 use crate::Move;
 
-/// The settings of brokers: the bytes a second that leaders send, and that followers fetch.
+/// The broker settings that limit how many bytes a second leaders send, and followers fetch.
 pub const THROTTLED_RATES: [&str; 2] =
     ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
 
-/// The setting of brokers for the bytes a second that a broker copies between its directories (KIP-113).
+/// The broker setting that limits how many bytes a second a broker copies between its directories (KIP-113).
 pub const DIRECTORY_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 
-/// All rates of a broker.
+/// All broker settings that limit the rate of moves.
 pub const BROKER_RATES: [&str; 3] = [THROTTLED_RATES[0], THROTTLED_RATES[1], DIRECTORY_RATE];
 
-/// The settings of topics: the replicas that send, and the replicas that fetch.
+/// The topic settings that list the throttled replicas: the replicas that send, and the replicas that fetch.
 pub const THROTTLED_REPLICAS: [&str; 2] =
     ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 

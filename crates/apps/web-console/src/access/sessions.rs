@@ -23,7 +23,8 @@ const SESSIONS_MAX: usize = 64;
 /// The most sessions of one user, so that one user cannot push out the sessions of all others.
 const OF_USER_MAX: usize = 8;
 
-/// The most streams of a session. Browsers open no more connections than this to one host.
+/// The most streamed responses, such as live tails, that a session has at once. Browsers open no more connections than this to
+/// one host.
 const STREAMS_MAX: usize = 6;
 
 const CONFIRMED_MAX: usize = 100;
@@ -35,7 +36,7 @@ pub(crate) struct Session {
     pub(crate) logins: BTreeMap<String, Arc<Login>>,
     /// The result of a change, which the next page shows.
     pub(crate) notice: Mutex<Option<Markup>>,
-    /// The numbers of the previews that the session has confirmed last.
+    /// The numbers of the previews that the session has confirmed most recently.
     confirmed: Mutex<VecDeque<u64>>,
     /// Counts the running streams of the session: each stream holds a clone.
     streams: Arc<()>,
@@ -132,7 +133,8 @@ impl Sessions {
     }
 }
 
-/// If `max` sessions are `counted`, ends the counted session that has been idle longest.
+/// Ends the session that has been idle longest among the sessions for which `counted` is true, if there are at least `max` such
+/// sessions.
 fn make_room(all: &mut HashMap<String, Entry>, max: usize, counted: &dyn Fn(&Entry) -> bool) {
     let found: Vec<_> = all.iter().filter(|(_, entry)| counted(entry)).collect();
     let idlest = found.iter().min_by_key(|(_, entry)| entry.used_at).filter(|_| found.len() >= max);

@@ -75,8 +75,8 @@ impl Field {
         Self { is_required: true, ..self }
     }
 
-    /// Whether the form shows this value without an input. An input of one line would drop line feeds, and the value would then
-    /// name something else.
+    /// Whether the form shows this value as fixed text, and not in an input field. A single-line input would drop line feeds, and
+    /// the changed value would name another resource.
     pub(crate) fn is_fixed(&self, value: &str) -> bool {
         matches!(self.kind, Kind::Fixed)
             || matches!(self.kind, Kind::Text) && value.contains(['\r', '\n', '\0'])

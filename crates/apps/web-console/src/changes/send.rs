@@ -43,9 +43,10 @@ pub(crate) struct Draft<'a> {
     partition: Option<i32>,
 }
 
-/// The values of the form for sending a record again, with the same bytes.
+/// Fills in the form "send a record" from `record`, so that the form sends the same bytes again.
 pub(crate) fn fields_of(record: &Found, mut values: Query) -> Query {
-    // Forms change carriage returns, and fields of one line drop line feeds.
+    // Browsers change carriage returns in a form, and drop line feeds in a single-line input. Text with these characters is
+    // therefore given as Base64.
     let plain = |part: &'_ Part, lost: &[char]| {
         part.text().filter(|it| !it.is_empty() && !it.contains(lost)).map(str::to_owned)
     };

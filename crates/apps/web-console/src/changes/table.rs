@@ -96,7 +96,8 @@ pub(crate) const CHANGES: &[Change] = &[
         loss: "All its records, and the offsets of groups in it, are deleted. This cannot be undone.",
         fields: &[TOPIC, PARTITIONS, REPLICAS, SETTINGS],
         work: Commands(|values| {
-            // For an existing name, the cluster checks only the right to create the topic. The unused name checks the rest.
+            // If the topic exists, a dry run of its creation checks only the right to create the topic. A second dry run, with an
+            // unused name, checks the partitions, replicas and settings.
             let unused =
                 values.clone().with("topic", format!("{:.230}-milena-preview", values.text("topic")));
             let checks =

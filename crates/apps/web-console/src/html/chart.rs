@@ -12,7 +12,7 @@ use crate::lock;
 use crate::visit::Visit;
 use crate::watch::{MINUTE_MS, Measure, Subject};
 
-/// A chart is as long as its history, but at least this many minutes.
+/// The shortest time axis of a chart, in minutes. A longer history gets an axis of its own length.
 const MINUTES_MIN: i64 = 10;
 
 /// Adds a chart for each measure, with its title and its present value.

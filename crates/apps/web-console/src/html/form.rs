@@ -69,7 +69,7 @@ pub(crate) fn find(visit: &Visit, label: &str, more: Markup) -> Markup {
     }
 }
 
-/// A choice for the form of [`find`] that offers each of the `values` once, with its frequency.
+/// A drop-down list for the form of [`find`]. The list has each distinct value once, with the number of its occurrences.
 pub(crate) fn choice_among<'a>(
     visit: &Visit,
     name: &str,
@@ -87,8 +87,8 @@ pub(crate) fn choice_among<'a>(
     }
 }
 
-/// A test of names against the search field of [`find`]: a name has to contain the text, or match a `/pattern/`, in upper or
-/// lower case.
+/// Returns a filter for names, made from the search field of [`find`]. A name passes if the name contains the text, or matches a
+/// `/pattern/`. Case is ignored.
 pub(crate) fn finder(visit: &Visit) -> impl Fn(&str) -> bool + use<> {
     let wanted = visit.query.text("find").trim();
     let pattern = wanted.strip_prefix('/').and_then(|rest| rest.strip_suffix('/'));

@@ -41,7 +41,7 @@ impl Place {
 pub(crate) struct Page {
     pub(crate) title: String,
     pub(crate) place: Option<Place>,
-    /// The links to the pages between the entry of the navigation and this page.
+    /// The breadcrumbs: links to the pages above this page, below its entry in the navigation.
     pub(crate) trail: Vec<Link>,
     pub(crate) tabs: Vec<Link>,
     /// Buttons beside the title.
@@ -54,7 +54,7 @@ pub(crate) struct Page {
     pub(super) body: Vec<Markup>,
     pub(super) data: Vec<(String, Value)>,
     pub(super) errors: Vec<Value>,
-    /// The table that the parameter `csv` names, which is sent in place of the page.
+    /// The CSV that is sent in place of the page, if the parameter `csv` names a table of the page.
     pub(super) csv: Option<Vec<u8>>,
 }
 

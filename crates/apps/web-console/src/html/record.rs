@@ -62,7 +62,7 @@ pub(crate) fn headers(record: &Found) -> Markup {
     }
 }
 
-/// The fields of a value in JSON that `paths` names, such as `id,customer.name`.
+/// Shows the chosen fields of a record's JSON value. `paths` lists the fields, such as `id,customer.name`.
 fn chosen(record: &Found, paths: &str) -> Option<Markup> {
     let value = record.value.as_ref().filter(|_| !paths.is_empty())?;
     let json: serde_json::Value = serde_json::from_slice(&value.bytes).ok()?;
@@ -88,7 +88,7 @@ fn preview(part: Option<&Part>) -> Markup {
     }
 }
 
-/// All bytes that were kept of a key or value.
+/// Shows a key or value as JSON, text or hex. If only the beginning is shown, a note gives the full length.
 pub(crate) fn whole(part: Option<&Part>) -> Markup {
     let Some(part) = part.filter(|part| part.length > 0) else { return html! { p { (preview(part)) } } };
     let is_json = |text| part.length <= LAID_OUT_MAX && serde_json::from_str::<IgnoredAny>(text).is_ok();
@@ -128,7 +128,7 @@ fn laid_out(json: &str) -> Markup {
     }
 }
 
-/// The signs, strings and other literals of valid JSON.
+/// Splits valid JSON into tokens: punctuation, strings and other literals.
 fn tokens(mut json: &str) -> impl Iterator<Item = &str> {
     std::iter::from_fn(move || {
         json = json.trim_start();

@@ -14,7 +14,7 @@ const ROWS: usize = 100;
 /// The fewest rows for which a table offers the link "Save as CSV".
 const SAVED_MIN: usize = 10;
 
-/// The kind of thing that the field `name` of the items names.
+/// What the rows of a table are, such as topics or groups. The kind decides to which page the `name` of a row links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Named {
     Nothing,
@@ -37,8 +37,8 @@ pub(crate) struct Table<'a> {
     pub(crate) empty: &'a str,
     /// Returns the links to the actions for a row.
     pub(crate) actions: &'a dyn Fn(&Value) -> Vec<Link>,
-    /// Whether the table shows all rows in their given order. The answer to a form needs this, because the answer has no
-    /// address that could ask for another page or order.
+    /// Whether the table shows all rows in their given order, without paging or sorting. The response to a POST needs such a
+    /// table, because no link can request that response again with another page or order.
     pub(crate) is_fixed: bool,
 }
 

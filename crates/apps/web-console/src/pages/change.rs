@@ -16,7 +16,7 @@ use crate::query::Query;
 use crate::visit::{Visit, topic_path};
 use crate::{lock, response};
 
-/// The bytes of the largest value that fits into a form.
+/// The size limit, in bytes, for a record value that is put into the form to be sent again.
 const SENT_AGAIN_MAX: usize = 1 << 20;
 
 pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {
@@ -34,7 +34,7 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
         lock(&visit.session.notice).get_or_insert(notice);
         return Ok(response::redirect(&visit.href((change.then)(&values))));
     }
-    // The confirmation begins with a preview, too: no command of a change runs if a later command is known to fail.
+    // The preview also runs for a confirmed change, so that the first command does not run if a later command is known to fail.
     let preview = match check(change, &values).and_then(|()| preview(visit, change, &values)) {
         Ok(preview) => preview,
         Err(failure) => return Ok(frame.page(ask(visit, change, &values, Some(&failure)))),
@@ -73,8 +73,8 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     Ok(frame.page(done))
 }
 
-/// The value of each field of a change. Forms change line ends, so a value that must stay unchanged comes in the address or in
-/// `previewed`.
+/// The value of each field of a change. Browsers change line ends in form fields, so a value that must stay unchanged is taken
+/// from the address, or from the hidden field `previewed`.
 fn values(change: &Change, address: &Query, form: &Query) -> Query {
     let previewed = form.get("previewed").map(|encoded| Query::parse(encoded.as_bytes()));
     let asked = change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password));
@@ -98,8 +98,8 @@ fn check(change: &Change, values: &Query) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The first values of a form: the parameters of the link, and the values of the topic (`like`), the record (`again`) or the
-/// group that the link names.
+/// The initial values of a form: the parameters of the link to the form. If the link names a topic (`like`), a record (`again`)
+/// or a group, the values of that topic, record or group are added.
 fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
     let mut values = visit.query.clone();
     if let Some(like) = visit.query.get("like") {
@@ -222,7 +222,7 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
     Ok(page)
 }
 
-/// A form that sends `values` with the next step, in a hidden field.
+/// A form that passes `values` on to the next step of the change, in the hidden field `previewed`.
 fn carrying(visit: &Visit, values: &Query, content: maud::Markup) -> maud::Markup {
     html! {
         form.narrow method="post" action=(visit.href(&visit.path)) {

@@ -73,7 +73,8 @@ fn export(
         let text = format!("partition {partition} has no leader, so its records would be missing");
         return Err(Failure::runtime("partition", text));
     }
-    // Only a Fetch shows a missing right, and the failure has to be reported before the file begins.
+    // A trial read: only a Fetch shows that the user may not read the topic, and that failure has to be reported before the
+    // download begins.
     reader
         .read(&ranges, &mut |event| Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop }))?;
     let send = move |visit: &Visit, sink: &Sink| {

@@ -115,7 +115,7 @@ pub(super) fn item(name: &str, group: &GroupFigures) -> Value {
     ])
 }
 
-/// A page without content that has the tabs for the type of the visit's group, and the description of this group.
+/// Returns an empty page for the visit's group, and the group's description. The page has the tabs for the group's type.
 fn page(visit: &Visit) -> Result<(Page, Value), Failure> {
     let name = visit.query.text("name");
     let described = visit.run(&Command::new("group describe").argument(name)).found()?;

@@ -62,8 +62,8 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         lists(&mut page, visit, figures);
     }
     if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node)
-        // The figures of the node come from the process, so no ACL checks them. They are shown only to a user who sees the
-        // sizes of brokers, which needs the right to describe the cluster.
+        // The node's figures come from this process, so no ACL protects the figures. The page shows the figures only to a user
+        // who may describe the cluster. Only such a user gets the sizes of brokers.
         && sample.figures.as_ref().is_ok_and(|it| it.nodes.get(id).is_some_and(|(_, flow)| flow.size.is_some()))
     {
         page.heading(&format!("Node {id}, in which this console runs"));

@@ -42,7 +42,8 @@ pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
     let empty = "No record is in flight. Delivery counts are known only while the group has members.";
     let actions = |row: &Value| Vec::from_iter(record(visit, "First record", row));
     page.result(visit, &result, Table::new("totals", Named::Nothing, empty).with(&actions));
-    // The page is not live with brokers of Kafka, which close the connection at each request for records in flight.
+    // An empty result without a failure turns the automatic reload off. Brokers of Apache Kafka give such a result, and close the
+    // connection at each request for records in flight.
     Ok(if result.items().is_empty() && result.failure.is_none() { page } else { page.live() })
 }
 

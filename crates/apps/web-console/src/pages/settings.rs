@@ -52,7 +52,7 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
     let is_found = form::finder(visit);
     let is_own = |row: &Value| text(row, "source") == resource;
     let explained = |row: &Value| {
-        // The first synonym is the value itself.
+        // Kafka lists the effective value as the first synonym. The second synonym is the value that would apply otherwise.
         let otherwise = list(row, "synonyms").get(1).filter(|_| is_own(row)).cloned();
         super::with(
             row,

@@ -7,7 +7,7 @@ use hdrhistogram::Histogram;
 use record::RecordView;
 use terminal::output::Value;
 
-/// The number of bits of a hash that choose its register. With 14 bits, the error of the estimate is about 0.8 %.
+/// How many leading bits of a hash choose the HyperLogLog register. With 14 bits, the error of the estimate is about 0.8 %.
 const BITS: u32 = 14;
 
 /// The statistics of the records that were read so far.

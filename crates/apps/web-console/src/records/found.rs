@@ -1,4 +1,4 @@
-//! The copy that a page keeps of a record.
+//! The copy of a record that a page keeps.
 
 use record::RecordView;
 use terminal::output::Value;

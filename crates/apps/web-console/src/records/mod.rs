@@ -5,9 +5,9 @@
 //! | `reader` | reads ranges of offsets from the partitions of a topic |
 //! | `decode` | the records of Kafka's own topics as JSON, and numbers as text |
 //! | `packed` | CBOR and MessagePack as JSON |
-//! | `found` | the copy that a page keeps of a record |
+//! | `found` | the copy of a record that a page keeps |
 //! | `search` | which ranges are read next, and which records make a page; without IO |
-//! | `request` | the parameters of a search, and its run |
+//! | `request` | the parameters of a search, and the loop that runs the search |
 //! | `analysis` | sizes, nulls and distinct keys |
 
 mod analysis;

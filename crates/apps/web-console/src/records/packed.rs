@@ -1,7 +1,7 @@
 //! CBOR (RFC 8949) and MessagePack as JSON.
 //!
-//! Types that JSON lacks become text, as in section 6.1 of the RFC: bytes in base64, and numbers that are keys. Tags are left
-//! out. An extension of MessagePack is a list of its type and its bytes.
+//! As in section 6.1 of the RFC, byte strings become Base64 text, and numeric map keys become text. Tags are left out. A
+//! MessagePack extension becomes a list of its type and its bytes.
 
 use ciborium::Value;
 use serde::{Deserialize, Serialize, Serializer};

@@ -108,7 +108,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// A reader for the records that exist already, which hardly waits for new records.
+    /// A reader for records that are already in the log. Its fetches wait only 2 ms for new records.
     pub(crate) fn of_log(visit: &'a Visit, isolation_level: IsolationLevel) -> Result<Self, Failure> {
         Self::new(visit, isolation_level, Duration::from_millis(2))
     }
@@ -290,7 +290,8 @@ impl<'a> Reader<'a> {
 }
 
 impl Drop for Reader<'_> {
-    /// Closes the consumer. Otherwise brokers would keep its fetch sessions, whose places other consumers need.
+    /// Closes the consumer. Otherwise the consumer's fetch sessions would stay in the brokers' caches, and take slots from other
+    /// consumers.
     fn drop(&mut self) {
         if let Some(consumer) = self.consumer.take() {
             self.visit.console.runtime.spawn(consumer.close());

@@ -84,8 +84,8 @@ impl SearchRequest {
         Self::next_of(search.rest().into_iter().map(|(index, range)| (index, position(range))).chain(offline))
     }
 
-    /// Limits the reader to the requested partitions, and returns the offsets in which matching records can be. A record before
-    /// `until` may be anywhere, because timestamps need not rise.
+    /// Limits the reader to the requested partitions, and returns the offset ranges that can contain matching records. The time
+    /// `until` does not shorten a range, because timestamps need not rise with the offsets.
     pub(crate) fn ranges(&self, reader: &mut Reader<'_>) -> Result<Ranges, Failure> {
         let is_missing = |index: &&i32| !reader.online.contains(index) && !reader.offline.contains(index);
         if let Some(index) = self.partitions.iter().find(is_missing) {

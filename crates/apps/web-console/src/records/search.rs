@@ -27,7 +27,7 @@ pub(crate) struct Search {
     order: Order,
     limit: usize,
     partitions: BTreeMap<i32, PartitionSearch>,
-    /// The page so far, by rank, partition and place in the partition.
+    /// The records of the page so far, sorted by [`PartitionSearch::rank`], partition, and offset in the order of the search.
     best: BTreeMap<(i64, i32, i64), Found>,
     /// The number of offsets in all ranges when the search began.
     offsets: u64,
@@ -38,7 +38,7 @@ pub(crate) struct Search {
 #[derive(Debug)]
 /// The state of a search in one partition.
 struct PartitionSearch {
-    /// The offsets whose records are neither on the page nor known not to match.
+    /// The offsets that are left to search. Records that are on the page, or are known not to match, are outside this range.
     left: Range<i64>,
     /// The end of the partition's range when the search began.
     end: i64,
@@ -46,10 +46,11 @@ struct PartitionSearch {
     is_closed: bool,
     /// The number of offsets in the partition's next window.
     width: i64,
-    /// The rank of the partition's last matching record. The rank never falls, even if timestamps do.
+    /// The sort key of the partition's last matching record: its timestamp, negated if the newest records come first. The rank
+    /// never falls, even if timestamps are out of order.
     rank: i64,
-    /// The last matching records of the current window, by offset. One record more than a page closes the partition, so the
-    /// search keeps no more.
+    /// The last matching records of the current window, by offset. At most `limit + 1` records are kept: the first record that
+    /// does not fit on the page ends the search in this partition.
     matched: VecDeque<Found>,
     window_bytes: u64,
 }

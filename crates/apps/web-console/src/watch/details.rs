@@ -1,5 +1,5 @@
-//! The figures that lists show beyond a snapshot: records, cleanup policies and members. A figure stays unknown if its request
-//! fails.
+//! Requests the figures that lists show and a snapshot lacks: record counts, cleanup policies and member counts. A figure stays
+//! unknown if its request fails.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -19,10 +19,10 @@ pub(crate) struct Figures {
     pub(crate) groups: BTreeMap<String, GroupFigures>,
     /// The number of all groups, including the groups whose offsets were not requested.
     pub(crate) group_count: usize,
-    /// Whether groups or ends of logs are missing, so that sums of lags are too small.
+    /// Whether some groups or log end offsets are missing, so that the total lags are too small.
     pub(crate) is_partial: bool,
-    /// The state and the flow of each broker. The rates are those of the partitions that the broker leads; the size is that of
-    /// all its replicas.
+    /// The state and the flow of each broker. The rates count the partitions that the broker leads; the size counts all replicas
+    /// on the broker.
     pub(crate) nodes: BTreeMap<i32, (&'static str, Flow)>,
 }
 
@@ -57,7 +57,7 @@ pub(crate) struct GroupFigures {
     pub(crate) state: String,
     pub(crate) group_type: String,
     pub(crate) members: Option<usize>,
-    /// The flow of the group. The records are the offsets that the group commits per second.
+    /// The flow of the group. `flow.records` is the number of offsets by which the group's commits advance per second.
     pub(crate) flow: Flow,
     /// Whether the group's lag has grown or shrunk since the previous sample.
     pub(crate) trend: Option<Ordering>,

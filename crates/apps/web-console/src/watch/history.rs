@@ -68,8 +68,8 @@ impl History {
         minutes.filter(|(_, mean)| !mean.is_nan()).map(|(minute, mean)| (minute, f64::from(*mean))).collect()
     }
 
-    /// Adds the flows of the `max` subjects of a kind that have the highest sum of `measure` in their history, and forgets the
-    /// other subjects of this kind.
+    /// Keeps the history of at most `max` subjects of one kind, such as topics, and adds their new flows. The subjects with the
+    /// highest sum of `measure` over their history are kept, and the other subjects of this kind are forgotten.
     fn keep(
         &mut self,
         max: usize,
@@ -157,7 +157,7 @@ mod tests {
 
     const START: i64 = 29_000_000;
 
-    /// Adds a sample whose topics have these rates, and their numbers as names.
+    /// Adds a sample with one topic for each rate. The topics are named `0`, `1` and so on.
     fn add(history: &mut History, minute: i64, rates: impl IntoIterator<Item = f64>) {
         let topic = |(number, rate): (usize, f64)| {
             let flow = Flow { records: Some(rate), ..Flow::default() };

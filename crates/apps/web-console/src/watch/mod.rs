@@ -3,9 +3,9 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `figures` | two snapshots as sums and rates |
+//! | `figures` | sums and rates, computed from two snapshots |
 //! | `details` | records, cleanup policies and members for the lists |
-//! | `node` | two pages of metrics as the figures of the console's own node |
+//! | `node` | the figures of the console's own node, computed from two scrapes of its metrics |
 //! | `history` | six hours of figures, by the minute |
 
 mod details;
@@ -39,8 +39,8 @@ const INTERVAL_IDLE: Duration = Duration::from_secs(50);
 /// The time between samples while somebody looks at a page.
 const INTERVAL_LOOKING: Duration = Duration::from_secs(4);
 
-/// The samples of a user pause when nobody has looked at them for this time. Without the pause, each user who has ever logged
-/// in would keep a sampler busy.
+/// The sampler of a user pauses when nobody has looked at its samples for this long. Without the pause, each user who has ever
+/// logged in would keep a sampler busy.
 const UNSEEN_MAX: Duration = Duration::from_secs(3600);
 
 /// A login ends when the cluster refuses it this many times in a row. A single refusal may come from a broker whose metadata is
@@ -50,11 +50,11 @@ const REFUSALS_MAX: u8 = 2;
 /// The time between the first and the second sample. Rates need the second sample, so this time is short.
 const INTERVAL_FIRST: Duration = Duration::from_secs(1);
 
-/// A large cluster is asked less often: the pause is this many times as long as the sample took.
+/// The pause after a sample is this many times the sample's duration, so that a large cluster is sampled less often.
 const REST_FACTOR: u32 = 10;
 const REST_MAX: Duration = Duration::from_secs(16);
 
-/// How long a page waits for a sample that the page has caused, before the page shows the previous sample.
+/// How long a page waits for a new sample that the page has triggered. After this time, the page shows the previous sample.
 const FRESH_SAMPLE_TIMEOUT: Duration = Duration::from_millis(15);
 
 /// How long a page waits for the sample after a change. The wait for the first sample is this time plus the timeout of a
@@ -73,7 +73,8 @@ pub(crate) struct Sample {
     pub(crate) node: Option<NodeFigures>,
 }
 
-/// The samples for one identity. Dropping the watch ends its sampler.
+/// The samples of a cluster as one user sees the cluster; a cluster without users has one watch for everybody. Dropping the watch
+/// ends its sampler.
 pub(crate) struct Watch(Arc<Shared>);
 
 struct Shared {
@@ -230,8 +231,8 @@ impl Sampler<'_> {
             if !sampled {
                 self.snapshot = None;
             }
-            // A sample that has waited for a silent broker gets no longer pause: waiting is no load, and an outage needs
-            // frequent samples.
+            // The pause is not extended if the sample has waited for a silent broker: waiting puts no load on the cluster, and an
+            // outage needs frequent samples.
             let is_whole =
                 self.snapshot.as_ref().is_some_and(|it| it.silent.is_empty() && it.problem.is_none());
             let rest = if is_whole { begun_at.elapsed() * REST_FACTOR } else { Duration::ZERO };

@@ -1,4 +1,4 @@
-//! Two pages of metrics as the figures of the node in which the console runs.
+//! Computes the figures of the node in which the console runs, from two scrapes of the node's metrics.
 
 use tokio::time::Instant;
 
@@ -20,7 +20,7 @@ pub(crate) struct NodeFigures {
     pub(crate) produce_ms: Option<f64>,
 }
 
-/// The figures of one page of metrics with their time, before the counters are converted into rates.
+/// The time and the figures of one scrape of the metrics, before the counters are converted into rates.
 pub(super) struct Counts(Instant, NodeFigures);
 
 impl Counts {

@@ -27,7 +27,8 @@ pub(crate) struct StreamsEpoch {
     /// The topology epoch if all topics of the topology exist with the right partitions; otherwise −1.
     pub(crate) validated_topology_epoch: i32,
     pub(crate) assignment_configs: BTreeMap<String, String>,
-    /// The topology epochs whose descriptions Kafka's plug-in has stored and has refused. Milena only preserves both numbers.
+    /// Two topology epochs: the epoch whose description Kafka's plug-in has stored, and the epoch whose description the plug-in has
+    /// refused. Milena preserves both numbers, but does not use them.
     pub(crate) description_epochs: (i32, i32),
 }
 
@@ -67,10 +68,11 @@ pub struct StreamsGroup {
     pub(super) not_created: BTreeMap<TopicName, String>,
     /// The end of the initial rebalance delay, during which a group that was empty waits for more members.
     pub(super) delayed_until_ms: i64,
-    /// The heartbeat whose job is computing the target assignment, and the time at which the job began.
+    /// The heartbeat that waits for the running assignment job, and the time at which the job began.
     pub(super) assigning: Option<(Token, i64)>,
     pub(super) moves: Moves,
-    /// The version of the list of endpoints. Rises when a member's endpoint changes, or the tasks of a member that has an endpoint.
+    /// The version of the list of endpoints. The version rises when a member's endpoint changes, or when the tasks of a member with an
+    /// endpoint change.
     pub(super) endpoints_epoch: i32,
     /// The member that has asked the whole application to stop. The request stays in force until the group is empty.
     pub(super) shut_down_by: Option<String>,

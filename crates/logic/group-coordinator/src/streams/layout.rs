@@ -21,8 +21,8 @@ use crate::GroupError;
 use crate::assignors::java_order::{HashOrder, hash_of_text};
 use crate::cluster::ClusterView;
 
-/// The limit on tasks times input topics, summed over all subtopologies. The limit bounds the work for an assignment, and the size of the
-/// list of endpoints.
+/// The limit on the size of a layout: `tasks × input topics`, summed over all subtopologies. The limit bounds the work for an assignment,
+/// and the size of the list of endpoints.
 const INPUTS_MAX: i64 = 1_000_000;
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -132,8 +132,8 @@ impl PartitionCounts<'_> {
         Ok(Layout { parts, partitions, missing: missing.into_values().collect(), fault })
     }
 
-    /// Step 1. Subtopologies are visited in rounds. A subtopology decides the partition counts of its sink topics at the first visit at
-    /// which the count of any of its inputs is known.
+    /// Step 1: decides the partition counts of repartition topics. Subtopologies are visited in rounds. A subtopology decides the counts of
+    /// its sink topics as soon as a visit finds an input with a known count.
     fn size_repartition_topics(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let mut readers = BTreeMap::<_, Vec<_>>::new();
         for (at, subtopology) in all.iter().enumerate() {
@@ -169,8 +169,8 @@ impl PartitionCounts<'_> {
         }
     }
 
-    /// Step 2. As in Kafka, repartition topics that are joined only with each other take the partition count that the application has set
-    /// for repartition topics anywhere in the topology, if there is such a count.
+    /// Step 2: gives joined topics equal partition counts. A copartition group may consist of repartition topics only. As in Kafka, such a
+    /// group takes the count that the application has set for any repartition topic of the topology, if there is such a count.
     fn copartition(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let internal = || all.iter().flat_map(|it| &it.repartition_source_topics);
         let repartitions: BTreeSet<_> = internal().map(|it| &it.name).collect();

@@ -88,7 +88,7 @@ pub struct EndpointPartitions {
     pub standby: Vec<(TopicName, Vec<i32>)>,
 }
 
-/// A condition of the group that is no error of the heartbeat.
+/// A condition of the group, such as missing source topics, that is reported in the answer to a successful heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
     /// The kind of condition, for programs.

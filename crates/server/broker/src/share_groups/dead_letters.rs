@@ -74,7 +74,7 @@ impl ShareGroups {
                 }
                 Err(Failure::Temporary(reason)) => {
                     tracing::warn!(share_partition = %share_partition.key, reason, "dead letters are not written yet");
-                    // Lets the task check whether this broker still leads the partition.
+                    // Wakes the driver task (`partition_driver`), which checks whether this broker still leads the partition.
                     share_partition.changed.notify_one();
                     tokio::time::sleep(RETRY_BACKOFF).await;
                     continue;

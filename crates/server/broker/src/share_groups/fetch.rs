@@ -32,7 +32,7 @@ pub struct ShareFetch {
     pub acquire: AcquireRequest,
     /// The limit on the bytes of all partitions together. The last batch may exceed the limit.
     pub max_bytes: usize,
-    /// The fetch is answered before `max_wait` has passed once this many bytes are available.
+    /// As soon as this many bytes are available, the fetch is answered without waiting for `max_wait`.
     pub min_bytes: usize,
     /// How long to wait for `min_bytes`.
     pub max_wait: Duration,
@@ -163,7 +163,8 @@ impl PendingFetch {
                 .await;
         }
         results.retain(|(_, result)| !needs_disk(result));
-        // Records and errors of leadership end the wait. Other errors do not, because a client would repeat its request at once.
+        // The wait ends if there are records, or if there is a leadership error. Other errors do not end the wait, because a client would
+        // repeat its request at once.
         let ends_wait = |result: &_| {
             matches!(result, Ok(_) | Err(ShareFetchError::Read(PartitionReadError::Leadership(_))))
         };

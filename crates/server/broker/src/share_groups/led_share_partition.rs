@@ -8,23 +8,23 @@ use share_coordinator::partition::{Checks, SharePartition, Ticket};
 use tokio::sync::{Notify, watch};
 use types::{ErrorCode, LeaderEpoch, Mutex};
 
-/// The state of a share partition, which requests and the partition's task (`partition_driver`) use together.
+/// The state of a share partition. Requests share this state with the partition's driver task (`partition_driver`).
 #[derive(Debug)]
 pub(super) struct LedSharePartition {
     pub(super) key: SharePartitionKey,
-    /// The leader epoch with which the state is read from the share coordinator, and written.
+    /// The leader epoch that this broker sends to the share coordinator with each read and write of the state.
     pub(super) leader_epoch: LeaderEpoch,
     /// The latest leader epoch up to which this broker is known to have led the partition without interruption.
     led_until: AtomicI32,
-    /// The locks and delivery counts; `None` while the state is being loaded, and after the task has ended.
+    /// The locks and delivery counts; `None` while the state is being loaded, and after the driver task has ended.
     state: Mutex<Option<SharePartition>>,
     /// The checks that detect whether the group's state was reset after this broker loaded the state.
     checks: Mutex<Checks>,
-    /// The ticket up to which changes are durable, or the error with which the task has ended.
+    /// The [`Ticket`] (sequence number) of the last durable change, or the error with which the driver task has ended.
     pub(super) written: watch::Sender<Result<Ticket, ErrorCode>>,
-    /// Wakes the task: there may be changes to write or a check to make, or the share partition may no longer be needed.
+    /// Wakes the driver task: there may be changes to write or a check to make, or the share partition may no longer be needed.
     pub(super) changed: Notify,
-    /// Wakes the expiry of locks after records were locked.
+    /// Wakes the loop that expires locks, after records were locked.
     pub(super) locked: Notify,
 }
 
@@ -60,7 +60,7 @@ impl LedSharePartition {
         self.checks.lock()
     }
 
-    /// Asks the task to compare the state in memory with the share coordinator's state.
+    /// Asks the driver task to compare the state in memory with the share coordinator's state.
     pub(super) fn request_state_check(&self, now_ms: i64) {
         self.checks().request(now_ms);
         self.changed.notify_one();
@@ -86,7 +86,7 @@ impl LedSharePartition {
     /// Waits until all changes up to `ticket` are durable.
     ///
     /// # Errors
-    /// The error with which the task has ended. The changes may be durable anyway.
+    /// The error with which the driver task has ended. The changes may be durable anyway.
     pub(super) async fn durable(&self, ticket: Ticket) -> Result<(), ErrorCode> {
         let mut written = self.written.subscribe();
         let reached = written.wait_for(|written| written.map_or(true, |written| written >= ticket)).await;

@@ -3,11 +3,11 @@
 //! 1. The acknowledgements are applied, before the call returns.
 //! 2. If the request closes the session, the records that the member still holds are released, also before the call returns.
 //! 3. The returned future waits until the acknowledgements are durable. ShareAcknowledge ends here.
-//! 4. Records are read and locked. After step 3, the locks begin as late as possible, and the fetch can use the room for records in flight
-//!    that the acknowledgements have made.
+//! 4. Records are read and locked. This step follows step 3 so that the locks begin as late as possible, and so that the acknowledged
+//!    records no longer count against the limit on records in flight.
 //! 5. If the client's quota withholds the records, their locks are undone.
 //!
-//! A client that disconnects drops the future, which does not undo steps 1 and 2.
+//! A client that disconnects drops the future. Steps 1 and 2 stay in effect.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -18,7 +18,8 @@ use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
 use super::ShareGroups;
 use super::led_share_partition::LedSharePartition;
 
-/// How long an acknowledgement waits for the share coordinator: longer than a failover of the coordinator, and shorter than clients wait.
+/// How long an acknowledgement waits for the share coordinator: longer than a failover of the coordinator, and shorter than the request
+/// timeout of clients.
 const DURABLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[derive(Debug)]
@@ -26,7 +27,7 @@ pub(super) struct Registry {
     sessions: Sessions,
     /// The share partitions in memory, by group id.
     share_partitions: BTreeMap<Arc<str>, BTreeMap<TopicIdPartition, Arc<LedSharePartition>>>,
-    /// The connections for which a job waits, in order to end their sessions when the connection closes.
+    /// The connections that a job watches. When a connection closes, its job ends the sessions of that connection.
     watched_connections: BTreeSet<u64>,
 }
 
@@ -154,8 +155,8 @@ impl ShareGroups {
             .cloned()
             .filter(|share_partition| self.is_current(share_partition));
         let acknowledge = |partition: &mut SharePartition| {
-            // The wait covers all earlier changes, too: acknowledgements before the start offset change nothing, but that start offset may
-            // not be written yet.
+            // The ticket covers all earlier changes, too. An acknowledgement below the start offset changes nothing, but has to wait until
+            // that start offset is durable.
             partition
                 .acknowledge(&member.member_id, acknowledgements, &limits, now_ms)
                 .map(|()| partition.ticket())

@@ -117,7 +117,7 @@ impl LedgerTopic {
             ("min.insync.replicas", min_isr.to_string()),
             ("remote.storage.enable", "false".to_owned()),
             ("retention.ms", retention_ms.to_string()),
-            // Kafka leaves the next two settings to the brokers' defaults, with which the topic might lose records.
+            // Kafka leaves the next two settings to the brokers' defaults. With those defaults, the topic might lose records.
             ("retention.bytes", "-1".to_owned()),
             ("unclean.leader.election.enable", "false".to_owned()),
         ];

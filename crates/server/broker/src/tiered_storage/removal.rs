@@ -86,7 +86,7 @@ impl TieredStorage {
         }
     }
 
-    /// Deletes the objects of `segments`, and aborts the uploads that the copies of the `unfinished` segments may have left.
+    /// Deletes the objects of `segments`. For the `unfinished` segments, also aborts any upload that their copy has left open.
     pub(super) async fn delete_objects(
         &self,
         segments: &[Arc<RemoteSegment>],

@@ -40,7 +40,7 @@ struct Rounds {
     next_sweep: Instant,
 }
 
-/// Runs rounds until the future is dropped. A later leader completes or removes the copies and deletions that are unfinished then.
+/// Runs rounds until the future is dropped. If the drop interrupts a copy or a deletion, a later leader completes or cleans up that work.
 ///
 /// # Panics
 /// If a task for a copy, a deletion or a sweep panics.

@@ -41,7 +41,7 @@ pub(super) struct LoadedWindow {
     pub(super) is_sequential: bool,
 }
 
-/// A request to download the window with `offset`.
+/// A request to download the window that contains `offset`.
 #[derive(Debug)]
 pub(super) struct DownloadRequest {
     pub(super) partition: Arc<Partition>,
@@ -56,7 +56,8 @@ pub(super) struct DownloadRequest {
 pub(super) struct SegmentInfo {
     pub(super) open: Option<OpenSegment>,
     pub(super) index: Option<Arc<SparseIndex>>,
-    /// An end offset, and the transactions that have records below that offset and were aborted in this segment or later.
+    /// The aborted transactions for reads of this segment, as `(end, transactions)`. Each transaction began before the offset `end`, and
+    /// was aborted in this segment or later.
     pub(super) aborted: Option<(Offset, Arc<[AbortedTransaction]>)>,
 }
 

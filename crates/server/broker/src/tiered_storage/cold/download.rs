@@ -16,8 +16,8 @@ use crate::tiered_storage::TieredStorage;
 /// Each window of a sequential reader is twice as large as the previous window, from 1 MiB up to 32 MiB.
 const WINDOW_BYTES_MIN: u64 = 1 << 20;
 const WINDOW_BYTES_MAX: u64 = 32 << 20;
-/// The most attempts for a window. Four allow for an attempt that continues the previous window, a damaged download, and two downloads that
-/// confirm each other.
+/// The most attempts to download a window. Four attempts are enough for this case: one attempt that continues the previous window, one
+/// damaged download, and two downloads that confirm each other.
 const ATTEMPTS: usize = 4;
 
 fn damaged(segment: &RemoteSegment, reason: impl std::fmt::Display) -> TierError {

@@ -51,7 +51,8 @@ impl TieredStorage {
         let needs_aborted = request.isolation == Isolation::ReadCommitted;
         let span = span_of(partition, &*self.ledger.shard(partition.id())?, offset);
         let visible_end = if needs_aborted { read.last_stable_offset } else { read.high_watermark };
-        // A replica whose local log has just been started after this segment may not know yet how the segment's transactions end.
+        // If the replica has just started its local log after this segment, the replica may not know yet whether the segment's transactions
+        // were committed or aborted.
         if needs_aborted && span.as_ref().is_some_and(|span| span.end > visible_end) {
             return Ok(None);
         }
