@@ -1,116 +1,68 @@
-//! `cargo xtask test`: every test that only needs Rust; a failed one runs again alone, and only counts if it fails
-//! again.
+//! `cargo xtask test`: `cargo test --workspace`, but a failed test runs again alone, and counts only if it fails again.
 
-mod programs;
 mod transcript;
 
+use std::io::{BufRead, BufReader};
+use std::path::PathBuf;
 use std::process::Command;
-use std::sync::Mutex;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, ensure};
+use clap::Args;
 
-use crate::command::root;
-use programs::TestProgram;
+use crate::command::{cargo_program, root};
 use transcript::Transcript;
 
-/// Test programs that run at the same time: many of them mostly wait.
-const WORKERS: usize = 2;
-
-/// Something with tests.
-enum Tests {
-    Program(TestProgram),
-    /// The examples in the documentation of all crates.
-    Documentation,
+/// Which tests run.
+#[derive(Args, Default)]
+pub struct Options {
+    /// Run only the tests that failed in FILE, which has both outputs of `cargo test --workspace --no-fail-fast`.
+    #[arg(long, value_name = "FILE")]
+    failed_in: Option<PathBuf>,
 }
 
-/// Runs the tests of the workspace and prints the failed ones and the number of passed ones.
+/// Runs the tests of the workspace.
 ///
 /// # Errors
-/// When something does not compile, or a test fails twice.
-pub fn run() -> anyhow::Result<()> {
-    let programs = programs::build()?;
-    // The examples are compiled one after the other, so they begin first.
-    let waiting = std::iter::once(Tests::Documentation).chain(programs.into_iter().map(Tests::Program));
-    let waiting = Mutex::new(waiting);
-    let ended = Mutex::new(Vec::new());
-    let next = || waiting.lock().expect("no worker panics").next();
-    std::thread::scope(|scope| {
-        let work = || {
-            while let Some(tests) = next() {
-                let transcript = tests.run(&[]);
-                ended.lock().expect("no worker panics").push((tests, transcript));
-            }
-        };
-        let workers: [_; WORKERS] = std::array::from_fn(|_| scope.spawn(work));
-        workers.map(|worker| worker.join().expect("a worker does not panic"))
-    });
-    let (mut passed, mut repeated, mut failed_again) = (0, 0, Vec::new());
-    for (tests, transcript) in ended.into_inner().expect("no worker panics") {
-        let transcript = transcript?;
-        passed += transcript.passed();
-        if transcript.has_ended_well {
-            continue;
-        }
-        let failed = transcript.failed();
-        repeated += failed.len().max(1);
-        let name = format!("{} {}", tests.selection(), failed.join(" "));
-        print!("{}", transcript.text);
-        eprintln!("failed, runs again: {name}");
-        let again = tests.run(&failed)?;
-        if again.has_ended_well && again.passed() >= failed.len().max(1) {
-            println!("FAILED ONCE, passed when it ran again: {name}");
-        } else {
-            print!("{}", again.text);
-            failed_again.push(name);
-        }
+/// When something does not compile, a test program ends without a result, or a test fails twice.
+pub fn run(options: &Options) -> anyhow::Result<()> {
+    let first = match &options.failed_in {
+        Some(path) => Transcript(std::fs::read_to_string(path).with_context(|| path.display().to_string())?),
+        None => match cargo_test(&[])? {
+            (true, _) => return Ok(()),
+            (false, transcript) => transcript,
+        },
+    };
+    let failed = first.failed().context("the run failed, but not only because of single tests")?;
+    // The name of an example in the documentation has spaces, and is no filter: all examples run again.
+    let (examples, tests): (Vec<&str>, Vec<&str>) = failed.iter().partition(|name| name.contains(" (line "));
+    if !examples.is_empty() {
+        ensure!(cargo_test(&["--doc"])?.0, "examples failed twice");
     }
-    println!("{passed} tests passed at once, {repeated} ran again");
-    if !failed_again.is_empty() {
-        bail!("failed twice: {}", failed_again.join("; "));
+    if !tests.is_empty() {
+        let alone = ["--tests", "--", "--test-threads=1", "--exact"];
+        let (has_succeeded, second) = cargo_test(&[&alone[..], &tests].concat())?;
+        ensure!(has_succeeded && second.passed() >= tests.len(), "tests failed twice");
     }
+    println!("FAILED ONCE, passed when they ran again: {}", failed.join(", "));
     Ok(())
 }
 
-impl Tests {
-    /// The arguments of cargo that select them.
-    fn selection(&self) -> &str {
-        match self {
-            Self::Program(program) => &program.selection,
-            Self::Documentation => "--workspace --doc",
-        }
+/// Whether cargo succeeded, and what it printed. The output is also shown.
+fn cargo_test(arguments: &[&str]) -> anyhow::Result<(bool, Transcript)> {
+    let (output, writer) = std::io::pipe()?;
+    let mut process = Command::new(cargo_program())
+        .args(["test", "--workspace", "--no-fail-fast", "--color=never"])
+        .args(arguments)
+        .current_dir(root())
+        .stdout(writer.try_clone()?)
+        .stderr(writer)
+        .spawn()
+        .context("cannot start cargo")?;
+    let mut text = String::new();
+    for line in BufReader::new(output).split(b'\n') {
+        let line = format!("{}\n", String::from_utf8_lossy(&line?));
+        print!("{line}");
+        text += &line;
     }
-
-    /// Runs all tests, or only those with these names, one after the other.
-    fn run(&self, names: &[&str]) -> anyhow::Result<Transcript> {
-        let mut command = match self {
-            Self::Program(program) => {
-                let mut command = Command::new(&program.executable);
-                command.current_dir(&program.directory).env("CARGO_MANIFEST_DIR", &program.directory);
-                if !names.is_empty() {
-                    command.args(["--test-threads=1", "--exact"]).args(names);
-                }
-                command
-            }
-            // The name of an example is not an exact filter: all run again.
-            Self::Documentation => {
-                let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-                command
-                    .arg("test")
-                    .args(self.selection().split(' '))
-                    .arg("--no-fail-fast")
-                    .current_dir(root());
-                command
-            }
-        };
-        let (output, writer) = std::io::pipe()?;
-        let started =
-            command.env("CARGO_TERM_COLOR", "never").stdout(writer.try_clone()?).stderr(writer).spawn();
-        let mut process = started.with_context(|| format!("cannot start the tests {}", self.selection()))?;
-        // It holds the pipe's other end open.
-        drop(command);
-        let mut text = Vec::new();
-        std::io::Read::read_to_end(&mut &output, &mut text)?;
-        let has_ended_well = process.wait()?.success();
-        Ok(Transcript { text: String::from_utf8_lossy(&text).into_owned(), has_ended_well })
-    }
+    Ok((process.wait()?.success(), Transcript(text)))
 }

@@ -1,27 +1,33 @@
-//! Reads what a test program has printed.
+//! Reads what `cargo test --no-fail-fast` has printed.
 
-/// The output of a test program, or of the examples in the documentation.
-#[derive(Debug, Default)]
-pub(super) struct Transcript {
-    pub(super) text: String,
-    /// Whether the process exited with 0.
-    pub(super) has_ended_well: bool,
-}
+/// Standard output and standard error of a run.
+pub(super) struct Transcript(pub(super) String);
 
 impl Transcript {
     /// The number of passed tests.
     pub(super) fn passed(&self) -> usize {
-        let results = self.text.lines().filter_map(|line| line.strip_prefix("test result: "));
-        results
-            .filter_map(|result| result.split_once(" passed")?.0.rsplit(' ').next()?.parse::<usize>().ok())
-            .sum()
+        self.results("passed").sum()
     }
 
-    /// The tests that failed; empty if all have passed, or if the program ended before its summary.
-    pub(super) fn failed(&self) -> Vec<&str> {
-        let names =
-            self.text.lines().filter_map(|line| line.strip_prefix("test ")?.strip_suffix(" ... FAILED"));
-        names.collect()
+    /// The names of the failed tests. `None` if these do not explain the failure of the run: something did not compile, a test program
+    /// ended before its result, or the line of a failed test is garbled.
+    pub(super) fn failed(&self) -> Option<Vec<&str>> {
+        let lines = || self.0.lines();
+        let names = lines().filter_map(|line| line.strip_prefix("test ")?.strip_suffix(" ... FAILED"));
+        let names: Vec<&str> = names.map(|name| name.trim_end_matches(" - should panic")).collect();
+        let targets = lines().filter(|line| line.starts_with("error: ") && line.contains(" to rerun pass "));
+        let failures: Vec<usize> = self.results("failed").filter(|count| *count > 0).collect();
+        let has_ended = lines().any(|line| line.starts_with("error: ") && line.ends_with(" failed:"));
+        let is_explained =
+            has_ended && targets.count() == failures.len() && names.len() == failures.iter().sum::<usize>();
+        is_explained.then_some(names)
+    }
+
+    /// The number before `word` in the result of each test program.
+    fn results(&self, word: &str) -> impl Iterator<Item = usize> {
+        let results = self.0.lines().filter_map(|line| line.strip_prefix("test result: "));
+        results
+            .filter_map(move |result| result.split_once(word)?.0.split_whitespace().next_back()?.parse().ok())
     }
 }
 
@@ -29,14 +35,28 @@ impl Transcript {
 mod tests {
     use super::*;
 
-    #[test]
-    fn failed_tests_are_told_by_name() {
-        let text = "\
+    const RUN: &str = "\
 test a ... ok
 test log_test::b ... FAILED
 test result: FAILED. 1 passed; 1 failed; 0 ignored
-test result: ok. 4 passed; 0 failed; 0 ignored";
-        let transcript = Transcript { text: text.to_owned(), has_ended_well: false };
-        assert_eq!((transcript.passed(), transcript.failed()), (5, vec!["log_test::b"]));
+error: test failed, to rerun pass `-p storage --lib`
+test result: ok. 4 passed; 0 failed; 0 ignored
+error: 1 target failed:
+";
+
+    #[test]
+    fn failed_tests_are_listed_by_name() {
+        let transcript = Transcript(RUN.to_owned());
+        assert_eq!((transcript.passed(), transcript.failed()), (5, Some(vec!["log_test::b"])));
+    }
+
+    #[test]
+    fn other_failures_are_not_taken_for_those_of_tests() {
+        let crashed = format!("error: test failed, to rerun pass `-p net --lib`\n{RUN}");
+        let garbled = RUN.replace("... FAILED", "... a line of a child process\nFAILED");
+        let killed = RUN.replace("error: 1 target failed:\n", "");
+        for text in [&crashed, &garbled, &killed, "error: could not compile `net`"] {
+            assert_eq!(Transcript(text.to_owned()).failed(), None, "{text}");
+        }
     }
 }

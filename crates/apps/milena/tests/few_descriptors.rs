@@ -1,14 +1,13 @@
 //! A node with a low limit on open files: partitions leave enough descriptors for clients, and partitions that exceed the limit
 //! are refused.
 
-#[path = "commands/ports.rs"]
-mod ports;
-
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
+
+use crate::commands::ports;
 
 /// Ends the node with the test.
 struct Node(Child);

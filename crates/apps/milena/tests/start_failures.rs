@@ -7,6 +7,8 @@ use std::process::{Child, ChildStderr, Command, Stdio};
 
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::commands::ports;
+
 /// A test cannot fill the disk of the machine: `node::error_test` fills a simulated one. `supervised` has a start that takes long
 /// enough to be ended, `commands` a node whose controller nobody reaches, `quorum` records of a newer version, and
 /// `controller_node::inspection_test` topics with remote storage on a node without.
@@ -246,8 +248,11 @@ fn every_failure_says_what_which_value_and_what_helps() {
     assert_eq!(std::fs::read_to_string(&ready).ok(), Some(bootstrap), "the first node is still ready");
     node.stop();
     Running::start(&["--data-dir", &two]).stop();
-    let broker = "process.roles=broker\nnode.id=2\ncontroller.listener.names=CONTROLLER\n\
-                  controller.quorum.bootstrap.servers=localhost:1\nlisteners=PLAINTEXT://localhost:0\n";
+    let nobody = ports::reserve();
+    let broker = &format!(
+        "process.roles=broker\nnode.id=2\ncontroller.listener.names=CONTROLLER\n\
+                  controller.quorum.bootstrap.servers={nobody}\nlisteners=PLAINTEXT://localhost:0\n"
+    );
     let file = write("broker", broker);
     let options = ["--config", &file, "--data-dir", &fresh_one];
     check(provoked, "cluster-unknown", &options, &[&fresh_one, "CLUSTER_ID=ID", "--join HOST:PORT"]);
@@ -257,7 +262,8 @@ fn every_failure_says_what_which_value_and_what_helps() {
     let first_line =
         "# Written by milena start --join; every start on this directory reads it, and it may be changed.\n";
     write("joined/server.properties", &format!("{first_line}{broker}"));
-    let options = ["--data-dir", &joined, "--override", "controller.quorum.voters=2@localhost:1"];
+    let voters = format!("controller.quorum.voters=2@{nobody}");
+    let options = ["--data-dir", &joined, "--override", &voters];
     let words = [&joined, "second controller", "milena start --data-dir"];
     check(provoked, "second-controller", &options, &words);
     let below_a_file = path("roles/data");

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use rustix::fs::{CWD, FileType, Mode, mknodat};
 use rustix::process::{Pid, Signal, kill_process};
+use tokio::signal::unix::{SignalKind, signal};
 
 /// A time limit for slow machines; a successful test does not need it.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -30,7 +31,7 @@ impl Drop for Node {
     }
 }
 
-fn heard(socket: &UnixDatagram) -> String {
+fn notification(socket: &UnixDatagram) -> String {
     let mut buffer = [0; 1024];
     let length = socket.recv(&mut buffer).expect("the node tells within a minute");
     String::from_utf8_lossy(&buffer[..length]).into_owned()
@@ -121,13 +122,13 @@ fn the_service_manager_is_told_of_a_nodes_readiness_and_end() {
             .expect("the binary runs"),
     );
 
-    let news = heard(&socket);
+    let news = notification(&socket);
     let bootstrap = news.strip_prefix("READY=1\nSTATUS=clients connect at ").expect("it is ready");
     let address: SocketAddr = bootstrap.parse().expect("an address");
     drop(TcpStream::connect(address).expect("clients can connect once it is told"));
 
     kill_process(node.pid(), Signal::TERM).expect("it is there");
-    assert_eq!(heard(&socket), "STOPPING=1\nSTATUS=stopping");
+    assert_eq!(notification(&socket), "STOPPING=1\nSTATUS=stopping");
     assert_eq!(node.0.wait().expect("it ends").code(), Some(0));
 }
 
@@ -136,6 +137,9 @@ fn the_service_manager_is_told_of_a_nodes_readiness_and_end() {
 fn signals_at_once_are_one_request_to_stop() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let data = directory.path().join("data");
+    // Below nohup, a child would inherit that SIGHUP is ignored. A signal that has a handler is reset for the child.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build().expect("a runtime");
+    let _handler = runtime.block_on(async { signal(SignalKind::hangup()) }).expect("a handler");
     for signals in [&[Signal::TERM, Signal::INT, Signal::HUP][..], &[Signal::HUP]] {
         let node = start(&data, |_| {});
         bootstrap(&data);

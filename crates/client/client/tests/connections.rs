@@ -1,13 +1,11 @@
 //! Which broker is asked, and how often one that does not answer.
 
-mod broker;
-
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use broker::{Act, Broker};
+use crate::broker::{Act, Broker};
 use client::admin::{Admin, GroupsFilter};
 use client::producer::{Producer, ProducerConfig, ProducerRecord};
 use client::{AutoCreate, ClientConfig, ClientError, MetadataRecovery, NetworkClient};

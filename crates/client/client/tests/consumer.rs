@@ -1,7 +1,5 @@
 //! What a consumer reads, and what it does when its broker does not serve it.
 
-mod broker;
-
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::pin::pin;
@@ -9,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use broker::{Act, Broker};
+use crate::broker::{Act, Broker};
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::{
     Consumer, ConsumerConfig, ConsumerInterceptor, ConsumerRecord, IsolationLevel, OffsetAndMetadata,

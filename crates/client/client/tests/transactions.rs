@@ -1,12 +1,10 @@
 //! What a transactional producer asks of its broker, and what of it is written.
 
-mod broker;
-
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use broker::{Act, Broker};
+use crate::broker::{Act, Broker};
 use client::consumer::{ConsumerGroupMetadata, OffsetAndMetadata, Offsets};
 use client::producer::{
     Producer, ProducerConfig, ProducerInterceptor, ProducerRecord, TransactionError, TransactionalProducer,

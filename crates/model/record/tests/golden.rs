@@ -1,13 +1,11 @@
 //! Bytes from Apache Kafka 4.4.0 (`conformance/golden/records`): they must be read and written like in Kafka, and
 //! validated like in its LogValidator.
 
-mod listing;
-
 use std::collections::BTreeMap;
 use std::io::Read;
 
+use crate::listing::list;
 use bytes::Bytes;
-use listing::list;
 use record::validate::{
     AppendOrigin, AppendRules, InvalidBatch, RejectionKind, TargetCompression, ValidateError,
     validate_and_assign,
@@ -198,7 +196,7 @@ fn batches_are_judged_as_the_oracles_validator_judges_them() {
         let theirs = &case.bytes["appended"];
         let header = BatchHeader::parse(theirs).expect("a batch");
         if header.attributes.codec() == Ok(Codec::None) || setting(&line, "rebuilt") == "false" {
-            assert_eq!(listing::hex(&appended), listing::hex(theirs), "{}", case.title);
+            assert_eq!(crate::listing::hex(&appended), crate::listing::hex(theirs), "{}", case.title);
         } else {
             // Another compressor, the same batch: all but the sizes.
             assert_eq!(unsized_lines(&list(&appended)), unsized_lines(listed), "{}", case.title);

@@ -9,7 +9,7 @@ use embedded::Milena;
 use tokio::time::timeout;
 use types::PartitionIndex;
 
-use crate::clients::{admin, eager};
+use crate::embedded::clients::{admin, eager};
 
 const RECORDS: i32 = 20_000;
 

@@ -13,7 +13,7 @@ use embedded::{Api, Cluster, Milena};
 use tokio::time::Instant;
 use types::{NodeId, Offset, PartitionIndex, TopicPartition};
 
-use crate::cluster::{client, create, is_in_sync, topic_when};
+use crate::embedded::cluster::{client, create, is_in_sync, topic_when};
 
 fn three() -> Cluster {
     Milena::builder().set("offsets.topic.num.partitions", 3).nodes(3).start().expect("started")

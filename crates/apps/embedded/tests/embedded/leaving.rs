@@ -8,7 +8,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 use types::TopicPartition;
 
-use crate::clients::{create, member, producer, read, send};
+use crate::embedded::clients::{create, member, producer, read, send};
 
 /// Tells when partitions are revoked, and never ends giving them up.
 struct Stuck(mpsc::UnboundedSender<()>);

@@ -3,7 +3,7 @@
 use embedded::{Api, EphemeralDisk, Milena, StartError};
 use types::Offset;
 
-use crate::clients::{create, ends, member, producer, read, send};
+use crate::embedded::clients::{create, ends, member, producer, read, send};
 
 #[tokio::test]
 async fn a_record_goes_in_and_comes_out() {

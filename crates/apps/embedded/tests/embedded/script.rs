@@ -1,6 +1,6 @@
 //! Scripted failures, and the reactions of a client.
 
-use std::sync::{Arc};
+use std::sync::Arc;
 
 use client::ClientError;
 use client::admin::{Effect, NewTopic};
@@ -8,7 +8,7 @@ use client::consumer::{Callback, Consumer, ConsumerConfig, GroupProtocol, Offset
 use embedded::{Api, ErrorCode, Milena, RebalanceError};
 use types::{Mutex, Offset, TopicPartition};
 
-use crate::clients::{admin, create, eager, ends, group, member, producer, read, send};
+use crate::embedded::clients::{admin, create, eager, ends, group, member, producer, read, send};
 
 fn start() -> Milena {
     Milena::builder().start().expect("started")

@@ -11,7 +11,7 @@ use client::share_consumer::{AcknowledgeType, ShareConsumer, ShareRecord};
 use embedded::{Builder, Milena};
 use types::{ErrorCode, Offset, PartitionIndex, TopicPartition};
 
-use crate::cluster::{create, is_in_sync, topic_when};
+use crate::embedded::cluster::{create, is_in_sync, topic_when};
 
 fn builder() -> Builder {
     Milena::builder()

@@ -9,7 +9,7 @@ use tokio::runtime::Handle;
 use tokio::time::timeout;
 use types::{Offset, TopicPartition};
 
-use crate::clients::{admin, create, eager, group, member, producer, read, send};
+use crate::embedded::clients::{admin, create, eager, group, member, producer, read, send};
 
 #[tokio::test]
 async fn a_commit_takes_no_longer_than_its_caller_waits() {

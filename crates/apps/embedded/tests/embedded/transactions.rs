@@ -12,7 +12,7 @@ use client::producer::{Producer, ProducerConfig, ProducerRecord, TransactionErro
 use embedded::{Api, Milena};
 use types::{ErrorCode, Offset, PartitionIndex, TopicPartition};
 
-use crate::clients::{self, admin, create, eager, read, send};
+use crate::embedded::clients::{self, admin, create, eager, read, send};
 
 /// The example of the documentation of `TransactionalProducer`.
 #[path = "../../../../client/client/src/producer/transaction/bill_orders.rs"]

@@ -9,7 +9,7 @@ use client::producer::{Producer, ProducerConfig};
 use embedded::{Api, ErrorCode, Milena};
 use types::{Offset, TopicPartition};
 
-use crate::clients::{admin, create, ends, group, member, producer, read, send};
+use crate::embedded::clients::{admin, create, ends, group, member, producer, read, send};
 
 const SECOND: Duration = Duration::from_secs(1);
 const HOUR: Duration = Duration::from_secs(3_600);

@@ -8,7 +8,7 @@ use protocol::messages::delete_acls_response::DeleteAclsResponse;
 use protocol::messages::describe_acls_request::DescribeAclsRequest;
 use protocol::messages::describe_acls_response::DescribeAclsResponse;
 
-use crate::row::{Row, name};
+use crate::authorization::row::{Row, name};
 
 const ANY: i8 = 1;
 const TOPIC: i8 = 2;

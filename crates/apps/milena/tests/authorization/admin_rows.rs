@@ -33,8 +33,8 @@ use protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeatur
 use protocol::messages::update_features_response::UpdateFeaturesResponse;
 use types::Uuid;
 
-use crate::node::TestNode;
-use crate::row::{Row, name};
+use crate::authorization::node::TestNode;
+use crate::authorization::row::{Row, name};
 
 pub fn rows() -> Vec<Row> {
     vec![

@@ -38,9 +38,9 @@ use protocol::messages::sasl_authenticate_response::SaslAuthenticateResponse;
 use protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
 use protocol::messages::sasl_handshake_response::SaslHandshakeResponse;
 
-use crate::node::TestNode;
-use crate::row::{Row, name};
-use crate::topic_rows::operations;
+use crate::authorization::node::TestNode;
+use crate::authorization::row::{Row, name};
+use crate::authorization::topic_rows::operations;
 
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;

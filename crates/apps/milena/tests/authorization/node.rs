@@ -26,7 +26,7 @@ use protocol::{Message, Writer};
 use tokio::time::Instant;
 use types::Uuid;
 
-use crate::row;
+use crate::authorization::row;
 
 /// A node with the topics `t` and `u`.
 pub struct TestNode {

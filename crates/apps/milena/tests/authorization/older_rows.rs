@@ -14,8 +14,8 @@ use protocol::messages::offset_fetch_response::OffsetFetchResponse;
 use protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
 use protocol::messages::update_features_response::UpdateFeaturesResponse;
 
-use crate::node::TestNode;
-use crate::row::{Row, name};
+use crate::authorization::node::TestNode;
+use crate::authorization::row::{Row, name};
 
 const TOPICS: [&str; 2] = ["t", "u"];
 

@@ -2,8 +2,8 @@
 
 use protocol::api;
 
-use crate::row::Row;
-use crate::{record_rows, transaction_rows};
+use crate::authorization::row::Row;
+use crate::authorization::{record_rows, transaction_rows};
 
 /// The answer to a request of a client without these rights.
 async fn denied(rows: Vec<Row>, api: i16, what: &str, questions: &[&'static str]) -> String {

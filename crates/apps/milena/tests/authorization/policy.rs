@@ -1,9 +1,8 @@
 //! An access policy that denies selected authorizations, and lists all that were checked.
 
-
-use types::{Mutex};
 use handlers::{AccessPolicy, Operation, Resource};
 use net::ConnectionContext;
+use types::Mutex;
 
 /// An authorization as text, such as `Write topic t`.
 pub fn words(operation: Operation, resource: Resource<'_>) -> String {

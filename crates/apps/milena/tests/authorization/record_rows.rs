@@ -21,8 +21,8 @@ use protocol::messages::produce_response::ProduceResponse;
 use record::{BatchBuilder, BatchOptions};
 use types::Uuid;
 
-use crate::node::TestNode;
-use crate::row::{Row, name};
+use crate::authorization::node::TestNode;
+use crate::authorization::row::{Row, name};
 
 const TOPICS: [&str; 2] = ["t", "u"];
 

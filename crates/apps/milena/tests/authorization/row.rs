@@ -8,8 +8,8 @@ use protocol::api::Api;
 use protocol::{Message, Reader, Writer, frame};
 use types::ErrorCode;
 
-use crate::node::TestNode;
-use crate::policy::Denying;
+use crate::authorization::node::TestNode;
+use crate::authorization::policy::Denying;
 
 /// The operations on a topic (KIP-430).
 const OF_TOPIC: &[&str] =

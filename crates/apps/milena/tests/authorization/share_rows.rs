@@ -23,8 +23,8 @@ use protocol::messages::share_group_describe_response::ShareGroupDescribeRespons
 use protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
 use protocol::messages::share_group_heartbeat_response::ShareGroupHeartbeatResponse;
 
-use crate::node::TestNode;
-use crate::row::{Row, name};
+use crate::authorization::node::TestNode;
+use crate::authorization::row::{Row, name};
 
 /// The row of a request that brokers send to the share coordinator, which has no topic yet.
 macro_rules! state_row {

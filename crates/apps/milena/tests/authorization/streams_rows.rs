@@ -10,8 +10,8 @@ use protocol::messages::streams_group_heartbeat_response::StreamsGroupHeartbeatR
 use protocol::messages::streams_group_topology_description_update_request::StreamsGroupTopologyDescriptionUpdateRequest;
 use protocol::messages::streams_group_topology_description_update_response::StreamsGroupTopologyDescriptionUpdateResponse;
 
-use crate::node::TestNode;
-use crate::row::{Row, name};
+use crate::authorization::node::TestNode;
+use crate::authorization::row::{Row, name};
 
 pub fn rows() -> Vec<Row> {
     let rows = [

@@ -15,8 +15,8 @@ use protocol::private_messages::why_request::WhyRequest;
 use protocol::private_messages::why_response::WhyResponse;
 use types::Uuid;
 
-use crate::node::TestNode;
-use crate::row::{Row, name};
+use crate::authorization::node::TestNode;
+use crate::authorization::row::{Row, name};
 
 pub fn rows() -> Vec<Row> {
     let mut rows = metadata_rows();

@@ -34,8 +34,8 @@ use protocol::private_messages::why_response::WhyResponse;
 use record::{BatchBuilder, BatchOptions};
 use types::{ProducerEpoch, ProducerId, Sequence};
 
-use crate::node::TestNode;
-use crate::row::{Row, name};
+use crate::authorization::node::TestNode;
+use crate::authorization::row::{Row, name};
 
 const TOPICS: [&str; 2] = ["t", "u"];
 const DENIED: &str = "TRANSACTIONAL_ID_AUTHORIZATION_FAILED";

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use protocol::api::{self, Api};
 use protocol::messages::api_versions_response::ApiVersionsResponse;
 
-use crate::node::TestNode;
-use crate::policy::DenyingAll;
-use crate::{OPEN, cluster_rows, row, rows};
+use crate::authorization::node::TestNode;
+use crate::authorization::policy::DenyingAll;
+use crate::authorization::{OPEN, cluster_rows, row, rows};
 
 /// They answer without an error, in some versions at least, and leave out everything that the client may not see.
 const LISTS: [i16; 4] =

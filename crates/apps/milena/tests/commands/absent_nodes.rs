@@ -1,6 +1,6 @@
 //! What the others do without a node: one that was removed from the list of brokers, or the only controller.
 
-use crate::node::{Node, milena};
+use crate::commands::node::{Node, milena};
 
 #[test]
 fn a_new_broker_does_not_get_the_id_of_one_that_has_the_only_records() {

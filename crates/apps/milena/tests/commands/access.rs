@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::node::{Node, Told, milena, run};
+use crate::commands::node::{Node, Told, milena, run};
 
 const USERS: &str = "listener.name.plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
                      username=\"admin\" password=\"lion\" user_admin=\"lion\";";

@@ -1,6 +1,6 @@
 //! Verbs for partitions, features, quotas, credentials and brokers.
 
-use crate::node::{Node, milena, run};
+use crate::commands::node::{Node, milena, run};
 
 #[test]
 fn records_are_deleted_up_to_an_offset() {

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::node::Node;
+use crate::commands::node::Node;
 
 /// One field of each item.
 fn each<'a>(items: &'a Value, field: &str) -> Vec<&'a Value> {

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-use crate::node::{Node, milena, run};
-use crate::ports;
+use crate::commands::node::{Node, milena, run};
+use crate::commands::ports;
 
 /// The tests that provoke the other codes.
 const ELSEWHERE: &[(&str, &[&str])] = &[

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::node::{Node, Told, milena, run};
-use crate::ports;
+use crate::commands::node::{Node, Told, milena, run};
+use crate::commands::ports;
 
 fn of(home: &Path, words: &[&str]) -> Command {
     let mut command = milena();

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use crate::node::{Node, milena, run};
-use crate::ports;
+use crate::commands::node::{Node, milena, run};
+use crate::commands::ports;
 
 fn found<'a>(findings: &'a Value, check: &str) -> Vec<&'a Value> {
     let findings = findings.as_array().expect("a list");
@@ -75,7 +75,7 @@ fn a_group_that_waits_is_told_by_why() {
     while node.ask(&["group", "describe", "g", "-o", "template={state}"]).out != "Stable\n" {
         std::thread::yield_now();
     }
-    crate::node::signal(&first, rustix::process::Signal::STOP);
+    crate::commands::node::signal(&first, rustix::process::Signal::STOP);
     let mut second = node.command(&["consume", "t", "--group", "g"]).spawn().expect("the binary runs");
     let waits = loop {
         let findings = node.answer(&[

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use crate::node::Node;
+use crate::commands::node::Node;
 
 fn node() -> Node {
     let node = Node::start();

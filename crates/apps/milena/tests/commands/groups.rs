@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use crate::node::{Node, milena, signal};
+use crate::commands::node::{Node, milena, signal};
 
 /// A node with two records in the topic `t`.
 fn node() -> Node {

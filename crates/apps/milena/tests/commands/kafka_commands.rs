@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use crate::node::{Node, Told, milena, run, signal};
-use crate::ports;
+use crate::commands::node::{Node, Told, milena, run, signal};
+use crate::commands::ports;
 
 /// The program by the name of a command, with the other words of the line.
 fn command(line: &str) -> Command {
@@ -65,7 +65,7 @@ fn no_link_is_made_if_one_would_replace_a_file() {
 
 #[test]
 fn what_is_not_there_is_refused_by_its_name() {
-    let consumer = "kafka-console-consumer --bootstrap-server localhost:1 --topic a";
+    let consumer = format!("kafka-console-consumer --bootstrap-server {} --topic a", ports::reserve());
     let refusals = [
         ("connect-distributed.sh worker.properties", "kafka.apache.org/downloads"),
         ("kafka-delegation-tokens --describe", "there are no delegation tokens"),

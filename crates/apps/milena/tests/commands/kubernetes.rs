@@ -9,7 +9,7 @@ use command_line::settings;
 use command_line::start_arguments::StartArguments;
 use rustix::process::Signal;
 
-use crate::node::{milena, signal};
+use crate::commands::node::{milena, signal};
 
 fn manifest() -> String {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../packaging/kubernetes.yaml");

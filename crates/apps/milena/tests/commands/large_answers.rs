@@ -15,8 +15,8 @@ use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequ
 use protocol::{Message, api};
 use types::ErrorCode;
 
-use crate::node::Node;
-use crate::wire::Wire;
+use crate::commands::node::Node;
+use crate::commands::wire::Wire;
 
 /// `name` names one item so many times.
 fn limits<M: Message + Default>(node: &Node, api_key: i16, version: i16, name: impl Fn(&mut M, usize)) {

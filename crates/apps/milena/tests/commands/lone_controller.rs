@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::node::{Node, milena, run};
+use crate::commands::node::{Node, milena, run};
 
 const CONTROLLER: &str = "process.roles=controller
 node.id=101

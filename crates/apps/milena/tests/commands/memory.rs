@@ -5,8 +5,8 @@ use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, 
 use protocol::messages::produce_response::ProduceResponse;
 use record::{BatchBuilder, BatchOptions};
 
-use crate::node::Node;
-use crate::wire::Wire;
+use crate::commands::node::Node;
+use crate::commands::wire::Wire;
 
 const MIB: usize = 1 << 20;
 

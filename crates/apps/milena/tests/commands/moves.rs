@@ -5,7 +5,7 @@ use std::process::Child;
 
 use serde_json::Value;
 
-use crate::node::{Node, milena, run};
+use crate::commands::node::{Node, milena, run};
 
 /// Creates a topic with 1 MB in each partition, and returns its records.
 fn fill(node: &Node, topic: &str, partitions: usize, factor: &str) -> Vec<String> {

@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 
-use crate::node::{Node, milena, run};
+use crate::commands::node::{Node, milena, run};
 
 /// A standard output whose reader is gone.
 fn gone() -> Stdio {

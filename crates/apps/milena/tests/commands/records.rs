@@ -7,8 +7,8 @@ use std::time::Duration;
 use rustix::process::Signal;
 use tokio::time::Instant;
 
-use crate::node::{Node, milena, run};
-use crate::ports;
+use crate::commands::node::{Node, milena, run};
+use crate::commands::ports;
 
 fn produce(node: &Node, words: &[&str], input: &str) {
     let told = node.ask_with_input(&[&["produce"], words].concat(), input.as_bytes());
@@ -287,7 +287,7 @@ fn who_follows_sees_what_comes_and_leaves_when_told_to_end() {
             produce(&node, &["t"], value);
             assert_eq!(lines.next().expect("a line").expect("readable"), value);
         }
-        crate::node::signal(&follower, signal);
+        crate::commands::node::signal(&follower, signal);
         assert_eq!(follower.wait().expect("it ends").code(), Some(0));
         let group = &node.answer(&["group", "describe", "g"])[0];
         assert_eq!((&group["state"], &group["lag"]), (&"Empty".into(), &0.into()), "it said goodbye");
@@ -313,7 +313,7 @@ fn a_group_is_reset_once_its_members_are_stopped() {
     let plan = node.ask(&[&reset[..], &["-t", "t"]].concat());
     assert_eq!(plan.code, Some(0), "{}", plan.err);
     assert!(plan.err.contains("once the members of g are stopped"), "{}", plan.err);
-    crate::node::signal(&member, Signal::TERM);
+    crate::commands::node::signal(&member, Signal::TERM);
     assert_eq!(member.wait().expect("it ends").code(), Some(0));
     node.done(&execute);
     assert_eq!(node.answer(&["group", "describe", "g"])[0]["lag"], 1);
@@ -333,7 +333,7 @@ fn who_interrupts_the_goodbye_does_not_wait_for_a_node_that_hangs() {
     assert_eq!(lines.next().expect("a line").expect("readable"), "one");
     node.hang();
     while follower.try_wait().expect("it is ours").is_none() {
-        crate::node::signal(&follower, Signal::INT);
+        crate::commands::node::signal(&follower, Signal::INT);
         std::thread::yield_now();
     }
     node.go_on();

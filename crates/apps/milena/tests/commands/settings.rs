@@ -1,6 +1,6 @@
 //! `milena config` on brokers and their loggers.
 
-use crate::node::{Node, milena, run};
+use crate::commands::node::{Node, milena, run};
 
 #[test]
 fn what_a_node_was_started_with_comes_from_its_start() {

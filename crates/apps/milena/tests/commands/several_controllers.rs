@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use crate::node::{Node, milena, run};
-use crate::ports;
+use crate::commands::node::{Node, milena, run};
+use crate::commands::ports;
 
 const IDS: [usize; 3] = [1, 2, 3];
 const CLUSTER: &str = "Ktree-controllers-0001";

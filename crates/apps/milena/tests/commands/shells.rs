@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::node::{Node, milena, run};
-use crate::ports;
+use crate::commands::node::{Node, milena, run};
+use crate::commands::ports;
 
 /// The completions of bash for the last of these words.
 fn offered(words: &[&str]) -> Vec<String> {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::node::{Node, Told, milena, run};
+use crate::commands::node::{Node, Told, milena, run};
 
 const CLUSTER: &str = "MkU3OEVBNTcwNTJENDM2Qk";
 

@@ -10,7 +10,7 @@ use rustix::process::Signal;
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, tcgetattr};
 
-use crate::node::{Node, milena, signal};
+use crate::commands::node::{Node, milena, signal};
 
 /// A pseudoterminal: the side of the user, and that of the programs.
 struct Terminal {

@@ -15,8 +15,8 @@ use record::{BatchBuilder, BatchOptions};
 use serde_json::json;
 use types::{ErrorCode, ProducerEpoch, ProducerId, Sequence};
 
-use crate::node::Node;
-use crate::wire::Wire;
+use crate::commands::node::Node;
+use crate::commands::wire::Wire;
 
 /// A transactional producer with the oldest protocol that every broker supports: it adds partitions to its transaction
 /// explicitly.

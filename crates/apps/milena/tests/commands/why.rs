@@ -1,6 +1,6 @@
 //! `milena why`.
 
-use crate::node::Node;
+use crate::commands::node::Node;
 
 #[test]
 fn why_answers_and_refuses_as_every_verb_does() {

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::fence::{self, Fence};
+use crate::documents::fence::{self, Fence};
 
 /// The repository's root.
 pub fn root() -> PathBuf {

@@ -4,9 +4,9 @@
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 
-use crate::fence::Fence;
-use crate::pages;
-use crate::session::Session;
+use crate::documents::fence::Fence;
+use crate::documents::pages;
+use crate::documents::session::Session;
 
 /// The page.
 pub const PAGE: &str = "docs/production.md";

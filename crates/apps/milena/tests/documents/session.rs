@@ -16,9 +16,9 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::time::Instant;
 
-use crate::fence::Fence;
-use crate::pages;
-use crate::transcript::{self, Step};
+use crate::documents::fence::Fence;
+use crate::documents::pages;
+use crate::documents::transcript::{self, Step};
 
 /// A time limit for slow machines; a successful test does not need it.
 const PATIENCE: Duration = Duration::from_secs(60);

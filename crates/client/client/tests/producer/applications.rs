@@ -1,6 +1,6 @@
 //! What the application is told, what it may plug in, and for how long it waits.
 
-use std::sync::{Arc};
+use std::sync::Arc;
 use std::time::Duration;
 
 use client::producer::{
@@ -11,7 +11,7 @@ use client::{ClientError, TopicMetadata};
 use types::{ErrorCode, Mutex, Offset, PartitionIndex};
 
 use crate::broker::{Act, Broker};
-use crate::{established, offset, producer, send, sent, small_batches};
+use crate::producer::{established, offset, producer, send, sent, small_batches};
 
 #[tokio::test]
 async fn records_of_a_batch_get_its_offsets() {

@@ -7,7 +7,7 @@ use client::{ClientConfig, ClientError, NetworkClient};
 use types::{ErrorCode, Offset};
 
 use crate::broker::{Act, Broker};
-use crate::{established, offset, producer, send, sent, small_batches};
+use crate::producer::{established, offset, producer, send, sent, small_batches};
 
 #[tokio::test]
 async fn a_lost_answer_does_not_double_the_records() {

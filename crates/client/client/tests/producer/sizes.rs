@@ -8,7 +8,7 @@ use client::producer::{Codec, Compression, Delivery, ProducerConfig, ProducerRec
 use types::{ErrorCode, Offset, PartitionIndex};
 
 use crate::broker::{Act, Broker};
-use crate::{established, offset, producer, send, sent, small_batches};
+use crate::producer::{established, offset, producer, send, sent, small_batches};
 
 #[tokio::test]
 async fn a_batch_too_large_for_the_topic_is_sent_in_parts() {

@@ -6,7 +6,7 @@ use client::producer::Acks;
 use types::{ErrorCode, Offset};
 
 use crate::broker::{Act, Broker};
-use crate::{established, offset, producer, send, sent, small_batches};
+use crate::producer::{established, offset, producer, send, sent, small_batches};
 
 #[tokio::test]
 async fn five_batches_of_a_partition_are_under_way_at_once() {

@@ -18,7 +18,7 @@ use protocol::records::consumer_protocol_subscription::ConsumerProtocolSubscript
 use protocol::{Reader, Writer};
 use types::{Offset, PartitionIndex, TopicName, TopicPartition, Uuid};
 
-use crate::cluster::Topics;
+use crate::groups::cluster::Topics;
 
 /// A partition from a client's point of view.
 pub type Owned = BTreeMap<(Uuid, PartitionIndex), Position>;

@@ -10,9 +10,9 @@ use io::Entropy;
 use testkit::coordinator::FaultyCoordinator;
 use types::LeaderEpoch;
 
-use crate::client::{Asked, Client};
-use crate::cluster::Topics;
-use crate::invariants::{History, a_request_is_answered_once, member_epochs_never_regress};
+use crate::consumers::client::{Asked, Client};
+use crate::consumers::invariants::{History, a_request_is_answered_once, member_epochs_never_regress};
+use crate::groups::cluster::Topics;
 
 const SETTINGS: GroupSettings = GroupSettings {
     session_timeout_ms_min: 6_000,

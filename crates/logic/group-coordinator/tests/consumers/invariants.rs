@@ -7,8 +7,8 @@ use group_coordinator::consumer::ConsumerGroupDescription;
 use group_coordinator::{Cluster, GroupShard};
 use types::{Offset, PartitionIndex, TopicPartition, Uuid};
 
-use crate::client::{Asked, Client};
-use crate::fixture::Fixture;
+use crate::consumers::client::{Asked, Client};
+use crate::consumers::fixture::Fixture;
 
 /// The observations so far.
 #[derive(Debug, Default)]

@@ -3,9 +3,9 @@
 use io::Entropy;
 use testkit::seeds;
 
-use crate::client::Client;
-use crate::fixture::Fixture;
-use crate::invariants::{
+use crate::consumers::client::Client;
+use crate::consumers::fixture::Fixture;
+use crate::consumers::invariants::{
     describe, every_group_is_stable, no_partition_has_two_owners, offsets_never_regress,
     the_log_tells_what_the_shard_knows,
 };

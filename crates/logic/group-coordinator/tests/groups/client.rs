@@ -9,10 +9,10 @@ use group_coordinator::offsets::{CommitOffset, CommitOffsets, FetchOffsets, Fetc
 use group_coordinator::{GroupError, GroupReply, GroupRequest};
 use types::{Offset, TopicPartition, Uuid};
 
-use crate::invariants::{
+use crate::groups::invariants::{
     History, acknowledged_commits_survive, no_partition_has_two_owners, offsets_never_regress,
 };
-use crate::words::bytes;
+use crate::groups::words::bytes;
 
 /// Partitions of the common topic.
 pub const PARTITIONS: i32 = 4;

@@ -8,9 +8,9 @@ use io::Entropy;
 use testkit::coordinator::FaultyCoordinator;
 use types::LeaderEpoch;
 
-use crate::client::Client;
-use crate::invariants::{History, every_request_is_answered_at_most_once};
-use crate::scenario::SETTINGS;
+use crate::groups::client::Client;
+use crate::groups::invariants::{History, every_request_is_answered_at_most_once};
+use crate::groups::scenario::SETTINGS;
 
 /// The coordinator and its clients.
 pub struct Fixture {

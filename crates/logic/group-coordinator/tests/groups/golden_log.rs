@@ -16,7 +16,7 @@ use record::{Batches, Limits};
 use testkit::coordinator::at;
 use types::LeaderEpoch;
 
-use crate::scenario::SETTINGS;
+use crate::groups::scenario::SETTINGS;
 
 const LOG: &[u8] = include_bytes!("../../testdata/consumer-offsets/log.gz");
 const GROUPS: &str = include_str!("../../testdata/consumer-offsets/groups.txt");

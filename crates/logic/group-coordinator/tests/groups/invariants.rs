@@ -6,7 +6,7 @@ use coordinator::Token;
 use group_coordinator::AnyGroup;
 use group_coordinator::classic::ClassicState;
 
-use crate::fixture::Fixture;
+use crate::groups::fixture::Fixture;
 
 /// The promises of the coordinator in a run so far.
 #[derive(Debug, Default)]

@@ -3,9 +3,9 @@
 use io::Entropy;
 use testkit::seeds;
 
-use crate::client::Client;
-use crate::fixture::Fixture;
-use crate::invariants::{every_group_is_stable, every_request_is_answered};
+use crate::groups::client::Client;
+use crate::groups::fixture::Fixture;
+use crate::groups::invariants::{every_group_is_stable, every_request_is_answered};
 
 const SEEDS: u64 = 10_000;
 /// Longer than all timeouts together: a lost new member stays for five minutes.

@@ -36,8 +36,8 @@ use protocol::records::offset_commit_value::OffsetCommitValue;
 use testkit::coordinator::{START_MS, at, replayed};
 use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
 
-use crate::cluster::Topics;
-use crate::words::{bytes, error_name, quoted, string, verdict};
+use crate::groups::cluster::Topics;
+use crate::groups::words::{bytes, error_name, quoted, string, verdict};
 
 /// The default settings of brokers.
 pub const SETTINGS: GroupSettings = GroupSettings {

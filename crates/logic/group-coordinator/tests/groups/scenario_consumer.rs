@@ -34,8 +34,8 @@ use protocol::{Message, Reader};
 use testkit::coordinator::{START_MS, at};
 use types::{PartitionIndex, TopicName, Uuid};
 
-use crate::scenario::{Arguments, Scenario};
-use crate::words::{error_name, partitions_text, quoted, read_partitions, string};
+use crate::groups::scenario::{Arguments, Scenario};
+use crate::groups::words::{error_name, partitions_text, quoted, read_partitions, string};
 
 impl Scenario {
     /// The cluster changes.

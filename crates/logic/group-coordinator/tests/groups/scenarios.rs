@@ -6,7 +6,7 @@ use std::path::Path;
 
 use testkit::scenarios;
 
-use crate::scenario::Scenario;
+use crate::groups::scenario::Scenario;
 
 #[test]
 fn every_scenario_goes_as_it_did_with_kafka() {

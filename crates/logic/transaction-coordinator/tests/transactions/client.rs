@@ -10,7 +10,7 @@ use transaction_coordinator::{
 };
 use types::{ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
-use crate::history::History;
+use crate::transactions::history::History;
 
 /// One process with a transactional id, or several in sequence.
 pub struct Client {

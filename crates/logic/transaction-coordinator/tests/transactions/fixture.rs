@@ -12,9 +12,9 @@ use transaction_coordinator::{
 };
 use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
-use crate::client::Client;
-use crate::history::History;
-use crate::scenario::{SETTINGS, log_record};
+use crate::transactions::client::Client;
+use crate::transactions::history::History;
+use crate::transactions::scenario::{SETTINGS, log_record};
 
 /// The caller that waits for a response.
 #[derive(Clone, Debug)]

@@ -4,8 +4,8 @@ use io::Entropy;
 use testkit::seeds;
 use types::TransactionVersion;
 
-use crate::client::Client;
-use crate::fixture::Fixture;
+use crate::transactions::client::Client;
+use crate::transactions::fixture::Fixture;
 
 const SEEDS: u64 = 5_000;
 /// Longer than a timeout and the interval of its checks.

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use protocol_generator::{Default, Field, Kind, Message as Schema, Struct, Type, snake_case};
 use serde_json::{Map, Value};
 
-use crate::cases::Case;
+use crate::golden::cases::Case;
 
 /// The debug text of the case's value.
 pub fn debug_text(schema: &Schema, case: &Case) -> String {

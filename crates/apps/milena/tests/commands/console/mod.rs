@@ -10,8 +10,8 @@ use std::io::{BufRead, BufReader};
 use rustix::process::Signal;
 
 use self::visitor::Visitor;
-use crate::node::{Node, milena, run, signal};
-use crate::ports;
+use crate::commands::node::{Node, milena, run, signal};
+use crate::commands::ports;
 
 const ANY_PORT: &str = "--override=milena.console.listener=127.0.0.1:0";
 

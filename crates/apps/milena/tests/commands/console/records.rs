@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::node_with;
 use super::visitor::{Visitor, form};
-use crate::node::Node;
+use crate::commands::node::Node;
 
 /// The topic `t` with 300 records in three partitions, a second apart.
 fn filled() -> (Node, Visitor) {

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::worker::{ACCEPT, REJECT, Worker};
 use super::{create_jobs, done, expect_metrics, produce, queue};
-use crate::node::Node;
+use crate::commands::node::Node;
 
 /// A letter with only the headers that Kafka always writes.
 fn letter(group: &str, topic: &str, offset: impl ToString, copy: Option<&str>) -> Value {

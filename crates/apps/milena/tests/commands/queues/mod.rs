@@ -9,7 +9,7 @@ use std::net::TcpStream;
 use serde_json::json;
 
 use self::worker::{ACCEPT, REJECT, RELEASE, Worker};
-use crate::node::{Node, milena, run};
+use crate::commands::node::{Node, milena, run};
 
 fn done(node: &Node, line: &str) -> String {
     node.done(&Vec::from_iter(line.split(' ')))

@@ -9,8 +9,8 @@ use protocol::messages::share_fetch_request::{
 use protocol::messages::share_fetch_response::ShareFetchResponse;
 use types::Uuid;
 
-use crate::node::Node;
-use crate::wire::Wire;
+use crate::commands::node::Node;
+use crate::commands::wire::Wire;
 
 pub(super) const ACCEPT: i8 = 1;
 pub(super) const RELEASE: i8 = 2;

@@ -12,8 +12,8 @@ use testkit::coordinator::{FaultyCoordinator, at};
 use types::LeaderEpoch;
 
 use super::thread::Thread;
-use crate::cluster::Topics;
-use crate::scenario::SETTINGS;
+use crate::groups::cluster::Topics;
+use crate::groups::scenario::SETTINGS;
 
 pub struct Application {
     pub coordinator: FaultyCoordinator<GroupShard>,

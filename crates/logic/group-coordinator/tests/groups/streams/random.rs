@@ -9,7 +9,7 @@ use testkit::seeds;
 
 use super::application::Application;
 use super::thread::{STATE_RECORDS, Thread};
-use crate::scenario::SETTINGS;
+use crate::groups::scenario::SETTINGS;
 
 #[test]
 fn streams_groups_keep_their_promises_under_faults_and_become_stable() {

@@ -1,0 +1,34 @@
+//! The verbs of the command line. Each test runs the binary with its own node. The conformance suites `command_line` and
+//! `command_line_verbs` also compare them with Apache Kafka.
+
+mod absent_nodes;
+mod access;
+mod admin;
+mod clusters;
+mod codes;
+mod console;
+mod contexts;
+mod doctor;
+mod files;
+mod groups;
+mod joining;
+mod kafka_commands;
+mod kubernetes;
+mod large_answers;
+mod lone_controller;
+mod measures;
+mod memory;
+mod moves;
+mod node;
+mod pipes;
+pub(crate) mod ports;
+mod queues;
+mod records;
+mod settings;
+mod several_controllers;
+mod shells;
+mod storage;
+mod terminal;
+mod txn;
+mod why;
+mod wire;

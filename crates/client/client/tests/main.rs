@@ -1,0 +1,7 @@
+//! Tests of the public interface. They are one program, because each program is linked with all crates below it.
+
+mod broker;
+mod connections;
+mod consumer;
+mod producer;
+mod transactions;

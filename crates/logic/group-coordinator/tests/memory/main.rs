@@ -1,0 +1,4 @@
+//! Tests that count allocations.
+
+mod bad_records;
+mod members;
