@@ -1,7 +1,7 @@
 //! `cargo xtask check`: the checks before a change is merged.
 
 use crate::command::cargo;
-use crate::test;
+use crate::{test, weight};
 
 /// Runs the checks, cheapest first; stops at the first failure.
 ///
@@ -9,6 +9,7 @@ use crate::test;
 /// When a check fails.
 pub fn run() -> anyhow::Result<()> {
     cargo(["fmt", "--all", "--check"])?;
-    cargo(["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"])?;
-    test::run()
+    cargo(["clippy", "--workspace", "--all-targets", "--all-features", "--", "-D", "warnings"])?;
+    test::run(&test::Options::default())?;
+    weight::run(&weight::Options::default())
 }

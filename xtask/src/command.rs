@@ -38,6 +38,15 @@ where
 /// # Errors
 /// As [`run`].
 pub fn cargo<const N: usize>(arguments: [&str; N]) -> anyhow::Result<()> {
-    let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
-    run(&cargo, arguments)
+    run(&cargo_program(), arguments)
+}
+
+/// The cargo that runs this task.
+pub fn cargo_program() -> String {
+    std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned())
+}
+
+/// Cargo's target directory.
+pub fn target_directory() -> PathBuf {
+    std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root().join("target"), PathBuf::from)
 }

@@ -10,6 +10,7 @@ mod instructions;
 mod licenses;
 mod sim;
 mod test;
+mod weight;
 
 use clap::{Parser, Subcommand};
 
@@ -26,7 +27,9 @@ enum Task {
     /// Checks format, dependency rules, lints and tests, as CI does; changes no files.
     Check,
     /// Runs all tests that need only Rust; a failed test runs again.
-    Test,
+    Test(test::Options),
+    /// Reports the generated code of each crate, and fails if it is over a limit in `weight.toml`.
+    Weight(weight::Options),
     /// Formats the code and applies the fixes of clippy.
     Fix,
     /// Runs other clients and tools against a node (needs Java, Maven, Python 3 and kcat).
@@ -36,7 +39,7 @@ enum Task {
     /// Runs Apache Kafka: `start DIR`, `adopt DIR DATA`, or `run CLASS ARGS...` for one of its tools.
     Oracle(conformance::OracleOptions),
     /// Counts the instructions of single requests (needs valgrind).
-    Instructions,
+    Instructions(instructions::Options),
     /// Runs the simulated node with a seed: `SEED`, or `--seeds N`; `--long` for long runs, `--log` to show its log.
     Sim(sim::Options),
     /// Builds the static program, its archive, the Debian package and the OCI images (needs musl-gcc).
@@ -50,12 +53,13 @@ enum Task {
 fn main() -> anyhow::Result<()> {
     match Options::parse().task {
         Task::Check => check::run(),
-        Task::Test => test::run(),
+        Task::Test(options) => test::run(&options),
+        Task::Weight(options) => weight::run(&options),
         Task::Fix => fix::run(),
         Task::Conformance(options) => conformance::run(&options),
         Task::Bench(options) => conformance::bench(&options),
         Task::Oracle(options) => conformance::oracle(&options),
-        Task::Instructions => instructions::run(),
+        Task::Instructions(options) => instructions::run(&options),
         Task::Sim(options) => sim::run(&options),
         Task::Dist(options) => dist::run(&options).map(drop),
         Task::Licenses => licenses::run(),

@@ -6,7 +6,7 @@ use std::process::Command;
 use anyhow::{Context, ensure};
 
 use super::architecture::Architecture;
-use crate::command::{root, run};
+use crate::command::{cargo_program, root, run, target_directory};
 
 /// Builds the program and says where it is.
 ///
@@ -24,7 +24,7 @@ pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathB
     if has("rustup") {
         run("rustup", ["target", "add", target])?;
     }
-    let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
+    let cargo = cargo_program();
     // With paths of this machine in panic messages, the program would differ between machines.
     let cargo_home = std::env::var("CARGO_HOME")
         .or_else(|_| std::env::var("HOME").map(|home| format!("{home}/.cargo")))?;
@@ -44,11 +44,6 @@ pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathB
     run("env", [flags.as_str(), cargo.as_str()].into_iter().chain(arguments))?;
     let directory = if profile == "dev" { "debug" } else { profile };
     Ok(target_directory().join(target).join(directory).join("milena"))
-}
-
-/// Cargo's target directory.
-pub fn target_directory() -> PathBuf {
-    std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root().join("target"), PathBuf::from)
 }
 
 /// The modification time of every file.

@@ -43,7 +43,8 @@ use clap::Args;
 
 use self::architecture::Architecture;
 use self::kafka_image::KafkaImage;
-use crate::command::root;
+use crate::command::{root, target_directory};
+use crate::weight::Limits;
 
 /// What to build.
 #[derive(Args)]
@@ -101,14 +102,14 @@ impl Default for Options {
 /// Builds the program, packages it and prints the path of the program.
 ///
 /// # Errors
-/// When the build fails, or a file cannot be read or written.
+/// When the build fails, the program is over its limit in `weight.toml`, or a file cannot be read or written.
 pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
     let architecture = options.architecture;
     let directory = match architecture {
         Architecture::Amd64 => "dist".to_owned(),
         other => format!("dist-{other}"),
     };
-    let out = options.out.clone().unwrap_or_else(|| build::target_directory().join(directory));
+    let out = options.out.clone().unwrap_or_else(|| target_directory().join(directory));
     let binary = match &options.binary {
         Some(path) => path.clone(),
         None => build::binary(architecture, &options.profile)?,
@@ -121,6 +122,9 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
         kafka_commands: kafka_commands::names(&binary, architecture.emulator())?,
         epoch: build::epoch()?,
     };
+    if options.profile == "dist" && options.binary.is_none() {
+        Limits::read()?.check_program(release.binary.len() as u64)?;
+    }
     if out.exists() {
         fs::remove_dir_all(&out).with_context(|| out.display().to_string())?;
     }

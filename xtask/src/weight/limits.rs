@@ -1,0 +1,73 @@
+//! Reads `weight.toml`.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, ensure};
+
+use crate::command::root;
+
+/// All limits on weight.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Limits {
+    /// The size of the program that is shipped.
+    program_bytes: u64,
+    /// Generated code by crate.
+    pub(super) crate_kilobytes: BTreeMap<String, u64>,
+    /// Copies in the program by generic function.
+    pub(super) copies: BTreeMap<String, u64>,
+}
+
+impl Limits {
+    /// Reads the limits of this repository.
+    ///
+    /// # Errors
+    /// When the file cannot be read, or has a line that is not `NAME = NUMBER`, a heading or a comment.
+    pub fn read() -> anyhow::Result<Self> {
+        let text = std::fs::read_to_string(root().join("weight.toml"));
+        Self::parse(&text.context("weight.toml")?).context("weight.toml")
+    }
+
+    /// Checks the size of a program that is to be shipped.
+    ///
+    /// # Errors
+    /// When the program is over its limit.
+    pub fn check_program(&self, bytes: u64) -> anyhow::Result<()> {
+        let limit = self.program_bytes;
+        ensure!(bytes <= limit, "the program has {bytes} bytes, its limit in weight.toml is {limit}");
+        Ok(())
+    }
+
+    fn parse(text: &str) -> anyhow::Result<Self> {
+        let mut sections: BTreeMap<&str, BTreeMap<String, u64>> = BTreeMap::new();
+        let mut section = "";
+        for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+            if line.starts_with('[') {
+                section = line;
+                continue;
+            }
+            let (name, number) = line.split_once(" = ").with_context(|| format!("no limit in `{line}`"))?;
+            let number = number.replace('_', "").parse().with_context(|| format!("no number in `{line}`"))?;
+            sections.entry(section).or_default().insert(name.trim_matches('"').to_owned(), number);
+        }
+        let mut take = |name| sections.remove(name).with_context(|| format!("no section {name}"));
+        Ok(Self {
+            program_bytes: take("[program]")?.remove("bytes").context("no bytes in [program]")?,
+            crate_kilobytes: take("[crates]")?,
+            copies: take("[copies]")?,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_program_may_be_as_large_as_its_limit() {
+        let text = "# Why.\n[program]\nbytes = 1_000\n\n[crates]\nio = 7\n[copies]\n\"a::b\" = 2\n";
+        let limits = Limits::parse(text).expect("valid");
+        assert_eq!((limits.crate_kilobytes["io"], limits.copies["a::b"]), (7, 2));
+        assert!(limits.check_program(1000).is_ok() && limits.check_program(1001).is_err());
+        assert!(Limits::parse(&text.replace('7', "seven")).is_err());
+    }
+}
