@@ -32,11 +32,11 @@ pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathB
     // If several prefixes match a path, the last one is replaced.
     let prefixes = [(root(), "."), (PathBuf::from(cargo_home), "cargo"), (built, "target")];
     let prefixes = prefixes.map(|(from, to)| format!("--remap-path-prefix={}={to}", from.display()));
-    // Packed relocations make the program smaller by a third of a megabyte. The linker of cargo-zigbuild does not have them.
-    let packed = if is_native { "-Clink-arg=-Wl,-z,pack-relative-relocs" } else { "" };
+    // The linker of cargo-zigbuild has other options.
+    let linking = if is_native { small_linking()? } else { String::new() };
     // The compiler's own threshold, 225, makes the program larger by a tenth.
     let inlined = "-Cllvm-args=-inline-threshold=125";
-    let flags = format!("{} -Ctarget-feature=+crt-static {inlined} {packed}", prefixes.join(" "));
+    let flags = format!("{} -Ctarget-feature=+crt-static {inlined} {linking}", prefixes.join(" "));
     let build = if is_native { "build" } else { "zigbuild" };
     let arguments = [build, "--locked", "--package", "milena", "--target", target, "--profile", profile];
     let flags =
@@ -44,6 +44,17 @@ pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathB
     run("env", [flags.as_str(), cargo.as_str()].into_iter().chain(arguments))?;
     let directory = if profile == "dev" { "debug" } else { profile };
     Ok(target_directory().join(target).join(directory).join("milena"))
+}
+
+/// Flags for the linker that comes with Rust: it packs relocations, and keeps one of several functions with identical code.
+fn small_linking() -> anyhow::Result<String> {
+    let asked = Command::new("rustc").args(["--print", "target-libdir"]).current_dir(root()).output()?;
+    let libraries = PathBuf::from(String::from_utf8(asked.stdout)?.trim());
+    let linkers = libraries.with_file_name("bin").join("gcc-ld");
+    ensure!(linkers.is_dir(), "this Rust has no linker in {}: install Rust with rustup", linkers.display());
+    let arguments =
+        [&format!("-B{}", linkers.display()), "-fuse-ld=lld", "-Wl,--icf=all,-z,pack-relative-relocs"];
+    Ok(arguments.map(|argument| format!("-Clink-arg={argument}")).join(" "))
 }
 
 /// The modification time of every file.
