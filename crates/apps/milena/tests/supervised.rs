@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// A time limit for slow machines; a successful test does not need it.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Ends the node with the test.
 struct Node(Child);
@@ -71,7 +71,7 @@ fn end_of(mut node: Node) -> Option<i32> {
     std::thread::scope(|scope| {
         let killed = node.pid();
         scope.spawn(move || told.send(node.0.wait().expect("it is ours").code()));
-        end.recv_timeout(PATIENCE).unwrap_or_else(|_| {
+        end.recv_timeout(TIMEOUT).unwrap_or_else(|_| {
             let _ = kill_process(killed, Signal::KILL);
             panic!("the node does not end");
         })
@@ -112,7 +112,7 @@ fn the_service_manager_is_told_of_a_nodes_readiness_and_end() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let path = directory.path().join("notify");
     let socket = UnixDatagram::bind(&path).expect("bound");
-    socket.set_read_timeout(Some(PATIENCE)).expect("taken");
+    socket.set_read_timeout(Some(TIMEOUT)).expect("taken");
     let mut node = Node(
         Command::new(env!("CARGO_BIN_EXE_milena"))
             .args(["--port", "0", "--ephemeral"])
@@ -239,7 +239,7 @@ fn a_node_can_end_with_the_process_that_started_it() {
     shell.wait().expect("it is ours");
     let (told, end) = mpsc::channel();
     std::thread::spawn(move || told.send(output.read_to_end(&mut Vec::new())));
-    if end.recv_timeout(PATIENCE).is_err() {
+    if end.recv_timeout(TIMEOUT).is_err() {
         let node = node.trim().parse().ok().and_then(Pid::from_raw).expect("an id");
         let _ = kill_process(node, Signal::KILL);
         panic!("the node does not end");

@@ -15,7 +15,7 @@ use types::NodeId;
 
 use crate::Node;
 use crate::security::Security;
-use crate::security_test::{Certificate, PATIENCE, open, properties, start, start_on};
+use crate::security_test::{Certificate, TIMEOUT, open, properties, start, start_on};
 
 const LISTENERS: (&str, &str) = ("listeners", "INSIDE://127.0.0.1:0,CONTROLLER://127.0.0.1:0");
 
@@ -46,7 +46,7 @@ async fn a_listener_has_the_certificate_that_its_dynamic_settings_contain() {
     tokio::select! {
         biased;
         failure = served.failed() => panic!("{failure}"),
-        done = timeout(PATIENCE, clients) => done.expect("it is renewed"),
+        done = timeout(TIMEOUT, clients) => done.expect("it is renewed"),
     }
     served.stop(Duration::ZERO).await.expect("it stops cleanly");
 }
@@ -105,7 +105,7 @@ async fn other_nodes_are_reached_with_the_stores_that_are_in_the_files_now() {
     tokio::select! {
         biased;
         never = security.renew_certificates(unchanged) => match never {},
-        done = timeout(PATIENCE, renewed) => done.expect("the new file is read"),
+        done = timeout(TIMEOUT, renewed) => done.expect("the new file is read"),
     }
     served.stop(Duration::ZERO).await.expect("it stops cleanly");
 }

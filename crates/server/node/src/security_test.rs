@@ -21,7 +21,7 @@ use types::{ErrorCode, NodeId, PartitionIndex, Uuid};
 use crate::assembly::Silent;
 use crate::{Descriptors, Environment, ServedNode};
 
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 const USERS: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required \
                      username=\"node\" password=\"lion\" user_node=\"lion\" user_ann=\"tiger\";";
 
@@ -112,7 +112,7 @@ pub(crate) async fn start_on(
         remote_store: None,
     };
     let started = ServedNode::start_with(config, environment, Box::new(Silent), |handlers| handlers);
-    timeout(PATIENCE, started).await.expect("in time").expect("it starts")
+    timeout(TIMEOUT, started).await.expect("in time").expect("it starts")
 }
 
 pub(crate) async fn open(
@@ -168,7 +168,7 @@ pub(crate) async fn write_to_both(first: &ServedNode, client: &ApiConnection) {
     };
     let created = controller.create_topics(vec![topic], false).await.expect("decided").remove(0);
     let topic_id = created.result.expect("there is no such topic yet").id;
-    let produced = timeout(PATIENCE, async {
+    let produced = timeout(TIMEOUT, async {
         loop {
             let produced = client.call(&produce(topic_id)).await.expect("answered");
             let error = produced.responses[0].partition_responses[0].error_code;

@@ -108,8 +108,8 @@ impl StartingNode {
             prepared.begin(&config, &environment, log_settings(&config, &environment), &image)?;
         let previous_epoch = previous_epoch(&image, config.node_id, &log_dirs);
         let new = registration(&config, &environment, &cluster_id, (&log_dirs, previous_epoch), listeners);
-        let patience = millis(config.lifecycle.initial_broker_registration_timeout_ms.into());
-        let epoch = match lifecycle::register(&channel, &new, patience).await {
+        let timeout = millis(config.lifecycle.initial_broker_registration_timeout_ms.into());
+        let epoch = match lifecycle::register(&channel, &new, timeout).await {
             Ok(epoch) => epoch,
             Err(error) => return Err(why_not_registered(error, &mut metadata).await),
         };

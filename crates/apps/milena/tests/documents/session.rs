@@ -21,7 +21,7 @@ use crate::documents::pages;
 use crate::documents::transcript::{self, Step};
 
 /// A time limit for slow machines; a successful test does not need it.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The last line of a script that ended well; what it has left in the background may still print.
 const SCRIPT_ENDED: &str = "(the script ended well)";
@@ -187,7 +187,7 @@ impl Session {
         loop {
             let (ended, printed) = self.spawn(&step.command).until(|_| false);
             let fits = transcript::is_as_printed(&step.printed, &self.shown_folder()(&printed));
-            if fits || begun.elapsed() > PATIENCE {
+            if fits || begun.elapsed() > TIMEOUT {
                 return (fits, ended, printed);
             }
         }
@@ -258,7 +258,7 @@ impl Running {
             if is_enough(&self.printed) {
                 return (None, self.printed.clone());
             }
-            match self.lines.recv_timeout(PATIENCE.saturating_sub(begun.elapsed())) {
+            match self.lines.recv_timeout(TIMEOUT.saturating_sub(begun.elapsed())) {
                 Ok(line) => self.printed.push_str(&line),
                 Err(RecvTimeoutError::Timeout) => return (None, self.printed.clone()),
                 // All of its processes have closed the output.

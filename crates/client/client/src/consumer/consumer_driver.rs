@@ -52,7 +52,7 @@ pub(super) struct ConsumerDriver {
     calls: TaskSet<Event>,
     orders: mpsc::UnboundedSender<Order>,
     answers: mpsc::UnboundedReceiver<Event>,
-    lane: TaskSet<()>,
+    coordinator_task: TaskSet<()>,
 }
 
 impl ConsumerDriver {
@@ -64,11 +64,11 @@ impl ConsumerDriver {
     ) -> Self {
         let (orders, received) = mpsc::unbounded_channel();
         let (events, answers) = mpsc::unbounded_channel();
-        let mut lane = TaskSet::new();
+        let mut coordinator_task = TaskSet::new();
         // Requests to the coordinator have a task and a connection of their own, because slow ones,
         // especially JoinGroup, must not delay fetches.
-        lane.spawn(coordinator_driver::run(client.with_own_connections(), received, events));
-        Self { shared, client, clock, allows_auto_create, calls: TaskSet::new(), orders, answers, lane }
+        coordinator_task.spawn(coordinator_driver::run(client.with_own_connections(), received, events));
+        Self { shared, client, clock, allows_auto_create, calls: TaskSet::new(), orders, answers, coordinator_task }
     }
 
     /// Runs until the task is aborted.
@@ -91,7 +91,7 @@ impl ConsumerDriver {
                     Ok(event) => Some(event),
                     Err(error) => return ended(error),
                 },
-                Some(Err(error)) = self.lane.join_next() => return ended(error),
+                Some(Err(error)) = self.coordinator_task.join_next() => return ended(error),
                 () = self.shared.for_driver.notified() => None,
                 () = sleep => None,
             };

@@ -27,22 +27,22 @@ pub(super) async fn run(
     events: mpsc::UnboundedSender<Event>,
 ) {
     let time_limit = client.config().request_timeout;
-    let mut lane = Lane { time_limit, client, events, answers: TaskSet::new() };
+    let mut calls = CoordinatorCalls { time_limit, client, events, answers: TaskSet::new() };
     loop {
         let order = tokio::select! {
             biased;
-            Some(answered) = lane.answers.join_next() => {
+            Some(answered) = calls.answers.join_next() => {
                 answered.unwrap_or_else(ended);
                 continue;
             }
             order = orders.recv() => order,
         };
         let Some((address, call)) = order else { return };
-        lane.carry_out(&address, call).await;
+        calls.carry_out(&address, call).await;
     }
 }
 
-struct Lane {
+struct CoordinatorCalls {
     client: NetworkClient,
     time_limit: Duration,
     events: mpsc::UnboundedSender<Event>,
@@ -50,7 +50,7 @@ struct Lane {
     answers: TaskSet<()>,
 }
 
-impl Lane {
+impl CoordinatorCalls {
     async fn carry_out(&mut self, address: &str, call: CoordinatorCall) {
         let connection = self.client.connection(address).await;
         match call {

@@ -13,7 +13,7 @@ use crate::background_request::BackgroundRequest;
 use crate::config::ClientConfig;
 use crate::error::{ClientError, error_code};
 use crate::network_client::{AutoCreate, NetworkClient};
-use crate::producer::produce_lane::resume_panic;
+use crate::producer::broker_sender::resume_panic;
 use crate::producer::transaction::{TransactionAnswer, TransactionCall};
 
 /// The requests in flight, and when they can be sent again.

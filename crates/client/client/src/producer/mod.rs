@@ -33,7 +33,7 @@ mod interceptor;
 mod leaders;
 pub mod partitioner;
 mod produce_call;
-mod produce_lane;
+mod broker_sender;
 mod produce_requests;
 mod response_handler;
 mod round_robin;

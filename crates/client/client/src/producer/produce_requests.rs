@@ -1,4 +1,4 @@
-//! The Produce requests in flight, and the lane of each broker, which sends them.
+//! The Produce requests in flight, and the queue and task of each broker, which sends them.
 
 use std::collections::BTreeMap;
 
@@ -12,22 +12,22 @@ use crate::network_client::NetworkClient;
 use crate::producer::batch::ProducerBatch;
 use crate::producer::in_flight::InFlightRequests;
 use crate::producer::produce_call::{Answers, Terms};
-use crate::producer::produce_lane::{self, ProduceOrder, Produced, resume_panic};
+use crate::producer::broker_sender::{self, ProduceOrder, Produced, resume_panic};
 
 /// The requests to all brokers.
 pub(super) struct ProduceRequests {
     client: NetworkClient,
     in_flight: InFlightRequests,
-    lanes: BTreeMap<NodeId, Lane>,
-    /// The tasks of the lanes.
+    queues: BTreeMap<NodeId, BrokerQueue>,
+    /// The task of each broker.
     tasks: TaskSet<()>,
     answers: mpsc::UnboundedReceiver<Produced>,
-    /// The sender of `answers`, which each lane gets a copy of.
+    /// The sender of `answers`, which the task of each broker gets a copy of.
     answered: mpsc::UnboundedSender<Produced>,
 }
 
 /// The requests to one broker.
-pub(super) struct Lane {
+pub(super) struct BrokerQueue {
     orders: mpsc::UnboundedSender<ProduceOrder>,
     /// The number of requests in flight.
     pub(super) in_flight: usize,
@@ -50,20 +50,20 @@ impl ProduceRequests {
         Self {
             client,
             in_flight: InFlightRequests::default(),
-            lanes: BTreeMap::new(),
+            queues: BTreeMap::new(),
             tasks: TaskSet::new(),
             answers,
             answered,
         }
     }
 
-    /// The lane of this broker. It is created on first use.
-    pub(super) fn lane(&mut self, node: NodeId) -> &mut Lane {
-        self.lanes.entry(node).or_insert_with(|| {
+    /// The queue of this broker. It is created on first use.
+    pub(super) fn queue(&mut self, node: NodeId) -> &mut BrokerQueue {
+        self.queues.entry(node).or_insert_with(|| {
             let (orders, received) = mpsc::unbounded_channel();
             let (client, answered) = (self.client.clone(), self.answered.clone());
-            self.tasks.spawn(produce_lane::run(client, node, received, answered));
-            Lane { orders, in_flight: 0, first: None }
+            self.tasks.spawn(broker_sender::run(client, node, received, answered));
+            BrokerQueue { orders, in_flight: 0, first: None }
         })
     }
 
@@ -74,10 +74,10 @@ impl ProduceRequests {
             tracing::trace!(partition = %batch.partition, records = batch.count(), age = ?now - batch.created_at, "sending");
         }
         let (id, batches) = self.in_flight.add(batches);
-        let lane = self.lane(node);
-        lane.in_flight += 1;
-        // The lane runs as long as the task of the sender, so that the channel is open.
-        let _ = lane.orders.send(ProduceOrder { id, batches, terms });
+        let queue = self.queue(node);
+        queue.in_flight += 1;
+        // The task of a broker runs as long as the task of the sender, so that the channel is open.
+        let _ = queue.orders.send(ProduceOrder { id, batches, terms });
     }
 
     /// Waits until a request has ended. Returns `None` if the runtime ends.
@@ -85,12 +85,12 @@ impl ProduceRequests {
         tokio::select! {
             biased;
             Some(Produced { node, id, answer }) = self.answers.recv() => {
-                self.lane(node).in_flight -= 1;
+                self.queue(node).in_flight -= 1;
                 Some(EndedRequest { node, batches: self.in_flight.remove(id), answer })
             }
             Some(ended) = self.tasks.join_next() => {
                 resume_panic(ended);
-                // A lane ends only with the runtime or with the task of the sender.
+                // The task of a broker ends only with the runtime or with the task of the sender.
                 None
             }
         }

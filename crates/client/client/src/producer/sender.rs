@@ -10,7 +10,7 @@
 //! | `batch_results` | the results of batches, and what they mean for later sequence numbers |
 //! | `background_calls` | requests for metadata and producer ids, and those of transactions |
 //!
-//! Order: the [lane](super::produce_lane) of a broker writes requests in the order in which this task creates
+//! Order: the [task](super::broker_sender) of a broker writes requests in the order in which this task creates
 //! them. With idempotence, several batches of a partition are in flight once the broker knows the producer.
 //! If one of them fails, the broker rejects the later ones, all are returned, and retries are sent one at a
 //! time. Without idempotence, `max.in.flight.requests.per.connection` limits the batches in flight, and a
@@ -126,8 +126,8 @@ impl Sender {
     /// Sends requests to a broker until there is nothing to send or the limit of requests in flight is
     /// reached. `partitions` is sorted.
     fn send_to(&mut self, node: NodeId, partitions: &[TopicPartition], now: Instant) {
-        while self.requests.lane(node).in_flight < self.config.max_in_flight {
-            let first = &mut self.requests.lane(node).first;
+        while self.requests.queue(node).in_flight < self.config.max_in_flight {
+            let first = &mut self.requests.queue(node).first;
             let batches = self.drain.next_request(partitions, first, &mut self.sequences, now);
             if batches.is_empty() {
                 return;

@@ -61,7 +61,7 @@ async fn what_follows_an_error_that_tells_nothing_is_not_taken_for_what_failed()
 }
 
 #[tokio::test]
-async fn a_partition_without_a_leader_is_asked_about_with_patience() {
+async fn a_partition_without_a_leader_is_asked_about_with_backoff() {
     let broker = Broker::start().await;
     broker.state().is_leaderless = true;
     let client = NetworkClient::new(ClientConfig::new(vec![broker.address.clone()], "test"));

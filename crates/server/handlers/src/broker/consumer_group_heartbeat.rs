@@ -156,12 +156,12 @@ fn heartbeat(
     }
 }
 
-fn to_response(heard: HeartbeatAnswer) -> ConsumerGroupHeartbeatResponse {
+fn to_response(reply: HeartbeatAnswer) -> ConsumerGroupHeartbeatResponse {
     ConsumerGroupHeartbeatResponse {
-        member_id: Some(heard.member_id),
-        member_epoch: heard.member_epoch,
-        heartbeat_interval_ms: heard.heartbeat_interval_ms,
-        assignment: heard.assignment.map(|assignment| Box::new(to_assignment(assignment))),
+        member_id: Some(reply.member_id),
+        member_epoch: reply.member_epoch,
+        heartbeat_interval_ms: reply.heartbeat_interval_ms,
+        assignment: reply.assignment.map(|assignment| Box::new(to_assignment(assignment))),
         ..Default::default()
     }
 }

@@ -22,7 +22,7 @@ pub(crate) async fn handle(
 ) -> Handled {
     let body: BrokerHeartbeatRequest = exchange::decode(request)?;
     let broker = BrokerStart { id: NodeId(body.broker_id), epoch: BrokerEpoch(body.broker_epoch) };
-    let heard = async {
+    let reply = async {
         controlled::check_cluster(authorizer, request, Operation::ClusterAction)?;
         let heartbeat = Heartbeat {
             id: broker.id,
@@ -35,7 +35,7 @@ pub(crate) async fn handle(
         };
         controller.broker_heartbeat(heartbeat).await.map_err(controlled::refusal)
     };
-    let response = match heard.await {
+    let response = match reply.await {
         Ok(reply) => {
             controller.note_connection(connection_of(request, broker));
             BrokerHeartbeatResponse {

@@ -58,17 +58,17 @@ pub(crate) fn handle(controller: &ControllerHandle, authorizer: &Authorizer, req
         let refused = PartitionData { error_code: ErrorCode::InvalidRequest.code(), ..Default::default() };
         return Ok(Answer::Now(respond(followers, &followers.quorum(), &header, &listener, refused, None)));
     };
-    let patience = Duration::from_millis(u64::try_from(body.max_wait_ms).unwrap_or(0));
+    let max_wait = Duration::from_millis(u64::try_from(body.max_wait_ms).unwrap_or(0));
     if !followers.may_commit(&fetch) {
         let answer = followers.fetch(&fetch);
-        if patience.is_zero() || followers.is_news(&fetch, &answer) {
+        if max_wait.is_zero() || followers.is_news(&fetch, &answer) {
             return Ok(Answer::Now(to_response(followers, &header, &listener, fetch.epoch, answer)));
         }
     }
     let followers = followers.clone();
     let epoch = fetch.epoch;
     Ok(Answer::Later(Box::pin(async move {
-        let answer = followers.clone().fetch_later(fetch, patience).await;
+        let answer = followers.clone().fetch_later(fetch, max_wait).await;
         to_response(&followers, &header, &listener, epoch, answer)
     })))
 }

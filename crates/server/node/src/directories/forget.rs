@@ -27,7 +27,7 @@ use crate::security::{PeerLink, Security};
 use crate::{Environment, NodeError};
 
 /// How long controllers on other nodes may take to answer.
-const PATIENCE: Duration = Duration::from_secs(30);
+const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Why nothing was given up.
 #[derive(Debug, thiserror::Error)]
@@ -98,7 +98,7 @@ pub async fn forget_directory(
     let mut prepared = prepare(config, environment)?;
     let controllers = Security::new(config, environment).map_err(NodeError::from)?.controllers;
     let mut metadata = MetadataSource::start(config, environment, &controllers, &prepared).await?;
-    let known = timeout(PATIENCE, metadata.caught_up(config)).await;
+    let known = timeout(CONTROLLER_TIMEOUT, metadata.caught_up(config)).await;
     known.map_err(|_| ForgetError::no_controller(config))??;
     let image = metadata.images().borrow().clone();
     let absent = prepared.absent_logs(config, &image, true).offline;
@@ -214,7 +214,7 @@ async fn tell(
     let Some(controller) = metadata.controller().filter(|controller| controller.is_active()) else {
         let calls = controller_calls(config, environment, controllers);
         let channel = ControllerChannel::new(config.node_id, calls, metadata.quorum());
-        let told = tell_of_stopped(&channel, (config.node_id, epoch), &assigned, PATIENCE).await;
+        let told = tell_of_stopped(&channel, (config.node_id, epoch), &assigned, CONTROLLER_TIMEOUT).await;
         return told.map_err(|error| match error {
             LifecycleError::Channel(_) => ForgetError::no_controller(config),
             error => ForgetError::Refused(error),

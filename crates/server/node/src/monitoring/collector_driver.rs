@@ -13,15 +13,15 @@ use web::client::{Client, HttpAddress, Reach, Request};
 use super::Sources;
 
 /// How long it may take to send the metrics, from the first of them to the answer.
-const PATIENCE: Duration = Duration::from_secs(10);
+const COLLECTOR_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A collector is often a neighbour with a link-local address.
 static CLIENT: Client = Client {
     tls: None,
     proxy: None,
     reach: Reach::Everywhere,
-    connect_timeout: PATIENCE,
-    answer_timeout: PATIENCE,
+    connect_timeout: COLLECTOR_TIMEOUT,
+    answer_timeout: COLLECTOR_TIMEOUT,
 };
 
 /// Where the metrics go, how often, and in whose name.
@@ -63,10 +63,10 @@ impl CollectorDriver {
         loop {
             ticks.tick().await;
             let endpoint = &self.endpoint;
-            let found = match timeout(PATIENCE, self.send()).await {
+            let found = match timeout(COLLECTOR_TIMEOUT, self.send()).await {
                 Ok(Ok(refused)) => refused,
                 Ok(Err(reason)) => Some(format!("{reason}; the node tries again")),
-                Err(_) => Some(format!("no answer within {} s; the node tries again", PATIENCE.as_secs())),
+                Err(_) => Some(format!("no answer within {} s; the node tries again", COLLECTOR_TIMEOUT.as_secs())),
             };
             match (&found, &problem) {
                 (Some(reason), None) => {

@@ -25,7 +25,7 @@ const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 const PAGES_MAX: usize = 4;
 
 /// How long the controller may take for a number that only it has.
-const PATIENCE: Duration = Duration::from_secs(1);
+const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The parts of a node that have numbers. Those that do not exist yet, or that the node does not have, write nothing.
 pub(crate) struct Sources {
@@ -74,7 +74,7 @@ impl Sources {
         };
         let unclean_elections = match self.controller.get() {
             Some(controller) => {
-                timeout(PATIENCE, controller.unclean_elections()).await.ok().and_then(Result::ok)
+                timeout(CONTROLLER_TIMEOUT, controller.unclean_elections()).await.ok().and_then(Result::ok)
             }
             None => None,
         };

@@ -13,7 +13,7 @@ use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 
 use super::connection::open_stream;
-use super::patient_connector::PatientConnector;
+use super::backoff_connector::BackoffConnector;
 use super::{Connection, ConnectionError, ConnectionSettings};
 use crate::tls::ClientTls;
 
@@ -38,7 +38,7 @@ pub enum Connector {
     /// Another connector, with TLS.
     Tls(Arc<TlsConnector>),
     /// Another connector, with more time for addresses that did not answer.
-    Patient(Arc<PatientConnector>),
+    Backoff(Arc<BackoffConnector>),
 }
 
 /// Opens streams, and speaks TLS over them.
@@ -52,23 +52,23 @@ impl Connector {
     #[must_use]
     pub fn with_tls(self, tls: ClientTls) -> Self {
         match self {
-            // The patience has to cover the handshake, too.
-            Self::Patient(patient) => Self::Patient(Arc::new(patient.with_tls(tls))),
+            // The timeout has to cover the handshake, too.
+            Self::Backoff(backoff) => Self::Backoff(Arc::new(backoff.with_tls(tls))),
             inner => Self::Tls(Arc::new(TlsConnector { inner, tls })),
         }
     }
 
     /// Increases the timeout after each failed connection to the same address, up to `connect_timeout_max` (KIP-601).
     #[must_use]
-    pub fn growing_patient(self, connect_timeout_max: Duration, entropy: Entropy) -> Self {
-        Self::Patient(Arc::new(PatientConnector::new(self, connect_timeout_max, entropy)))
+    pub fn with_growing_timeout(self, connect_timeout_max: Duration, entropy: Entropy) -> Self {
+        Self::Backoff(Arc::new(BackoffConnector::new(self, connect_timeout_max, entropy)))
     }
 
     /// Whether the connections have TLS.
     pub fn has_tls(&self) -> bool {
         match self {
             Self::Tls(_) => true,
-            Self::Patient(patient) => patient.inner().has_tls(),
+            Self::Backoff(backoff) => backoff.inner().has_tls(),
             Self::Tcp | Self::Simulated(_) => false,
         }
     }
@@ -85,7 +85,7 @@ impl Connector {
     ) -> Result<Connection, ConnectionError> {
         match self {
             Self::Tcp => return Connection::connect(address, settings).await,
-            Self::Patient(patient) => return Box::pin(patient.connect(address, settings)).await,
+            Self::Backoff(backoff) => return Box::pin(backoff.connect(address, settings)).await,
             Self::Simulated(_) | Self::Tls(_) => {}
         }
         let after = settings.connect_timeout;
@@ -104,23 +104,23 @@ impl Connector {
     ///
     /// # Errors
     /// `ConnectionRefused` only if each address of the host refuses, which its machine does when no process listens.
-    /// `TimedOut` after `patience`. Every error but the first says nothing about the process.
+    /// `TimedOut` after `time_limit`. Every error but the first says nothing about the process.
     #[::io::boxed]
-    pub async fn knock(&self, address: &str, patience: Duration) -> io::Result<()> {
+    pub async fn knock(&self, address: &str, time_limit: Duration) -> io::Result<()> {
         let attempt = async {
             match self.innermost() {
                 Self::Simulated(open) => open(address).await.map(drop),
                 _ => knock_each(address).await,
             }
         };
-        timeout(patience, attempt).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+        timeout(time_limit, attempt).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
     }
 
     /// What opens the streams: over TCP, or in a simulated network.
     fn innermost(&self) -> &Self {
         match self {
             Self::Tls(connector) => connector.inner.innermost(),
-            Self::Patient(patient) => patient.inner().innermost(),
+            Self::Backoff(backoff) => backoff.inner().innermost(),
             Self::Tcp | Self::Simulated(_) => self,
         }
     }
@@ -129,7 +129,7 @@ impl Connector {
     fn open<'a>(&'a self, address: &'a str, receive_buffer_bytes: Option<usize>) -> Opening<'a> {
         match self {
             Self::Simulated(open) => open(address),
-            Self::Patient(patient) => patient.inner().open(address, receive_buffer_bytes),
+            Self::Backoff(backoff) => backoff.inner().open(address, receive_buffer_bytes),
             Self::Tcp => Box::pin(async move {
                 let stream = open_stream(address, receive_buffer_bytes).await?;
                 stream.set_nodelay(true)?;
@@ -167,7 +167,7 @@ impl fmt::Debug for Connector {
             Self::Tcp => "Tcp",
             Self::Simulated(_) => "Simulated",
             Self::Tls(_) => "Tls",
-            Self::Patient(_) => "Patient",
+            Self::Backoff(_) => "Backoff",
         })
     }
 }
@@ -176,23 +176,23 @@ impl fmt::Debug for Connector {
 mod tests {
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(10);
+    const TIMEOUT: Duration = Duration::from_secs(10);
 
     #[tokio::test]
     async fn a_port_refuses_only_without_a_process_that_listens() {
         let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a port is free");
         let address = listener.local_addr().expect("bound").to_string();
-        let connector = Connector::Tcp.growing_patient(PATIENCE, Entropy::from_seed(1));
-        connector.knock(&address, PATIENCE).await.expect("it listens, and accepts nothing");
+        let connector = Connector::Tcp.with_growing_timeout(TIMEOUT, Entropy::from_seed(1));
+        connector.knock(&address, TIMEOUT).await.expect("it listens, and accepts nothing");
         drop(listener);
-        let refused = connector.knock(&address, PATIENCE).await.map_err(|error| error.kind());
+        let refused = connector.knock(&address, TIMEOUT).await.map_err(|error| error.kind());
         assert_eq!(refused, Err(io::ErrorKind::ConnectionRefused));
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_host_that_does_not_answer_does_not_refuse() {
         let connector = Connector::Simulated(Arc::new(|_| Box::pin(std::future::pending())));
-        let silent = connector.knock("a:1", PATIENCE).await.map_err(|error| error.kind());
+        let silent = connector.knock("a:1", TIMEOUT).await.map_err(|error| error.kind());
         assert_eq!(silent, Err(io::ErrorKind::TimedOut));
     }
 }

@@ -7,7 +7,7 @@ mod connection;
 mod connection_test;
 mod connector;
 mod error;
-mod patient_connector;
+mod backoff_connector;
 mod sasl;
 
 pub use api_connection::{ApiConnection, ApiConnectionSettings, CallError, ExpectedBroker};

@@ -14,7 +14,7 @@ use crate::controller::common::refuse;
 use crate::exchange::Handled;
 
 /// How long a controller is looked for: no longer than clients wait for an answer (`request.timeout.ms`).
-const PATIENCE: Duration = Duration::from_secs(25);
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// Returns the controller's answer, after this broker has applied the decision, so that the next request of the client finds the
 /// result.
@@ -88,7 +88,7 @@ async fn forward(
         matches!(request.header.api_key, api::DESCRIBE_QUORUM | api::LIST_PARTITION_REASSIGNMENTS);
     // A controller in this process gets the client's own connection.
     request.connection.set_forwarded();
-    let error = match controller.forward(request, PATIENCE).await {
+    let error = match controller.forward(request, FORWARD_TIMEOUT).await {
         Ok(response) => {
             if !only_reads {
                 metadata.applied_acknowledged(controller).await;

@@ -12,7 +12,7 @@ use super::{Connection, ConnectionError, ConnectionSettings, Connector};
 use crate::tls::ClientTls;
 
 /// Counts the failed connections to each address since the last successful one.
-pub struct PatientConnector {
+pub struct BackoffConnector {
     inner: Connector,
     /// `socket.connection.setup.timeout.max.ms`.
     timeout_max: Duration,
@@ -20,7 +20,7 @@ pub struct PatientConnector {
     failures: Mutex<BTreeMap<String, u32>>,
 }
 
-impl PatientConnector {
+impl BackoffConnector {
     pub(super) fn new(inner: Connector, timeout_max: Duration, entropy: Entropy) -> Self {
         Self { inner, timeout_max, entropy, failures: Mutex::default() }
     }
@@ -81,7 +81,7 @@ mod tests {
             true => Box::pin(async { Ok(Box::new(tokio::io::duplex(1).0) as _) }),
             false => Box::pin(std::future::pending()),
         }));
-        let connector = inner.growing_patient(Duration::from_secs(30), Entropy::from_seed(1));
+        let connector = inner.with_growing_timeout(Duration::from_secs(30), Entropy::from_seed(1));
         let time_of = async |address: &str| {
             let began = Instant::now();
             let settings =

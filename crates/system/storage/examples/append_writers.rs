@@ -1,7 +1,7 @@
 //! Two ways to append to one partition from many connections, compared: a short mutex in which each writes its own
-//! batch, and a lane, one thread that combines all waiting batches into one write.
+//! batch, and a writer, one thread that combines all waiting batches into one write.
 //!
-//! `cargo run --release --package storage --example append_lanes [DIRECTORY]` prints CPU-microseconds and wall-clock
+//! `cargo run --release --package storage --example append_writers [DIRECTORY]` prints CPU-microseconds and wall-clock
 //! microseconds for each batch. The figures and the decision are in docs/decisions/0007-append-under-a-short-mutex.md.
 
 use std::io::IoSlice;
@@ -16,7 +16,7 @@ use types::Mutex;
 
 /// Bytes each measurement writes.
 const TOTAL_BYTES: usize = 512 << 20;
-/// Maximum number of batches in one write of a lane.
+/// Maximum number of batches in one write of a writer.
 const COMBINED_MAX: usize = 64;
 
 /// One partition's file and the position of its next byte.
@@ -64,10 +64,10 @@ async fn with_mutex(path: &Path, batch: Arc<[u8]>, connections: usize, each: usi
     Ok(())
 }
 
-async fn with_lane(path: &Path, batch: Arc<[u8]>, connections: usize, each: usize) -> std::io::Result<()> {
+async fn with_writer(path: &Path, batch: Arc<[u8]>, connections: usize, each: usize) -> std::io::Result<()> {
     let mut tail = Tail::create(path)?;
     let (sender, mut inbox) = mpsc::channel::<Batch>(1024);
-    let lane = std::thread::spawn(move || {
+    let writer = std::thread::spawn(move || {
         let mut waiting = Vec::with_capacity(COMBINED_MAX);
         while let Some(first) = inbox.blocking_recv() {
             waiting.push(first);
@@ -89,8 +89,8 @@ async fn with_lane(path: &Path, batch: Arc<[u8]>, connections: usize, each: usiz
             tokio::spawn(async move {
                 for _ in 0..each {
                     let (reply, appended) = oneshot::channel();
-                    sender.send((batch.clone(), reply)).await.expect("the lane lives");
-                    std::hint::black_box(appended.await.expect("the lane answers"));
+                    sender.send((batch.clone(), reply)).await.expect("the writer lives");
+                    std::hint::black_box(appended.await.expect("the writer answers"));
                 }
             })
         })
@@ -99,7 +99,7 @@ async fn with_lane(path: &Path, batch: Arc<[u8]>, connections: usize, each: usiz
     for task in tasks {
         task.await.expect("no connection panics");
     }
-    lane.join().expect("the lane does not panic");
+    writer.join().expect("the writer does not panic");
     Ok(())
 }
 
@@ -115,8 +115,8 @@ fn cpu_us() -> u128 {
 #[tokio::main]
 async fn main() -> std::io::Result<()> {
     let directory = std::env::args().nth(1).unwrap_or_else(|| std::env::temp_dir().display().to_string());
-    let path = Path::new(&directory).join("append-lanes");
-    println!("| batch | connections | mutex: CPU µs | lane: CPU µs | mutex: wall µs | lane: wall µs |");
+    let path = Path::new(&directory).join("append-writers");
+    println!("| batch | connections | mutex: CPU µs | writer: CPU µs | mutex: wall µs | writer: wall µs |");
     println!("|---|---|---|---|---|---|");
     for bytes in [1 << 10, 16 << 10, 100 << 10] {
         for connections in [1, 4, 32] {
@@ -127,16 +127,16 @@ async fn main() -> std::io::Result<()> {
             with_mutex(&path, batch.clone(), connections, each).await?;
             let mutex = (cpu_us() - cpu, wall.elapsed().as_micros());
             let (cpu, wall) = (cpu_us(), Instant::now());
-            with_lane(&path, batch, connections, each).await?;
-            let lane = (cpu_us() - cpu, wall.elapsed().as_micros());
+            with_writer(&path, batch, connections, each).await?;
+            let writer = (cpu_us() - cpu, wall.elapsed().as_micros());
             let per_batch = |total: u128| total as f64 / (each * connections) as f64;
             println!(
                 "| {} KiB | {connections} | {:.1} | {:.1} | {:.1} | {:.1} |",
                 bytes >> 10,
                 per_batch(mutex.0),
-                per_batch(lane.0),
+                per_batch(writer.0),
                 per_batch(mutex.1),
-                per_batch(lane.1)
+                per_batch(writer.1)
             );
         }
     }
