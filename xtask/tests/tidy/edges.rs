@@ -189,6 +189,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "types",
             "record",
             "config",
+            "io",
             "web",
             "client",
             "terminal",

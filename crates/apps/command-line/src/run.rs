@@ -98,7 +98,7 @@ pub(crate) async fn run(
         // Nobody waits for this.
         drop(Blocking::Threads.spawn(move || ephemeral::remove_left(&directory)));
     }
-    let names = tokio::spawn(node::warn_of_unknown_names(node.listeners().to_vec()));
+    let names = io::spawn(node::warn_of_unknown_names(node.listeners().to_vec()));
     let failure = tokio::select! {
         biased;
         () = signals.stop() => None,

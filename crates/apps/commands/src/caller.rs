@@ -3,7 +3,6 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::sync::{Mutex, PoisonError};
 
 use client::Secret;
 use client::admin::Admin;
@@ -12,6 +11,7 @@ use terminal::failure::Failure;
 use terminal::log_output;
 use terminal::output::Report;
 use tokio::runtime::Handle;
+use types::Mutex;
 
 use crate::arguments::AskArguments;
 use crate::last_moves;
@@ -119,12 +119,7 @@ impl Caller<'_> {
                 }
             }
             Self::Program(program) => {
-                program
-                    .last_moves
-                    .0
-                    .lock()
-                    .unwrap_or_else(PoisonError::into_inner)
-                    .insert(cluster_id.to_owned(), note);
+                program.last_moves.0.lock().insert(cluster_id.to_owned(), note);
             }
         }
     }
@@ -133,9 +128,7 @@ impl Caller<'_> {
     pub(crate) fn last_moves(&self, cluster_id: &str) -> Option<String> {
         match self {
             Self::Shell => last_moves::read(cluster_id),
-            Self::Program(program) => {
-                program.last_moves.0.lock().unwrap_or_else(PoisonError::into_inner).get(cluster_id).cloned()
-            }
+            Self::Program(program) => program.last_moves.0.lock().get(cluster_id).cloned(),
         }
     }
 

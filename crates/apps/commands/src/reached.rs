@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::admin::{Admin, ClusterDescription, FencedBrokers, NodeDescription};
 use client::{ClientConfig, ClientError, NetworkClient};
-use tokio::task::JoinSet;
+use io::TaskSet;
 use types::NodeId;
 
 /// A running broker accepts a connection sooner.
@@ -28,7 +28,7 @@ pub enum Reached {
 
 /// What answers at the addresses of the brokers. All are asked at the same time.
 pub(super) async fn brokers(admin: &Admin, cluster: &ClusterDescription) -> BTreeMap<NodeId, Reached> {
-    let mut asked = JoinSet::new();
+    let mut asked = TaskSet::new();
     for node in &cluster.nodes {
         let (id, address, expected) = (node.id, node.address(), cluster.cluster_id.clone());
         let at_address = only_at(admin.client().config(), address);
@@ -48,7 +48,7 @@ pub(super) async fn brokers(admin: &Admin, cluster: &ClusterDescription) -> BTre
 /// What answers at these addresses of controllers. Their listeners may have another protocol than those for clients; whatever it
 /// is, a controller that runs answers to a request without a login, or closes the connection.
 pub(super) async fn controllers(addresses: &BTreeMap<NodeId, String>) -> BTreeMap<NodeId, Reached> {
-    let mut asked = JoinSet::new();
+    let mut asked = TaskSet::new();
     for (id, address) in addresses {
         let id = *id;
         let admin = only_at(&ClientConfig::new(Vec::new(), "milena"), address.clone());

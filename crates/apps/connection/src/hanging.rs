@@ -27,6 +27,7 @@ pub struct OpenTransaction {
 ///
 /// # Errors
 /// If no broker answers.
+#[io::boxed]
 pub async fn hanging(
     admin: &Admin,
     partitions: &[TopicPartition],

@@ -112,7 +112,7 @@ pub(crate) async fn on_this_runtime(plan: Plan) -> Result<Milena, StartError> {
     let (ready, is_ready) = oneshot::channel();
     let (stop, stopped) = oneshot::channel();
     let (ended, end) = oneshot::channel();
-    let task = tokio::spawn(async move {
+    let task = io::spawn(async move {
         let _ = ended.send(live(plan, None, move |started| drop(ready.send(started)), stopped).await);
     });
     match is_ready.await {

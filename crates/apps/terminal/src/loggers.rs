@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Mutex, PoisonError};
 
 use config::{LogLevel, Loggers, ROOT_LOGGER};
+use types::Mutex;
 
 /// Each logger, and the modules that it controls. Loggers without modules exist only to be inherited from.
 const LOGGERS: &[(&str, &[&str])] = &[
@@ -105,13 +105,13 @@ impl LogFilter {
 
 impl Loggers for LogFilter {
     fn levels(&self) -> BTreeMap<String, LogLevel> {
-        let own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
+        let own = self.own.lock();
         let names = LOGGERS.iter().map(|(name, _)| *name).chain([ROOT_LOGGER]);
         names.map(|name| (name.to_owned(), self.effective(&own, name))).collect()
     }
 
     fn set(&self, changes: &[(String, Option<LogLevel>)]) {
-        let mut own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut own = self.own.lock();
         for (name, level) in changes {
             match level {
                 Some(level) => own.insert(name.clone(), *level),
@@ -206,7 +206,7 @@ mod tests {
     fn log(start: &str) -> (LogFilter, Arc<Mutex<String>>) {
         let seen = Arc::new(Mutex::new(String::new()));
         let last = seen.clone();
-        let refilter = move |filter: &str| filter.clone_into(&mut last.lock().expect("nobody panics"));
+        let refilter = move |filter: &str| filter.clone_into(&mut last.lock());
         (LogFilter::new(start.to_owned(), Box::new(refilter)), seen)
     }
 
@@ -270,7 +270,7 @@ mod tests {
         let (log, seen) = log("info");
         set(&log, "kafka.server", Some(LogLevel::Trace));
         set(&log, "kafka.log", Some(LogLevel::Fatal));
-        let filter = seen.lock().expect("nobody panics").clone();
+        let filter = seen.lock().clone();
         EnvFilter::try_new(&filter).expect("the filter is one");
         for part in ["broker=trace", "handlers=trace", "broker::log_maintenance=error", "net=info"] {
             assert!(filter.split(',').any(|directive| directive == part), "{part} in {filter}");

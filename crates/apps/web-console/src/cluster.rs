@@ -1,7 +1,7 @@
 //! A cluster that the console shows, and the logins at this cluster.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use client::admin::{Admin, FencedBrokers};
@@ -9,10 +9,9 @@ use client::{ClientConfig, ClientError, NetworkClient, Secret};
 use connection::block_in;
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
-use types::SecurityProtocol;
+use types::{Mutex, SecurityProtocol};
 
 use crate::access::refused;
-use crate::lock;
 use crate::watch::{History, Watch};
 
 /// The mechanisms with a password, in the order in which a login tries them. PLAIN comes last, because PLAIN shows the password
@@ -194,7 +193,7 @@ impl Cluster {
         config: &ClientConfig,
         runtime: &Handle,
     ) -> Result<Arc<Watch>, Failure> {
-        let mut users = lock(&self.users);
+        let mut users = self.users.lock();
         let known = users.iter().position(|user| user.name == name).and_then(|at| users.remove(at));
         let (history, watch) = known.map(|user| (user.history, user.watch)).unwrap_or_default();
         let watch = match watch.upgrade().filter(|watch| watch.is_with(password) && !watch.is_refused()) {

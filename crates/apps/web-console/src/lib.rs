@@ -103,12 +103,6 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Fa
     for cluster in &console.clusters {
         cluster.begin_watch(&console.runtime)?;
     }
-    console.runtime.spawn(console.sessions.expire());
+    io::spawn_on(&console.runtime, console.sessions.expire());
     Ok(link)
-}
-
-/// Locks a mutex, even a poisoned one. A page that panics must not break the other pages, and no lock here guards a change in
-/// several steps.
-fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }

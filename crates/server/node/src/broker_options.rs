@@ -96,7 +96,10 @@ fn calls(
             ..ConnectionSettings::default()
         },
         login: link.login.clone(),
-        connector: link.connector.clone().with_growing_timeout(connect_timeout_max, environment.entropy.clone()),
+        connector: link
+            .connector
+            .clone()
+            .with_growing_timeout(connect_timeout_max, environment.entropy.clone()),
     }
 }
 

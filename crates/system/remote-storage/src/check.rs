@@ -65,6 +65,7 @@ pub struct Findings {
 }
 
 /// Writes only below `milena/check/` after the prefix. Goes on after a missing right, so that all of them are found at once.
+#[io::boxed]
 pub async fn check(
     store: &dyn ObjectStore,
     settings: &StoreSettings,

@@ -5,10 +5,10 @@ use std::time::Duration;
 use clap::Args;
 use client::producer::{Delivery, Producer, ProducerConfig, ProducerRecord};
 use client::{AutoCreate, ClientError};
+use io::Task;
 use record_formats::sending::UnderWay;
 use terminal::failure::Failure;
 use terminal::logging;
-use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
 
 use super::dry_run;
@@ -108,7 +108,7 @@ async fn keep_pace(begun: Instant, number: u64, rate: u64) {
 /// One batch: when each of its records was sent, and when it was acknowledged.
 struct Batch {
     begun: Vec<Instant>,
-    acknowledged: JoinHandle<Result<Instant, ClientError>>,
+    acknowledged: Task<Result<Instant, ClientError>>,
 }
 
 async fn note_sent(
@@ -123,7 +123,7 @@ async fn note_sent(
     }
     let waited = delivery.clone();
     // In a separate task: if the sending task received the acknowledgements, its delays would count as latency.
-    let acknowledged = tokio::spawn(async move { waited.wait_for_batch().await.map(|()| Instant::now()) });
+    let acknowledged = io::spawn(async move { waited.wait_for_batch().await.map(|()| Instant::now()) });
     under_way.push(Batch { begun: vec![begun], acknowledged }, delivery);
     while let Some((batch, _)) = under_way.pop_done() {
         record(batch, latencies).await?;

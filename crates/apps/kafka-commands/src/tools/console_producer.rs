@@ -86,7 +86,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         let producer = connect::producer(&options, properties, None)?;
         let mut signals = Signals::listen()?;
         let (deliveries, sent) = mpsc::unbounded_channel();
-        let watcher = tokio::spawn(sending::report_failures(sent, report));
+        let watcher = io::spawn(sending::report_failures(sent, report));
         let watched = if options.has("sync") { None } else { Some(deliveries) };
         let ended = tokio::select! {
             biased;

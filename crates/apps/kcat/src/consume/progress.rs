@@ -1,10 +1,10 @@
 //! How far each partition is read, and the commits of this.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use client::consumer::{Consumer, OffsetAndMetadata, Offsets};
-use types::{Offset, TopicPartition};
+use types::{Mutex, Offset, TopicPartition};
 
 /// The partitions that are being read. The loop of the consumer and its rebalance listener share them.
 #[derive(Clone)]
@@ -92,6 +92,6 @@ impl Progress {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<TopicPartition, Reading>> {
-        self.partitions.lock().unwrap_or_else(PoisonError::into_inner)
+        self.partitions.lock()
     }
 }

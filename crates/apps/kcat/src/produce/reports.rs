@@ -2,8 +2,8 @@
 
 use client::producer::Delivery;
 use client::{ClientError, NetworkClient};
+use io::Task;
 use tokio::sync::mpsc;
-use tokio::task::JoinHandle;
 
 use crate::messages::{self, Outcome, fatal, tell};
 use crate::settings::Settings;
@@ -19,7 +19,7 @@ type Sent = Result<Delivery, ClientError>;
 
 pub(super) struct Reports {
     waiting: mpsc::Sender<Sent>,
-    task: JoinHandle<u64>,
+    task: Task<u64>,
 }
 
 impl Reports {
@@ -28,7 +28,7 @@ impl Reports {
             .filter(|bound| (1..WAITING_MAX).contains(bound));
         let (waiting, sent) = mpsc::channel(bound.unwrap_or(WAITING_MAX));
         let tells_success = messages::is_told(3) && !settings.is_on("delivery.report.only.error");
-        Self { waiting, task: tokio::spawn(report(sent, tells_success.then(|| client.clone()))) }
+        Self { waiting, task: io::spawn(report(sent, tells_success.then(|| client.clone()))) }
     }
 
     /// Waits while too many records have no result.

@@ -1,15 +1,15 @@
 //! Who is logged in, and until when. Sessions are only in memory.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use maud::Markup;
 use tokio::time::Instant;
+use types::Mutex;
 
 use crate::cluster::Login;
-use crate::lock;
 
 /// A session ends after this time without a request.
 const IDLE_MAX: Duration = Duration::from_secs(8 * 3600);
@@ -56,7 +56,7 @@ impl Session {
 
     /// Whether the preview with this number is confirmed for the first time, and not by a second click.
     pub(crate) fn confirms(&self, preview: u64) -> bool {
-        let mut confirmed = lock(&self.confirmed);
+        let mut confirmed = self.confirmed.lock();
         let is_first = !confirmed.contains(&preview);
         confirmed.truncate(CONFIRMED_MAX);
         confirmed.push_front(preview);
@@ -101,7 +101,7 @@ pub(crate) struct Sessions(Arc<Mutex<HashMap<String, Entry>>>);
 
 impl Sessions {
     pub(crate) fn begin(&self, id: String, session: Session, now: Instant) {
-        let mut all = lock(&self.0);
+        let mut all = self.0.lock();
         let of_user = |entry: &Entry| entry.session.shares_a_user_with(&session);
         make_room(&mut all, OF_USER_MAX, &of_user);
         make_room(&mut all, SESSIONS_MAX, &|_| true);
@@ -110,14 +110,14 @@ impl Sessions {
 
     /// The session with this id. The session counts as used at `now`.
     pub(crate) fn find(&self, id: &str, now: Instant) -> Option<Arc<Session>> {
-        let mut all = lock(&self.0);
+        let mut all = self.0.lock();
         let entry = all.get_mut(id).filter(|entry| entry.is_alive(now))?;
         entry.used_at = now;
         Some(entry.session.clone())
     }
 
     pub(crate) fn end(&self, id: &str) {
-        lock(&self.0).remove(id);
+        self.0.lock().remove(id);
     }
 
     /// A task that frees the connections and passwords of sessions that are over.
@@ -127,7 +127,7 @@ impl Sessions {
             let mut ticks = tokio::time::interval(Duration::from_secs(60));
             loop {
                 let now = ticks.tick().await;
-                lock(&all).retain(|_, entry| entry.is_alive(now));
+                all.lock().retain(|_, entry| entry.is_alive(now));
             }
         }
     }

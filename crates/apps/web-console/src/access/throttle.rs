@@ -3,12 +3,10 @@
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, RandomState};
 use std::net::IpAddr;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use tokio::time::Instant;
-
-use crate::lock;
+use types::Mutex;
 
 /// How long a failed attempt counts against the limits.
 const WINDOW: Duration = Duration::from_secs(60);
@@ -45,7 +43,7 @@ impl Throttle {
     /// reached.
     pub(crate) fn admit(&self, address: IpAddr, user: &str, now: Instant) -> Option<Attempt> {
         let attempt = Attempt { at: now, address, user: self.names.hash_one(user) };
-        let mut attempts = lock(&self.attempts);
+        let mut attempts = self.attempts.lock();
         attempts.retain(|earlier| now.duration_since(earlier.at) < WINDOW);
         let count = |is_alike: &dyn Fn(&Attempt) -> bool| attempts.iter().filter(|it| is_alike(it)).count();
         let is_admitted = count(&|it| it.user == attempt.user && it.address == address) < OF_USER_THERE_MAX
@@ -57,7 +55,7 @@ impl Throttle {
 
     /// Forgets an attempt that the cluster has not refused: only refusals count.
     pub(crate) fn forgive(&self, attempt: Attempt) {
-        lock(&self.attempts).retain(|other| *other != attempt);
+        self.attempts.lock().retain(|other| *other != attempt);
     }
 }
 

@@ -8,7 +8,6 @@ use terminal::output::Value;
 
 use super::Page;
 use super::parts::{bytes_per_second, milliseconds, rounded};
-use crate::lock;
 use crate::visit::Visit;
 use crate::watch::{MINUTE_MS, Measure, Subject};
 
@@ -26,7 +25,7 @@ pub(crate) fn add(
     let mut figures = Vec::new();
     let mut data = Vec::new();
     for (measure, title, now) in charts {
-        let points = lock(visit.login.watch.history()).points(subject, *measure);
+        let points = visit.login.watch.history().lock().points(subject, *measure);
         let (key, in_words): (_, fn(f64) -> String) = match measure {
             Measure::Records => ("records_per_second", rounded),
             Measure::Bytes => ("bytes_per_second", bytes_per_second),

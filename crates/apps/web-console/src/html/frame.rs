@@ -6,10 +6,10 @@ use terminal::output::Value;
 use web::site::Response;
 
 use super::{Page, Place, assets};
+use crate::Console;
 use crate::access::Session;
 use crate::response::{self, HTML};
 use crate::visit::{Link, Visit, cluster_href};
-use crate::{Console, lock};
 
 /// The console, the session and the format for which a page is made.
 #[derive(Clone, Copy)]
@@ -66,7 +66,7 @@ impl Frame<'_> {
                     (self.header(page.place))
                     main #main tabindex="-1" {
                         (self.title(page))
-                        @if let Some(notice) = lock(&self.session.notice).take() {
+                        @if let Some(notice) = self.session.notice.lock().take() {
                             section.notice role="status" { (notice) }
                         }
                         @if !page.tabs.is_empty() {

@@ -13,8 +13,8 @@ use crate::changes::{CHANGES, Change, Kind, Work};
 use crate::command::{Command, Role};
 use crate::html::{Frame, Named, Page, Place, Table, form, parts};
 use crate::query::Query;
+use crate::response;
 use crate::visit::{Visit, topic_path};
-use crate::{lock, response};
 
 /// The size limit, in bytes, for a record value that is put into the form to be sent again.
 const SENT_AGAIN_MAX: usize = 1 << 20;
@@ -31,7 +31,7 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     }
     if form.has("confirm") && form.number("preview")?.is_some_and(|number| !visit.session.confirms(number)) {
         let notice = html! { p.sentence { "This was confirmed before, and is not done again." } };
-        lock(&visit.session.notice).get_or_insert(notice);
+        visit.session.notice.lock().get_or_insert(notice);
         return Ok(response::redirect(&visit.href((change.then)(&values))));
     }
     // The preview also runs for a confirmed change, so that the first command does not run if a later command is known to fail.
@@ -56,7 +56,7 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     visit.login.watch.refresh();
     match then {
         Ok(then) if !frame.is_json => {
-            *lock(&visit.session.notice) = Some(done.markup());
+            *visit.session.notice.lock() = Some(done.markup());
             return Ok(response::redirect(&visit.href(then)));
         }
         Ok(_) => {}

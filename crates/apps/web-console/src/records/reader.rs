@@ -294,7 +294,7 @@ impl Drop for Reader<'_> {
     /// consumers.
     fn drop(&mut self) {
         if let Some(consumer) = self.consumer.take() {
-            self.visit.console.runtime.spawn(consumer.close());
+            io::spawn_on(&self.visit.console.runtime, consumer.close());
         }
     }
 }

@@ -13,7 +13,7 @@ mod figures;
 mod history;
 mod node;
 
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use client::admin::{Admin, FencedBrokers};
@@ -24,12 +24,13 @@ use connection::block_in;
 use terminal::failure::{Failure, FailureClass};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
+use types::{Condvar, Mutex};
 
 use self::details::Details;
 pub(crate) use self::figures::{Figures, Flow, GroupFigures, TopicFigures};
 pub(crate) use self::history::{History, MINUTE_MS, Measure, Subject};
 pub(crate) use self::node::NodeFigures;
-use crate::{NodeMetrics, lock};
+use crate::NodeMetrics;
 
 const SCOPE: Scope = Scope { internal: true, groups_max: 10_000 };
 
@@ -107,8 +108,13 @@ impl Watch {
         runtime: &Handle,
     ) -> Result<Arc<Self>, Failure> {
         let timeout = config.metadata_timeout;
-        let shared =
-            Arc::new(Shared { state: Mutex::default(), changed: Condvar::new(), history, timeout, password });
+        let shared = Arc::new(Shared {
+            state: Mutex::default(),
+            changed: Condvar::default(),
+            history,
+            timeout,
+            password,
+        });
         let own = shared.clone();
         let runtime = runtime.clone();
         let sample = move || {
@@ -145,7 +151,7 @@ impl Watch {
         });
         let silent =
             || Failure::new(FailureClass::Unanswered, "unanswered", "the cluster has not answered yet");
-        lock(&self.0.state).latest.clone().ok_or_else(silent)
+        self.0.state.lock().latest.clone().ok_or_else(silent)
     }
 
     /// Waits a short time for a sample that begins now, so that the next page shows a change.
@@ -177,17 +183,17 @@ impl Drop for Watch {
 
 impl Shared {
     fn is_refused(&self) -> bool {
-        self.password.is_some() && lock(&self.state).refusals >= REFUSALS_MAX
+        self.password.is_some() && self.state.lock().refusals >= REFUSALS_MAX
     }
 
     fn update(&self, change: impl FnOnce(&mut State)) {
-        change(&mut lock(&self.state));
+        change(&mut self.state.lock());
         self.changed.notify_all();
     }
 
     fn wait(&self, timeout: Duration, is_over: &dyn Fn(&State) -> bool) {
-        let waited = self.changed.wait_timeout_while(lock(&self.state), timeout, |state| !is_over(state));
-        drop(waited.unwrap_or_else(PoisonError::into_inner));
+        let waited = self.changed.wait_timeout_while(self.state.lock(), timeout, |state| !is_over(state));
+        drop(waited);
     }
 }
 
@@ -206,7 +212,7 @@ impl Sampler<'_> {
     fn run(mut self) {
         let mut interval = INTERVAL_FIRST;
         let mut seen_at = Instant::now();
-        while !lock(&self.shared.state).has_ended && !self.shared.is_refused() {
+        while !self.shared.state.lock().has_ended && !self.shared.is_refused() {
             let begun_at = Instant::now();
             self.shared.update(|state| {
                 seen_at = if state.is_looked_at { begun_at } else { seen_at };
@@ -268,10 +274,10 @@ impl Sampler<'_> {
         let counts = self.metrics.as_ref().map(|metrics| node::Counts::of(&metrics(), Instant::now()));
         let node = counts.as_ref().map(|counts| counts.since(self.node.as_ref()));
         self.node = counts;
-        let earlier = lock(&self.shared.state).latest.as_ref().and_then(|it| it.findings.clone());
+        let earlier = self.shared.state.lock().latest.as_ref().and_then(|it| it.findings.clone());
         let findings = earlier.filter(|_| figures.is_ok());
         let sample = Arc::new(Sample { begun_at, figures: figures.clone(), findings, latency_ms, node });
-        lock(&self.shared.history).add(Clock::System.now_ms(), &sample);
+        self.shared.history.lock().add(Clock::System.now_ms(), &sample);
         self.shared.update(|state| {
             state.latest = Some(sample);
             state.refusals = if is_refused { state.refusals.saturating_add(1) } else { 0 };

@@ -68,7 +68,16 @@ impl ConsumerDriver {
         // Requests to the coordinator have a task and a connection of their own, because slow ones,
         // especially JoinGroup, must not delay fetches.
         coordinator_task.spawn(coordinator_driver::run(client.with_own_connections(), received, events));
-        Self { shared, client, clock, allows_auto_create, calls: TaskSet::new(), orders, answers, coordinator_task }
+        Self {
+            shared,
+            client,
+            clock,
+            allows_auto_create,
+            calls: TaskSet::new(),
+            orders,
+            answers,
+            coordinator_task,
+        }
     }
 
     /// Runs until the task is aborted.

@@ -10,9 +10,9 @@ use types::{NodeId, TopicPartition};
 use crate::error::ClientError;
 use crate::network_client::NetworkClient;
 use crate::producer::batch::ProducerBatch;
+use crate::producer::broker_sender::{self, ProduceOrder, Produced, resume_panic};
 use crate::producer::in_flight::InFlightRequests;
 use crate::producer::produce_call::{Answers, Terms};
-use crate::producer::broker_sender::{self, ProduceOrder, Produced, resume_panic};
 
 /// The requests to all brokers.
 pub(super) struct ProduceRequests {

@@ -66,7 +66,9 @@ impl CollectorDriver {
             let found = match timeout(COLLECTOR_TIMEOUT, self.send()).await {
                 Ok(Ok(refused)) => refused,
                 Ok(Err(reason)) => Some(format!("{reason}; the node tries again")),
-                Err(_) => Some(format!("no answer within {} s; the node tries again", COLLECTOR_TIMEOUT.as_secs())),
+                Err(_) => {
+                    Some(format!("no answer within {} s; the node tries again", COLLECTOR_TIMEOUT.as_secs()))
+                }
             };
             match (&found, &problem) {
                 (Some(reason), None) => {

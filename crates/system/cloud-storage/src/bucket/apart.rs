@@ -3,11 +3,10 @@
 
 use std::thread::JoinHandle;
 
-use io::Blocking;
+use io::{Blocking, TaskSet};
 use remote_storage::{Cause, StoreError};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
-use tokio::task::JoinSet;
 
 use super::refusal::failed;
 
@@ -35,8 +34,8 @@ impl Apart {
         &self,
         request: impl Future<Output = object_store::Result<T>> + Send + 'static,
     ) -> Result<T, StoreError> {
-        let mut task = JoinSet::new();
-        task.spawn_on(request, &self.0.as_ref().map_or_else(Handle::current, |(handle, ..)| handle.clone()));
+        let mut task = TaskSet::new();
+        task.spawn_on(&self.0.as_ref().map_or_else(Handle::current, |(handle, ..)| handle.clone()), request);
         match task.join_next().await {
             Some(Ok(outcome)) => outcome.map_err(|error| failed(&error)),
             // Its message might have a secret.

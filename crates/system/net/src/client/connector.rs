@@ -12,8 +12,8 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 
-use super::connection::open_stream;
 use super::backoff_connector::BackoffConnector;
+use super::connection::open_stream;
 use super::{Connection, ConnectionError, ConnectionSettings};
 use crate::tls::ClientTls;
 

@@ -2,12 +2,12 @@
 
 mod addresses;
 mod api_connection;
+mod backoff_connector;
 mod connection;
 #[cfg(test)]
 mod connection_test;
 mod connector;
 mod error;
-mod backoff_connector;
 mod sasl;
 
 pub use api_connection::{ApiConnection, ApiConnectionSettings, CallError, ExpectedBroker};

@@ -85,6 +85,7 @@ impl RemoteSegments {
     ///
     /// # Errors
     /// After one, any of them may be left.
+    #[io::boxed]
     pub async fn delete(&self, segments: &[Arc<RemoteSegment>]) -> Result<(), StoreError> {
         let (mut last, mut others) = (Vec::new(), Vec::new());
         for segment in segments {
@@ -104,6 +105,7 @@ impl RemoteSegments {
     ///
     /// # Errors
     /// If the store fails. That it does not allow or know such requests is no error: then its own rules have to do it.
+    #[io::boxed]
     pub async fn abort_uploads(&self, segment: &RemoteSegment, meter: &Meter) -> Result<(), StoreError> {
         // In a bucket, the others are written with one request.
         let suffixes = if self.settings.is_bucket() { &self.suffixes()[..1] } else { self.suffixes() };
@@ -122,6 +124,7 @@ impl RemoteSegments {
     ///
     /// # Errors
     /// If the store fails.
+    #[io::boxed]
     pub async fn list(&self, of: &SegmentId, meter: &Meter) -> Result<BTreeMap<Uuid, Listed>, StoreError> {
         let (directory, mut after) = (self.directory(of), None);
         let mut found: BTreeMap<Uuid, (u64, usize)> = BTreeMap::new();

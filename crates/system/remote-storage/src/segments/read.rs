@@ -39,6 +39,7 @@ impl RemoteSegments {
     ///
     /// # Errors
     /// If the store fails, the manifest does not describe the segment, or its key cannot be decrypted.
+    #[io::boxed]
     pub async fn open(&self, segment: &Arc<RemoteSegment>, meter: &Meter) -> Result<OpenSegment, StoreError> {
         let layout = match self.settings.format {
             Format::Files => None,
@@ -96,6 +97,7 @@ impl RemoteSegments {
     ///
     /// # Errors
     /// If the store fails, or the bytes cannot be decrypted.
+    #[io::boxed]
     pub async fn index(&self, open: &OpenSegment, index: Index, meter: &Meter) -> Result<Bytes, StoreError> {
         let Some(layout) = open.layout.clone() else {
             return match self.get(&self.key(&open.segment, index.suffix())?, None, meter).await {

@@ -55,7 +55,7 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         let (producer, begun) = (connect::producer(&options, properties, None)?, Instant::now());
         event("startup_complete", &[]);
         let (unreported, results) = mpsc::channel(UNREPORTED_MAX);
-        let reporter = tokio::spawn(report(options.text("topic")?.to_owned(), results));
+        let reporter = io::spawn(report(options.text("topic")?.to_owned(), results));
         let ended = tokio::select! {
             biased;
             code = signals.next() => Err(Stop::Exit(code)),
