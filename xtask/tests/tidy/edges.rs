@@ -203,6 +203,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "kafka-node-commands",
         7,
         &[
+            "types",
             "record",
             "config",
             "metadata",

@@ -7,6 +7,7 @@ use clap::Args;
 use client::admin::Admin;
 use terminal::failure::Failure;
 use terminal::output::words;
+use types::ColdCollect;
 
 use crate::caller::Caller;
 use crate::moves::look::Look;
@@ -124,7 +125,8 @@ async fn undo(
     back.cordons.retain(|node, _| look.reports.contains_key(node));
     let mut cancelled = stop::under_way(look);
     let same = |a: &[_], b: &[_]| a.len() == b.len() && a.iter().all(|id| b.contains(id));
-    let moves: BTreeMap<_, _> = back.moves.iter().map(|it| (it.partition.clone(), it.from.clone())).collect();
+    let moves: BTreeMap<_, _> =
+        back.moves.iter().map(|it| (it.partition.clone(), it.from.clone())).cold_collect();
     cancelled.moves.retain(|it| moves.get(&it.partition).is_some_and(|to| same(to, &it.to)));
     cancelled
         .shifts
@@ -140,7 +142,7 @@ async fn undo(
         &after_cancel
     };
     let load = look.load(admin).await?;
-    let now: BTreeMap<_, _> = load.partitions.iter().map(|it| (&it.name, it)).collect();
+    let now: BTreeMap<_, _> = load.partitions.iter().map(|it| (&it.name, it)).cold_collect();
     back.moves.retain_mut(|it| {
         let Some(now) = now.get(&it.partition) else { return false };
         // A cancelled move may leave its replicas in another order.
@@ -149,7 +151,7 @@ async fn undo(
         is_as_left && it.from != it.to
     });
     let places: BTreeMap<_, _> =
-        look.logs().map(|(node, at, log)| ((node, &log.partition, &at.path), log.bytes)).collect();
+        look.logs().map(|(node, at, log)| ((node, &log.partition, &at.path), log.bytes)).cold_collect();
     back.shifts.retain_mut(|it| {
         let bytes = places.get(&(it.node, &it.partition, &it.from)).copied();
         it.bytes = bytes.unwrap_or(0);

@@ -2,6 +2,7 @@
 
 use client::admin::Admin;
 use terminal::failure::Failure;
+use types::ColdSort;
 
 /// Whether a name is a pattern. Names of topics cannot contain these characters.
 pub(crate) fn is_pattern(name: &str) -> bool {
@@ -32,7 +33,7 @@ pub(crate) async fn resolve(
             is_met = true;
             add(&mut resolved, &topic.name);
         }
-        resolved[before..].sort();
+        resolved[before..].cold_sort();
         if !is_met {
             return Err(Failure::not_found("topic", format!("no topic matches {name}")));
         }

@@ -7,7 +7,7 @@ use client::ClientError;
 use client::admin::{Admin, PartitionDescription, TopicDescription};
 use tokio::time::timeout;
 use types::measures::ReplicaCounts;
-use types::{NodeId, PartitionIndex, TopicPartition};
+use types::{ColdCollect, NodeId, PartitionIndex, TopicPartition};
 
 use super::connect::with_short_timeouts;
 
@@ -77,7 +77,8 @@ pub(crate) async fn of_cluster(admin: &Admin) -> Result<Vec<TopicReplicas>, Clie
     let min_in_sync = |name: &str| minimums.get(name).and_then(|value| value.parse().ok()).unwrap_or(1);
     let mut topics: Vec<TopicDescription> = described.into_values().filter_map(Result::ok).collect();
     if topics.iter().any(|topic| !minimums.contains_key(&topic.name)) {
-        let left: BTreeSet<String> = admin.list_topics().await?.into_iter().map(|topic| topic.name).collect();
+        let left: BTreeSet<String> =
+            admin.list_topics().await?.into_iter().map(|topic| topic.name).cold_collect();
         topics.retain(|topic| left.contains(&topic.name));
     }
     let adding = adding(admin, is_any_behind(&topics)).await;
@@ -105,7 +106,7 @@ pub(crate) async fn adding(admin: &Admin, is_any_behind: bool) -> BTreeMap<Topic
     let moves =
         timeout(REASSIGNMENTS_TIMEOUT, apart.list_reassignments(None)).await.ok().and_then(Result::ok);
     let moves = moves.unwrap_or_default().into_iter();
-    moves.map(|(partition, moving)| (partition, moving.adding.len())).collect()
+    moves.map(|(partition, moving)| (partition, moving.adding.len())).cold_collect()
 }
 
 impl TopicReplicas {
@@ -115,7 +116,7 @@ impl TopicReplicas {
         adding: &BTreeMap<TopicPartition, usize>,
     ) -> Self {
         let of_topic = adding.iter().filter(|(partition, _)| *partition.topic == *topic.name);
-        let adding = of_topic.map(|(partition, adding)| (partition.partition, *adding)).collect();
+        let adding = of_topic.map(|(partition, adding)| (partition.partition, *adding)).cold_collect();
         Self { topic, min_in_sync, has_known_minimum: true, adding }
     }
 

@@ -10,7 +10,7 @@ use client::admin::{
 use client::consumer::IsolationLevel;
 use tokio::time::Instant;
 use types::measures::ReplicaCounts;
-use types::{NodeId, TopicPartition};
+use types::{ColdCollect, NodeId, TopicPartition};
 
 use crate::any_group::GroupType;
 use crate::reached::{self, Reached};
@@ -113,7 +113,7 @@ impl Snapshot {
         let mut reached = reached::brokers(admin, &without(&cluster, silent)).await;
         reached.extend(silent.clone());
         let silent = reached.iter().filter(|(_, reached)| matches!(reached, Reached::Silent(_)));
-        let silent: BTreeMap<_, _> = silent.map(|(node, reached)| (*node, reached.clone())).collect();
+        let silent: BTreeMap<_, _> = silent.map(|(node, reached)| (*node, reached.clone())).cold_collect();
         let admin = &admin.excluding_brokers(silent.keys().copied());
         let listed = admin.list_topics().await?;
         let names: Vec<String> = listed
@@ -144,7 +144,7 @@ impl Snapshot {
             partition.leader.is_some_and(|id| !silent.contains_key(&NodeId(id)))
         };
         let led = partitions.iter().filter(|(_, partition)| has_answer(partition));
-        let specs = led.map(|(name, _)| (name.clone(), OffsetSpec::Latest)).collect();
+        let specs = led.map(|(name, _)| (name.clone(), OffsetSpec::Latest)).cold_collect();
         let (positions, directories) = tokio::join!(
             Positions::take(admin, &specs, scope.groups_max),
             admin.describe_log_dirs_by_broker(ReplicaFilter::ALL),
@@ -158,7 +158,7 @@ impl Snapshot {
         let of_node =
             |node: &NodeDescription| NodeSnapshot { state: reached::state(node, &reached), bytes: None };
         let mut nodes: BTreeMap<i32, NodeSnapshot> =
-            cluster.nodes.iter().map(|node| (node.id.0, of_node(node))).collect();
+            cluster.nodes.iter().map(|node| (node.id.0, of_node(node))).cold_collect();
         // This user may not be allowed to see sizes, and nothing else needs them.
         for (node, directories) in directories.unwrap_or_default() {
             let Ok(directories) = directories else { continue };
@@ -226,7 +226,7 @@ impl Positions {
             Ok(listed) => {
                 // A partition without an answer has just lost its leader.
                 let known = listed.into_iter().filter_map(|(name, listed)| Some((name, listed.ok()?)));
-                this.ends = known.map(|(name, listed)| (name, listed.offset.map(|it| it.0))).collect();
+                this.ends = known.map(|(name, listed)| (name, listed.offset.map(|it| it.0))).cold_collect();
             }
             Err(error) => this.problem = this.problem.or(Some(error)),
         }
@@ -236,7 +236,7 @@ impl Positions {
 
     async fn add_share_groups(&mut self, admin: &Admin, asked: Vec<GroupListing>) {
         let mut states: BTreeMap<_, _> =
-            asked.into_iter().map(|listed| (listed.group, listed.state)).collect();
+            asked.into_iter().map(|listed| (listed.group, listed.state)).cold_collect();
         for (group, lags) in admin.list_offsets_of_share_groups(&Vec::from_iter(states.keys().cloned())).await
         {
             self.lacks_groups |= lags
@@ -249,7 +249,7 @@ impl Positions {
             let snapshot = GroupSnapshot {
                 state: states.remove(&group).unwrap_or_default(),
                 group_type: GroupType::Share.name().to_owned(),
-                committed: committed.collect(),
+                committed: committed.cold_collect(),
             };
             self.groups.insert(group, snapshot);
         }
@@ -264,7 +264,8 @@ impl Positions {
             self.lacks_groups |=
                 committed.as_ref().is_none_or(|it| it.as_ref().is_err_and(ClientError::is_retriable));
             let committed = committed.and_then(Result::ok).unwrap_or_default();
-            let committed = committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).collect();
+            let committed =
+                committed.into_iter().map(|(partition, it)| (partition, it.offset.0)).cold_collect();
             self.groups.insert(
                 listed.group,
                 GroupSnapshot { state: listed.state, group_type: listed.group_type, committed },

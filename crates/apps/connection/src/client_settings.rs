@@ -6,6 +6,7 @@ use client::settings::{ClientKind, ConfigKey, Support};
 use config::Properties;
 use terminal::config_providers;
 use terminal::failure::Failure;
+use types::ColdCollect;
 
 use crate::librdkafka;
 
@@ -49,7 +50,7 @@ pub fn of_kind(properties: Properties, kind: ClientKind) -> Result<Vec<(String, 
 
 /// With the values of providers, and by the names of Kafka's clients.
 fn resolved(mut properties: Properties) -> Result<Vec<(String, String)>, String> {
-    config_providers::resolve(&mut properties, &std::env::vars_os().collect())
+    config_providers::resolve(&mut properties, &std::env::vars_os().cold_collect())
         .map_err(|error| error.to_string())?;
     let settings = properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
     librdkafka::renamed(settings).map_err(|error| error.to_string())

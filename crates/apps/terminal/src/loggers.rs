@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use config::{LogLevel, Loggers, ROOT_LOGGER};
-use types::Mutex;
+use types::{ColdCollect, Mutex};
 
 /// Each logger, and the modules that it controls. Loggers without modules exist only to be inherited from.
 const LOGGERS: &[(&str, &[&str])] = &[
@@ -107,7 +107,7 @@ impl Loggers for LogFilter {
     fn levels(&self) -> BTreeMap<String, LogLevel> {
         let own = self.own.lock();
         let names = LOGGERS.iter().map(|(name, _)| *name).chain([ROOT_LOGGER]);
-        names.map(|name| (name.to_owned(), self.effective(&own, name))).collect()
+        names.map(|name| (name.to_owned(), self.effective(&own, name))).cold_collect()
     }
 
     fn set(&self, changes: &[(String, Option<LogLevel>)]) {

@@ -7,7 +7,7 @@ use client::Secret;
 use percent_encoding::percent_decode_str;
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
-use types::ErrorCode;
+use types::{ColdCollect, ErrorCode};
 use web::site::header::{self, HeaderName};
 use web::site::{Method, Pages, Request, Response, StatusCode};
 
@@ -87,7 +87,7 @@ fn headers(request: &Request, name: HeaderName) -> impl Iterator<Item = &str> {
 fn bearer(console: &Console, request: &Request) -> Option<Arc<Session>> {
     let token = headers(request, header::AUTHORIZATION).next()?.strip_prefix("Bearer ")?;
     (Secret::from(token) == console.token)
-        .then(|| Arc::new(Session::new(login::with_token(console).collect())))
+        .then(|| Arc::new(Session::new(login::with_token(console).cold_collect())))
 }
 
 /// The response for a path below `/clusters/`; `None` if there is no such page.

@@ -16,7 +16,7 @@ use std::time::Duration;
 use config::BalanceConfig;
 use metadata::{MetadataImage, PartitionImage};
 use types::load::BrokerLoad;
-use types::{NodeId, TopicPartition};
+use types::{ColdCollect, NodeId, TopicPartition};
 
 use crate::{ClusterLoad, Health, Move, Plan, even_out, has_own_rates};
 
@@ -162,7 +162,7 @@ fn is_calm(image: &MetadataImage) -> bool {
 fn serving(image: &MetadataImage) -> BTreeSet<NodeId> {
     let serving =
         image.cluster.brokers().filter(|broker| broker.is_active() && broker.has_uncordoned_directories());
-    serving.map(|broker| broker.id).collect()
+    serving.map(|broker| broker.id).cold_collect()
 }
 
 fn is_active(image: &MetadataImage, id: NodeId) -> bool {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use types::NodeId;
+use types::{ColdCollect, NodeId};
 
 use crate::measures::{Baseline, Load, Measure};
 use crate::{Availability, ClusterLoad};
@@ -48,7 +48,7 @@ impl<'a> Layout<'a> {
     /// `leaving` brokers.
     pub(crate) fn new(cluster: &'a ClusterLoad, leaving: &[NodeId], tolerance: f64) -> Self {
         let places: BTreeMap<NodeId, usize> =
-            cluster.brokers.iter().map(|broker| broker.id).zip(0..).collect();
+            cluster.brokers.iter().map(|broker| broker.id).zip(0..).cold_collect();
         let replicas: Vec<Vec<Option<usize>>> = (cluster.partitions.iter())
             .map(|partition| partition.replicas.iter().map(|id| places.get(id).copied()).collect())
             .collect();

@@ -11,7 +11,7 @@
 
 use std::collections::BTreeMap;
 
-use types::NodeId;
+use types::{ColdSort, NodeId};
 
 /// A source of random numbers.
 pub type Random<'a> = &'a mut dyn FnMut() -> u64;
@@ -78,7 +78,7 @@ struct RoundRobin {
 
 impl RoundRobin {
     fn start_anywhere(&mut self, random: Random<'_>) {
-        self.brokers.sort();
+        self.brokers.cold_sort();
         self.offset = below(random, self.brokers.len());
     }
 

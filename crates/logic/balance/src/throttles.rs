@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use metadata::{ConfigResource, MetadataImage};
-use types::{NodeId, TopicName, TopicPartition};
+use types::{ColdCollect, NodeId, TopicName, TopicPartition};
 
 use crate::Move;
 
@@ -48,7 +48,7 @@ pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTre
     let value = |list: Vec<String>| {
         Some(list.join(",")).filter(|value| value.len() <= 32_767).unwrap_or_else(|| "*".to_owned())
     };
-    lists.0.into_iter().map(|(topic, lists)| (topic, lists.map(value))).collect()
+    lists.0.into_iter().map(|(topic, lists)| (topic, lists.map(value))).cold_collect()
 }
 
 /// Whether the default rates of all brokers are `rate`, as continuous balancing sets them.

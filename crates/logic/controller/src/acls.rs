@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use metadata::acl_record;
 use protocol::records::remove_access_control_entry_record::RemoveAccessControlEntryRecord;
 use security::acl::{Acl, AclFilter, InvalidAcl};
-use types::Uuid;
+use types::{ColdCollect, Uuid};
 
 use crate::batch_records::BatchRecords;
 use crate::{Controller, ControllerError, Decision, Random};
@@ -26,7 +26,8 @@ impl Controller {
         acls: &[Acl],
         random: Random<'_>,
     ) -> Result<Decision<AclsCreated>, ControllerError> {
-        let mut known: BTreeMap<Acl, Uuid> = self.image().acls.iter().map(|(id, acl)| (acl, id)).collect();
+        let mut known: BTreeMap<Acl, Uuid> =
+            self.image().acls.iter().map(|(id, acl)| (acl, id)).cold_collect();
         let mut records = BatchRecords::default();
         let mut outcomes = AclsCreated::with_capacity(acls.len());
         for acl in acls {

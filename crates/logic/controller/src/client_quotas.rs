@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use metadata::{ClientQuotaEntity, MetadataRecord};
 use protocol::records::client_quota_record::{ClientQuotaRecord, EntityData};
+use types::ColdCollect;
 
 use crate::batch_records::BatchRecords;
 use crate::{Controller, ControllerError, Decision};
@@ -98,7 +99,7 @@ impl Controller {
         unresolvable: &BTreeSet<String>,
     ) -> Result<Vec<MetadataRecord>, ControllerError> {
         let QuotaAlteration { entity, changes } = alteration;
-        let keys: BTreeSet<&str> = changes.iter().map(|change| change.key.as_str()).collect();
+        let keys: BTreeSet<&str> = changes.iter().map(|change| change.key.as_str()).cold_collect();
         if keys.len() != changes.len() {
             return Err(invalid("a quota is changed more than once"));
         }

@@ -9,7 +9,7 @@ use metadata::{
     ConfigResource, ImageLoader, LeaderRecoveryState, MetadataImage, MetadataRecord, MetadataVersion,
     ReplayError, TopicImage,
 };
-use types::{NodeId, Offset};
+use types::{ColdCollect, NodeId, Offset};
 
 use crate::brokers::BrokerSessions;
 use crate::topics::partition_budget::PartitionLimit;
@@ -51,7 +51,8 @@ impl Controller {
     pub fn new(settings: ControllerSettings, loader: ImageLoader) -> Self {
         // A broker that has read a snapshot knows the registrations in it.
         let loaded = loader.latest().provenance.offset;
-        let registered_at = loader.latest().cluster.brokers().map(|broker| (broker.id, loaded)).collect();
+        let registered_at =
+            loader.latest().cluster.brokers().map(|broker| (broker.id, loaded)).cold_collect();
         Self { settings, loader, sessions: BrokerSessions::default(), registered_at, unclean_elections: 0 }
     }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use balance::{Move, THROTTLED_RATES, THROTTLED_REPLICAS, has_own_rates, throttled_replicas};
 use metadata::{ConfigResource, ConfigResourceType, MetadataRecord};
 use protocol::records::config_record::ConfigRecord;
-use types::TopicPartition;
+use types::{ColdCollect, TopicPartition};
 
 use crate::partitions::elect_leaders::ElectionKind;
 use crate::{Controller, Decision};
@@ -60,7 +60,7 @@ impl Controller {
             .ok()
         };
         let mut records: Vec<MetadataRecord> = moved.iter().filter_map(election).collect();
-        let topics: BTreeSet<&str> = moved.iter().map(|name| &*name.topic).collect();
+        let topics: BTreeSet<&str> = moved.iter().map(|name| &*name.topic).cold_collect();
         let is_meant = |it: &&ConfigResource| {
             it.resource_type == ConfigResourceType::Topic
                 && (moved.is_empty() || topics.contains(it.name.as_str()))

@@ -11,7 +11,7 @@ use metadata::{
 };
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::feature_level_record::FeatureLevelRecord;
-use types::NodeId;
+use types::{ColdCollect, NodeId};
 
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
 use crate::{Controller, ControllerError, Decision};
@@ -66,7 +66,7 @@ impl Controller {
     ) -> Result<Decision<()>, ControllerError> {
         // If a feature occurs twice, the last update is used.
         let updates: BTreeMap<&str, &FeatureUpdate> =
-            updates.iter().map(|update| (update.name.as_str(), update)).collect();
+            updates.iter().map(|update| (update.name.as_str(), update)).cold_collect();
         let level_after = |name: &str| {
             updates.get(name).map_or_else(|| self.image().features.level(name), |update| update.level)
         };

@@ -3,6 +3,8 @@
 use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
+use types::ColdCollect;
+
 use crate::ListedGroup;
 use crate::groups::AnyGroup;
 
@@ -45,7 +47,7 @@ fn known(words: &[String], names: &[&'static str]) -> Option<BTreeSet<&'static s
         let word = if word.trim().eq_ignore_ascii_case("not_ready") { "NotReady" } else { word.trim() };
         names.iter().copied().find(|name| name.eq_ignore_ascii_case(word))
     };
-    (!words.is_empty()).then(|| words.iter().filter_map(known).collect())
+    (!words.is_empty()).then(|| words.iter().filter_map(known).cold_collect())
 }
 
 /// The groups that pass, by id. `groups` are all that exist, as committed or with uncommitted changes.

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use twox_hash::XxHash3_64;
-use types::{PartitionIndex, TopicName};
+use types::{ColdSort, PartitionIndex, TopicName};
 
 use crate::cluster::ClusterView;
 
@@ -24,7 +24,7 @@ pub fn topic_hash(cluster: &ClusterView, name: &str) -> i64 {
     for index in 0..topic.partitions {
         put_number(&mut bytes, index);
         let mut racks = cluster.racks(topic.id, PartitionIndex(index));
-        racks.sort_by(|one, other| one.encode_utf16().cmp(other.encode_utf16()));
+        racks.cold_sort_by(|one, other| one.encode_utf16().cmp(other.encode_utf16()));
         for rack in racks {
             // The length is written before and, as for every string, after it.
             put_number(&mut bytes, length(&rack));

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use types::ColdCollect;
+
 use crate::VersionRange;
 
 /// By feature.
@@ -17,5 +19,5 @@ const SUPPORTED: &[(&str, VersionRange)] = &[
 
 /// The levels that a node of this program registers with.
 pub fn supported_features() -> BTreeMap<String, VersionRange> {
-    SUPPORTED.iter().map(|(name, range)| ((*name).to_owned(), *range)).collect()
+    SUPPORTED.iter().map(|(name, range)| ((*name).to_owned(), *range)).cold_collect()
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use types::{NodeId, Offset};
+use types::{ColdCollect, NodeId, Offset};
 
 use crate::{ControlRecord, KRaftVersion, VoterSet};
 
@@ -55,7 +55,7 @@ impl ControlRecordsState {
                 self.kraft_versions.insert(offset, version);
             }
             ControlRecord::LeaderChange(record) => {
-                let voters = record.voters.iter().map(|voter| NodeId(voter.voter_id)).collect();
+                let voters = record.voters.iter().map(|voter| NodeId(voter.voter_id)).cold_collect();
                 self.known_to_leaders.insert(offset, voters);
             }
             ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_) => {}

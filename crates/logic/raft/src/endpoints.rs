@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use types::ColdCollect;
+
 /// A host and port.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Endpoint {
@@ -53,6 +55,6 @@ impl Endpoints {
 
 impl FromIterator<(String, Endpoint)> for Endpoints {
     fn from_iter<I: IntoIterator<Item = (String, Endpoint)>>(endpoints: I) -> Self {
-        Self(endpoints.into_iter().collect())
+        Self(endpoints.into_iter().cold_collect())
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use types::NodeId;
+use types::{ColdCollect, NodeId};
 
 use crate::VoterSet;
 
@@ -22,7 +22,7 @@ pub(crate) enum Vote {
 impl EpochElection {
     /// An election among these voters in which nobody has voted.
     pub(crate) fn new(voters: &VoterSet) -> Self {
-        Self { votes: voters.ids().map(|id| (id, None)).collect() }
+        Self { votes: voters.ids().map(|id| (id, None)).cold_collect() }
     }
 
     /// Records a vote; `false` if the node is not a voter.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use protocol::records::voters_record::{self, VotersRecord};
-use types::NodeId;
+use types::{ColdCollect, NodeId};
 
 use crate::{Endpoint, Endpoints, ReplicaKey};
 
@@ -121,7 +121,7 @@ impl fmt::Display for VoterSet {
 
 impl FromIterator<VoterNode> for VoterSet {
     fn from_iter<I: IntoIterator<Item = VoterNode>>(voters: I) -> Self {
-        Self(voters.into_iter().map(|voter| (voter.key.id, voter)).collect())
+        Self(voters.into_iter().map(|voter| (voter.key.id, voter)).cold_collect())
     }
 }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use coordinator::{
     CoordinatorRecord, MalformedRecord, Now, Shard, Step, Token, Uncommitted, Written, fit_into_batch,
 };
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid};
+use types::{ColdCollect, LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid};
 
 use crate::record::{Snapshot, StateRecord};
 use crate::state::combine;
@@ -68,7 +68,7 @@ impl ShareShard {
 
     /// The topics for which the shard has state.
     pub fn topics(&self) -> BTreeSet<Uuid> {
-        self.entries.keys().map(|key| key.partition.topic_id).collect()
+        self.entries.keys().map(|key| key.partition.topic_id).cold_collect()
     }
 
     fn initialize(

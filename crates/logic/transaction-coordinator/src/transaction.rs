@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use coordinator::Now;
-use types::{ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
+use types::{ColdCollect, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
 
 use crate::{Decision, TransactionError, TransactionState};
 
@@ -167,7 +167,7 @@ impl Transaction {
         client_version: TransactionVersion,
         now: Now,
     ) -> Self {
-        let all = self.partitions.union(partitions).cloned().collect();
+        let all = self.partitions.union(partitions).cloned().cold_collect();
         let mut next = self.changed(TransactionState::Ongoing, all, now);
         if self.state.is_idle() {
             next.started_at_ms = now.clock_ms;

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use types::ColdCollect;
+
 use crate::described_config::DescribedConfig;
 use crate::dynamic_key::{DynamicEffect, DynamicKey};
 use crate::node_key::{CORDONED_LOG_DIRS, NodeKey};
@@ -95,7 +97,7 @@ impl<'a> BrokerLayers<'a> {
             DynamicEffect::AtOnce => None,
             DynamicEffect::Kept(reason) | DynamicEffect::Refused(reason) => Some((name.clone(), reason)),
         };
-        let found: BTreeMap<_, _> = names.filter_map(reason).collect();
+        let found: BTreeMap<_, _> = names.filter_map(reason).cold_collect();
         found.into_iter().collect()
     }
 
@@ -104,7 +106,7 @@ impl<'a> BrokerLayers<'a> {
         let effective = self.effective();
         let known = NodeKey::all().filter(|key| !key.is_internal()).map(|key| key.name);
         let names: BTreeMap<&str, ()> =
-            known.chain(effective.iter().map(|(name, _)| name)).map(|name| (name, ())).collect();
+            known.chain(effective.iter().map(|(name, _)| name)).map(|name| (name, ())).cold_collect();
         names.into_keys().map(|name| self.entry(name, &effective)).collect()
     }
 

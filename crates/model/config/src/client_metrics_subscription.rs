@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use types::ColdCollect;
+
 use crate::client_metrics_keys::{ClientMetricsKey, INTERVAL, MATCH, METRICS};
 use crate::node_key::Value;
 
@@ -40,7 +42,7 @@ impl ClientMetricsSubscription {
         Self {
             metrics: list(METRICS),
             interval_ms,
-            matches: list(MATCH).into_iter().filter_map(pair).collect(),
+            matches: list(MATCH).into_iter().filter_map(pair).cold_collect(),
         }
     }
 }

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use types::ColdCollect;
+
 use crate::node_error::ConfigError;
 use crate::node_key::KeyType::{self, *};
 use crate::node_key::Valid::{self, *};
@@ -160,7 +162,7 @@ impl GroupKey {
     /// The key of this name.
     pub fn find(name: &str) -> Option<&'static GroupKey> {
         static BY_NAME: LazyLock<BTreeMap<&str, &GroupKey>> =
-            LazyLock::new(|| GroupKey::all().iter().map(|key| (key.key.name, key)).collect());
+            LazyLock::new(|| GroupKey::all().iter().map(|key| (key.key.name, key)).cold_collect());
         BY_NAME.get(name).copied()
     }
 

@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use types::ColdCollect;
+
 use crate::authorizer_keys;
 use crate::dynamic_key::ONLY_DYNAMIC;
 use crate::java_values;
@@ -202,7 +204,7 @@ impl NodeKey {
     /// The key of this name, be it Kafka's or Milena's own.
     pub fn find(name: &str) -> Option<&'static NodeKey> {
         static BY_NAME: LazyLock<BTreeMap<&str, &NodeKey>> = LazyLock::new(|| {
-            NodeKey::all().chain(NodeKey::beside_kafkas()).map(|key| (key.name, key)).collect()
+            NodeKey::all().chain(NodeKey::beside_kafkas()).map(|key| (key.name, key)).cold_collect()
         });
         BY_NAME.get(name).copied()
     }

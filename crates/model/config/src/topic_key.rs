@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use types::ColdCollect;
+
 use crate::node_error::ConfigError;
 use crate::node_key::{KeyType, NodeKey, Support, Valid, Value};
 use crate::topic_keys;
@@ -51,7 +53,7 @@ impl TopicKey {
     /// The key of this name.
     pub fn find(name: &str) -> Option<&'static TopicKey> {
         static BY_NAME: LazyLock<BTreeMap<&str, &TopicKey>> =
-            LazyLock::new(|| TopicKey::all().iter().map(|key| (key.name(), key)).collect());
+            LazyLock::new(|| TopicKey::all().iter().map(|key| (key.name(), key)).cold_collect());
         BY_NAME.get(name).copied()
     }
 

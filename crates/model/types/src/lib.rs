@@ -5,6 +5,7 @@
 mod append;
 pub mod base64;
 pub mod calendar;
+mod cold;
 mod durability;
 mod error_code;
 mod iso_duration;
@@ -22,6 +23,7 @@ mod transaction_version;
 mod uuid;
 
 pub use append::{AppendOrigin, TimestampType};
+pub use cold::{ColdCollect, ColdSort};
 pub use durability::ReplicaDurability;
 pub use error_code::ErrorCode;
 pub use iso_duration::parse_iso_duration;

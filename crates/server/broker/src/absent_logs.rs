@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use metadata::{DirectoryId, MetadataImage, PartitionImage};
 use storage::log_dirs::{FoundLog, LogDirs};
-use types::{NodeId, TopicIdPartition, TopicPartition, Uuid};
+use types::{ColdCollect, NodeId, TopicIdPartition, TopicPartition, Uuid};
 
 use crate::partitions::Partitions;
 use crate::partitions::unopened_logs::Unopened;
@@ -102,7 +102,7 @@ fn named_directory(partition: &PartitionImage, node_id: NodeId) -> Option<Uuid> 
 /// that wait.
 pub(crate) fn note(partitions: &Partitions, claimed: &[FoundLog]) -> usize {
     let (dirs, metadata) = (partitions.log_dirs(), partitions.metadata());
-    let found: BTreeSet<&TopicPartition> = claimed.iter().map(|found| &found.name.partition).collect();
+    let found: BTreeSet<&TopicPartition> = claimed.iter().map(|found| &found.name.partition).cold_collect();
     let has_log = |partition: &TopicPartition| found.contains(partition);
     let is_any_offline = !dirs.offline().is_empty();
     let absent =

@@ -14,7 +14,9 @@ use protocol::messages::alter_partition_request::{
 use protocol::messages::alter_partition_response::{self, AlterPartitionResponse};
 use tokio::sync::Notify;
 use tokio::time::{MissedTickBehavior, interval, sleep};
-use types::{BrokerEpoch, ErrorCode, LeaderEpoch, Mutex, NodeId, PartitionIndex, TopicIdPartition};
+use types::{
+    BrokerEpoch, ColdCollect, ErrorCode, LeaderEpoch, Mutex, NodeId, PartitionIndex, TopicIdPartition,
+};
 
 use crate::BrokerIdentity;
 use crate::partition::{IsrAnswer, IsrProposal, Partition};
@@ -145,7 +147,7 @@ fn proposals(partitions: &Partitions, due: &BTreeSet<TopicIdPartition>) -> Sent 
         let proposal = partition.isr_proposal()?;
         Some((*id, (partition, proposal)))
     };
-    due.iter().filter_map(proposal).collect()
+    due.iter().filter_map(proposal).cold_collect()
 }
 
 fn request(identity: BrokerIdentity, sent: &Sent) -> AlterPartitionRequest {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use config::{ConfigChange, ConfigOperation, ConfigSource, DescribedConfig};
+use types::ColdCollect;
 
 pub use config::{LogLevel, Loggers, ROOT_LOGGER};
 
@@ -75,7 +76,7 @@ fn accepted(
     changes: &[ConfigChange],
 ) -> Result<Vec<(String, Option<LogLevel>)>, LoggerError> {
     let invalid = |reason| Err(LoggerError::Invalid { reason });
-    let names: BTreeSet<_> = changes.iter().map(|change| &change.name).collect();
+    let names: BTreeSet<_> = changes.iter().map(|change| &change.name).cold_collect();
     if names.len() != changes.len() {
         return invalid("a logger is changed more than once");
     }

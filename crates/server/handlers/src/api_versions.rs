@@ -19,7 +19,7 @@ use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::api_versions_response::{
     ApiVersion, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey,
 };
-use types::{ErrorCode, NodeId};
+use types::{ColdCollect, ErrorCode, NodeId};
 
 use crate::exchange::{self, Handled};
 use crate::routes::{self, Side};
@@ -122,7 +122,7 @@ fn has_subscriptions(image: &MetadataImage) -> bool {
 /// What the cluster has finalized, by name.
 fn finalized_features(image: &MetadataImage, kraft_version: i16) -> BTreeMap<String, i16> {
     let mut finalized: BTreeMap<String, i16> =
-        image.features.levels().iter().map(|(name, level)| (name.clone(), *level)).collect();
+        image.features.levels().iter().map(|(name, level)| (name.clone(), *level)).cold_collect();
     if let Some(version) = image.features.metadata_version() {
         finalized.insert("metadata.version".to_owned(), version.level());
     }

@@ -9,6 +9,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use net::server::{BindError, Listener, ListenerSettings};
 use rustix::io::Errno;
+use types::ColdCollect;
 
 /// Number of attempts to find a port that is free at all addresses.
 const PORTS_TRIED_MAX: usize = 100;
@@ -37,7 +38,7 @@ async fn addresses(host: &str) -> io::Result<BTreeSet<SocketAddr>> {
         // By definition (RFC 6761). A hosts file may name one of them, or be missing, as in an empty container.
         return Ok([(Ipv4Addr::LOCALHOST, 0).into(), (Ipv6Addr::LOCALHOST, 0).into()].into());
     }
-    let found: BTreeSet<_> = tokio::net::lookup_host((host, 0)).await?.collect();
+    let found: BTreeSet<_> = tokio::net::lookup_host((host, 0)).await?.cold_collect();
     if found.is_empty() { Err(io::ErrorKind::NotFound.into()) } else { Ok(found) }
 }
 

@@ -7,6 +7,7 @@ use quorum::{
     Endpoint, Endpoints, FetchLimits, FollowerTimeouts, LocalReplica, QuorumOptions, QuorumTimeouts,
     ReplicaKey, VoterSet,
 };
+use types::ColdCollect;
 
 use crate::Environment;
 use crate::broker_options::{client_quota_windows, endpoint as endpoint_of, millis, sample_windows};
@@ -88,7 +89,7 @@ pub(crate) fn controller_options(
                 .map(|(name, endpoint)| {
                     (name.to_owned(), endpoint_of(config, name, &endpoint.host, endpoint.port))
                 })
-                .collect(),
+                .cold_collect(),
             features: supported_features(),
         },
         broker_listener: config.inter_broker_listener_name.clone(),

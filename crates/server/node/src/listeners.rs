@@ -13,6 +13,7 @@ use net::server::{
     BindError, ConnectionLimits, FirstRequestLimits, Listener, ListenerSettings, Server, ServerSettings,
 };
 use tokio::sync::watch;
+use types::ColdCollect;
 
 use crate::broker_options::client_quota_windows;
 use crate::directories::KnownPort;
@@ -249,14 +250,14 @@ fn connection_limits(config: &NodeConfig, side: Side, descriptors: Descriptors) 
         max_connections_per_ip: limit(connections.max_connections_per_ip),
         max_connections_per_ip_overrides: overrides
             .flat_map(|(host, value)| by_address(host, limit(*value)))
-            .collect(),
+            .cold_collect(),
         max_connections_per_listener: (config.listeners.iter())
             .map(|listener| (listener.name.clone(), limit(listener.max_connections).min(places)))
-            .collect(),
+            .cold_collect(),
         max_creation_rate: rate(connections.max_connection_creation_rate),
         max_creation_rate_per_listener: (config.listeners.iter())
             .map(|listener| (listener.name.clone(), rate(listener.max_connection_creation_rate)))
-            .collect(),
+            .cold_collect(),
         inter_broker_listener: Some(config.inter_broker_listener_name.clone()),
     }
 }
@@ -264,7 +265,7 @@ fn connection_limits(config: &NodeConfig, side: Side, descriptors: Descriptors) 
 /// The addresses of a host in `max.connections.per.ip.overrides`; one that cannot be resolved is logged and ignored.
 fn by_address(host: &str, limit: usize) -> BTreeMap<IpAddr, usize> {
     match (host, 0).to_socket_addrs() {
-        Ok(addresses) => addresses.map(|address| (address.ip(), limit)).collect(),
+        Ok(addresses) => addresses.map(|address| (address.ip(), limit)).cold_collect(),
         Err(error) => {
             tracing::warn!(host, %error, "max.connections.per.ip.overrides names a host without address");
             BTreeMap::new()

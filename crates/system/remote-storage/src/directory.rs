@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures_util::stream;
 use io::disk::OpenMode;
 use io::{Blocking, Disk, DiskFile};
+use types::ColdSort;
 
 use crate::store::{READ_BYTES_MAX, complete};
 use crate::{Cause, Key, Object, ObjectStore, Page, StoreError, Upload};
@@ -93,7 +94,7 @@ impl Directory {
         let slash = |is_directory| if is_directory { "/" } else { "" };
         let mut names: Vec<_> =
             entries.iter().map(|it| format!("{directory}{}{}", it.name, slash(it.is_directory))).collect();
-        names.sort();
+        names.cold_sort();
         for name in names {
             let is_wanted = name.starts_with(prefix) && name.as_str() > after;
             if objects.len() == OBJECTS_OF_PAGE {

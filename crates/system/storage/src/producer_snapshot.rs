@@ -12,7 +12,7 @@ use ::io::disk::OpenMode;
 use record::checksum::crc32c;
 use replication::ProducerState;
 use replication::producer_state::{BatchMetadata, ProducerEntry};
-use types::{Offset, ProducerEpoch, ProducerId};
+use types::{ColdCollect, Offset, ProducerEpoch, ProducerId};
 
 use crate::LogError;
 use crate::files::{DELETED, FileKind, LogDirectory};
@@ -109,7 +109,7 @@ enum Durability {
 
 impl ProducerSnapshots {
     pub(crate) fn new(directory: LogDirectory, files: impl IntoIterator<Item = Offset>) -> Self {
-        let files = files.into_iter().map(|offset| (offset, Durability::Synced)).collect();
+        let files = files.into_iter().map(|offset| (offset, Durability::Synced)).cold_collect();
         Self { directory, files, last_offset: Offset(0) }
     }
 
@@ -118,7 +118,7 @@ impl ProducerSnapshots {
     }
 
     pub(crate) fn offsets(&self) -> BTreeSet<Offset> {
-        self.files.keys().copied().collect()
+        self.files.keys().copied().cold_collect()
     }
 
     /// Records that snapshots up to `offset` need not be written.

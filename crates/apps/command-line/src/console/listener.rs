@@ -6,6 +6,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs};
 
 use config::{ConsoleListener, ConsoleUrl};
 use terminal::failure::{Failure, with_help};
+use types::ColdCollect;
 
 const DEFAULT_PORT: u16 = 9080;
 
@@ -54,7 +55,7 @@ pub(super) fn bind(
 /// Listens at each address of the host that belongs to this machine, with one port.
 fn bind_all(host: &str, mut port: u16) -> io::Result<Vec<TcpListener>> {
     let (mut sockets, mut last) = (Vec::new(), io::Error::from(ErrorKind::AddrNotAvailable));
-    for address in (host, 0).to_socket_addrs()?.collect::<BTreeSet<_>>() {
+    for address in (host, 0).to_socket_addrs()?.cold_collect::<BTreeSet<_>>() {
         match TcpListener::bind((address.ip(), port)) {
             Ok(socket) => {
                 port = socket.local_addr()?.port();

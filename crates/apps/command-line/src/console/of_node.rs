@@ -6,6 +6,7 @@ use std::sync::Arc;
 use config::NodeConfig;
 use node::ServedNode;
 use terminal::failure::{Failure, with_help};
+use types::ColdSort;
 use web_console::{ClusterSettings, Settings};
 
 use super::{OWN_FILE, TIMEOUT, listener};
@@ -84,7 +85,7 @@ impl NodeConsole {
 /// be one that only nodes reach, with all rights. That for brokers comes first, because nodes can reach its addresses.
 fn way_in(config: &NodeConfig) -> Result<&str, &'static str> {
     let mut names: Vec<&str> = config.client_listeners().map(|listener| listener.name.as_str()).collect();
-    names.sort_by_key(|name| **name != config.inter_broker_listener_name);
+    names.cold_sort_by_key(|name| **name != config.inter_broker_listener_name);
     let certificates = |name: &str| {
         let protocol = config.protocol(name);
         // As in Kafka, only its own setting makes a listener with SASL ask for one.

@@ -14,7 +14,7 @@ use connection::broker_address;
 use terminal::failure::Failure;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
-use types::{NodeId, Uuid};
+use types::{ColdCollect, NodeId, Uuid};
 
 use super::refusal::refused;
 use super::{OWN_SETTINGS, peer_settings, replacement};
@@ -79,7 +79,7 @@ pub(super) async fn ask(
         controllers,
         other_ids: (quorum.voters.iter().chain(&quorum.observers).map(|replica| replica.node))
             .chain(replacement::replicas(&topics))
-            .collect(),
+            .cold_collect(),
         own_address: own_address(&address).await,
     })
 }

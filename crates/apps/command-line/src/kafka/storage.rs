@@ -12,6 +12,7 @@ use kafka_commands::{load_properties, releases, say};
 use metadata::MetadataVersion;
 use quorum::format::NewQuorum;
 use terminal::output::Format;
+use types::ColdCollect;
 
 use crate::settings::NodeSettings;
 use crate::storage::directory::{DirectoryState, FoundDirectory};
@@ -77,7 +78,7 @@ fn node(options: &Options) -> Outcome<NodeArguments> {
 fn found(settings: &NodeSettings) -> Vec<FoundDirectory> {
     directories(settings)
         .iter()
-        .collect::<BTreeSet<&PathBuf>>()
+        .cold_collect::<BTreeSet<&PathBuf>>()
         .into_iter()
         .map(|path| FoundDirectory::look(path))
         .collect()

@@ -10,6 +10,7 @@ use kafka_node_commands::SegmentFile;
 use record::{AnyBatch, Limits, PREFIX_SIZE};
 use record_formats::record_format::{Place, RecordFormat};
 use terminal::failure::Failure;
+use types::ColdSort;
 
 use super::batch::{self, JsonBatch};
 use super::metadata_record;
@@ -78,7 +79,7 @@ fn segments(path: &Path) -> Result<Vec<PathBuf>, Failure> {
     let entries = entries.map_err(|error| Failure::runtime("log-file", error))?;
     let names = entries.iter().map(DirEntry::path);
     let mut segments: Vec<PathBuf> = names.filter(|name| is_named_log(name)).collect();
-    segments.sort();
+    segments.cold_sort();
     if segments.is_empty() {
         return Err(Failure::not_found("log-file", "no .log file is in this directory"));
     }

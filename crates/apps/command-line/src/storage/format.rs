@@ -135,7 +135,7 @@ pub(crate) fn format_directories(
     if !arguments.dry_run && !fresh.is_empty() {
         let disk = Disk::Real;
         let lock = |path| DataDirectory::lock(disk.clone(), path);
-        let locked: Result<Vec<_>, _> = paths.iter().map(|path| path.lock()).collect();
+        let locked: Result<Vec<_>, _> = paths.iter().map(|path| lock(path)).collect();
         let mut locked = locked.map_err(|error| Failure::runtime("data-directory", error))?;
         format_fresh(&disk, &mut locked, &options, &entropy, Clock::System.now_ms())
             .map_err(|error| Failure::runtime("data-directory", error))?;

@@ -5,13 +5,14 @@ use std::sync::LazyLock;
 
 use config::{ConfigError, KnownKey, Measure, Properties};
 use terminal::output::{Value, words};
+use types::ColdCollect;
 
 use crate::{duration, key_value};
 
 /// The units of all keys, in a map: there are hundreds of keys, and a cluster may have thousands of topics.
 static MEASURES: LazyLock<BTreeMap<&str, Measure>> = LazyLock::new(|| {
     let measured = KnownKey::all().filter_map(|key| Some((key.name(), key.measure()?)));
-    measured.collect()
+    measured.cold_collect()
 });
 
 /// `KEY=VALUE` on the command line, with the value as brokers expect it: `retention.ms=7d` is `retention.ms=604800000`.

@@ -6,7 +6,7 @@ use client::admin::{Admin, OffsetSpec};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
 use client::{ClientError, NetworkClient};
 use record_formats::printer::{Printer, Stop};
-use types::{Offset, TopicPartition};
+use types::{ColdCollect, Offset, TopicPartition};
 
 use super::ConsumeArguments;
 use super::reading;
@@ -39,7 +39,7 @@ pub(super) async fn print_records(
         OffsetArgument::At(offset) => {
             // Also finds out whether the partitions exist.
             let known = offsets(OffsetSpec::Earliest).await?;
-            known.into_keys().map(|partition| (partition, Offset(offset))).collect()
+            known.into_keys().map(|partition| (partition, Offset(offset))).cold_collect()
         }
         OffsetArgument::BeforeEnd(count) => {
             let (first, mut found) =
@@ -91,7 +91,7 @@ async fn offsets(
     isolation_level: IsolationLevel,
 ) -> Result<BTreeMap<TopicPartition, Offset>, ClientError> {
     let specs = partitions.iter().map(|partition| (partition.clone(), spec));
-    let found = Admin::new(client.clone()).list_offsets(&specs.collect(), isolation_level).await?;
+    let found = Admin::new(client.clone()).list_offsets(&specs.cold_collect(), isolation_level).await?;
     let mut offsets = BTreeMap::new();
     for (partition, listed) in found {
         // If every record is older than the time, there is no offset.

@@ -5,7 +5,7 @@ use client::ClientError;
 use client::admin::Outcomes;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-use types::ErrorCode;
+use types::{ColdCollect, ErrorCode};
 
 use crate::any_group::Described;
 use crate::arguments::ChangeArguments;
@@ -55,5 +55,5 @@ fn deletable(described: Outcomes<String, Described>) -> Outcomes<String, ()> {
             let verdict = group.and_then(|group| verdict(&name, group));
             (name, verdict)
         })
-        .collect()
+        .cold_collect()
 }

@@ -3,7 +3,7 @@
 use clap::Args;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::ErrorCode;
+use types::{ColdCollect, ErrorCode};
 
 use crate::any_group::Group;
 use crate::arguments::ChangeArguments;
@@ -38,7 +38,7 @@ pub(crate) fn delete_offsets(arguments: &DeleteOffsetsArguments, caller: &Caller
         let partitions = committed.into_keys();
         // OffsetDelete has no validation mode.
         let outcomes = match arguments.change.dry_run {
-            true => partitions.map(|partition| (partition, Ok(()))).collect(),
+            true => partitions.map(|partition| (partition, Ok(()))).cold_collect(),
             false => found.delete_offsets(partitions.collect()).await?,
         };
         Ok(missing::settle(admin, outcomes).await)

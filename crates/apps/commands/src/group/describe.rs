@@ -7,8 +7,8 @@ use client::admin::{Admin, GroupMember, OffsetSpec};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::TopicPartition;
 use types::measures::lag;
+use types::{ColdCollect, TopicPartition};
 
 use super::tasks;
 use crate::any_group::{self, Described, Group, GroupType, Position};
@@ -96,8 +96,9 @@ async fn item(admin: &Admin, Described { common: group, streams }: Described) ->
                 partitions.iter().map(move |index| (TopicPartition::new(topic.as_str(), *index), member))
             })
         })
-        .collect();
-    let queries = committed.keys().chain(readers.keys()).map(|it| (it.clone(), OffsetSpec::Latest)).collect();
+        .cold_collect();
+    let queries =
+        committed.keys().chain(readers.keys()).map(|it| (it.clone(), OffsetSpec::Latest)).cold_collect();
     let ends = with_short_timeouts(admin).list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
     let mut total = (!queries.is_empty()).then_some(0);
     let mut offsets = Vec::new();

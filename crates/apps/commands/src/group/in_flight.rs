@@ -6,6 +6,7 @@ use clap::Args;
 use client::admin::GroupMember;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
+use types::{ColdCollect, ColdSort};
 use waits::{FlightState, RecordsInFlight};
 
 use crate::any_group::{Group, GroupType};
@@ -53,10 +54,11 @@ pub(crate) fn in_flight(arguments: &InFlightArguments, caller: &Caller<'_>) -> R
             ))),
         })?;
     let unlisted: i64 = answers.values().flatten().map(|report| report.unlisted_records).sum();
-    let (mut ranges, failures) =
-        by_broker::split(answers.into_iter().map(|(node, it)| (node, it.map(|it| it.in_flight))).collect())?;
-    ranges.sort_by(|one, other| one.partition.cmp(&other.partition));
-    let members = group.members.iter().map(|member| (&*member.member_id, member)).collect();
+    let (mut ranges, failures) = by_broker::split(
+        answers.into_iter().map(|(node, it)| (node, it.map(|it| it.in_flight))).cold_collect(),
+    )?;
+    ranges.cold_sort_by(|one, other| one.partition.cmp(&other.partition));
+    let members = group.members.iter().map(|member| (&*member.member_id, member)).cold_collect();
     let item = Value::object([
         ("name", name.as_str().into()),
         ("records", (ranges.iter().map(count).sum::<i64>() + unlisted).into()),

@@ -9,7 +9,7 @@ use client::admin::{Admin, ElectionType, Outcomes};
 use terminal::failure::Failure;
 use terminal::output::words;
 use tokio::time::{Instant, sleep};
-use types::{ErrorCode, NodeId, TopicPartition};
+use types::{ColdCollect, ColdSort, ErrorCode, NodeId, TopicPartition};
 
 use super::copies::{self, Copying};
 use super::look::Look;
@@ -54,7 +54,7 @@ pub(crate) async fn begin(admin: &Admin, look: &Look, work: &Work, rate: Rate) -
     let mut refusals = Vec::new();
     choose_disks(admin, look, &work.moves).await?;
     for some in work.moves.chunks(PARTITIONS_MAX) {
-        let replicas = some.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).collect();
+        let replicas = some.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).cold_collect();
         refusals.extend(refused(admin.alter_reassignments(&replicas).await?));
     }
     let mut shifts: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
@@ -71,7 +71,7 @@ pub(crate) async fn begin(admin: &Admin, look: &Look, work: &Work, rate: Rate) -
 /// Tells brokers with several directories where to create their new replicas.
 async fn choose_disks(admin: &Admin, look: &Look, moves: &[Move]) -> Result<(), ClientError> {
     let mut largest_first: Vec<&Move> = moves.iter().collect();
-    largest_first.sort_by_key(|it| std::cmp::Reverse(it.bytes));
+    largest_first.cold_sort_by_key(|it| std::cmp::Reverse(it.bytes));
     for (node, report) in &look.reports {
         let mut disks = Disks::new(&report.directories);
         if disks.has_choice() {
@@ -79,7 +79,7 @@ async fn choose_disks(admin: &Admin, look: &Look, moves: &[Move]) -> Result<(), 
             let paths =
                 arriving.filter_map(|it| Some((it.partition.clone(), disks.choose(it.bytes)?.to_owned())));
             // Each is answered with REPLICA_NOT_AVAILABLE, and remembered.
-            admin.alter_replica_log_dirs(*node, &paths.collect()).await?;
+            admin.alter_replica_log_dirs(*node, &paths.cold_collect()).await?;
         }
     }
     Ok(())
@@ -102,7 +102,7 @@ pub(crate) async fn finish(admin: &Admin, work: &Work, progress: Progress) -> Re
     let look = wait(admin, work, progress).await?;
     let load = look.load(admin).await?;
     let now: BTreeMap<&TopicPartition, &Vec<NodeId>> =
-        load.partitions.iter().map(|it| (&it.name, &it.replicas)).collect();
+        load.partitions.iter().map(|it| (&it.name, &it.replicas)).cold_collect();
     let moved: Vec<TopicPartition> = work.moves.iter().map(|it| it.partition.clone()).collect();
     for some in moved.chunks(PARTITIONS_MAX) {
         // Most lead already. One that is not in sync is elected by the controller later.
@@ -113,7 +113,7 @@ pub(crate) async fn finish(admin: &Admin, work: &Work, progress: Progress) -> Re
     let lacks_replicas =
         |it: &&Move| now.get(&it.partition).is_some_and(|now| it.to.iter().any(|id| !now.contains(id)));
     let places: BTreeMap<_, _> =
-        look.logs().map(|(node, directory, log)| ((node, &log.partition), &directory.path)).collect();
+        look.logs().map(|(node, directory, log)| ((node, &log.partition), &directory.path)).cold_collect();
     let stayed = work
         .shifts
         .iter()
@@ -135,9 +135,9 @@ pub(crate) async fn finish(admin: &Admin, work: &Work, progress: Progress) -> Re
 
 /// Returns the first look in which none of the moves is under way.
 async fn wait(admin: &Admin, work: &Work, progress: Progress) -> Result<Look, Failure> {
-    let moved: BTreeSet<&TopicPartition> = work.moves.iter().map(|it| &it.partition).collect();
+    let moved: BTreeSet<&TopicPartition> = work.moves.iter().map(|it| &it.partition).cold_collect();
     let shifted: BTreeSet<(NodeId, &TopicPartition)> =
-        work.shifts.iter().map(|it| (it.node, &it.partition)).collect();
+        work.shifts.iter().map(|it| (it.node, &it.partition)).cold_collect();
     let is_own = |it: &Copying| match it.is_between_directories {
         true => shifted.contains(&(it.node, &it.partition)),
         false => moved.contains(&it.partition),

@@ -6,7 +6,7 @@ use balance::Move;
 use client::admin::Admin;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-use types::{ErrorCode, TopicPartition};
+use types::{ColdCollect, ErrorCode, TopicPartition};
 
 use super::carry_out::{PARTITIONS_MAX, refused};
 use super::look::{Look, without};
@@ -25,7 +25,7 @@ pub(crate) fn under_way(look: &Look) -> Work {
     });
     let current = look.logs().filter(|(.., log)| !log.is_future);
     let current: BTreeMap<_, _> =
-        current.map(|(node, directory, log)| ((node, &log.partition), &directory.path)).collect();
+        current.map(|(node, directory, log)| ((node, &log.partition), &directory.path)).cold_collect();
     let shifts = look.logs().filter(|(.., log)| log.is_future).filter_map(|(node, directory, log)| {
         let from = (*current.get(&(node, &log.partition))?).clone();
         Some(Shift { partition: log.partition.clone(), node, from, to: directory.path.clone(), bytes: 0 })
@@ -67,8 +67,9 @@ pub(crate) async fn cancel(admin: &Admin, work: &Work) -> Result<(), Failure> {
     }
     let mut failures = Vec::new();
     for some in work.moves.chunks(PARTITIONS_MAX) {
-        let mut outcomes =
-            admin.alter_reassignments(&some.iter().map(|it| (it.partition.clone(), None)).collect()).await?;
+        let mut outcomes = admin
+            .alter_reassignments(&some.iter().map(|it| (it.partition.clone(), None)).cold_collect())
+            .await?;
         // It has just arrived.
         outcomes.retain(|_, outcome| {
             outcome.as_ref().is_err_and(|it| it.code() != Some(ErrorCode::NoReassignmentInProgress))

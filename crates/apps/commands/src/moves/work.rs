@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use balance::{Load, Measure, Move, Plan};
 use serde::{Deserialize, Serialize};
 use terminal::output::{Column, Report, Value, View, column, wide, words};
-use types::{NodeId, TopicPartition};
+use types::{ColdCollect, NodeId, TopicPartition};
 
 use super::MoveArguments;
 use super::look::Look;
@@ -111,7 +111,7 @@ impl Work {
             bytes: 0,
         });
         let cordons = cordons.into_iter().map(|(node, [before, after])| (NodeId(node), [after, before]));
-        Some(Self { moves: moves.collect(), shifts: shifts.collect(), cordons: cordons.collect() })
+        Some(Self { moves: moves.collect(), shifts: shifts.collect(), cordons: cordons.cold_collect() })
     }
 
     /// For people, the single moves are listed only with `--dry-run`. `plan` has the loads of the brokers.

@@ -8,7 +8,7 @@ use client::admin::{Admin, OffsetSpec, Outcomes};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ErrorCode, Offset, TopicPartition};
+use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
 
 use super::known;
 use crate::arguments::ChangeArguments;
@@ -32,12 +32,12 @@ pub struct DeleteRecordsArguments {
 }
 
 pub(crate) fn delete_records(arguments: &DeleteRecordsArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let before: BTreeMap<TopicPartition, Option<i64>> = arguments.before.iter().cloned().collect();
+    let before: BTreeMap<TopicPartition, Option<i64>> = arguments.before.iter().cloned().cold_collect();
     let outcome = arguments.change.done("deleted");
     let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let (known, mut failures) = known::split(admin, before.keys()).await?;
         let cut = |partition: &TopicPartition| before.get(partition).copied().flatten().map(Offset);
-        let cuts = known.iter().map(|partition| (partition.clone(), cut(partition))).collect();
+        let cuts = known.iter().map(|partition| (partition.clone(), cut(partition))).cold_collect();
         let deleted = match arguments.change.dry_run {
             false => admin.delete_records(&cuts).await,
             true => deletable(admin, &cuts).await,
@@ -56,7 +56,7 @@ async fn deletable(
     admin: &Admin,
     cuts: &BTreeMap<TopicPartition, Option<Offset>>,
 ) -> Result<Outcomes<TopicPartition, Offset>, ClientError> {
-    let ends = cuts.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
+    let ends = cuts.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).cold_collect();
     let ends = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await?;
     let verdict = |partition: &TopicPartition, end: Offset| match cuts.get(partition).copied().flatten() {
         Some(cut) if cut > end => Err(ClientError::Topic {
@@ -70,7 +70,7 @@ async fn deletable(
         let verdict = listed.and_then(|end| verdict(&partition, end.offset.unwrap_or(Offset(0))));
         (partition, verdict)
     });
-    Ok(verdicts.collect())
+    Ok(verdicts.cold_collect())
 }
 
 fn item(partition: &TopicPartition, begins: Offset, outcome: &str) -> Value {

@@ -5,7 +5,7 @@ use client::ClientError;
 use client::admin::{Admin, ElectionType, PartitionDescription};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ErrorCode, TopicPartition};
+use types::{ColdCollect, ErrorCode, TopicPartition};
 
 use super::known;
 use crate::arguments::ChangeArguments;
@@ -55,7 +55,7 @@ pub(crate) fn elect(arguments: &ElectArguments, caller: &Caller<'_>) -> Result<(
         let (fine, others): (Vec<_>, Vec<_>) = elected.into_iter().partition(|(_, outcome)| {
             matches!(outcome, Err(ClientError::Topic { code: ErrorCode::ElectionNotNeeded, .. }))
         });
-        let elected = missing::done(admin, others.into_iter().collect(), &mut failures).await;
+        let elected = missing::done(admin, others.into_iter().cold_collect(), &mut failures).await;
         let elected = elected.iter().map(|(partition, ())| item(partition, "elected"));
         // With `--every`, partitions that need no election are not listed.
         let fine =

@@ -7,7 +7,7 @@ use client::ClientError;
 use client::admin::{Admin, FencedBrokers, Outcomes};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ErrorCode, NodeId, TopicPartition};
+use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
 
 use super::known;
 use crate::arguments::ChangeArguments;
@@ -41,7 +41,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
             let nodes = nodes.as_ref().map(|nodes| nodes.iter().copied().map(NodeId).collect());
             (partition.clone(), nodes)
         })
-        .collect();
+        .cold_collect();
     let (items, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let (known, mut failures) = known::split(admin, moves.keys()).await?;
         if known.is_empty() {
@@ -49,7 +49,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
         }
         let known_moves = moves.iter().filter(|(partition, _)| known.contains(partition));
         let known_moves: Moves =
-            known_moves.map(|(partition, nodes)| (partition.clone(), nodes.clone())).collect();
+            known_moves.map(|(partition, nodes)| (partition.clone(), nodes.clone())).cold_collect();
         let altered = match arguments.change.dry_run {
             false => admin.alter_reassignments(&known_moves).await,
             true => movable(admin, &known_moves).await,
@@ -65,7 +65,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
 /// AlterPartitionReassignments has no validation mode. For `--dry-run`, the brokers have to exist, or the move that is cancelled.
 async fn movable(admin: &Admin, moves: &Moves) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
     let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
-    let brokers: BTreeSet<NodeId> = cluster.nodes.iter().map(|node| node.id).collect();
+    let brokers: BTreeSet<NodeId> = cluster.nodes.iter().map(|node| node.id).cold_collect();
     let partitions: Vec<TopicPartition> = moves.keys().cloned().collect();
     let under_way = admin.list_reassignments(Some(&partitions)).await?;
     let verdict = |partition: &TopicPartition, nodes: Option<&Vec<NodeId>>| {
@@ -81,7 +81,7 @@ async fn movable(admin: &Admin, moves: &Moves) -> Result<Outcomes<TopicPartition
     };
     let verdicts =
         moves.iter().map(|(partition, nodes)| (partition.clone(), verdict(partition, nodes.as_ref())));
-    Ok(verdicts.collect())
+    Ok(verdicts.cold_collect())
 }
 
 fn item(arguments: &ReassignArguments, moves: &Moves, partition: &TopicPartition) -> Value {

@@ -10,7 +10,7 @@ use terminal::failure::{Failure, FailureClass};
 use terminal::logging;
 use terminal::output::words;
 use tokio::time::timeout;
-use types::{Offset, TopicPartition};
+use types::{ColdCollect, Offset, TopicPartition};
 
 use super::figures::{Figures, Stopwatch};
 use super::partitions;
@@ -58,7 +58,7 @@ async fn read(
     let mut open: BTreeMap<TopicPartition, Offset> = ends
         .into_iter()
         .filter(|(partition, end)| beginnings.get(partition).is_some_and(|first| first < end))
-        .collect();
+        .cold_collect();
     let wanted = arguments.count.unwrap_or(u64::MAX);
     let is_bounded = arguments.count.is_none();
     consumer.assign_at(beginnings)?;

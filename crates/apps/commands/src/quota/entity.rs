@@ -7,6 +7,7 @@ use client::admin::{Admin, QuotaEntity, QuotaFilter, QuotaMatch};
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
+use types::ColdCollect;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -53,7 +54,7 @@ impl EntityArguments {
             ("ip", &self.ip, self.ip_defaults),
         ];
         let given = parts.into_iter().filter(|(_, name, is_default)| name.is_some() || *is_default);
-        given.map(|(kind, name, _)| (kind.to_owned(), name.clone())).collect()
+        given.map(|(kind, name, _)| (kind.to_owned(), name.clone())).cold_collect()
     }
 }
 
@@ -69,7 +70,7 @@ pub(super) fn entity_name(entity: &QuotaEntity) -> String {
 /// The filter that matches this entity.
 pub(super) fn matches(entity: &QuotaEntity) -> BTreeMap<String, QuotaMatch> {
     let wanted = |name: &Option<String>| name.clone().map_or(QuotaMatch::Default, QuotaMatch::Exact);
-    entity.iter().map(|(kind, name)| (kind.clone(), wanted(name))).collect()
+    entity.iter().map(|(kind, name)| (kind.clone(), wanted(name))).cold_collect()
 }
 
 /// Refuses to remove missing quotas: clusters accept this, and after a typing error the quota would seem to be removed.
@@ -121,7 +122,8 @@ pub(super) fn alter(
         refuse_absent(admin, &entity, &values).await?;
         let changes = BTreeMap::from([(entity, values)]);
         let altered = admin.alter_quotas(&changes, arguments.effect()).await?;
-        let outcomes = altered.into_iter().map(|(entity, outcome)| (entity_name(&entity), outcome)).collect();
+        let outcomes =
+            altered.into_iter().map(|(entity, outcome)| (entity_name(&entity), outcome)).cold_collect();
         Failure::of_all(missing::settle(admin, outcomes).await.1)
     })?;
     caller.show(&arguments.ask, Report::many(items, View::Sentences("{entity}: {name} {outcome}")))

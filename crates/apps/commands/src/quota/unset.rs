@@ -2,6 +2,7 @@
 
 use clap::Args;
 use terminal::failure::Failure;
+use types::ColdCollect;
 
 use super::QUOTAS;
 use super::entity::{EntityArguments, alter};
@@ -24,7 +25,7 @@ pub struct UnsetArguments {
 }
 
 pub(crate) fn unset(arguments: &UnsetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let values = arguments.quotas.iter().map(|key| (key.clone(), None)).collect();
+    let values = arguments.quotas.iter().map(|key| (key.clone(), None)).cold_collect();
     alter(
         caller,
         &arguments.entity,

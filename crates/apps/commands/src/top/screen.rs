@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use terminal::output::words;
+use types::ColdSort;
 
 use super::controls::{Controls, Tab};
 use super::table::{Cell, Table};
@@ -49,7 +50,7 @@ fn arranged(table: &Table, controls: &Controls) -> Table {
     let rows = table.rows.iter().filter(|row| name(row).contains(&controls.filter));
     let mut rows: Vec<Vec<Cell>> = rows.cloned().collect();
     // A stable sort keeps equal rows in the order of their names.
-    rows.sort_by(|left, right| {
+    rows.cold_sort_by(|left, right| {
         let by = controls.sorted_by;
         let order = left[by].partial_cmp(&right[by]).unwrap_or(Ordering::Equal);
         if controls.is_descending { order.reverse() } else { order }

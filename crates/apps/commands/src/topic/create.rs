@@ -6,7 +6,7 @@ use client::admin::{CreatedTopic, NewTopic};
 use config::KeyFamily;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::ErrorCode;
+use types::{ColdCollect, ErrorCode};
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -53,7 +53,7 @@ pub(crate) fn create(arguments: &CreateArguments, caller: &Caller<'_>) -> Result
             arguments.if_not_exists
                 && matches!(outcome, Err(ClientError::Topic { code: ErrorCode::TopicAlreadyExists, .. }))
         });
-        let (created, failures) = missing::settle(admin, others.into_iter().collect()).await;
+        let (created, failures) = missing::settle(admin, others.into_iter().cold_collect()).await;
         let outcome = arguments.change.done("created");
         let created = created.into_iter().map(|(name, topic)| item(&name, &outcome, Some(topic)));
         let existing = existing.into_iter().map(|(name, _)| item(&name, "exists", None));

@@ -3,6 +3,7 @@
 use clap::Args;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
+use types::ColdCollect;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -40,7 +41,7 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
         let outcomes = match arguments.change.dry_run {
             false => admin.delete_topics(&topics).await,
             true => admin.describe_topics(&topics).await.map(|described| {
-                described.into_iter().map(|(name, topic)| (name, topic.map(|_| ()))).collect()
+                described.into_iter().map(|(name, topic)| (name, topic.map(|_| ()))).cold_collect()
             }),
         };
         Ok(missing::settle(admin, outcomes?).await)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use client::ClientError;
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
-use types::{Offset, TopicPartition};
+use types::{ColdCollect, Offset, TopicPartition};
 
 /// The first and last offset of each partition that is available.
 #[derive(Clone, Copy, Debug)]
@@ -26,7 +26,8 @@ pub(super) async fn of_partitions(
     admin: &Admin,
     partitions: impl Iterator<Item = TopicPartition>,
 ) -> Result<BTreeMap<TopicPartition, Extent>, ClientError> {
-    let mut queries: BTreeMap<_, _> = partitions.map(|partition| (partition, OffsetSpec::Earliest)).collect();
+    let mut queries: BTreeMap<_, _> =
+        partitions.map(|partition| (partition, OffsetSpec::Earliest)).cold_collect();
     let begins = admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
     queries.values_mut().for_each(|spec| *spec = OffsetSpec::Latest);
     let ends = admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
@@ -35,5 +36,5 @@ pub(super) async fn of_partitions(
         let end = ends.get(&partition)?.as_ref().ok()?.offset?;
         Some((partition, Extent { begin, end }))
     });
-    Ok(extents.collect())
+    Ok(extents.cold_collect())
 }

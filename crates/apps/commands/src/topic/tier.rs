@@ -8,7 +8,7 @@ use client::admin::{Admin, ConfigResource, OffsetSpec, ResourceType, TopicDescri
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::TopicPartition;
+use types::{ColdCollect, TopicPartition};
 use waits::FactValue;
 
 use crate::arguments::AskArguments;
@@ -99,7 +99,7 @@ async fn ask(admin: &Admin, topic: &TopicDescription) -> Result<Vec<Told>, Clien
     let partitions = || topic.partitions.iter().map(|it| TopicPartition::new(topic.name.as_str(), it.index));
     let mut listed = Vec::new();
     for spec in OFFSETS {
-        let queries: BTreeMap<_, _> = partitions().map(|partition| (partition, spec)).collect();
+        let queries: BTreeMap<_, _> = partitions().map(|partition| (partition, spec)).cold_collect();
         listed.push(admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?);
     }
     let mut all = Vec::new();

@@ -6,6 +6,7 @@ use clap::Args;
 use client::admin::TransactionsFilter;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
+use types::ColdSort;
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
@@ -57,7 +58,7 @@ pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(),
     let answers =
         caller.ask(&arguments.ask, async |admin| Ok(admin.list_transactions_by_broker(&filter).await?))?;
     let (mut listed, failures) = by_broker::split(answers)?;
-    listed.sort_by(|one, other| one.transactional_id.cmp(&other.transactional_id));
+    listed.cold_sort_by(|one, other| one.transactional_id.cmp(&other.transactional_id));
     // An id whose coordinator has just changed may be listed twice.
     listed.dedup_by(|one, other| one.transactional_id == other.transactional_id);
     let text = arguments.text.as_deref().unwrap_or_default();

@@ -4,6 +4,7 @@ use clap::Args;
 use client::admin::ScramAlteration;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
+use types::ColdCollect;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -31,7 +32,7 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
             let removal = |mechanism| ScramAlteration { mechanism, password: None };
             (user, credentials.into_iter().map(|it| removal(it.mechanism)).collect())
         });
-        let altered = admin.alter_scram_credentials(&removals.collect()).await?;
+        let altered = admin.alter_scram_credentials(&removals.cold_collect()).await?;
         let deleted = missing::done(admin, altered, &mut failures).await;
         Ok((deleted.into_iter().map(|(user, ())| user).collect::<Vec<_>>(), failures))
     })?;

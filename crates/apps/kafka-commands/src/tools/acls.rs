@@ -7,6 +7,7 @@ use client::admin::acls::AclOperation::{self, *};
 use client::admin::acls::{
     Acl, AclFilter, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD,
 };
+use types::ColdCollect;
 
 use crate::connect::{self, COMMAND_CONFIG, CONTROLLER, SERVER};
 use crate::exception::{Outcome, Stop, all, failed, illegal};
@@ -208,7 +209,7 @@ fn principals<'a>(options: &'a Options, flag: &str) -> Outcome<BTreeSet<&'a str>
             Err(illegal(format!("expected a string in format principalType:principalName but got {text}")))
         }
     };
-    options.all(flag).into_iter().map(str::trim).map(checked).collect()
+    options.all(flag).into_iter().map(str::trim).map(checked).try_cold_collect()
 }
 
 /// An entry for each principal, host and operation.

@@ -10,11 +10,12 @@ use metadata::{
 };
 use security::acl::Acl;
 use terminal::output::words;
+use types::ColdSort;
 
 pub(super) fn broker(it: &BrokerRegistration) -> String {
     // Java compares the halves of an id as signed numbers.
     let mut directories = it.directories.clone();
-    directories.sort_by_key(|id| {
+    directories.cold_sort_by_key(|id| {
         id.as_bytes().as_chunks().0.iter().map(|half| i64::from_be_bytes(*half)).collect::<Vec<_>>()
     });
     format!(

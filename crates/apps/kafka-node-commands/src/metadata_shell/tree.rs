@@ -8,6 +8,7 @@ use config::{ClientMetricsKey, GroupKey, TopicKey};
 use kafka_commands::print::joined;
 use kafka_commands::{KAFKA_VERSION, java};
 use metadata::{ClientQuotaEntity, ConfigResourceType, MetadataImage, PartitionImage, TopicImage};
+use types::{ColdCollect, ColdSort};
 
 use super::leaves;
 
@@ -57,7 +58,7 @@ fn directory<N: Display>(children: impl IntoIterator<Item = (N, Node)>) -> Node 
 }
 
 fn sorted(mut children: Vec<(String, Node)>) -> Node {
-    children.sort_by(|(one, _), (other, _)| one.encode_utf16().cmp(other.encode_utf16()));
+    children.cold_sort_by(|(one, _), (other, _)| one.encode_utf16().cmp(other.encode_utf16()));
     Node::Directory(children.into())
 }
 
@@ -143,7 +144,7 @@ fn configs(image: &MetadataImage) -> Node {
 fn quotas(image: &MetadataImage) -> Node {
     directory(image.client_quotas.iter().map(|(entity, _)| {
         let named: ClientQuotaEntity =
-            entity.clone().into_iter().filter(|(_, name)| name.is_some()).collect();
+            entity.clone().into_iter().filter(|(_, name)| name.is_some()).cold_collect();
         let parts = named.iter().map(|(kind, name)| {
             let name = name
                 .as_deref()

@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 
 use maud::{Markup, html};
 use terminal::output::{Column, Value};
+use types::ColdSort;
 
 use super::parts::{self, grouped};
 use crate::query::Query;
@@ -177,7 +178,7 @@ fn sorted<'a>(rows: &'a [Value], order: &str) -> Vec<&'a Value> {
     let field = |row: &'a Value| row.at(key).map(bare).filter(|value| **value != Value::Null);
     let mut keyed: Vec<_> =
         rows.iter().map(|row| (Some(row).filter(|_| !key.is_empty()).and_then(field), row)).collect();
-    keyed.sort_by(|(one, _), (other, _)| match (one, other) {
+    keyed.cold_sort_by(|(one, _), (other, _)| match (one, other) {
         (Some(one), Some(other)) if key == order => compare(one, other),
         (Some(one), Some(other)) => compare(other, one),
         _ => one.is_none().cmp(&other.is_none()),

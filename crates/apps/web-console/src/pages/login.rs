@@ -7,6 +7,7 @@ use client::Secret;
 use maud::html;
 use terminal::failure::Failure;
 use tokio::time::Instant;
+use types::ColdCollect;
 
 use web::site::{Response, StatusCode, header};
 
@@ -109,7 +110,7 @@ pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr
         }
     };
     ids.iter().for_each(|id| console.sessions.end(id));
-    let session = Session::new(frame.session.logins.clone().into_iter().chain(logins).collect());
+    let session = Session::new(frame.session.logins.clone().into_iter().chain(logins).cold_collect());
     console.sessions.begin(id.clone(), session, Instant::now());
     let response = match named {
         _ if frame.is_json => frame.page(Page::default()),

@@ -10,7 +10,7 @@ use record::{Attributes, RecordView};
 use record_formats::for_each_record;
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
-use types::{Offset, TopicName, TopicPartition, Uuid};
+use types::{ColdCollect, Offset, TopicName, TopicPartition, Uuid};
 
 use super::Ranges;
 use super::decode::{Decoder, Form};
@@ -122,7 +122,7 @@ impl<'a> Reader<'a> {
 
     /// The offset of each online partition for `spec`. A partition has no offset for a time after its last record.
     pub(crate) fn offsets(&self, spec: OffsetSpec) -> Result<BTreeMap<i32, i64>, Failure> {
-        let specs = self.online.iter().map(|index| (self.partition(*index), spec)).collect();
+        let specs = self.online.iter().map(|index| (self.partition(*index), spec)).cold_collect();
         let isolation_level = self.consumer().config().isolation_level;
         let mut offsets = BTreeMap::new();
         for (partition, listed) in
@@ -137,7 +137,10 @@ impl<'a> Reader<'a> {
     pub(crate) fn ranges(&self) -> Result<Ranges, Failure> {
         let begins = self.offsets(OffsetSpec::Earliest)?;
         let ends = self.offsets(OffsetSpec::Latest)?;
-        Ok(begins.iter().filter_map(|(index, begin)| Some((*index, *begin..*ends.get(index)?))).collect())
+        Ok(begins
+            .iter()
+            .filter_map(|(index, begin)| Some((*index, *begin..*ends.get(index)?)))
+            .cold_collect())
     }
 
     /// Reads the ranges, a few partitions at a time. Returns `false` if the listener has stopped the reading.
@@ -145,7 +148,7 @@ impl<'a> Reader<'a> {
         let ranges: Vec<_> = ranges.clone().into_iter().filter(|(_, range)| !range.is_empty()).collect();
         for some in ranges.chunks(PARTITIONS_MAX) {
             let timeout = self.visit.cluster.settings.timeout;
-            if !self.read_together(some.iter().cloned().collect(), timeout, listen)? {
+            if !self.read_together(some.iter().cloned().cold_collect(), timeout, listen)? {
                 return Ok(false);
             }
         }
@@ -158,7 +161,7 @@ impl<'a> Reader<'a> {
         from: &BTreeMap<i32, i64>,
         listen: &mut Listener<'_>,
     ) -> Result<(), Failure> {
-        let ranges = from.iter().map(|(index, offset)| (*index, *offset..i64::MAX)).collect();
+        let ranges = from.iter().map(|(index, offset)| (*index, *offset..i64::MAX)).cold_collect();
         self.read_together(ranges, Duration::MAX, listen).map(drop)
     }
 

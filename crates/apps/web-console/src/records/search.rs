@@ -7,6 +7,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
+use types::{ColdCollect, ColdSort};
+
 use super::reader::PARTITIONS_MAX;
 use super::{Found, Ranges, length};
 
@@ -68,18 +70,19 @@ impl Search {
             matched: VecDeque::new(),
             window_bytes: 0,
         };
-        let partitions = ranges.into_iter().map(|(partition, range)| (partition, state(range))).collect();
+        let partitions =
+            ranges.into_iter().map(|(partition, range)| (partition, state(range))).cold_collect();
         Self { order, limit, partitions, best: BTreeMap::new(), offsets, read: (0, 0) }
     }
 
     /// The windows to read next, in the partitions that are least advanced; empty if the page is complete.
     pub(super) fn windows(&self) -> Ranges {
         let mut open: Vec<_> = self.partitions.iter().filter(|(_, state)| state.is_open()).collect();
-        open.sort_by_key(|(_, state)| state.width);
+        open.cold_sort_by_key(|(_, state)| state.width);
         open.iter()
             .take(PARTITIONS_MAX)
             .map(|(partition, state)| (**partition, state.window(self.order)))
-            .collect()
+            .cold_collect()
     }
 
     /// Takes the next record of a window. `bytes` is the size of its key and value, and `matched` is its copy if the record
@@ -151,7 +154,7 @@ impl Search {
     /// The ranges that are left for further pages.
     pub(crate) fn rest(&self) -> Ranges {
         let left = self.partitions.iter().map(|(partition, state)| (*partition, state.left.clone()));
-        left.filter(|(_, range)| !range.is_empty()).collect()
+        left.filter(|(_, range)| !range.is_empty()).cold_collect()
     }
 
     /// The share of the offsets that is searched, from 0 to 1.

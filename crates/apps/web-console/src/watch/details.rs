@@ -9,7 +9,7 @@ use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
 use commands::snapshot::Snapshot;
 use tokio::time::Instant;
-use types::TopicName;
+use types::{ColdCollect, TopicName};
 
 use super::Figures;
 
@@ -59,7 +59,7 @@ impl Details {
 
 async fn add_records(figures: &mut Figures, snapshot: &Snapshot, admin: &Admin) {
     let queries =
-        snapshot.partitions.keys().map(|partition| (partition.clone(), OffsetSpec::Earliest)).collect();
+        snapshot.partitions.keys().map(|partition| (partition.clone(), OffsetSpec::Earliest)).cold_collect();
     let Ok(begins) = admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await else { return };
     figures.topics.values_mut().for_each(|topic| topic.records = Some(0));
     for (name, partition) in &snapshot.partitions {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use commands::snapshot::{GroupSnapshot, PartitionSnapshot, Snapshot};
 use types::measures::lag;
-use types::{Offset, TopicName, TopicPartition};
+use types::{ColdCollect, Offset, TopicName, TopicPartition};
 
 /// The figures of a cluster. A figure that is `None` is not known.
 #[derive(Debug, Default)]
@@ -86,7 +86,8 @@ impl Figures {
             Self { cluster_id: after.cluster_id.clone(), group_count: after.group_count, ..Self::default() };
         let seconds = before.map_or(0.0, |before| (after.taken_at - before.taken_at).as_secs_f64());
         let before = before.filter(|_| seconds > 0.0);
-        figures.nodes = after.nodes.iter().map(|(id, node)| (*id, (node.state, Flow::default()))).collect();
+        figures.nodes =
+            after.nodes.iter().map(|(id, node)| (*id, (node.state, Flow::default()))).cold_collect();
         for (name, partition) in &after.partitions {
             let flow = flow(before.map(|before| before.partitions.get(name)), partition, seconds);
             let topic = figures.topics.entry(name.topic.clone()).or_default();

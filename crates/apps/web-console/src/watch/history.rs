@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use types::ColdCollect;
+
 use super::{Flow, Sample};
 
 pub(crate) const MINUTE_MS: i64 = 60_000;
@@ -87,7 +89,7 @@ impl History {
         };
         flows.sort_by_cached_key(weight);
         flows.truncate(max);
-        let kept: BTreeMap<Subject, Flow> = flows.into_iter().collect();
+        let kept: BTreeMap<Subject, Flow> = flows.into_iter().cold_collect();
         // A missing subject keeps its history while there is room. The subject may be back soon, like the groups of a broker
         // that restarts.
         let mut room = max - kept.len();

@@ -11,6 +11,7 @@ use protocol::messages::describe_acls_response::DescribeAclsResource;
 pub use security::acl::{
     Acl, AclFilter, AclOperation, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD,
 };
+use types::ColdCollect;
 
 use super::ask::Target;
 use super::{Admin, Outcomes, outcome, whole};
@@ -118,7 +119,7 @@ impl Admin {
             let subject = format!("an ACL of {}", acl.principal);
             (acl.clone(), outcome(&subject, result.error_code, result.error_message, "ALTER"))
         });
-        Ok(outcomes.collect())
+        Ok(outcomes.cold_collect())
     }
 
     /// Removes the ACLs that match the filter, and returns them.

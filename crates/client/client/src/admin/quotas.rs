@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use protocol::Request;
 use protocol::messages::alter_client_quotas_request::{self as alter, AlterClientQuotasRequest, OpData};
 use protocol::messages::describe_client_quotas_request::{ComponentData, DescribeClientQuotasRequest};
+use types::ColdCollect;
 
 use super::ask::Target;
 use super::{Admin, Effect, Outcomes, outcome, whole};
@@ -89,7 +90,7 @@ impl Admin {
         let quotas = answer.entries.unwrap_or_default().into_iter().map(|entry| {
             let entity = entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name));
             let values = entry.values.into_iter().map(|value| (value.key, value.value));
-            (entity.collect(), values.collect())
+            (entity.cold_collect(), values.cold_collect())
         });
         Ok(quotas.collect())
     }
@@ -154,13 +155,13 @@ impl Admin {
         let answer = self.ask(Target::Any, &request, |_| 0).await?;
         let outcomes = answer.entries.into_iter().map(|entry| {
             let entity: QuotaEntity =
-                entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).collect();
+                entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).cold_collect();
             let parts = entity
                 .iter()
                 .map(|(kind, name)| format!("{kind} {}", name.as_deref().unwrap_or("<default>")));
             let subject = parts.collect::<Vec<_>>().join(", ");
             (entity, outcome(&subject, entry.error_code, entry.error_message, "ALTER_CONFIGS"))
         });
-        Ok(outcomes.collect())
+        Ok(outcomes.cold_collect())
     }
 }

@@ -3,7 +3,7 @@
 
 use protocol::private_messages::why_request::WhyRequest;
 use protocol::private_messages::why_response::{Fact, Wait, WhyResponse};
-use types::{ErrorCode, NodeId, TopicPartition};
+use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
 use waits::{self, Explanation, FactValue, FlightState, Needed, QueueReport, RecordsInFlight, Report};
 
 use crate::admin::concurrently::concurrently;
@@ -64,7 +64,7 @@ impl Admin {
         let calls = nodes
             .into_iter()
             .map(async |node| (node, call(client, node, &request, &subject).await.map(queue_report)));
-        Ok(concurrently(calls).await.into_iter().collect())
+        Ok(concurrently(calls).await.into_iter().cold_collect())
     }
 
     /// Returns the state of a transactional id and what its transaction is waiting for, as its coordinator

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use regex::Regex;
 use tokio::time::Instant;
-use types::{Offset, TopicName, TopicPartition};
+use types::{ColdCollect, Offset, TopicName, TopicPartition};
 
 use crate::consumer::listener::NoListener;
 use crate::consumer::machine::Position;
@@ -20,7 +20,7 @@ impl Consumer {
         &self,
         topics: impl IntoIterator<Item = T>,
     ) -> Result<(), ClientError> {
-        let topics: BTreeSet<TopicName> = topics.into_iter().map(Into::into).collect();
+        let topics: BTreeSet<TopicName> = topics.into_iter().map(Into::into).cold_collect();
         self.changed(|consumer| consumer.shared.machine().subscribe(topics))
     }
 

@@ -10,7 +10,7 @@ use protocol::messages::list_offsets_request::ListOffsetsRequest;
 use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
-use types::{Mutex, NodeId, TopicName, TopicPartition, Uuid};
+use types::{ColdCollect, Mutex, NodeId, TopicName, TopicPartition, Uuid};
 
 use crate::call::Call;
 use crate::consumer::assignor::{Offered, OfferedTopic};
@@ -233,7 +233,7 @@ async fn group_topics(
         let known = metadata.topics.get(topic)?;
         Some((topic.clone(), OfferedTopic::from(&**known)))
     });
-    Ok(offered.collect())
+    Ok(offered.cold_collect())
 }
 
 /// Handles a task that ended without a result. No task is aborted while its consumer exists, so it has

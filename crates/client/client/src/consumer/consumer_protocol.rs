@@ -15,7 +15,7 @@ use protocol::records::consumer_protocol_subscription::{
     ConsumerProtocolSubscription, TopicPartition as OwnedTopic,
 };
 use protocol::{DecodeError, Reader, Writer};
-use types::{TopicName, TopicPartition};
+use types::{ColdCollect, TopicName, TopicPartition};
 
 use crate::consumer::assignor::MemberSubscription;
 
@@ -55,7 +55,7 @@ pub(super) fn decode_subscription(bytes: Bytes) -> Result<MemberSubscription, De
     });
     Ok(MemberSubscription {
         instance_id: None,
-        topics: message.topics.into_iter().map(TopicName::from).collect(),
+        topics: message.topics.into_iter().map(TopicName::from).cold_collect(),
         owned: owned.collect(),
         generation: Some(message.generation_id).filter(|_| version >= 2 && message.generation_id >= 0),
         user_data: message.user_data.map(|bytes| bytes.to_vec()),

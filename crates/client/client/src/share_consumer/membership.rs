@@ -8,7 +8,7 @@ use protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatReques
 use protocol::messages::share_group_heartbeat_response::ShareGroupHeartbeatResponse;
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
-use types::{ErrorCode, PartitionIndex, TopicIdPartition, TopicName};
+use types::{ColdCollect, ErrorCode, PartitionIndex, TopicIdPartition, TopicName};
 
 use super::config::ShareConsumerConfig;
 use crate::admin::outcome;
@@ -122,7 +122,7 @@ impl Member {
                             partition: PartitionIndex(*index),
                         })
                     })
-                    .collect();
+                    .cold_collect();
             }
         });
         let interval = Duration::from_millis(answer.heartbeat_interval_ms.max(1).unsigned_abs().into());

@@ -30,7 +30,7 @@ use std::sync::Arc;
 use io::TaskSet;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, timeout};
-use types::{ErrorCode, NodeId, TopicIdPartition, TopicName, TopicPartition, Uuid};
+use types::{ColdCollect, ErrorCode, NodeId, TopicIdPartition, TopicName, TopicPartition, Uuid};
 
 use crate::admin::Outcomes;
 use crate::error::ClientError;
@@ -130,7 +130,7 @@ impl ShareConsumer {
 
     /// Replaces the topics that this member reads. With none, it leaves its group.
     pub fn subscribe<T: Into<TopicName>>(&mut self, topics: impl IntoIterator<Item = T>) {
-        self.subscription.send_replace(topics.into_iter().map(Into::into).collect());
+        self.subscription.send_replace(topics.into_iter().map(Into::into).cold_collect());
         self.member.is_stale.notify_one();
     }
 
@@ -308,7 +308,7 @@ impl ShareConsumer {
 
     fn by_leader(&self) -> BTreeMap<NodeId, Partitions> {
         let (metadata, mut leaders) = (self.member.client.snapshot(), BTreeMap::<_, Partitions>::new());
-        let topics: BTreeMap<_, _> = metadata.topics.values().map(|topic| (topic.id, topic)).collect();
+        let topics: BTreeMap<_, _> = metadata.topics.values().map(|topic| (topic.id, topic)).cold_collect();
         for id in &self.member.view.borrow().assigned {
             match topics
                 .get(&id.topic_id)

@@ -9,7 +9,7 @@ use protocol::messages::share_acknowledge_request::{self as acknowledge, ShareAc
 use protocol::messages::share_fetch_request::{self as fetch, ShareFetchRequest};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
-use types::{ErrorCode, NodeId, PartitionIndex, TopicIdPartition, TopicPartition, Uuid};
+use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, TopicIdPartition, TopicPartition, Uuid};
 
 use super::acknowledgements::Acknowledgements;
 use super::membership::Member;
@@ -152,7 +152,7 @@ impl Session {
             sleep(self.member.client.config().backoff(self.failures)).await;
         }
         let (request, mut delivery) = (self.fetch_request(wanted, all), Delivery::default());
-        self.partitions = wanted.keys().copied().collect();
+        self.partitions = wanted.keys().copied().cold_collect();
         let answer = self
             .call(&request, self.member.config.fetch_max_wait, |answer| {
                 (answer.error_code, answer.error_message.clone())
@@ -270,7 +270,7 @@ fn by_topic<'a, T>(
 }
 
 fn for_all(all: &Acknowledgements, result: &Result<(), ClientError>) -> Outcomes<TopicIdPartition, ()> {
-    all.0.keys().map(|id| (*id, result.clone())).collect()
+    all.0.keys().map(|id| (*id, result.clone())).cold_collect()
 }
 
 fn unanswered() -> Result<(), ClientError> {

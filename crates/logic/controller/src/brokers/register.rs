@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use metadata::{BrokerRegistration, DirectoryId, Endpoint, MetadataRecord, MetadataVersion, VersionRange};
 use protocol::records::register_broker_record::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
-use types::{BrokerEpoch, NodeId, Offset, Uuid};
+use types::{BrokerEpoch, ColdCollect, NodeId, Offset, Uuid};
 
 use crate::partitions::BrokerEvent;
 use crate::{Controller, ControllerError, Decision};
@@ -123,7 +123,7 @@ impl Controller {
         if new.directories.iter().any(|directory| DirectoryId::is_reserved(*directory)) {
             return Err(invalid("a log directory has a reserved id".to_owned()));
         }
-        let distinct: BTreeSet<_> = new.directories.iter().collect();
+        let distinct: BTreeSet<_> = new.directories.iter().cold_collect();
         if distinct.len() != new.directories.len() {
             return Err(invalid("two log directories have one id".to_owned()));
         }

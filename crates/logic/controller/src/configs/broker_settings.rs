@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use config::{BrokerLayers, CORDONED_LOG_DIRS, GroupLayers};
 use metadata::ConfigResource;
+use types::ColdCollect;
 
 use super::incremental_alter::{MIN_INSYNC_REPLICAS, invalid_request};
 use super::{ConfigChange, ConfigOperation};
@@ -39,7 +40,7 @@ impl Controller {
             let (name, value) = after.get_key_value(&change.name)?;
             Some((name.as_str(), value.as_str()))
         });
-        layers.validate(&set.collect(), &before.effective(), of_all)?;
+        layers.validate(&set.cold_collect(), &before.effective(), of_all)?;
         if changes.iter().any(|change| change.name == CORDONED_LOG_DIRS)
             && !self.metadata_version().has_cordoned_log_dirs()
         {

@@ -11,7 +11,7 @@ use metadata::{ConfigResource, ConfigResourceType, MetadataRecord, PartitionImag
 use protocol::records::clear_elr_record::ClearElrRecord;
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::partition_change_record::PartitionChangeRecord;
-use types::NodeId;
+use types::{ColdCollect, NodeId};
 
 use crate::batch_records::BatchRecords;
 use crate::topics::name_rules::check_name;
@@ -190,7 +190,7 @@ fn is_taken(resource: &ConfigResource, name: &str, value: &str) -> bool {
 }
 
 fn check_changes(changes: &[ConfigChange]) -> Result<(), ControllerError> {
-    let names: BTreeSet<_> = changes.iter().map(|change| &change.name).collect();
+    let names: BTreeSet<_> = changes.iter().map(|change| &change.name).cold_collect();
     if names.len() != changes.len() {
         return Err(invalid_request("a key is changed more than once"));
     }
@@ -222,7 +222,7 @@ fn changed_value(
     let old = old.unwrap_or(default);
     let mut entries: Vec<&str> = old.split(',').filter(|entry| !entry.is_empty()).collect();
     if operation == ConfigOperation::Append {
-        let mut known: BTreeSet<&str> = entries.iter().copied().collect();
+        let mut known: BTreeSet<&str> = entries.iter().copied().cold_collect();
         entries.extend(value.split(',').filter(|entry| known.insert(entry)));
     } else {
         // An entry that exists twice is removed as often as it occurs in the request.

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use metadata::{LeaderRecoveryState, MetadataRecord, PartitionImage};
-use types::{BrokerEpoch, LeaderEpoch, NodeId, PartitionIndex, Uuid};
+use types::{BrokerEpoch, ColdCollect, LeaderEpoch, NodeId, PartitionIndex, Uuid};
 
 use crate::{Controller, ControllerError, Decision};
 
@@ -166,7 +166,7 @@ fn check_isr(
     partition: &PartitionImage,
     asked: &PartitionAlteration,
 ) -> Result<(), ControllerError> {
-    let distinct: BTreeSet<_> = asked.isr.iter().map(|replica| replica.broker).collect();
+    let distinct: BTreeSet<_> = asked.isr.iter().map(|replica| replica.broker).cold_collect();
     if distinct.len() != asked.isr.len() || !distinct.iter().all(|it| partition.replicas.contains(it)) {
         return Err(invalid("the ISR repeats a broker or has one without a replica".to_owned()));
     }

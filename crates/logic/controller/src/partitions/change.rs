@@ -6,7 +6,7 @@
 
 use metadata::{LeaderRecoveryState, MetadataVersion, PartitionImage};
 use protocol::records::partition_change_record::PartitionChangeRecord;
-use types::{NodeId, PartitionIndex, Uuid};
+use types::{ColdSort, NodeId, PartitionIndex, Uuid};
 
 /// The kind of election, and whether it may lose records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -143,7 +143,7 @@ impl<'a> PartitionChange<'a> {
         candidates.retain(|member| {
             !self.isr.contains(member) && Some(*member) != self.lost_its_tail && !is_added(member)
         });
-        candidates.sort();
+        candidates.cold_sort();
         self.eligible = candidates;
     }
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use metadata::{MetadataRecord, PartitionImage, TopicImage};
-use types::{NodeId, PartitionIndex};
+use types::{ColdSort, NodeId, PartitionIndex};
 
 use super::Election;
 use crate::batch_records::BatchRecords;
@@ -86,7 +86,7 @@ impl Controller {
     ) -> Option<MetadataRecord> {
         let without = |these: &[NodeId], those: &[NodeId]| {
             let mut rest: Vec<_> = these.iter().copied().filter(|node| !those.contains(node)).collect();
-            rest.sort();
+            rest.cold_sort();
             rest
         };
         let removing = without(&partition.replicas, target);

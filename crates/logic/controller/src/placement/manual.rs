@@ -1,6 +1,6 @@
 //! Rules for manually assigned replicas.
 
-use types::NodeId;
+use types::{ColdSort, NodeId};
 
 use crate::Controller;
 use crate::error::AssignmentError;
@@ -16,7 +16,7 @@ impl Controller {
             return Err(AssignmentError::NoReplicas);
         }
         let mut sorted = replicas.to_vec();
-        sorted.sort();
+        sorted.cold_sort();
         for (index, id) in sorted.iter().enumerate() {
             let broker =
                 self.image().cluster.broker(*id).ok_or(AssignmentError::UnknownBroker { id: *id })?;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use balance::placement::UsableBroker;
 use metadata::{MetadataRecord, PartitionImage};
-use types::NodeId;
+use types::{ColdCollect, NodeId};
 
 use crate::Controller;
 
@@ -18,7 +18,7 @@ impl Controller {
     /// may be on such a broker, which may come back.
     pub(super) fn replicas_of_lost_brokers(&self) -> Vec<MetadataRecord> {
         let usable = self.usable_brokers(i16::MAX);
-        let mut load: Load = usable.iter().map(|broker| (broker.id, 0)).collect();
+        let mut load: Load = usable.iter().map(|broker| (broker.id, 0)).cold_collect();
         let partitions = || self.image().topics.iter().flat_map(|topic| topic.partitions.values());
         for replica in partitions().flat_map(|partition| &partition.replicas) {
             load.entry(*replica).and_modify(|count| *count += 1);

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use config::TopicOverrides;
 use metadata::{ConfigResource, MetadataRecord, PartitionImage, TopicImage};
 use protocol::records::config_record::ConfigRecord;
+use types::ColdCollect;
 
 use super::{MINIMUM, setting};
 use crate::Controller;
@@ -29,7 +30,7 @@ impl Controller {
             }
             _ => None,
         });
-        let reassigned: BTreeSet<_> = reassigned.collect();
+        let reassigned: BTreeSet<_> = reassigned.cold_collect();
         if reassigned.is_empty() || !self.has_raised_minimum() {
             return Vec::new();
         }

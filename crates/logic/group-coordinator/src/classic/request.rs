@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use types::ColdCollect;
 
 use crate::GroupError;
 
@@ -18,7 +19,7 @@ pub struct Protocol {
 impl Protocol {
     /// Their names, each once.
     pub(crate) fn names(protocols: &[Self]) -> BTreeSet<&str> {
-        protocols.iter().map(|protocol| protocol.name.as_str()).collect()
+        protocols.iter().map(|protocol| protocol.name.as_str()).cold_collect()
     }
 }
 

@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use types::ColdCollect;
+
 use super::draft::Draft;
 use super::epochs::validate_same;
 use super::heartbeat::Prepared;
@@ -121,7 +123,7 @@ impl ConsumerGroup {
         request: &JoinGroup,
         subscribed: &ClassicSubscription,
     ) -> MemberMetadata {
-        let names: BTreeSet<_> = subscribed.topics.iter().cloned().collect();
+        let names: BTreeSet<_> = subscribed.topics.iter().cloned().cold_collect();
         // Members with the classic protocol have no pattern: their clients match topics themselves.
         let subscription = Subscription { names: names.into_iter().collect(), pattern: Some(Arc::from("")) };
         let own = |protocol: &Protocol| Protocol {

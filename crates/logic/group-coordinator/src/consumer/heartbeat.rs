@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use types::TopicName;
+use types::{ColdCollect, TopicName};
 
 use super::draft::Draft;
 use super::job::{AssignmentJob, ResolveTopics};
@@ -83,7 +83,7 @@ impl ConsumerGroup {
     /// The member's new metadata: fields that the request omits stay as they are.
     fn updated_metadata(&self, before: &MemberMetadata, request: &ConsumerHeartbeat) -> MemberMetadata {
         let names = request.subscribed_topics.as_ref().map(|names| {
-            let names: BTreeSet<&TopicName> = names.iter().collect();
+            let names: BTreeSet<&TopicName> = names.iter().cold_collect();
             names.into_iter().cloned().collect()
         });
         let pattern = request.subscribed_regex.as_deref().map(|regex| Some(Arc::from(regex)));

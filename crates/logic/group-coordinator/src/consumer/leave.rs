@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use types::ColdCollect;
+
 use super::draft::Draft;
 use super::epochs::validate_same;
 use super::member::{CurrentAssignment, Owned};
@@ -65,11 +67,11 @@ impl ConsumerGroup {
         self.begin_request(member_id, context.now.uptime_ms);
         let Some(member) = self.member(member_id) else { return Ok(()) };
         let without_epochs = |(topic, partitions): (&_, &BTreeMap<_, _>)| {
-            (*topic, partitions.keys().map(|partition| (*partition, 0)).collect())
+            (*topic, partitions.keys().map(|partition| (*partition, 0)).cold_collect())
         };
         let current = CurrentAssignment {
             epoch: LEAVE_STATIC_EPOCH,
-            assigned: member.current.assigned.iter().map(without_epochs).collect(),
+            assigned: member.current.assigned.iter().map(without_epochs).cold_collect(),
             revoking: Owned::new(),
             ..(*member.current).clone()
         };
@@ -105,7 +107,8 @@ impl ConsumerGroup {
             after.change(Some(&*member.metadata), None);
         }
         let leaving = member_ids.iter().filter_map(|member_id| self.member(member_id));
-        let regexes: BTreeSet<&Arc<str>> = leaving.filter_map(|member| member.metadata.regex()).collect();
+        let regexes: BTreeSet<&Arc<str>> =
+            leaving.filter_map(|member| member.metadata.regex()).cold_collect();
         for regex in regexes.into_iter().filter(|regex| self.subscriptions.members_with(regex) > 0) {
             if after.members_with(regex) == 0 {
                 after.resolve(regex, None);

@@ -12,7 +12,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use types::{PartitionIndex, Uuid};
+use types::{ColdCollect, PartitionIndex, Uuid};
 
 use super::member::{CurrentAssignment, Member, MemberState, Owned};
 use crate::GroupError;
@@ -117,7 +117,7 @@ impl Reconciliation<'_> {
     /// The target partitions of each topic that it has or will have; none if it no longer subscribes to the topic.
     fn wanted(&self, assigned: &Owned) -> BTreeMap<Uuid, BTreeSet<PartitionIndex>> {
         let mut wanted: BTreeMap<_, BTreeSet<_>> =
-            assigned.keys().map(|topic| (*topic, BTreeSet::new())).collect();
+            assigned.keys().map(|topic| (*topic, BTreeSet::new())).cold_collect();
         for topic in &self.target.topics {
             let of_topic = wanted.entry(topic.topic_id).or_default();
             if (self.is_subscribed)(topic.topic_id) {

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use types::ColdCollect;
+
 use super::draft::Draft;
 use super::group::MetadataRefresh;
 use super::member::{Member, MemberMetadata};
@@ -95,7 +97,7 @@ impl ConsumerGroup {
         }
         let mut after = self.subscriptions.clone();
         after.change(Some(before), Some(metadata));
-        let regexes: BTreeSet<Arc<str>> = after.regexes().cloned().collect();
+        let regexes: BTreeSet<Arc<str>> = after.regexes().cloned().cold_collect();
         let interval_ms = context.settings.consumer.regex_refresh_interval_ms;
         let is_old = last.is_none_or(|last| now_ms > last.at_ms.saturating_add(interval_ms));
         let is_due = has_unknown

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use types::ColdCollect;
+
 use super::draft::Draft;
 use super::group::less;
 use super::heartbeat::Prepared;
@@ -99,7 +101,7 @@ impl ConsumerGroup {
         }
         GroupSpec {
             members: self.members().map(member).collect(),
-            patterns: self.subscriptions.all_resolved().iter().map(pattern).collect(),
+            patterns: self.subscriptions.all_resolved().iter().map(pattern).cold_collect(),
             topics,
         }
     }

@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use types::ColdCollect;
+
 use super::draft::Draft;
 use super::member::{ClassicProtocolMetadata, CurrentAssignment, MemberMetadata, MemberState, Owned};
 use super::protocol::{read_assignment, read_subscription};
@@ -53,7 +55,7 @@ impl ConsumerGroup {
             records.push(ConsumerRecord::Member(member.id.clone(), Some(member.metadata.clone())));
         }
         let topics: BTreeSet<_> =
-            members.iter().flat_map(|member| &member.metadata.subscription.names).collect();
+            members.iter().flat_map(|member| &member.metadata.subscription.names).cold_collect();
         let metadata_hash = context.topics.hash(topics.into_iter());
         records.push(ConsumerRecord::Group(Some(GroupEpoch { epoch, metadata_hash })));
         for member in &members {
@@ -99,7 +101,7 @@ fn take_over(
     let target = read_assignment(&member.assignment, cluster)?;
     let protocol = member.protocols.iter().find(|protocol| protocol.name == protocol_name)?;
     let subscription = read_subscription(&protocol.metadata, cluster)?;
-    let names: BTreeSet<_> = subscription.topics.into_iter().collect();
+    let names: BTreeSet<_> = subscription.topics.into_iter().cold_collect();
     let mut assigned = Owned::new();
     for (topic, partition) in target.iter() {
         assigned.entry(topic).or_default().insert(partition, epoch);

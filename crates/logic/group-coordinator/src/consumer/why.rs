@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use coordinator::Now;
-use types::{PartitionIndex, TopicPartition, Uuid};
+use types::{ColdCollect, ColdSort, PartitionIndex, TopicPartition, Uuid};
 use waits::{GroupWait, LastCommit, WaitingMember};
 
 use super::group::{JobInProgress, MemberEntry};
@@ -106,7 +106,7 @@ impl ConsumerGroup {
                     Some((TopicPartition { topic, partition: partition.1 }, (*owner).to_owned()))
                 });
                 let mut others_have: Vec<_> = others_have.collect();
-                others_have.sort();
+                others_have.cold_sort();
                 let (partitions, others) = first_partitions(others_have);
                 Some(GroupWait::MemberWaitsForPartitions { member, partitions, others })
             }
@@ -130,7 +130,7 @@ impl ConsumerGroup {
             .members
             .values()
             .flat_map(|entry| of_member(entry).into_iter().map(|partition| (partition, &*entry.member.id)));
-        all.collect()
+        all.cold_collect()
     }
 }
 
@@ -153,7 +153,7 @@ fn named(owned: &Owned, cluster: &ClusterView) -> Vec<TopicPartition> {
             all.extend(partitions.keys().map(|it| TopicPartition { topic: name.clone(), partition: *it }));
         }
     }
-    all.sort();
+    all.cold_sort();
     all
 }
 

@@ -26,7 +26,7 @@ use protocol::records::share_group_target_assignment_member_value::{
     ShareGroupTargetAssignmentMemberValue, TopicPartition,
 };
 use protocol::records::share_group_target_assignment_metadata_value::ShareGroupTargetAssignmentMetadataValue;
-use types::{PartitionIndex, TopicIdPartition, TopicName, Uuid};
+use types::{ColdCollect, PartitionIndex, TopicIdPartition, TopicName, Uuid};
 
 use super::{GroupEpoch, decode, encode, encode_key, versioned};
 use crate::consumer::TargetEpoch;
@@ -130,7 +130,7 @@ fn read_metadata(value: &Bytes) -> Result<ShareMetadata, MalformedRecord> {
         rack_id,
         client_id,
         client_host,
-        topics: subscribed_topic_names.into_iter().map(TopicName::from).collect(),
+        topics: subscribed_topic_names.into_iter().map(TopicName::from).cold_collect(),
     })
 }
 
@@ -221,8 +221,8 @@ fn read_state(value: &Bytes) -> Result<StatePartitions, MalformedRecord> {
     Ok(StatePartitions {
         initializing: partitions(&value.initializing_topics)?,
         initialized: partitions(&value.initialized_topics)?,
-        deleting: value.deleting_topics.iter().map(|it| it.topic_id).collect(),
-        names: named.map(|(id, name)| (id, TopicName::from(&**name))).collect(),
+        deleting: value.deleting_topics.iter().map(|it| it.topic_id).cold_collect(),
+        names: named.map(|(id, name)| (id, TopicName::from(&**name))).cold_collect(),
     })
 }
 

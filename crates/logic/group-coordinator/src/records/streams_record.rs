@@ -22,6 +22,7 @@ use protocol::records::streams_group_member_metadata_value::{
 };
 use protocol::records::streams_group_metadata_value::{LastAssignmentConfig, StreamsGroupMetadataValue};
 use protocol::records::streams_group_target_assignment_metadata_value::StreamsGroupTargetAssignmentMetadataValue;
+use types::ColdCollect;
 
 use super::{decode, encode, encode_key, versioned};
 use crate::consumer::TargetEpoch;
@@ -171,7 +172,7 @@ fn each_once<K: Ord, V>(
     entries: impl ExactSizeIterator<Item = (K, V)>,
 ) -> Result<BTreeMap<K, V>, MalformedRecord> {
     let count = entries.len();
-    let map = Some(entries.collect::<BTreeMap<_, _>>()).filter(|map| map.len() == count);
+    let map = Some(entries.cold_collect::<BTreeMap<_, _>>()).filter(|map| map.len() == count);
     map.ok_or_else(|| MalformedRecord {
         kind: "streams group",
         reason: "it names something twice".to_owned(),

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use types::{PartitionIndex, TopicIdPartition, Uuid};
+use types::{ColdCollect, ColdSort, PartitionIndex, TopicIdPartition, Uuid};
 
 use super::Partitions;
 
@@ -18,7 +18,7 @@ pub(super) struct Reader<'a> {
 /// The target of each reader. If their subscriptions differ, each topic is shared on its own.
 pub(super) fn assign(readers: &[Reader<'_>], assignable: &Partitions) -> Vec<Partitions> {
     let mut targets = vec![Partitions::new(); readers.len()];
-    let topics: BTreeSet<Uuid> = readers.iter().flat_map(|reader| &reader.topics).copied().collect();
+    let topics: BTreeSet<Uuid> = readers.iter().flat_map(|reader| &reader.topics).copied().cold_collect();
     let pools = match readers.iter().all(|reader| reader.topics == topics) {
         true => vec![topics],
         false => topics.into_iter().map(|topic| BTreeSet::from([topic])).collect(),
@@ -49,14 +49,14 @@ fn share(partitions: &[TopicIdPartition], had: &[Vec<TopicIdPartition>]) -> Vec<
     let places = sharing * partitions.len();
     // Those who had most get the places that cannot be divided evenly.
     let mut order: Vec<usize> = (0..had.len()).collect();
-    order.sort_by_key(|member| Reverse(had[*member].len()));
+    order.cold_sort_by_key(|member| Reverse(had[*member].len()));
     let quotas = order
         .into_iter()
         .enumerate()
         .map(|(rank, member)| (member, places / had.len() + usize::from(rank < places % had.len())));
-    let quotas: BTreeMap<usize, usize> = quotas.collect();
+    let quotas: BTreeMap<usize, usize> = quotas.cold_collect();
 
-    let mut loads: BTreeMap<TopicIdPartition, usize> = partitions.iter().map(|it| (*it, 0)).collect();
+    let mut loads: BTreeMap<TopicIdPartition, usize> = partitions.iter().map(|it| (*it, 0)).cold_collect();
     for (&member, &quota) in &quotas {
         for partition in &had[member] {
             if let Some(load) =
@@ -68,7 +68,7 @@ fn share(partitions: &[TopicIdPartition], had: &[Vec<TopicIdPartition>]) -> Vec<
         }
     }
     let mut open: BTreeSet<_> =
-        loads.into_iter().map(|(it, load)| (load, it)).filter(|(load, _)| *load < sharing).collect();
+        loads.into_iter().map(|(it, load)| (load, it)).filter(|(load, _)| *load < sharing).cold_collect();
     for (target, quota) in targets.iter_mut().zip(quotas.into_values()) {
         // An open partition can only be the member's own if partitions are shared, and then it has two at most.
         while target.len() < quota

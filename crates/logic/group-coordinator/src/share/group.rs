@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{PartitionIndex, TopicName, Uuid};
+use types::{ColdCollect, PartitionIndex, TopicName, Uuid};
 
 use super::Partitions;
 use crate::classic::EventContext;
@@ -136,7 +136,12 @@ impl ShareGroup {
 
 /// The topics to which these members subscribe.
 pub(super) fn topics_of<'a>(members: impl Iterator<Item = &'a Member>) -> BTreeSet<TopicName> {
-    members.flat_map(|member| &member.metadata.topics).collect::<BTreeSet<_>>().into_iter().cloned().collect()
+    members
+        .flat_map(|member| &member.metadata.topics)
+        .cold_collect::<BTreeSet<_>>()
+        .into_iter()
+        .cloned()
+        .cold_collect()
 }
 
 /// The partitions of each topic.

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{Offset, PartitionIndex, TopicIdPartition, Uuid};
+use types::{ColdCollect, Offset, PartitionIndex, TopicIdPartition, Uuid};
 
 use super::{Partitions, ShareGroup, StateChanged, StateInitialization, StatePartitions};
 use crate::classic::EventContext;
@@ -16,20 +16,23 @@ use crate::records::ShareRecord;
 impl StatePartitions {
     /// The partitions of these topics that are not initialized.
     pub(super) fn missing(&self, topics: &[Topic]) -> Partitions {
-        topics.iter().flat_map(partitions_of).filter(|it| !self.initialized.contains(it)).collect()
+        topics.iter().flat_map(partitions_of).filter(|it| !self.initialized.contains(it)).cold_collect()
     }
 
     /// A partition that was added to a topic which the group reads starts at its first record.
     pub(super) fn start_offsets(&self, missing: Partitions) -> BTreeMap<TopicIdPartition, Offset> {
-        let read: BTreeSet<Uuid> = self.initialized.iter().map(|it| it.topic_id).collect();
-        missing.into_iter().map(|it| (it, Offset(if read.contains(&it.topic_id) { 0 } else { -1 }))).collect()
+        let read: BTreeSet<Uuid> = self.initialized.iter().map(|it| it.topic_id).cold_collect();
+        missing
+            .into_iter()
+            .map(|it| (it, Offset(if read.contains(&it.topic_id) { 0 } else { -1 })))
+            .cold_collect()
     }
 
     /// The existing topics that may have state. That of a deleted topic is removed by the share coordinator itself.
     fn topics(&self, cluster: &ClusterView) -> Vec<Topic> {
         let partitions = self.initializing.iter().chain(&self.initialized);
         let ids: BTreeSet<Uuid> =
-            partitions.map(|it| it.topic_id).chain(self.deleting.iter().copied()).collect();
+            partitions.map(|it| it.topic_id).chain(self.deleting.iter().copied()).cold_collect();
         ids.into_iter().filter_map(|id| cluster.topic(&cluster.topic_name(id)?)).collect()
     }
 }
@@ -67,7 +70,7 @@ impl ShareGroup {
             state.initializing.retain(|it| !state.deleting.contains(&it.topic_id));
             state.initialized.retain(|it| !state.deleting.contains(&it.topic_id));
         });
-        topics.iter().flat_map(partitions_of).collect()
+        topics.iter().flat_map(partitions_of).cold_collect()
     }
 
     pub(super) fn end_change(&mut self, changed: &StateChanged, context: &mut EventContext<'_>) {
@@ -88,8 +91,11 @@ impl ShareGroup {
     fn change(&mut self, context: &mut EventContext<'_>, change: impl FnOnce(&mut StatePartitions)) {
         let mut state = (*self.state).clone();
         change(&mut state);
-        state.names =
-            state.topics(context.topics.cluster()).into_iter().map(|topic| (topic.id, topic.name)).collect();
+        state.names = state
+            .topics(context.topics.cluster())
+            .into_iter()
+            .map(|topic| (topic.id, topic.name))
+            .cold_collect();
         state.initializing.retain(|it| state.names.contains_key(&it.topic_id));
         state.initialized.retain(|it| state.names.contains_key(&it.topic_id));
         state.deleting.retain(|topic| state.names.contains_key(topic));

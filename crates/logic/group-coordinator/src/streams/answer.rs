@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coordinator::Token;
-use types::TopicName;
+use types::{ColdCollect, TopicName};
 use waits::{TopicsFault, UnfitTopics};
 
 use super::layout::Layout;
@@ -57,7 +57,7 @@ impl StreamsGroup {
             acceptable_recovery_lag: Some(settings.acceptable_recovery_lag),
             statuses: self.statuses(heartbeat, &settings),
             tasks: (has_changed || may_not_know)
-                .then(|| self.assignment_of(id).assigned.keys().cloned().collect()),
+                .then(|| self.assignment_of(id).assigned.keys().cloned().cold_collect()),
             wants_description: can_describe && self.description.ask(context.now.uptime_ms),
             endpoints_epoch: self.endpoints_epoch,
             endpoints: (request.endpoints_epoch != self.endpoints_epoch).then(|| self.endpoints(layout)),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use coordinator::Now;
-use types::TopicName;
+use types::{ColdCollect, TopicName};
 
 use super::{Role, StreamsGroup, Task};
 use crate::GroupError;
@@ -155,7 +155,8 @@ impl StreamsGroup {
             return Ok(());
         }
         let parts = self.topology.iter().flat_map(|it| &it.subtopologies);
-        let readers: BTreeMap<_, _> = parts.flat_map(|it| it.inputs().map(|topic| (topic, &it.id))).collect();
+        let readers: BTreeMap<_, _> =
+            parts.flat_map(|it| it.inputs().map(|topic| (topic, &it.id))).cold_collect();
         let since = |offset: &CommitOffset| {
             let subtopology = (*readers.get(&offset.partition.topic)?).clone();
             let active = (Role::Active, Task { subtopology, partition: offset.partition.partition.0 });

@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::TopicName;
+use types::{ColdCollect, TopicName};
 use waits::TopicsFault;
 
 use super::request::Refusal;
@@ -102,7 +102,7 @@ impl PartitionCounts<'_> {
         }
         self.size_repartition_topics(all)?;
         self.copartition(all)?;
-        let parts: BTreeMap<_, _> = all.iter().map(|it| (it.id.clone(), self.part(it))).collect();
+        let parts: BTreeMap<_, _> = all.iter().map(|it| (it.id.clone(), self.part(it))).cold_collect();
         let inputs = parts.values().map(|part| i64::from(part.tasks) * part.inputs.len() as i64);
         if inputs.sum::<i64>() > INPUTS_MAX {
             return Err(Undecided::Invalid(format!("the topology reads more than {INPUTS_MAX} partitions")));
@@ -142,7 +142,7 @@ impl PartitionCounts<'_> {
                 self.decided.extend((topic.partitions != 0).then(|| (topic.name.clone(), topic.partitions)));
             }
         }
-        let mut visits: BTreeSet<(usize, usize)> = (0..all.len()).map(|at| (0, at)).collect();
+        let mut visits: BTreeSet<(usize, usize)> = (0..all.len()).map(|at| (0, at)).cold_collect();
         let mut has_decided = vec![false; all.len()];
         while let Some((round, at)) = visits.pop_first() {
             if has_decided[at] {
@@ -173,8 +173,8 @@ impl PartitionCounts<'_> {
     /// group takes the count that the application has set for any repartition topic of the topology, if there is such a count.
     fn copartition(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let internal = || all.iter().flat_map(|it| &it.repartition_source_topics);
-        let repartitions: BTreeSet<_> = internal().map(|it| &it.name).collect();
-        let fixed: BTreeSet<_> = internal().filter(|it| it.partitions != 0).map(|it| &it.name).collect();
+        let repartitions: BTreeSet<_> = internal().map(|it| &it.name).cold_collect();
+        let fixed: BTreeSet<_> = internal().filter(|it| it.partitions != 0).map(|it| &it.name).cold_collect();
         let mut of_fixed = None;
         for group in
             all.iter().flat_map(|it| it.copartition_groups.iter().filter_map(|group| it.copartitioned(group)))
@@ -187,7 +187,7 @@ impl PartitionCounts<'_> {
                 of_fixed
             } else {
                 let is_given = |topic: &&TopicName| !repartitions.contains(topic) || fixed.contains(topic);
-                self.common(&group.iter().copied().filter(is_given).collect())?
+                self.common(&group.iter().copied().filter(is_given).cold_collect())?
             };
             self.decided
                 .extend(group.intersection(&repartitions).map(|it| ((*it).clone(), count.unwrap_or(widest))));
@@ -203,12 +203,12 @@ impl PartitionCounts<'_> {
         }
         let remarks =
             topics.iter().map(|topic| ((*topic).clone(), format!("partitions: {}", self.of(topic))));
-        Err(Undecided::Fault(TopicsFault::PartitionsDiffer, remarks.collect()))
+        Err(Undecided::Fault(TopicsFault::PartitionsDiffer, remarks.cold_collect()))
     }
 
     fn part(&self, subtopology: &Subtopology) -> SubtopologyLayout {
         let inputs: BTreeMap<_, _> =
-            subtopology.inputs().map(|topic| (topic.clone(), self.of(topic))).collect();
+            subtopology.inputs().map(|topic| (topic.clone(), self.of(topic))).cold_collect();
         let tasks = inputs.values().copied().fold(0, i32::max);
         SubtopologyLayout { tasks, is_stateful: !subtopology.changelog_topics.is_empty(), inputs }
     }
@@ -223,5 +223,5 @@ impl PartitionCounts<'_> {
 }
 
 fn without_remarks<'a>(topics: impl Iterator<Item = &'a TopicName>) -> BTreeMap<TopicName, String> {
-    topics.map(|topic| (topic.clone(), String::new())).collect()
+    topics.map(|topic| (topic.clone(), String::new())).cold_collect()
 }

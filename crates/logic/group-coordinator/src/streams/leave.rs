@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use types::ColdCollect;
+
 use super::member::Session;
 use super::{HeldTasks, StreamsGroup, StreamsHeartbeat, StreamsHeartbeatAnswer, TaskAssignment};
 use crate::GroupError;
@@ -23,7 +25,7 @@ impl StreamsGroup {
         if request.member_epoch == LEAVE_STATIC_EPOCH {
             let before = self.assignment_of(&id);
             // With epoch 0 on each task, the member's successor may commit offsets for these tasks in any epoch.
-            let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).collect();
+            let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).cold_collect();
             let away =
                 TaskAssignment { epoch: LEAVE_STATIC_EPOCH, assigned, revoking: HeldTasks::new(), ..*before };
             self.write(StreamsRecord::Current(id.clone(), Some(Arc::new(away))), context);

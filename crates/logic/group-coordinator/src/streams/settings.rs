@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use types::ColdCollect;
+
 /// The group's own settings, or the broker's `group.streams.*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamsGroupSettings {
@@ -47,6 +49,6 @@ impl StreamsGroupSettings {
         let standbys = ("num.standby.replicas".to_owned(), self.standby_replicas.to_string());
         let tags = (!self.rack_tags.is_empty())
             .then(|| ("rack.aware.assignment.tags".to_owned(), self.rack_tags.join(",")));
-        [standbys].into_iter().chain(tags).collect()
+        [standbys].into_iter().chain(tags).cold_collect()
     }
 }

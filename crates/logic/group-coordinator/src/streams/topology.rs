@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::TopicName;
+use types::{ColdCollect, TopicName};
 
 /// A topology. All lists keep the order in which the client has sent them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -68,7 +68,7 @@ impl Topology {
 
     /// The subtopologies by their ids.
     pub(crate) fn by_id(&self) -> BTreeMap<&str, &Subtopology> {
-        self.subtopologies.iter().map(|it| (&*it.id, it)).collect()
+        self.subtopologies.iter().map(|it| (&*it.id, it)).cold_collect()
     }
 
     /// Why the topology is invalid, whatever topics the cluster has; `None` for a valid topology.

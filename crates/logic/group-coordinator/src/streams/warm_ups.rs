@@ -7,6 +7,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use types::ColdCollect;
+
 use super::layout::Layout;
 use super::{Role, StreamsGroup, StreamsGroupSettings, Task, Tasks};
 use crate::GroupEvent;
@@ -114,8 +116,10 @@ impl StreamsGroup {
             .targets
             .iter()
             .flat_map(|(to, target)| target.iter().map(move |(role, task)| (to, *role, task)));
-        let by_task =
-            targets.filter(|it| it.1 == Role::Active).filter_map(|(to, _, task)| find(to, task)).collect();
+        let by_task = targets
+            .filter(|it| it.1 == Role::Active)
+            .filter_map(|(to, _, task)| find(to, task))
+            .cold_collect();
         Moves { by_task, is_current: true }
     }
 

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use coordinator::pattern::{Alphabet, Pattern};
-use types::TopicName;
+use types::{ColdCollect, TopicName};
 
 pub use coordinator::pattern::PatternError;
 
@@ -47,5 +47,5 @@ pub fn matching_topics<'a>(
             }
         }
     }
-    found.into_iter().map(|(pattern, _, matching)| (Arc::clone(pattern), matching)).collect()
+    found.into_iter().map(|(pattern, _, matching)| (Arc::clone(pattern), matching)).cold_collect()
 }

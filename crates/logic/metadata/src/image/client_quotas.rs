@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::records::client_quota_record::{ClientQuotaRecord, EntityData};
+use types::ColdCollect;
 
 use crate::MetadataRecord;
 
@@ -61,8 +62,11 @@ impl ClientQuotasImage {
     }
 
     pub(super) fn set(&mut self, record: &ClientQuotaRecord) {
-        let entity: ClientQuotaEntity =
-            record.entity.iter().map(|part| (part.entity_type.clone(), part.entity_name.clone())).collect();
+        let entity: ClientQuotaEntity = record
+            .entity
+            .iter()
+            .map(|part| (part.entity_type.clone(), part.entity_name.clone()))
+            .cold_collect();
         let entities = Arc::make_mut(&mut self.entities);
         let quotas = entities.entry(entity.clone()).or_default();
         if record.remove {

@@ -10,7 +10,7 @@ use protocol::records::register_controller_record::RegisterControllerRecord;
 use protocol::records::unfence_broker_record::UnfenceBrokerRecord;
 use protocol::records::unregister_broker_record::UnregisterBrokerRecord;
 use protocol::records::unregister_controller_record::UnregisterControllerRecord;
-use types::{BrokerEpoch, NodeId};
+use types::{BrokerEpoch, ColdSort, NodeId};
 
 use super::{BrokerRegistration, ControllerRegistration};
 use crate::{MetadataRecord, MetadataVersion, ReplayError};
@@ -112,7 +112,7 @@ impl ClusterImage {
             broker.in_controlled_shutdown = in_controlled_shutdown.unwrap_or(broker.in_controlled_shutdown);
             if !record.log_dirs.is_empty() {
                 broker.directories.clone_from(&record.log_dirs);
-                broker.directories.sort();
+                broker.directories.cold_sort();
             }
             if record.cordoned_log_dirs.is_some() {
                 broker.cordoned_directories.clone_from(&record.cordoned_log_dirs);

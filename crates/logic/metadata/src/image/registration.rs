@@ -6,7 +6,7 @@ use protocol::records::register_broker_record::{BrokerEndpoint, BrokerFeature, R
 use protocol::records::register_controller_record::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord,
 };
-use types::{BrokerEpoch, NodeId, SecurityProtocol, Uuid};
+use types::{BrokerEpoch, ColdCollect, ColdSort, NodeId, SecurityProtocol, Uuid};
 
 use crate::{DirectoryId, MetadataVersion, ReplayError};
 
@@ -92,13 +92,13 @@ impl BrokerRegistration {
             (it.name.clone(), VersionRange { min: it.min_supported_version, max: it.max_supported_version })
         };
         let mut directories = record.log_dirs.clone();
-        directories.sort();
+        directories.cold_sort();
         Ok(Self {
             id: NodeId(record.broker_id),
             epoch: BrokerEpoch(record.broker_epoch),
             incarnation_id: record.incarnation_id,
-            listeners: record.end_points.iter().map(endpoint).collect::<Result<_, _>>()?,
-            supported_features: record.features.iter().map(feature).collect(),
+            listeners: record.end_points.iter().map(endpoint).try_cold_collect()?,
+            supported_features: record.features.iter().map(feature).cold_collect(),
             rack: record.rack.clone(),
             fenced: record.fenced,
             in_controlled_shutdown: record.in_controlled_shutdown,
@@ -169,8 +169,8 @@ impl ControllerRegistration {
             id: NodeId(record.controller_id),
             incarnation_id: record.incarnation_id,
             zk_migration_ready: record.zk_migration_ready,
-            listeners: record.end_points.iter().map(endpoint).collect::<Result<_, _>>()?,
-            supported_features: record.features.iter().map(feature).collect(),
+            listeners: record.end_points.iter().map(endpoint).try_cold_collect()?,
+            supported_features: record.features.iter().map(feature).cold_collect(),
         })
     }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use types::{NodeId, Offset};
+use types::{ColdSort, NodeId, Offset};
 
 use super::{Caller, NewVoter, RequestId};
 use crate::{ReplicaKey, VoterSet};
@@ -126,7 +126,9 @@ impl Leader {
     pub(super) fn successors(&self, voters: &VoterSet, local: &ReplicaKey) -> Vec<ReplicaKey> {
         let others = voters.iter().map(|voter| voter.key).filter(|key| key.id != local.id);
         let mut others: Vec<_> = others.collect();
-        others.sort_by_key(|key| std::cmp::Reverse(self.followers.get(&key.id).map(|position| position.end)));
+        others.cold_sort_by_key(|key| {
+            std::cmp::Reverse(self.followers.get(&key.id).map(|position| position.end))
+        });
         others
     }
 

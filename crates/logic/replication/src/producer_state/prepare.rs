@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use types::{Offset, ProducerEpoch, ProducerId};
+use types::{ColdCollect, Offset, ProducerEpoch, ProducerId};
 
 use super::{
     AppendOrigin, BatchContent, BatchMetadata, CompletedTransaction, EndTransactionMarker, ProducerBatch,
@@ -114,8 +114,10 @@ impl ProducerState {
         }
         let started = prepared.updates.values().flat_map(|update| &update.started);
         let started = started.map(|transaction| (transaction.first_offset, *transaction));
-        let mut after =
-            Self { ongoing: self.ongoing.clone().into_iter().chain(started).collect(), ..Self::default() };
+        let mut after = Self {
+            ongoing: self.ongoing.clone().into_iter().chain(started).cold_collect(),
+            ..Self::default()
+        };
         let mut aborted = Vec::new();
         for completed in &prepared.completed {
             if completed.is_aborted {

@@ -4,7 +4,7 @@ use core::net::IpAddr;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::Uuid;
+use types::{ColdCollect, Uuid};
 
 use super::entry::Acl;
 use super::filter::AclFilter;
@@ -61,7 +61,7 @@ impl StandardAuthorizer {
     /// An authorizer without ACLs.
     pub fn new(super_users: impl IntoIterator<Item = Principal>, if_no_acl: IfNoAcl) -> Self {
         Self {
-            super_users: super_users.into_iter().collect(),
+            super_users: super_users.into_iter().cold_collect(),
             if_no_acl,
             by_id: BTreeMap::new(),
             by_type: BTreeMap::new(),

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use types::ColdCollect;
+
 use super::error::SaslError;
 use crate::{Principal, Secret};
 
@@ -11,7 +13,7 @@ pub struct PlainUsers(BTreeMap<String, Secret>);
 
 impl FromIterator<(String, Secret)> for PlainUsers {
     fn from_iter<I: IntoIterator<Item = (String, Secret)>>(users: I) -> Self {
-        Self(users.into_iter().collect())
+        Self(users.into_iter().cold_collect())
     }
 }
 

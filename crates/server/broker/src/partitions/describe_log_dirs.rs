@@ -2,7 +2,7 @@
 
 use ::io::disk::VolumeSpace;
 use metadata::MetadataImage;
-use types::{TopicIdPartition, TopicPartition};
+use types::{ColdSort, TopicIdPartition, TopicPartition};
 
 use super::Partitions;
 
@@ -53,7 +53,7 @@ impl Partitions {
                 is_future: true,
             });
             let mut replicas: Vec<_> = replicas.chain(copies).collect();
-            replicas.sort_by(|a, b| a.partition.cmp(&b.partition));
+            replicas.cold_sort_by(|a, b| a.partition.cmp(&b.partition));
             DescribedLogDir {
                 path: directory.path.to_string_lossy().into_owned(),
                 is_cordoned: directory.is_cordoned && image.metadata_version().has_cordoned_log_dirs(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use metadata::{ClusterImage, MetadataImage, PartitionImage};
 use tokio::time::Instant;
 use types::measures::ReplicaCounts;
-use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, TopicPartition};
+use types::{ColdCollect, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, TopicPartition};
 use waits::{OpenTransaction, PartitionWait, TierWait, UnopenedLog, WaitingFetch};
 
 use super::Partitions;
@@ -230,7 +230,7 @@ impl Partitions {
         for finding in self.log_dirs.findings() {
             lost.entry(finding.partition).or_default().push(finding.missing);
         }
-        lost.into_iter().map(|(name, missing)| (name, PartitionWait::RecordsLost { missing })).collect()
+        lost.into_iter().map(|(name, missing)| (name, PartitionWait::RecordsLost { missing })).cold_collect()
     }
 
     /// Problems that do not end without action, or only after disk space has been freed.

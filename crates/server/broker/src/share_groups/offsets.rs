@@ -11,7 +11,7 @@ use group_coordinator::share::{
 use group_coordinator::{DeleteGroup, GroupError};
 use share_coordinator::{DeleteState, InitializeState, ReadSummary, SharePartitionKey, ShareState};
 use storage::OffsetQuery;
-use types::{ErrorCode, LeaderEpoch, Offset, TopicIdPartition, Uuid};
+use types::{ColdCollect, ErrorCode, LeaderEpoch, Offset, TopicIdPartition, Uuid};
 
 use super::ShareGroups;
 use super::persister::StateCall;
@@ -116,7 +116,7 @@ impl ShareGroups {
                 *of_topic = of_topic.and(result);
             }
             let deleted: BTreeSet<Uuid> =
-                topics.iter().filter(|(_, result)| result.is_ok()).map(|(id, _)| *id).collect();
+                topics.iter().filter(|(_, result)| result.is_ok()).map(|(id, _)| *id).cold_collect();
             let changed = StateChanged { group_id: group_id.clone(), deleted, ..StateChanged::default() };
             service.parts.groups.ask(&group_id, changed).answer().await??;
             Ok(topics)
@@ -154,7 +154,7 @@ impl ShareGroups {
             Some(_) => {
                 self.persist_all(group_id, partitions.into_iter().map(|it| (it, ReadSummary)).collect()).await
             }
-            None => partitions.into_iter().map(|it| (it, Ok(ShareState::NONE))).collect(),
+            None => partitions.into_iter().map(|it| (it, Ok(ShareState::NONE))).cold_collect(),
         };
         let describe = |(partition, state)| async move { (partition, self.with_lag(partition, state).await) };
         stream::iter(states.into_iter().map(describe).collect::<Vec<_>>())
@@ -188,8 +188,11 @@ impl ShareGroups {
             .into_iter()
             .map(|(it, start_offset)| (it, InitializeState { state_epoch, start_offset }));
         let results = self.persist_all(group_id, calls.collect()).await;
-        let initialized =
-            results.iter().filter(|(_, result)| result.is_ok()).map(|(partition, _)| *partition).collect();
+        let initialized = results
+            .iter()
+            .filter(|(_, result)| result.is_ok())
+            .map(|(partition, _)| *partition)
+            .cold_collect();
         let changed = StateChanged { group_id: group_id.to_owned(), initialized, ..StateChanged::default() };
         self.parts.groups.ask(group_id, changed).answer().await??;
         Ok(results)
@@ -203,7 +206,7 @@ impl ShareGroups {
         if !calls.is_empty()
             && let Err(error) = self.ensure_coordinator().await
         {
-            return calls.into_iter().map(|(partition, _)| (partition, Err(error))).collect();
+            return calls.into_iter().map(|(partition, _)| (partition, Err(error))).cold_collect();
         }
         let group_id = Arc::<str>::from(group_id);
         let call = |(partition, request): (TopicIdPartition, R)| {

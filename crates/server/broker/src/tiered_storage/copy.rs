@@ -8,7 +8,7 @@ use io::FileRegion;
 use remote_storage::{Cause, Index, NewSegment};
 use storage::{ClosedSegment, SegmentCopy, SegmentIndexes};
 use tiering::{Change, Event, RemoteSegment, SegmentId, SegmentState};
-use types::LeaderEpoch;
+use types::{ColdCollect, LeaderEpoch};
 
 use super::inspection::{is_due, update_tiered_end};
 use super::ledger_topic::Shard;
@@ -151,5 +151,5 @@ fn by_kind(
         (Index::Producers, producers),
         (Index::Epochs, epochs),
     ];
-    always.into_iter().chain(transactions.map(|content| (Index::Transactions, content))).collect()
+    always.into_iter().chain(transactions.map(|content| (Index::Transactions, content))).cold_collect()
 }

@@ -11,7 +11,10 @@ use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicCo
 use record::{AnyBatch, BatchBuilder, BatchOptions, Batches, Limits};
 use storage::OffsetQuery;
 use tiering::{Event, Ledger, ledger_partition};
-use types::{ErrorCode, Mutex, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, RwLock, TopicIdPartition};
+use types::{
+    ColdCollect, ErrorCode, Mutex, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, RwLock,
+    TopicIdPartition,
+};
 
 use crate::leaders::Leaders;
 use crate::partition::TierError;
@@ -200,7 +203,7 @@ impl LedgerTopic {
             outcomes
         };
         let all: BTreeMap<_, _> =
-            join_all(by_leader.into_values().map(of_leader)).await.into_iter().flatten().collect();
+            join_all(by_leader.into_values().map(of_leader)).await.into_iter().flatten().cold_collect();
         Ok(all.into_values().collect())
     }
 

@@ -9,7 +9,7 @@ use io::TaskSet;
 use metadata::MetadataImage;
 use tiering::ledger_partition;
 use tokio::time::{Instant, sleep};
-use types::{LeaderEpoch, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
+use types::{ColdCollect, LeaderEpoch, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
 use waits::TierWork;
 
 use super::TieredStorage;
@@ -103,8 +103,11 @@ impl Rounds {
         }
         let current: Vec<Arc<Shard>> = shards.iter().flatten().flatten().cloned().collect();
         self.remove_due_orphans(&current, is_sweep_due);
-        self.led =
-            hosted.iter().filter(|(_, epoch)| epoch.is_some()).map(|(partition, _)| partition.id()).collect();
+        self.led = hosted
+            .iter()
+            .filter(|(_, epoch)| epoch.is_some())
+            .map(|(partition, _)| partition.id())
+            .cold_collect();
         let inspecting = tier.clone();
         let read = shards.clone();
         for (partition, epoch, shard, due) in

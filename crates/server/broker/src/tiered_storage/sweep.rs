@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use tiering::{SegmentId, SegmentState};
-use types::Uuid;
+use types::{ColdCollect, Uuid};
 
 use super::TieredStorage;
 use crate::partition::{Findings, Partition, TierError};
@@ -24,7 +24,7 @@ impl TieredStorage {
             let state = shard.state();
             let entries =
                 state.ledger.tier(&id).entries().filter(|entry| entry.state == SegmentState::CopyFinished);
-            entries.map(|entry| entry.segment.id.id).collect::<BTreeSet<Uuid>>()
+            entries.map(|entry| entry.segment.id.id).cold_collect::<BTreeSet<Uuid>>()
         };
         let any = SegmentId { topic: partition.name().topic.clone(), partition: id, id: Uuid::ZERO };
         self.removals.wait_for_backoff(config.backoff_max).await;
@@ -42,11 +42,14 @@ impl TieredStorage {
                 tier.entry(*id).is_some_and(|entry| entry.state == SegmentState::CopyFinished)
                     && !listed.get(id).is_some_and(|listed| listed.is_complete)
             };
-            let missing = finished.into_iter().filter(is_missing).collect();
+            let missing = finished.into_iter().filter(is_missing).cold_collect();
             let abandoned: Vec<_> = tier.abandoned().cloned().collect();
             abandoned.iter().for_each(|segment| _ = listed.remove(&segment.id.id));
             let strays = listed.into_iter().filter(|(id, _)| tier.entry(*id).is_none());
-            (abandoned, Findings { strays: strays.map(|(id, listed)| (id, listed.bytes)).collect(), missing })
+            (
+                abandoned,
+                Findings { strays: strays.map(|(id, listed)| (id, listed.bytes)).cold_collect(), missing },
+            )
         };
         let Findings { strays, missing } = status.note_sweep(found);
         if !strays.is_empty() || !missing.is_empty() {

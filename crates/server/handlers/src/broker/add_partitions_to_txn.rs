@@ -27,7 +27,9 @@ use protocol::messages::add_partitions_to_txn_response::{
 use transaction_coordinator::{
     AddPartitions, Producer, TransactionReply, TransactionRequest, TransactionShard, VerifyPartitions,
 };
-use types::{ErrorCode, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
+use types::{
+    ColdCollect, ErrorCode, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion,
+};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::doubled;
@@ -149,7 +151,7 @@ fn allowed(
         !internal_topics::is_internal(&topic.name) && may(Operation::Write, Resource::Topic(&topic.name))
     };
     let denied: BTreeSet<&str> =
-        transaction.topics.iter().filter(|topic| !may_write(topic)).map(|topic| &*topic.name).collect();
+        transaction.topics.iter().filter(|topic| !may_write(topic)).map(|topic| &*topic.name).cold_collect();
     attempted(partitions, |partition| match denied.contains(&*partition.topic) {
         true => Some(ErrorCode::TopicAuthorizationFailed),
         false => missing(image, partition),
@@ -196,7 +198,7 @@ fn ask(
         TransactionRequest::AddPartitions(AddPartitions {
             transactional_id,
             producer,
-            partitions: partitions.iter().cloned().collect(),
+            partitions: partitions.iter().cloned().cold_collect(),
             client_version: if is_of_broker { TransactionVersion::V2 } else { TransactionVersion::V0 },
             server_version: coordinator.version(),
         })

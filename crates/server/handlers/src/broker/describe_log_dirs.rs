@@ -16,7 +16,7 @@ use protocol::messages::describe_log_dirs_request::{DescribableLogDirTopic, Desc
 use protocol::messages::describe_log_dirs_response::{
     DescribeLogDirsPartition, DescribeLogDirsResponse, DescribeLogDirsResult, DescribeLogDirsTopic,
 };
-use types::{ErrorCode, TopicPartition};
+use types::{ColdCollect, ErrorCode, TopicPartition};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::exchange::{self, Handled};
@@ -54,7 +54,7 @@ fn wanted(topics: Vec<DescribableLogDirTopic>) -> BTreeSet<TopicPartition> {
         let name: types::TopicName = topic.topic.into();
         topic.partitions.into_iter().map(move |index| TopicPartition::new(name.clone(), index))
     };
-    topics.into_iter().flat_map(of_topic).collect()
+    topics.into_iter().flat_map(of_topic).cold_collect()
 }
 
 fn result(

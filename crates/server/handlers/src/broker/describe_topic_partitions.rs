@@ -13,7 +13,7 @@ use protocol::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponse, DescribeTopicPartitionsResponsePartition,
     DescribeTopicPartitionsResponseTopic,
 };
-use types::{ErrorCode, PartitionIndex};
+use types::{ColdCollect, ErrorCode, PartitionIndex};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::common::partition_view::{PartitionView, ids};
@@ -32,10 +32,13 @@ pub(crate) fn handle(
     let (first_topic, first_partition) =
         body.cursor.as_ref().map_or(("", 0), |cursor| (cursor.topic_name.as_str(), cursor.partition_index));
     let names: BTreeSet<&str> = match is_all {
-        true => image.topics.names_from(first_topic).map(AsRef::as_ref).collect(),
-        false => {
-            body.topics.iter().map(|topic| topic.name.as_str()).filter(|name| *name >= first_topic).collect()
-        }
+        true => image.topics.names_from(first_topic).map(AsRef::as_ref).cold_collect(),
+        false => body
+            .topics
+            .iter()
+            .map(|topic| topic.name.as_str())
+            .filter(|name| *name >= first_topic)
+            .cold_collect(),
     };
     let is_cursor_astray = body.cursor.is_some() && !is_all && !names.contains(first_topic);
     if is_cursor_astray || first_partition < 0 {

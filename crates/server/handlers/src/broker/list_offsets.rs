@@ -28,7 +28,7 @@ use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsets
 use protocol::messages::list_offsets_response::{
     ListOffsetsPartitionResponse, ListOffsetsResponse, ListOffsetsTopicResponse,
 };
-use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex};
+use types::{ColdCollect, ErrorCode, LeaderEpoch, Offset, PartitionIndex};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::doubled;
@@ -239,7 +239,7 @@ fn offset_query(timestamp: i64, version: i16) -> Result<OffsetQuery, ErrorCode> 
 fn doubled_partitions(asked: &[ListOffsetsPartition]) -> BTreeSet<i32> {
     let mut seen = BTreeSet::new();
     let indices = asked.iter().map(|partition| partition.partition_index);
-    indices.filter(|index| !seen.insert(*index)).collect()
+    indices.filter(|index| !seen.insert(*index)).cold_collect()
 }
 
 #[cfg(test)]

@@ -23,7 +23,7 @@ use protocol::messages::metadata_request::MetadataRequest;
 use protocol::messages::metadata_response::{
     MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
-use types::{ErrorCode, NodeId, Uuid};
+use types::{ColdCollect, ErrorCode, NodeId, Uuid};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::auto_create_topics;
@@ -60,7 +60,7 @@ pub(crate) async fn handle(
             authorizer.allows(&request.connection, Operation::Describe, Resource::Topic(name))
         };
         let missing = names.iter().filter(|name| image.topics.by_name(name).is_none()).filter(may_know);
-        let missing = missing.cloned().collect();
+        let missing = missing.cloned().cold_collect();
         refused = auto_create_topics::create(creation, authorizer, request, missing).await;
     }
     lost_leaders.elections(metadata, |image, node| requested.has_leader(image, node)).await;

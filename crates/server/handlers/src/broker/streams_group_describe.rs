@@ -18,7 +18,7 @@ use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequ
 use protocol::messages::streams_group_describe_response::{
     self as wire, DescribedGroup, StreamsGroupDescribeResponse,
 };
-use types::{ErrorCode, TopicName};
+use types::{ColdSort, ErrorCode, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::group_replies::{self, group_reply};
@@ -94,7 +94,7 @@ fn described(group_id: String, group: StreamsGroupDescription, with_description:
 fn to_topology(mut topology: Topology) -> wire::Topology {
     let names = |names: Vec<TopicName>| BTreeSet::from_iter(names).iter().map(ToString::to_string).collect();
     let infos = |mut topics: Vec<InternalTopic>| {
-        topics.sort_by_key(|it| it.name.clone());
+        topics.cold_sort_by_key(|it| it.name.clone());
         let infos = topics.into_iter().map(|it| wire::TopicInfo {
             name: it.name.to_string(),
             partitions: it.partitions,
@@ -104,7 +104,7 @@ fn to_topology(mut topology: Topology) -> wire::Topology {
         });
         infos.collect()
     };
-    topology.subtopologies.sort_by_key(|it| it.id.clone());
+    topology.subtopologies.cold_sort_by_key(|it| it.id.clone());
     let subtopologies = topology.subtopologies.into_iter().map(|it| wire::Subtopology {
         subtopology_id: it.id.to_string(),
         source_topics: names(it.source_topics),

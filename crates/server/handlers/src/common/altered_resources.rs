@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use controller_node::AlterOutcome;
 use metadata::{ConfigResource, ConfigResourceType};
 use net::Request;
-use types::{ErrorCode, NodeId};
+use types::{ColdCollect, ErrorCode, NodeId};
 
 use crate::authorizer::{self, Authorizer, Operation, Resource};
 use crate::common::controlled;
@@ -155,7 +155,7 @@ impl AlteredResources {
             }),
             Err(refusal) => return self.refuse(places, &refusal),
         };
-        let mut by_name: BTreeMap<_, _> = answer.collect();
+        let mut by_name: BTreeMap<_, _> = answer.cold_collect();
         for place in places {
             let silence = || (ErrorCode::UnknownServerError, Some("the controller does not say".to_owned()));
             self.outcomes[*place] = by_name.remove(&self.named[*place]).unwrap_or_else(silence);

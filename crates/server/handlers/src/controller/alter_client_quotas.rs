@@ -10,7 +10,7 @@ use net::Request;
 use protocol::messages::alter_client_quotas_request::{self as asked, AlterClientQuotasRequest};
 use protocol::messages::alter_client_quotas_response::{AlterClientQuotasResponse, EntityData, EntryData};
 use std::collections::{BTreeMap, BTreeSet};
-use types::ErrorCode;
+use types::{ColdCollect, ErrorCode};
 
 use crate::authorizer::{Authorizer, CLUSTER_DENIED, Operation, Resource};
 use crate::common::controlled::{self, Refusal};
@@ -31,7 +31,7 @@ pub(crate) async fn handle(
         );
     }
     let alterations: Vec<_> = body.entries.into_iter().map(alteration).collect();
-    let entities: BTreeSet<_> = alterations.iter().map(|it| it.entity.clone()).collect();
+    let entities: BTreeSet<_> = alterations.iter().map(|it| it.entity.clone()).cold_collect();
     let unresolvable = unresolvable(&entities).await;
     let decision = controller.alter_client_quotas(alterations, unresolvable, body.validate_only);
     match decision.await.map_err(controlled::refusal) {
@@ -52,7 +52,7 @@ pub(crate) async fn handle(
 /// A type of entity that is given twice counts as it was given last.
 fn alteration(entry: asked::EntryData) -> QuotaAlteration {
     let entity: BTreeMap<_, _> =
-        entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).collect();
+        entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).cold_collect();
     let change = |op: asked::OpData| QuotaChange { key: op.key, value: (!op.remove).then_some(op.value) };
     QuotaAlteration { entity, changes: entry.ops.into_iter().map(change).collect() }
 }

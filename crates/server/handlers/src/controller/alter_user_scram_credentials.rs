@@ -12,7 +12,7 @@ use protocol::messages::alter_user_scram_credentials_request::AlterUserScramCred
 use protocol::messages::alter_user_scram_credentials_response::{
     AlterUserScramCredentialsResponse, AlterUserScramCredentialsResult,
 };
-use types::ErrorCode;
+use types::{ColdCollect, ErrorCode};
 
 use crate::authorizer::{Authorizer, Operation};
 use crate::common::controlled::{self, Refusal};
@@ -65,7 +65,7 @@ pub(super) fn refuse(request: &Request, (error, message): Refusal) -> Handled {
     let body: AlterUserScramCredentialsRequest = exchange::decode(request)?;
     let removed = body.deletions.into_iter().map(|deletion| deletion.name);
     let users: BTreeSet<_> =
-        removed.chain(body.upsertions.into_iter().map(|upsertion| upsertion.name)).collect();
+        removed.chain(body.upsertions.into_iter().map(|upsertion| upsertion.name)).cold_collect();
     let results = users.into_iter().map(|user| result(user, error, Some(message.clone())));
     let response = AlterUserScramCredentialsResponse { results: results.collect(), ..Default::default() };
     exchange::answer(&request.header, &response)

@@ -8,6 +8,7 @@ use io::{Clock, Entropy};
 use net::ConnectionContext;
 use oauth::SigningKeys;
 use security::sasl::{Exchange, Mechanism, PlainUsers, ScramCredentials, ScramMechanism, UnsecuredTokens};
+use types::ColdCollect;
 
 /// The listeners with SASL; cheap to clone. By default there are none.
 #[derive(Clone, Debug, Default)]
@@ -61,7 +62,7 @@ impl SaslListeners {
         clock: Clock,
         entropy: Entropy,
     ) -> Self {
-        let by_name = listeners.into_iter().map(|(name, listener)| (name.into(), listener)).collect();
+        let by_name = listeners.into_iter().map(|(name, listener)| (name.into(), listener)).cold_collect();
         Self(Some(Arc::new(Listeners { by_name, clock, entropy })))
     }
 

@@ -18,7 +18,7 @@ use metadata::DirectoryId;
 use storage::checkpoint::{CleanShutdownFile, MetaProperties};
 use storage::log_dirs::{DataDirectory, DataDirectoryError};
 use tokio::time::timeout;
-use types::{BrokerEpoch, TopicIdPartition, TopicPartition, Uuid};
+use types::{BrokerEpoch, ColdCollect, TopicIdPartition, TopicPartition, Uuid};
 
 use super::{Directories, prepare};
 use crate::broker_options::controller_calls;
@@ -147,7 +147,7 @@ fn chosen(
     // An interrupted call has told the controller so much.
     let is_given_up = |log: &AbsentLog| log.directory == Some(DirectoryId::LOST);
     let left = absent.iter().filter(|log| !is_given_up(log));
-    let missing: BTreeSet<Uuid> = left.filter_map(|log| log.directory).collect();
+    let missing: BTreeSet<Uuid> = left.filter_map(|log| log.directory).cold_collect();
     let is_unusable = |path: &&PathBuf| !prepared.locked.iter().any(|locked| locked.path() == path.as_path());
     let unusable = config.log_dirs.iter().filter(is_unusable).count();
     let written = MetaProperties::read(&environment.disk, path).ok().flatten();

@@ -10,7 +10,7 @@ use io::Disk;
 use metadata::{Endpoint, SecurityProtocol};
 use quorum::KnownNodes;
 use storage::checkpoint::MetaProperties;
-use types::NodeId;
+use types::{ColdCollect, NodeId};
 
 /// The settings of the node to which this directory with a metadata log belongs; `None` if it belongs to none. The only node of a
 /// cluster has its `node.id`, and otherwise the embedded defaults.
@@ -50,7 +50,7 @@ fn of_member(known: &KnownNodes, id: NodeId) -> Option<Properties> {
     let told = listeners.iter().map(|(name, endpoint)| format!("{name}://{}", address(endpoint)));
     let protocols = listeners.iter().chain(controllers.values().map(|(name, endpoint)| (name, endpoint)));
     let protocols: BTreeMap<&String, &str> =
-        protocols.map(|(name, endpoint)| (name, endpoint.security_protocol.name())).collect();
+        protocols.map(|(name, endpoint)| (name, endpoint.security_protocol.name())).cold_collect();
     let roles = [("broker", is_broker), ("controller", is_voter)].into_iter().filter(|(_, is_one)| *is_one);
     let quorum_key =
         if is_static { "controller.quorum.voters" } else { "controller.quorum.bootstrap.servers" };

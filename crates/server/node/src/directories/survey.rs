@@ -8,7 +8,7 @@ use config::NodeConfig;
 use io::Disk;
 use quorum::{METADATA_LOG_DIRECTORY, QuorumStateFile};
 use storage::log_dirs::{MetadataLogFound, SurveyedDirectory};
-use types::{TopicPartition, Uuid};
+use types::{ColdCollect, TopicPartition, Uuid};
 
 /// Why a start refuses data directories.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -219,7 +219,7 @@ fn check_copies(disk: &Disk, found: &[SurveyedDirectory]) -> Result<(), SurveyEr
     }
     let are_copies = |(partition, directories): &(&TopicPartition, Vec<&SurveyedDirectory>)| {
         let ids = directories.iter().map(|directory| directory.topic_id(disk, partition));
-        let known: BTreeSet<Uuid> = ids.flatten().collect();
+        let known: BTreeSet<Uuid> = ids.flatten().cold_collect();
         known.len() < directories.len()
     };
     let doubled = places.into_iter().filter(|(_, directories)| directories.len() > 1);

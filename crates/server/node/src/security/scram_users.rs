@@ -6,6 +6,7 @@ use std::fmt;
 use arc_swap::ArcSwap;
 use metadata::{MetadataImage, ScramImage};
 use security::sasl::{ScramCredential, ScramCredentials, ScramMechanism};
+use types::ColdCollect;
 
 /// The credentials of the newest applied metadata.
 #[derive(Default)]
@@ -35,7 +36,7 @@ impl Known {
         let users = || image.users().map(|(mechanism, user)| (user, mechanism));
         let iterations = users().filter_map(record_of);
         let iterations = iterations.filter_map(|it| Some((it.mechanism, u32::try_from(it.iterations).ok()?)));
-        let iterations = iterations.collect();
+        let iterations = iterations.cold_collect();
         // The keys of two users, which seldom change: every node has them, and a user can know only its own.
         let two = users().min().into_iter().chain(users().max()).filter_map(record_of);
         let decoy_secret = two.flat_map(|record| record.server_key.to_vec()).collect();
@@ -62,7 +63,7 @@ impl ScramCredentials for ScramUsers {
     fn iterations(&self, mechanism: ScramMechanism) -> BTreeSet<u32> {
         let known = self.known.load();
         let of_mechanism = known.iterations.range((mechanism.id(), 0)..=(mechanism.id(), u32::MAX));
-        of_mechanism.map(|(_, iterations)| *iterations).collect()
+        of_mechanism.map(|(_, iterations)| *iterations).cold_collect()
     }
 }
 

@@ -9,6 +9,7 @@ use io::Disk;
 use metadata::{ConfigResourceType, MetadataRecord, decode_record};
 use storage::checkpoint::{OffsetCheckpoint, OffsetCheckpointKind};
 use storage::log_dirs::has_remote_start;
+use types::ColdCollect;
 
 use super::known_topics::KnownTopics;
 use super::partitions;
@@ -67,7 +68,7 @@ impl RemoteTopics {
                 })
                 && !partitions::topic_id(disk, path).is_some_and(|id| known.was_deleted(id))
         });
-        Ok(found.into_iter().map(|(_, partition)| partition.topic.to_string()).collect())
+        Ok(found.into_iter().map(|(_, partition)| partition.topic.to_string()).cold_collect())
     }
 }
 

@@ -7,7 +7,7 @@ use metadata::{DirectoryId, MetadataImage, MetadataRecord};
 use protocol::records::partition_record::PartitionRecord;
 use protocol::records::topic_record::TopicRecord;
 use storage::log_dirs::{DirectoryKind, DirectoryName};
-use types::{NodeId, TopicPartition, Uuid};
+use types::{ColdCollect, ColdSort, NodeId, TopicPartition, Uuid};
 
 use super::found::FoundPartition;
 use super::kept::Kept;
@@ -58,16 +58,16 @@ impl Adoption {
 pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -> Adoption {
     let mut adoption = Adoption::default();
     let mut in_use: BTreeSet<TopicPartition> =
-        found.iter().filter(|it| is_in_use(it)).map(|it| it.name.partition.clone()).collect();
+        found.iter().filter(|it| is_in_use(it)).map(|it| it.name.partition.clone()).cold_collect();
     let mut topics: BTreeMap<Uuid, Vec<FoundPartition>> = BTreeMap::new();
     for partition in found {
         topics.entry(partition.topic_id).or_default().push(partition);
     }
     // If two topics have the same name, the one in use keeps it.
     let mut topics: Vec<_> = topics.into_iter().collect();
-    topics.sort_by_key(|(_, directories)| !directories.iter().any(is_in_use));
+    topics.cold_sort_by_key(|(_, directories)| !directories.iter().any(is_in_use));
     for (id, mut directories) in topics {
-        directories.sort_by_key(|it| (!is_in_use(it), it.path.clone()));
+        directories.cold_sort_by_key(|it| (!is_in_use(it), it.path.clone()));
         let known = kept.image.topics.by_id(id).map(|topic| topic.name.to_string());
         let name = known.clone().unwrap_or_else(|| directories[0].name.partition.topic.to_string());
         let refused = match (&known, kept.image.topics.by_name(&name)) {
@@ -108,29 +108,29 @@ pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -
             chosen.insert(index.0, directory);
         }
         let of_topic = kept.image.topics.by_id(id).map(|topic| topic.partitions.keys().map(|index| index.0));
-        let partitions_known: BTreeSet<i32> = of_topic.into_iter().flatten().collect();
+        let partitions_known: BTreeSet<i32> = of_topic.into_iter().flatten().cold_collect();
         let missing = missing(&partitions_known, chosen.keys().copied());
         for record in records(&kept.image, &name, id, known.is_none(), &missing, &chosen, node) {
             kept.image.replay(&record).expect("the topic and its partitions were not there");
         }
         taken_back.extend(missing.iter().copied().filter(|index| chosen.contains_key(index)));
         if !taken_back.is_empty() {
-            let empty = missing.into_iter().filter(|index| !chosen.contains_key(index)).collect();
+            let empty = missing.into_iter().filter(|index| !chosen.contains_key(index)).cold_collect();
             let is_new = known.is_none();
             adoption.topics.push(AdoptedTopic { name, id, partitions: taken_back, empty, is_new });
         }
     }
-    adoption.topics.sort_by(|one, other| one.name.cmp(&other.name));
+    adoption.topics.cold_sort_by(|one, other| one.name.cmp(&other.name));
     adoption
 }
 
 /// The partitions without a record: those found, and all before the last one.
 fn missing(known: &BTreeSet<i32>, found: impl Iterator<Item = i32>) -> Vec<i32> {
-    let found: BTreeSet<i32> = found.collect();
+    let found: BTreeSet<i32> = found.cold_collect();
     let last = found.iter().chain(known).max().copied();
     // A larger number is damage: it must not need the memory for so many partitions.
     let before_last = last.filter(|last| *last < PARTITIONS_MAX).map_or(0..0, |last| 0..last);
-    let all: BTreeSet<i32> = before_last.chain(found).collect();
+    let all: BTreeSet<i32> = before_last.chain(found).cold_collect();
     all.difference(known).copied().collect()
 }
 

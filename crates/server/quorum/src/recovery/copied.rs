@@ -10,7 +10,7 @@ use raft::{
     ControlRecord, ElectionState, Endpoints, Forgotten, KRaftVersion, OffsetAndEpoch, ReplicaKey, VoterNode,
     VoterSet,
 };
-use types::{NodeId, Uuid};
+use types::{ColdCollect, NodeId, Uuid};
 
 use super::kept::Kept;
 use super::rewrite::{QUORUM_STATE, is_replaced};
@@ -120,7 +120,7 @@ pub fn put_back(node: &StoppedNode) -> Result<(), RecoveryError> {
     let directory = node.metadata_directory.join(METADATA_LOG_DIRECTORY);
     if let Some(taken) = Taken::read(disk, &directory)? {
         let names = files(disk, &directory)?;
-        let originals: BTreeSet<&str> = names.iter().filter_map(|name| taken.original(name)).collect();
+        let originals: BTreeSet<&str> = names.iter().filter_map(|name| taken.original(name)).cold_collect();
         let has_records = |name: &str| [".log", ".checkpoint"].iter().any(|suffix| name.ends_with(suffix));
         if !taken.is_whole || originals.iter().any(|name| has_records(name) && *name != first_snapshot()) {
             // The first snapshot was not taken away if it contained the last voters.

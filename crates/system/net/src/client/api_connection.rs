@@ -13,7 +13,7 @@ use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::api_versions_response::ApiVersionsResponse;
 use protocol::{AnyRequest, AnyResponse, Reader, Request, RequestType, Writer};
 use tokio::time::Instant;
-use types::{ErrorCode, NodeId};
+use types::{ColdCollect, ErrorCode, NodeId};
 
 use super::{Connection, ConnectionError, ConnectionSettings, Connector, SaslLogin, Traffic};
 use crate::tls::TlsHandshakeError;
@@ -182,10 +182,13 @@ impl ApiConnection {
             }
             error => error,
         })?;
-        this.versions =
-            served.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version))).collect();
+        this.versions = served
+            .api_keys
+            .iter()
+            .map(|api| (api.api_key, (api.min_version, api.max_version)))
+            .cold_collect();
         let features = served.finalized_features.into_iter();
-        this.features = features.map(|feature| (feature.name, feature.max_version_level)).collect();
+        this.features = features.map(|feature| (feature.name, feature.max_version_level)).cold_collect();
         if let Some(login) = login {
             let lifetime = login.authenticate(&this).await?;
             this.session_end = lifetime.map(|lifetime| Instant::now() + lifetime.mul_f64(SESSION_PART_USED));

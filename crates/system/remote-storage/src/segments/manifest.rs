@@ -6,6 +6,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tiering::RemoteSegment;
+use types::ColdCollect;
 
 use super::Index;
 use super::chunks::ChunkIndex;
@@ -90,7 +91,8 @@ impl SegmentIndexes {
 /// `remoteLogSegmentMetadata`.
 pub(super) fn describe(segment: &RemoteSegment) -> Value {
     let (id, partition) = (&segment.id, segment.id.partition);
-    let epochs: BTreeMap<i32, i64> = segment.epochs.iter().map(|(epoch, start)| (epoch.0, start.0)).collect();
+    let epochs: BTreeMap<i32, i64> =
+        segment.epochs.iter().map(|(epoch, start)| (epoch.0, start.0)).cold_collect();
     json!({
         "remoteLogSegmentId": {
             "topicIdPartition": {

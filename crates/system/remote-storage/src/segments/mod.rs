@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 use io::Blocking;
 use tiering::{RemoteSegment, SegmentId};
-use types::Uuid;
+use types::{ColdCollect, Uuid};
 
 use crate::{Cause, Key, ObjectStore, StoreError, StoreSettings};
 pub use copy::NewSegment;
@@ -141,7 +141,7 @@ impl RemoteSegments {
             after = page.next;
             if after.is_none() {
                 let listed = |(bytes, objects)| Listed { bytes, is_complete: objects == needed().count() };
-                return Ok(found.into_iter().map(|(id, seen)| (id, listed(seen))).collect());
+                return Ok(found.into_iter().map(|(id, seen)| (id, listed(seen))).cold_collect());
             }
         }
     }

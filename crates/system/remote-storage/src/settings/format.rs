@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use types::{ColdCollect, ColdSort};
+
 use super::{PlugIn, SettingError};
 
 const COMPRESSION: &str = "compression.enabled";
@@ -71,9 +73,7 @@ impl AivenFormat {
             compresses,
             spares_compressed,
             key_pairs: if is_on("encryption.enabled")? { key_pairs(plug_in)? } else { Vec::new() },
-            custom_fields: list(plug_in.get(FIELDS).unwrap_or_default())
-                .map(field)
-                .collect::<Result<_, _>>()?,
+            custom_fields: list(plug_in.get(FIELDS).unwrap_or_default()).map(field).try_cold_collect()?,
         })
     }
 }
@@ -84,7 +84,7 @@ fn key_pairs(plug_in: &PlugIn<'_>) -> Result<Vec<KeyFiles>, SettingError> {
     if !ids.contains(&active) || active.contains(':') {
         return Err(plug_in.wrong(KEY_PAIR, format!("it has to be one of {KEY_PAIRS}, without a colon")));
     }
-    ids.sort_by_key(|id| *id != active);
+    ids.cold_sort_by_key(|id| *id != active);
     let files = |id: &str| {
         let file = |kind| plug_in.required(&format!("{KEY_PAIRS}.{id}.{kind}.key.file")).map(PathBuf::from);
         Ok(KeyFiles { id: id.to_owned(), public: file("public")?, private: file("private")? })

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use ::io::Disk;
-use types::{Offset, TopicPartition};
+use types::{ColdCollect, Offset, TopicPartition};
 
 use super::text::{self, CheckpointError};
 
@@ -45,7 +45,7 @@ impl OffsetCheckpoint {
     /// # Errors
     /// When the file cannot be read or is malformed; callers fall back to offset 0 as Kafka does.
     pub fn read(&self) -> Result<BTreeMap<TopicPartition, Offset>, CheckpointError> {
-        Ok(text::read(&self.disk, &self.path, parse_entry)?.into_iter().collect())
+        Ok(text::read(&self.disk, &self.path, parse_entry)?.into_iter().cold_collect())
     }
 
     /// Whether the file exists.

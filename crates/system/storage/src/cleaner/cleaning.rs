@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use record::{AnyBatch, RecordError};
-use types::{Offset, ProducerId};
+use types::{ColdCollect, Offset, ProducerId};
 
 use super::group::group;
 use super::offset_map::{MapBounds, OffsetMap};
@@ -117,7 +117,7 @@ impl Log {
             };
             (producer.producer_id, last)
         });
-        let producers = producers.collect();
+        let producers = producers.cold_collect();
         drop(state);
         let offsets = range.first_uncleanable.0.saturating_sub(range.first_dirty.0).max(0).cast_unsigned();
         let bounds = MapBounds {

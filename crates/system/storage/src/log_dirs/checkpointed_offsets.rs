@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use types::{Offset, TopicPartition};
+use types::{ColdCollect, Offset, TopicPartition};
 
 use crate::checkpoint::{OffsetCheckpoint, OffsetCheckpointKind};
 
@@ -75,6 +75,6 @@ impl CheckpointedOffsets {
     /// The partitions in any of the checkpoints.
     pub(super) fn partitions(&self) -> BTreeSet<TopicPartition> {
         let maps = [&self.recovery_points, &self.log_starts, &self.high_watermarks, &self.first_dirty];
-        maps.into_iter().flat_map(BTreeMap::keys).cloned().collect()
+        maps.into_iter().flat_map(BTreeMap::keys).cloned().cold_collect()
     }
 }

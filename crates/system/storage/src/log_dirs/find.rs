@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use ::io::Disk;
-use types::{TopicPartition, Uuid};
+use types::{ColdCollect, TopicPartition, Uuid};
 
 use super::{DataDirectoryError, DirectoryKind, DirectoryName, LogDirs, OpenLogs};
 use crate::checkpoint::PartitionMetadataFile;
@@ -113,7 +113,7 @@ impl LogDirs {
         let has_log: BTreeSet<(usize, &TopicPartition)> = (found.iter())
             .filter(|found| found.name.kind == DirectoryKind::Current)
             .map(|found| (found.directory, &found.name.partition))
-            .collect();
+            .cold_collect();
         let mut open = self.lock();
         for directory in 0..self.directories.len() {
             for partition in open.unopened[directory].partitions() {

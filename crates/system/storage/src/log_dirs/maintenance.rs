@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use config::TopicConfig;
-use types::{Offset, TopicPartition};
+use types::{ColdCollect, Offset, TopicPartition};
 
 use super::{LogDirs, OpenLogs};
 use crate::checkpoint::{CheckpointError, OffsetCheckpointKind};
@@ -81,7 +81,7 @@ impl LogDirs {
     pub fn checkpoint_deletions(&self, partitions: &[TopicPartition]) -> Result<(), CheckpointError> {
         let _staying = self.while_nothing_switches();
         let directories: BTreeSet<usize> =
-            partitions.iter().filter_map(|partition| self.directory_of(partition)).collect();
+            partitions.iter().filter_map(|partition| self.directory_of(partition)).cold_collect();
         let write = |directory| self.write_checkpoint(directory, OffsetCheckpointKind::LogStart);
         directories.into_iter().map(write).fold(Ok(()), Result::and)
     }

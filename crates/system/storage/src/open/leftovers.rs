@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use types::Offset;
+use types::{ColdCollect, Offset};
 
 use crate::LogError;
 use crate::files::{CLEANED, DELETED, FileKind, FileName, LogDirectory, SWAP};
@@ -15,7 +15,8 @@ use crate::segment::scan::{HeaderScan, ScannedFile, WALK_BYTES};
 /// then they are renamed. Returns the segments that were being deleted, some of whose files may not be marked yet.
 pub(super) fn tidy(directory: &LogDirectory) -> Result<BTreeSet<Offset>, LogError> {
     let names = names(directory)?;
-    let deleted = names.iter().filter(|file| file.mark == DELETED).map(|file| file.base_offset).collect();
+    let deleted =
+        names.iter().filter(|file| file.mark == DELETED).map(|file| file.base_offset).cold_collect();
     let first_cleaned = names.iter().filter(|file| file.mark == CLEANED).map(|file| file.base_offset).min();
     let mut replaced: Option<(Offset, Offset)> = None;
     let mut swaps = Vec::new();

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use replication::ProducerState;
 use replication::producer_state::{AppendOrigin, AppendRules};
-use types::Offset;
+use types::{ColdCollect, Offset};
 
 use crate::append::producer_batch;
 use crate::index::AbortedTransaction;
@@ -56,7 +56,7 @@ pub(crate) fn load_producers(
     load_snapshot(state, segments, end, now_ms, expiration_ms)?;
     if !knew_none {
         let snapshot_at: BTreeSet<Offset> =
-            segments.iter().rev().take(2).map(|segment| segment.base_offset).chain([end]).collect();
+            segments.iter().rev().take(2).map(|segment| segment.base_offset).chain([end]).cold_collect();
         replay_segments(state, segments, end, |base_offset| snapshot_at.contains(&base_offset))?;
     }
     state.producers.set_end_offset(end);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use client::admin::Admin;
 use terminal::failure::Failure;
-use types::TopicPartition;
+use types::{ColdCollect, TopicPartition};
 
 use super::ResetArguments;
 use super::target::Target;
@@ -17,16 +17,16 @@ pub(super) async fn groups(
     admin: &Admin,
 ) -> Result<BTreeSet<String>, Failure> {
     if !arguments.all_groups {
-        return Ok(arguments.groups.iter().cloned().collect());
+        return Ok(arguments.groups.iter().cloned().cold_collect());
     }
     if let Target::Listed(plan) = target {
-        return Ok(plan.keys().cloned().collect());
+        return Ok(plan.keys().cloned().cold_collect());
     }
     let listed = admin.list_groups().await?;
     // Never several types at once: a reset lets a queue deliver accepted records again, and leaves the state of a streams group as it
     // is. A group that only commits has no protocol type.
     let types: &[&str] = if arguments.share { &["share"] } else { &["", "consumer"] };
-    Ok(listed.into_iter().filter(|it| types.contains(&&*it.protocol_type)).map(|it| it.group).collect())
+    Ok(listed.into_iter().filter(|it| types.contains(&&*it.protocol_type)).map(|it| it.group).cold_collect())
 }
 
 /// The partitions of `--topic`; none without this option.

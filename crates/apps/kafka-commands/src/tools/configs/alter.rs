@@ -7,7 +7,7 @@ use client::admin::{
     ScramAlteration, ScramMechanism, ScramPassword,
 };
 use config::Properties;
-use types::ErrorCode;
+use types::{ColdCollect, ErrorCode};
 
 use super::describe::mechanism;
 use super::entities::Entities;
@@ -111,7 +111,7 @@ async fn resource(admin: &Admin, resource: ConfigResource, changes: &Changes<'_>
     if resource.resource_type == ResourceType::BrokerLogger {
         let described = all(admin.describe_configs(std::slice::from_ref(&resource)).await?)?;
         let loggers: BTreeSet<&str> =
-            described.iter().flat_map(|(_, entries)| entries).map(|it| it.name.as_str()).collect();
+            described.iter().flat_map(|(_, entries)| entries).map(|it| it.name.as_str()).cold_collect();
         invalid("broker logger", changes.keys().filter(|key| !loggers.contains(key)))?;
     }
     let change = |name: &str, operation| ConfigChange { name: name.to_owned(), operation };
@@ -170,7 +170,7 @@ async fn quotas(admin: &Admin, entities: &Entities<'_>, changes: &Changes<'_>) -
     let is_set = |key: &str| before.iter().any(|(_, quotas)| quotas.contains_key(key));
     invalid("config", changes.deleted.iter().copied().filter(|key| !is_set(key)))?;
     let mut quotas: BTreeMap<String, Option<f64>> =
-        changes.deleted.iter().map(|key| ((*key).to_owned(), None)).collect();
+        changes.deleted.iter().map(|key| ((*key).to_owned(), None)).cold_collect();
     for (key, value) in changes.added.iter() {
         let unparsed = |_| illegal(format!("Cannot parse quota configuration value for {key}: {value}"));
         quotas.insert(key.to_owned(), Some(value.parse().map_err(unparsed)?));
@@ -179,7 +179,8 @@ async fn quotas(admin: &Admin, entities: &Entities<'_>, changes: &Changes<'_>) -
         QuotaMatch::Exact(name) => (entity_type, Some(name)),
         QuotaMatch::Default | QuotaMatch::Any => (entity_type, None),
     });
-    all(admin.alter_quotas(&BTreeMap::from([(entity.collect(), quotas)]), Effect::Apply).await?).map(drop)
+    all(admin.alter_quotas(&BTreeMap::from([(entity.cold_collect(), quotas)]), Effect::Apply).await?)
+        .map(drop)
 }
 
 async fn passwords(admin: &Admin, user: &str, changes: &Changes<'_>) -> Outcome {

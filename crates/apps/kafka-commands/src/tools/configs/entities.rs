@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::ToSocketAddrs;
 
 use client::admin::{QuotaMatch, ResourceType};
+use types::ColdCollect;
 
 use crate::connect::{CONTROLLER, SERVER};
 use crate::exception::{Outcome, illegal};
@@ -146,6 +147,6 @@ impl<'a> Entities<'a> {
             };
             (of_quotas.to_owned(), name)
         });
-        Ok(matches.collect())
+        Ok(matches.cold_collect())
     }
 }

@@ -2,6 +2,7 @@
 
 use protocol::Request;
 use protocol::messages::list_config_resources_request::ListConfigResourcesRequest;
+use types::ColdSort;
 
 use super::{ConfigResource, ResourceType};
 use crate::admin::ask::Target;
@@ -31,7 +32,7 @@ impl Admin {
                 Some(ConfigResource::new(ResourceType::of(found.resource_type)?, found.resource_name))
             })
             .collect();
-        resources.sort();
+        resources.cold_sort();
         Ok(resources)
     }
 }

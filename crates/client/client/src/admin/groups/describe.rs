@@ -7,7 +7,7 @@ use protocol::messages::consumer_group_describe_response::{self, ConsumerGroupDe
 use protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
 use protocol::records::consumer_protocol_assignment::ConsumerProtocolAssignment;
-use types::{ErrorCode, NodeId, PartitionIndex};
+use types::{ColdSort, ErrorCode, NodeId, PartitionIndex};
 
 use super::coordinator::{group_outcome, no_such_group, not_answered};
 use crate::admin::concurrently::{concurrently, each};
@@ -214,11 +214,11 @@ impl From<consumer_group_describe_response::Member> for GroupMember {
 fn named(assignment: consumer_group_describe_response::Assignment) -> Vec<(String, Vec<PartitionIndex>)> {
     let topics = assignment.topic_partitions.into_iter().map(|topic| {
         let mut partitions: Vec<PartitionIndex> = topic.partitions.into_iter().map(PartitionIndex).collect();
-        partitions.sort_unstable();
+        partitions.cold_sort();
         (topic.topic_name, partitions)
     });
     let mut topics: Vec<_> = topics.collect();
-    topics.sort();
+    topics.cold_sort();
     topics
 }
 
@@ -261,6 +261,6 @@ fn assignment(member: &DescribedGroupMember) -> Vec<(String, Vec<PartitionIndex>
         .into_iter()
         .map(|topic| (topic.topic, topic.partitions.into_iter().map(PartitionIndex).collect()))
         .collect();
-    topics.sort();
+    topics.cold_sort();
     topics
 }

@@ -1,6 +1,7 @@
 //! LeaveGroup, for others.
 
 use protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
+use types::ColdCollect;
 
 use super::GroupMember;
 use super::coordinator::group_outcome;
@@ -42,6 +43,6 @@ impl Admin {
             let code = result.map_or(0, |result| result.error_code);
             (member.member_id.clone(), group_outcome(group, code, None, "READ"))
         });
-        Ok(outcomes.collect())
+        Ok(outcomes.cold_collect())
     }
 }

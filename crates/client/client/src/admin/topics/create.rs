@@ -3,7 +3,7 @@
 use protocol::messages::create_topics_request::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest,
 };
-use types::{NodeId, Uuid};
+use types::{ColdCollect, NodeId, Uuid};
 
 use crate::admin::ask::Target;
 use crate::admin::{Admin, Effect, Outcomes, outcome};
@@ -91,7 +91,7 @@ impl Admin {
             });
             (topic.name, created)
         });
-        Ok(outcomes.collect())
+        Ok(outcomes.cold_collect())
     }
 }
 

@@ -1,6 +1,7 @@
 //! DeleteTopics.
 
 use protocol::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
+use types::ColdCollect;
 
 use crate::admin::ask::Target;
 use crate::admin::{Admin, Outcomes, outcome};
@@ -29,6 +30,6 @@ impl Admin {
             let deleted = outcome(&name, topic.error_code, topic.error_message, "DELETE");
             (name, deleted)
         });
-        Ok(outcomes.collect())
+        Ok(outcomes.cold_collect())
     }
 }

@@ -3,7 +3,7 @@
 use protocol::Request;
 use protocol::messages::describe_transactions_request::DescribeTransactionsRequest;
 use protocol::messages::describe_transactions_response::{DescribeTransactionsResponse, TransactionState};
-use types::{NodeId, TopicPartition};
+use types::{ColdSort, NodeId, TopicPartition};
 
 use crate::admin::concurrently::{concurrently, each};
 use crate::admin::coordinator::CoordinatorKey;
@@ -100,7 +100,7 @@ fn description(found: TransactionState, coordinator: NodeId) -> TransactionDescr
         topic.partitions.iter().map(|index| TopicPartition::new(topic.topic.as_str(), *index))
     });
     let mut partitions: Vec<TopicPartition> = partitions.collect();
-    partitions.sort();
+    partitions.cold_sort();
     TransactionDescription {
         coordinator,
         partitions,

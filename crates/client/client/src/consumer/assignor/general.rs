@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use types::{TopicName, TopicPartition};
+use types::{ColdCollect, ColdSort, TopicName, TopicPartition};
 
 use super::partition_movements::PartitionMovements;
 use super::racks::Racks;
@@ -28,9 +28,12 @@ pub(super) fn assign(
     let topics = members
         .iter()
         .map(|(id, member)| {
-            (id.clone(), member.topics.iter().filter(|topic| counts.contains_key(*topic)).cloned().collect())
+            (
+                id.clone(),
+                member.topics.iter().filter(|topic| counts.contains_key(*topic)).cloned().cold_collect(),
+            )
         })
-        .collect();
+        .cold_collect();
     let mut balance = Balance {
         counts,
         racks,
@@ -64,7 +67,7 @@ fn former_owners(
             }
         }
     }
-    former.into_iter().map(|(partition, (_, id))| (partition, id.to_owned())).collect()
+    former.into_iter().map(|(partition, (_, id))| (partition, id.to_owned())).cold_collect()
 }
 
 struct Balance<'a> {
@@ -88,7 +91,8 @@ impl Balance<'_> {
         let mut all = self.partitions_in_order();
         let mut free: Vec<TopicPartition> =
             all.iter().filter(|partition| !self.owners.contains_key(*partition)).cloned().collect();
-        self.by_size = self.assignment.iter().map(|(id, assigned)| (assigned.len(), id.clone())).collect();
+        self.by_size =
+            self.assignment.iter().map(|(id, assigned)| (assigned.len(), id.clone())).cold_collect();
         let is_first = self.by_size.last().is_none_or(|(size, _)| *size == 0);
         let far: Vec<&TopicPartition> = match self.racks {
             Some(racks) => free
@@ -141,7 +145,7 @@ impl Balance<'_> {
     fn partitions_in_order(&self) -> Vec<TopicPartition> {
         let mut topics: Vec<(&TopicName, usize)> =
             self.counts.iter().map(|(topic, count)| (topic, *count)).collect();
-        topics.sort_by_key(|(topic, _)| (self.readers[*topic].len(), *topic));
+        topics.cold_sort_by_key(|(topic, _)| (self.readers[*topic].len(), *topic));
         partitions_of(topics.into_iter())
     }
 

@@ -15,7 +15,7 @@ mod user_data;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use types::{TopicName, TopicPartition};
+use types::{ColdCollect, ColdSort, TopicName, TopicPartition};
 
 use crate::metadata::TopicMetadata;
 use racks::Racks;
@@ -107,14 +107,15 @@ impl Assignor {
 
     /// Computes the assignment. Every member has an entry in it.
     pub(crate) fn assign(self, members: &Members, offered: &Offered) -> Assignment {
-        let subscribed: BTreeSet<&TopicName> = members.values().flat_map(|member| &member.topics).collect();
+        let subscribed: BTreeSet<&TopicName> =
+            members.values().flat_map(|member| &member.topics).cold_collect();
         let offered: Offered = offered
             .iter()
             .filter(|(name, topic)| topic.count > 0 && subscribed.contains(name))
             .map(|(name, topic)| (name.clone(), topic.clone()))
-            .collect();
+            .cold_collect();
         let counts: PartitionCounts =
-            offered.iter().map(|(name, topic)| (name.clone(), topic.count)).collect();
+            offered.iter().map(|(name, topic)| (name.clone(), topic.count)).cold_collect();
         let racks = Racks::of(members, &offered);
         match self {
             Self::Range => range::assign(members, &offered),
@@ -128,7 +129,7 @@ impl Assignor {
 /// The member ids in Kafka's order: static members by instance id, then the others by member id.
 fn in_order<'a>(members: impl Iterator<Item = (&'a String, &'a MemberSubscription)>) -> Vec<&'a str> {
     let mut members: Vec<_> = members.collect();
-    members.sort_by_key(|(id, member)| (member.instance_id.is_none(), &member.instance_id, *id));
+    members.cold_sort_by_key(|(id, member)| (member.instance_id.is_none(), &member.instance_id, *id));
     members.into_iter().map(|(id, _)| id.as_str()).collect()
 }
 

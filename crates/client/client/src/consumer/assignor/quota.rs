@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use types::TopicPartition;
+use types::{ColdCollect, ColdSort, TopicPartition};
 
 use super::racks::Racks;
 use super::sticky::{Ownership, Transfers};
@@ -35,14 +35,14 @@ pub(super) fn assign(
         shares.given_up.extend(far.into_iter().map(|partition| (partition, member.clone())));
         shares.keep(member, &near, &ownership.disputed);
     }
-    let kept: BTreeSet<&TopicPartition> = shares.assignment.values().flatten().collect();
+    let kept: BTreeSet<&TopicPartition> = shares.assignment.values().flatten().cold_collect();
     let mut free: Vec<TopicPartition> =
         all.into_iter().filter(|partition| !kept.contains(partition)).collect();
-    shares.below_least.sort();
-    shares.at_least.make_contiguous().sort();
+    shares.below_least.cold_sort();
+    shares.at_least.make_contiguous().cold_sort();
     let mut dealt = Vec::with_capacity(free.len());
     if let Some(racks) = racks {
-        free.sort_by_key(|partition| racks.near(partition));
+        free.cold_sort_by_key(|partition| racks.near(partition));
         shares.deal_near(&mut free, racks, &mut dealt);
     }
     shares.deal(free, &mut dealt);
@@ -78,7 +78,7 @@ impl Shares {
     fn keep(&mut self, member: &str, owned: &[TopicPartition], disputed: &BTreeSet<TopicPartition>) {
         let mut owned: Vec<TopicPartition> =
             owned.iter().filter(|partition| !disputed.contains(partition)).cloned().collect();
-        owned.sort_by(|left, right| (left.partition, &left.topic).cmp(&(right.partition, &right.topic)));
+        owned.cold_sort_by(|left, right| (left.partition, &left.topic).cmp(&(right.partition, &right.topic)));
         let quota = if owned.len() < self.least {
             self.below_least.push(member.to_owned());
             owned.len()

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use types::{TopicName, TopicPartition};
+use types::{ColdCollect, TopicName, TopicPartition};
 
 use super::{Members, Offered};
 
@@ -22,7 +22,7 @@ pub(super) fn of_members<'a>(
         let rack = members.get(id)?.rack.as_deref().filter(|rack| !rack.is_empty())?;
         Some((id, rack))
     };
-    ids.filter_map(rack).collect()
+    ids.filter_map(rack).cold_collect()
 }
 
 /// Whether racks matter for the assignment: at least one member is in a rack with replicas, and at least one
@@ -33,10 +33,11 @@ pub(super) fn matter<'a>(
     offered: &Offered,
 ) -> bool {
     let partitions = topics.filter_map(|topic| offered.get(topic)).flat_map(|topic| {
-        (0..topic.count).map(|index| topic.racks.get(index).into_iter().flatten().collect::<BTreeSet<_>>())
+        (0..topic.count)
+            .map(|index| topic.racks.get(index).into_iter().flatten().cold_collect::<BTreeSet<_>>())
     });
     let partitions: Vec<BTreeSet<&String>> = partitions.collect();
-    let all: BTreeSet<&str> = partitions.iter().flatten().map(|rack| rack.as_str()).collect();
+    let all: BTreeSet<&str> = partitions.iter().flatten().map(|rack| rack.as_str()).cold_collect();
     members.values().any(|rack| all.contains(rack)) && partitions.iter().any(|racks| racks.len() < all.len())
 }
 

@@ -7,12 +7,12 @@
 
 use std::collections::BTreeMap;
 
-use types::{TopicName, TopicPartition};
+use types::{ColdCollect, ColdSort, TopicName, TopicPartition};
 
 use super::{Assignment, Members, Offered, in_order, racks};
 
 pub(super) fn assign(members: &Members, offered: &Offered) -> Assignment {
-    let mut assignment: Assignment = members.keys().map(|id| (id.clone(), Vec::new())).collect();
+    let mut assignment: Assignment = members.keys().map(|id| (id.clone(), Vec::new())).cold_collect();
     let mut topics: Vec<Sharing<'_>> =
         offered.keys().map(|topic| Sharing::new(topic, members, offered)).collect();
     let by_racks = topics.iter().any(|topic| topic.racks_matter);
@@ -31,7 +31,7 @@ pub(super) fn assign(members: &Members, offered: &Offered) -> Assignment {
     }
     topics.iter_mut().for_each(|topic| topic.give_ranges(&mut assignment, false));
     if by_racks {
-        assignment.values_mut().for_each(|assigned| assigned.sort());
+        assignment.values_mut().for_each(|assigned| assigned.cold_sort());
     }
     assignment
 }
@@ -83,7 +83,7 @@ impl<'a> Sharing<'a> {
             racks,
             offered,
             free: (0..count).collect(),
-            given: readers.iter().map(|reader| (*reader, 0)).collect(),
+            given: readers.iter().map(|reader| (*reader, 0)).cold_collect(),
             each: count / readers.len(),
             extra: count % readers.len(),
             readers,

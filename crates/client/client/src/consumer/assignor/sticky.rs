@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use types::TopicPartition;
+use types::{ColdCollect, TopicPartition};
 
 use super::racks::Racks;
 use super::user_data::{NO_GENERATION, Previous, of_cooperative};
@@ -33,7 +33,7 @@ pub(super) fn assign(
     previous: impl Fn(&MemberSubscription) -> Previous,
 ) -> (Assignment, Option<Transfers>) {
     let previous: BTreeMap<&str, Previous> =
-        members.iter().map(|(id, member)| (id.as_str(), previous(member))).collect();
+        members.iter().map(|(id, member)| (id.as_str(), previous(member))).cold_collect();
     let ownership = ownership(members, counts, &previous);
     let mut topics = members.values().map(|member| &member.topics);
     let first = topics.next();
@@ -66,8 +66,8 @@ fn transfers_of(members: &Members, assignment: &Assignment) -> Transfers {
     let mut added = Transfers::new();
     let mut revoked = BTreeSet::new();
     for (id, assigned) in assignment {
-        let owned: BTreeSet<&TopicPartition> = members[id].owned.iter().collect();
-        let assigned: BTreeSet<&TopicPartition> = assigned.iter().collect();
+        let owned: BTreeSet<&TopicPartition> = members[id].owned.iter().cold_collect();
+        let assigned: BTreeSet<&TopicPartition> = assigned.iter().cold_collect();
         added.extend(assigned.difference(&owned).map(|partition| ((*partition).clone(), id.clone())));
         revoked.extend(owned.difference(&assigned).map(|partition| (*partition).clone()));
     }
@@ -76,7 +76,7 @@ fn transfers_of(members: &Members, assignment: &Assignment) -> Transfers {
 }
 
 fn ownership(members: &Members, counts: &PartitionCounts, previous: &BTreeMap<&str, Previous>) -> Ownership {
-    let mut owned: Assignment = members.keys().map(|id| (id.clone(), Vec::new())).collect();
+    let mut owned: Assignment = members.keys().map(|id| (id.clone(), Vec::new())).cold_collect();
     let mut owners: BTreeMap<TopicPartition, &str> = BTreeMap::new();
     let mut disputed = BTreeSet::new();
     let generation = |id: &str| previous[id].generation.unwrap_or(NO_GENERATION);

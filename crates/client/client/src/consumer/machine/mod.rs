@@ -49,7 +49,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tokio::time::Instant;
-use types::TopicName;
+use types::{ColdCollect, TopicName};
 
 use crate::config::ClientConfig;
 use crate::consumer::ConsumerConfig;
@@ -223,7 +223,7 @@ impl ConsumerMachine {
 
     fn topics_of_interest(&self) -> BTreeSet<TopicName> {
         let mut topics: BTreeSet<TopicName> =
-            self.positions.partitions().map(|partition| partition.topic.clone()).collect();
+            self.positions.partitions().map(|partition| partition.topic.clone()).cold_collect();
         topics.extend(self.subscription.topics().cloned());
         topics.extend(self.rebalance.group_topics().cloned());
         topics

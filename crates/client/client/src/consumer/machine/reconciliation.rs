@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use protocol::messages::consumer_group_heartbeat_response::{Assignment, ConsumerGroupHeartbeatResponse};
 use tokio::time::Instant;
-use types::{PartitionIndex, TopicName, TopicPartition, Uuid};
+use types::{ColdCollect, PartitionIndex, TopicName, TopicPartition, Uuid};
 
 use super::application::{Application, CallbackKind};
 use super::commits::{AwaitedCommit, Commits};
@@ -74,7 +74,7 @@ impl Reconciliation {
         // The names of assigned topics remain known after the topics were deleted.
         let owned = self.ids.iter().map(|(name, id)| (*id, name));
         let names: BTreeMap<Uuid, &TopicName> =
-            known.chain(owned).filter(|(id, _)| target.contains_key(id)).collect();
+            known.chain(owned).filter(|(id, _)| target.contains_key(id)).cold_collect();
         let (mut goal, mut unresolved) = (Owned::new(), Vec::new());
         for (id, partitions) in target {
             match names.get(id) {
@@ -91,7 +91,7 @@ impl Reconciliation {
 
     /// The consumer has changed to this assignment, and calls the listener for new partitions.
     fn taken(&mut self, goal: Owned) {
-        self.ids = goal.into_iter().map(|(partition, id)| (partition.topic, id)).collect();
+        self.ids = goal.into_iter().map(|(partition, id)| (partition.topic, id)).cold_collect();
         (self.step, self.has_taken) = (Step::Taking, true);
     }
 
@@ -141,7 +141,7 @@ impl ConsumerMembership<'_> {
             return;
         }
         let fields = HeartbeatFields {
-            topics: self.subscription.topics().cloned().collect(),
+            topics: self.subscription.topics().cloned().cold_collect(),
             pattern: self.subscription.pattern_for_brokers().map(str::to_owned),
             owned: self.owned_by_id(),
         };
@@ -243,7 +243,7 @@ impl ConsumerMembership<'_> {
     fn owned(&self) -> Owned {
         let id_of = |topic| self.reconciliation.ids.get(topic).copied().unwrap_or(Uuid::ZERO);
         let owned = self.positions.partitions();
-        owned.map(|partition| (partition.clone(), id_of(&partition.topic))).collect()
+        owned.map(|partition| (partition.clone(), id_of(&partition.topic))).cold_collect()
     }
 
     /// The assigned partitions that are not in `goal`.

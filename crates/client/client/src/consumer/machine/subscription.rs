@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use types::{TopicName, TopicPartition};
+use types::{ColdCollect, TopicName, TopicPartition};
 
 use super::ConsumerMachine;
 use crate::error::ClientError;
@@ -65,7 +65,7 @@ impl Subscription {
     /// Sets the matching topics from a list of all topics.
     pub(super) fn match_pattern(&mut self, all: &[TopicName]) {
         if let Self::Pattern { pattern, topics } = self {
-            *topics = all.iter().filter(|name| pattern.0(name)).cloned().collect();
+            *topics = all.iter().filter(|name| pattern.0(name)).cloned().cold_collect();
         }
     }
 }
@@ -113,6 +113,6 @@ impl ConsumerMachine {
     }
 
     pub(crate) fn subscribed_topics(&self) -> BTreeSet<TopicName> {
-        self.subscription.topics().cloned().collect()
+        self.subscription.topics().cloned().cold_collect()
     }
 }

@@ -10,7 +10,7 @@ use protocol::messages::find_coordinator_response::FindCoordinatorResponse;
 use protocol::messages::init_producer_id_response::InitProducerIdResponse;
 use protocol::messages::txn_offset_commit_response::TxnOffsetCommitResponse;
 use tokio::time::Instant;
-use types::{ErrorCode, ProducerEpoch, ProducerId, TopicPartition};
+use types::{ColdCollect, ColdSort, ErrorCode, ProducerEpoch, ProducerId, TopicPartition};
 
 use super::{EPOCH_PER_TRANSACTION, State, TransactionAnswer, TransactionMachine};
 use crate::error::{ClientError, error_code};
@@ -119,7 +119,7 @@ impl TransactionMachine {
         let mut refused: Vec<ClientError> = refused.collect();
         // OPERATION_NOT_ATTEMPTED only means that another partition has an error, so the other error is
         // reported.
-        refused.sort_by_key(|error| error.code() == Some(ErrorCode::OperationNotAttempted));
+        refused.cold_sort_by_key(|error| error.code() == Some(ErrorCode::OperationNotAttempted));
         match refused.into_iter().next() {
             None => {
                 self.call.succeeded();
@@ -174,7 +174,7 @@ impl TransactionMachine {
                     (partition, error_code(each.error_code))
                 })
             })
-            .collect();
+            .cold_collect();
         // The transaction was aborted meanwhile.
         let Some(first) = self.offsets.front_mut() else { return self.call.succeeded() };
         first.offsets.retain(|partition, _| codes.get(partition) != Some(&ErrorCode::None));

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use group_coordinator::consumer::ResolveTopics;
 use group_coordinator::topic_pattern::matching_topics;
 use group_coordinator::{GroupReply, GroupRequest, GroupShard};
-use types::TopicName;
+use types::{ColdCollect, TopicName};
 
 use super::{GroupCoordinator, ShardCall};
 use crate::coordinators::{Ask, Asked, ShardReply};
@@ -74,7 +74,7 @@ impl GroupCoordinator {
             let resolved = groups.ports.blocking.run(move || {
                 let mut found = matching_topics(&resolve.regexes, resolve.cluster.topic_names());
                 let denied: BTreeSet<TopicName> =
-                    found.values().flatten().filter(|topic| !may_describe(topic)).cloned().collect();
+                    found.values().flatten().filter(|topic| !may_describe(topic)).cloned().cold_collect();
                 found.values_mut().for_each(|topics| topics.retain(|topic| !denied.contains(topic)));
                 resolve.resolved(found)
             });

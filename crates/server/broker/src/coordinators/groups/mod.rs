@@ -24,7 +24,7 @@ use group_coordinator::{
     ListedGroup,
 };
 use metadata::{MetadataImage, TopicChange};
-use types::{NodeId, PartitionIndex, TopicName, Uuid};
+use types::{ColdCollect, NodeId, PartitionIndex, TopicName, Uuid};
 
 use super::{Asked, Coordinator, CoordinatorParts, EndOfTransaction, NotificationKind, ShardCall};
 use crate::fetch::DelayedFetches;
@@ -203,7 +203,7 @@ impl GroupCoordinator {
 
     /// Notifies the loaded shards of the cluster that [`Self::set_cluster`] has set.
     pub(crate) fn cluster_changed(&self, changes: &[TopicChange]) {
-        let changed = Arc::new(changes.iter().map(cluster_view::changed_name).collect());
+        let changed = Arc::new(changes.iter().map(cluster_view::changed_name).cold_collect());
         let has_new_topics = changes.iter().any(|change| matches!(change, TopicChange::Created(_)));
         let cluster = ClusterView::new(self.cluster.load_full());
         self.shards.notify_all(NotificationKind::State, || GroupRequest::ClusterChanged {

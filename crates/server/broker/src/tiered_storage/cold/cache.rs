@@ -9,7 +9,7 @@ use remote_storage::OpenSegment;
 use storage::{AbortedTransaction, SparseIndex, Window};
 use tiering::{RemoteSegment, Span};
 use tokio::time::Instant;
-use types::{Offset, TopicIdPartition, Uuid};
+use types::{ColdCollect, Offset, TopicIdPartition, Uuid};
 
 use crate::partition::{Partition, TierError};
 
@@ -129,7 +129,7 @@ impl Cache {
         let read =
             self.windows.iter().filter(|(_, entry)| entry.until > fresh).map(|((segment, _), _)| *segment);
         bytes_max.max(BYTES_MIN)
-            / (4 * read.collect::<BTreeSet<_>>().len().max(self.loading.len()).max(1) as u64)
+            / (4 * read.cold_collect::<BTreeSet<_>>().len().max(self.loading.len()).max(1) as u64)
     }
 
     pub(super) fn bytes(&self) -> u64 {

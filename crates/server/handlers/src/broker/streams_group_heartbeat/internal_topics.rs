@@ -8,7 +8,7 @@ use broker::coordinators::groups::GroupCoordinator;
 use group_coordinator::streams::{InternalTopic, TopicsNotCreated};
 use net::Request;
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
-use types::{ErrorCode, TopicName};
+use types::{ColdCollect, ErrorCode, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 
@@ -54,21 +54,25 @@ impl InternalTopics {
         let denied = topics
             .iter()
             .filter(|it| !authorizer.allows(connection, Operation::Create, Resource::Topic(&it.name)));
-        denied.map(|it| (it.name.clone(), "the application is not allowed to CREATE it".to_owned())).collect()
+        denied
+            .map(|it| (it.name.clone(), "the application is not allowed to CREATE it".to_owned()))
+            .cold_collect()
     }
 
     async fn ask_controller(&self, topics: &[InternalTopic]) -> BTreeMap<TopicName, String> {
         let outcomes =
             match self.creation.create(topics.iter().map(creatable).collect(), Some(&self.client)).await {
                 Ok(outcomes) => outcomes,
-                Err(error) => return topics.iter().map(|it| (it.name.clone(), error.to_string())).collect(),
+                Err(error) => {
+                    return topics.iter().map(|it| (it.name.clone(), error.to_string())).cold_collect();
+                }
             };
         let refused = outcomes.into_iter().filter_map(|(name, refused)| {
             let (error, words) = refused.filter(|(error, _)| *error != ErrorCode::TopicAlreadyExists)?;
             // The words may quote a setting of any length, and the group keeps them.
             Some((name.into(), format!("{:.500}", words.as_deref().unwrap_or(error.name()))))
         });
-        refused.collect()
+        refused.cold_collect()
     }
 }
 

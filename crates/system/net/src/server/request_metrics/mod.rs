@@ -20,7 +20,7 @@ use std::time::Duration;
 use metrics::{Metric, Page, items::requests};
 use protocol::api::{self, Api};
 use tokio::time::Instant;
-use types::{ErrorCode, Mutex};
+use types::{ColdCollect, ErrorCode, Mutex};
 
 use self::histogram::{Distribution, Histogram};
 use super::response_order::Answered;
@@ -210,7 +210,7 @@ impl RequestMetrics {
             let error = ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError);
             page.add(&requests::ERRORS, &[&name(place), error.name()], count);
         }
-        let stages = counts.into_iter().map(|(place, counts)| (place, counts.filled())).collect();
+        let stages = counts.into_iter().map(|(place, counts)| (place, counts.filled())).cold_collect();
         if let Some(first) = first {
             first.window.lock().write(stages, page);
         }

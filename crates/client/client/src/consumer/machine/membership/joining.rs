@@ -9,7 +9,7 @@ use protocol::messages::join_group_response::{JoinGroupResponse, JoinGroupRespon
 use protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use protocol::messages::sync_group_response::SyncGroupResponse;
 use tokio::time::Instant;
-use types::{TopicName, TopicPartition};
+use types::{ColdCollect, TopicName, TopicPartition};
 
 use super::{ClassicMembership, GroupTopics};
 use crate::consumer::assignor::{Assignor, MemberSubscription, Members, Offered, StickyMemory};
@@ -21,7 +21,7 @@ use crate::error::ClientError;
 impl ClassicMembership<'_> {
     /// Joins with the subscription, encoded for each assignor.
     pub(super) fn join(&mut self) {
-        let topics: BTreeSet<TopicName> = self.subscription.topics().cloned().collect();
+        let topics: BTreeSet<TopicName> = self.subscription.topics().cloned().cold_collect();
         let generation = self.member.generation();
         let member = MemberSubscription {
             instance_id: None,
@@ -110,7 +110,7 @@ impl ClassicMembership<'_> {
             Ok(None) => return,
             Err(error) => return self.join_failed(error, now),
         };
-        let kept: BTreeSet<&TopicPartition> = assigned.iter().collect();
+        let kept: BTreeSet<&TopicPartition> = assigned.iter().cold_collect();
         let mut gone = self.positions.assignment();
         gone.retain(|partition| !kept.contains(partition));
         if !gone.is_empty() {
@@ -146,11 +146,11 @@ fn subscriptions(members: Vec<JoinGroupResponseMember>) -> Result<Members, Clien
                 Err(ClientError::Malformed { api: "JoinGroup", reason })
             }
         });
-    decoded.collect()
+    decoded.try_cold_collect()
 }
 
 fn topics_of(members: &Members) -> BTreeSet<TopicName> {
-    members.values().flat_map(|member| member.topics.iter().cloned()).collect()
+    members.values().flat_map(|member| member.topics.iter().cloned()).cold_collect()
 }
 
 /// The partitions in a SyncGroup response.

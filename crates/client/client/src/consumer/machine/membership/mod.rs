@@ -6,7 +6,7 @@ mod joining;
 use std::collections::BTreeSet;
 
 use tokio::time::Instant;
-use types::{TopicName, TopicPartition};
+use types::{ColdCollect, TopicName, TopicPartition};
 
 use super::application::{Application, CallbackKind};
 use super::commits::{AwaitedCommit, Commits};
@@ -140,7 +140,7 @@ impl ClassicMembership<'_> {
         let (kind, gone) = if !self.member.has_generation() {
             (CallbackKind::Lost, owned)
         } else if self.config.is_cooperative() {
-            let topics: BTreeSet<&TopicName> = self.subscription.topics().collect();
+            let topics: BTreeSet<&TopicName> = self.subscription.topics().cold_collect();
             let unread = owned.into_iter().filter(|partition| !topics.contains(&partition.topic)).collect();
             (CallbackKind::Revoked, unread)
         } else {

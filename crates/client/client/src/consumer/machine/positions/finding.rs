@@ -10,7 +10,7 @@ use protocol::messages::offset_for_leader_epoch_request::{
 };
 use protocol::messages::offset_for_leader_epoch_response::OffsetForLeaderEpochResponse;
 use tokio::time::Instant;
-use types::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicName, TopicPartition};
+use types::{ColdCollect, ErrorCode, LeaderEpoch, NodeId, Offset, TopicName, TopicPartition};
 
 use super::{PartitionState, Position, Positions, Stage};
 use crate::consumer::OffsetReset;
@@ -174,8 +174,10 @@ impl Positions {
     fn ask_leader(&self, node: NodeId, questions: Questions, output: &mut Output) {
         if !questions.offsets.is_empty() {
             let offsets = questions.offsets;
-            let asked =
-                offsets.iter().map(|(partition, token, ..)| (partition.clone(), *token)).collect::<Asked>();
+            let asked = offsets
+                .iter()
+                .map(|(partition, token, ..)| (partition.clone(), *token))
+                .cold_collect::<Asked>();
             let questions =
                 offsets.into_iter().map(|(partition, _, wanted, epoch)| (partition, epoch, wanted));
             let request = list_offsets::request(self.config.isolation_level, questions);
@@ -213,7 +215,7 @@ impl Positions {
     ) {
         let found: BTreeMap<TopicPartition, _> = match answer {
             Err(error) => return self.all_failed(asked, &error, now, output),
-            Ok(answer) => list_offsets::answers(answer).collect(),
+            Ok(answer) => list_offsets::answers(answer).cold_collect(),
         };
         for (partition, token) in asked {
             let Some(state) = self.answered(partition, *token) else { continue };

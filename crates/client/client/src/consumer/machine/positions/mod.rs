@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use tokio::time::Instant;
-use types::{LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
+use types::{ColdCollect, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 
 use super::commits::{OffsetAndMetadata, Offsets};
 use super::effect::Asked;
@@ -222,7 +222,7 @@ impl Positions {
 
     /// Replaces the assigned partitions. Those that remain keep their state. Returns the new ones.
     pub(super) fn assign(&mut self, wanted: &[TopicPartition]) -> Vec<TopicPartition> {
-        let named: BTreeSet<&TopicPartition> = wanted.iter().collect();
+        let named: BTreeSet<&TopicPartition> = wanted.iter().cold_collect();
         self.partitions.retain(|partition, _| named.contains(partition));
         let mut added = Vec::new();
         for partition in wanted {
@@ -384,7 +384,7 @@ impl Positions {
             let metadata = String::new();
             Some((partition.clone(), OffsetAndMetadata { offset, leader_epoch: epoch, metadata }))
         });
-        known.collect()
+        known.cold_collect()
     }
 }
 
