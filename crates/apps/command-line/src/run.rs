@@ -99,6 +99,7 @@ pub(crate) async fn run(
         drop(Blocking::Threads.spawn(move || ephemeral::remove_left(&directory)));
     }
     let names = io::spawn(node::warn_of_unknown_names(node.listeners().to_vec()));
+    drop(Blocking::Threads.spawn(io::release_program_pages));
     let failure = tokio::select! {
         biased;
         () = signals.stop() => None,

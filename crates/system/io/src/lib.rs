@@ -25,5 +25,5 @@ pub use entropy::{Entropy, random_secret};
 pub use host_name::qualified_host_name;
 pub use large_buffer::LargeBuffer;
 pub use local_time::LocalTime;
-pub use memory::{memory_max, use_small_pages};
+pub use memory::{memory_max, release_program_pages, use_small_pages};
 pub use task::{BoxFuture, Task, TaskSet, spawn, spawn_on};

@@ -15,10 +15,18 @@ pub fn memory_max() -> Option<u64> {
     limits.filter(|bytes| *bytes > 0).min()
 }
 
-/// Has the system give this process only small pages of memory from here on. The allocator asks for huge ones, which take two
-/// megabytes as soon as one byte is used: a node with thousands of idle partitions took twice the memory that it needs.
+/// Has the system give this process only small pages of memory from here on. A huge page takes two megabytes as soon as one byte is
+/// used: with them, a node with thousands of idle partitions takes twice the memory that it needs.
 pub fn use_small_pages() {
     system::use_small_pages();
+}
+
+/// Unmaps the unchanged pages of the program; each is mapped again when it is next used. For the end of a start, which reads
+/// relocation tables and runs megabytes of code only once.
+///
+/// The pages stay in the page cache, where the system takes them first if it needs memory. The call takes about a millisecond.
+pub fn release_program_pages() {
+    system::release_program_pages();
 }
 
 /// The lowest limit of the control groups that this process is in, of version 1 or 2. `root` contains `proc` and `sys`.

@@ -47,6 +47,9 @@ pub(crate) fn machine_memory() -> Option<u64> {
 /// Other systems give large pages only to those who ask for them.
 pub(crate) fn use_small_pages() {}
 
+/// Other systems do not tell which pages are unchanged.
+pub(crate) fn release_program_pages() {}
+
 /// Not every system can do that without changing the length.
 pub(crate) fn reserve(_: &File, _: std::ops::Range<u64>) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())

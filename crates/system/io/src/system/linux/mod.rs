@@ -1,6 +1,7 @@
 //! The calls of Linux.
 
 mod page_cache;
+mod program_pages;
 
 use std::fs::{self, File};
 use std::io::{self, IoSlice};
@@ -17,6 +18,7 @@ use rustix::rand::{GetRandomFlags, getrandom};
 use tokio::io::Interest;
 use tokio::net::TcpStream;
 
+pub(crate) use self::program_pages::release_program_pages;
 use crate::disk::VolumeSpace;
 
 pub(crate) use page_cache::{holds, read_held, will_need};
