@@ -99,8 +99,6 @@ SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb i
 PARTITIONS = 1000
 GROUPS = 10_000
 HEARTBEAT_SECONDS = 3
-COMMITS = 40_000
-COMMITTING_GROUPS = 8
 MEMBERS = 2_000
 TRANSACTIONS = 5_000
 TRANSACTION_RECORDS, TRANSACTION_PARTITIONS = 10, 2
@@ -283,30 +281,12 @@ def commits(kind, _):
     """CPU of committing offsets one by one."""
     with kind() as node, asyncio.Runner() as runner:
         kafka.tool("kafka-topics", "--bootstrap-server", node.bootstrap, "--create", "--topic", "load", "--partitions", 1)
-        members = runner.run(committing(node))
+        members = runner.run(group_load.committing(node.port))
         title = "CPU time for 1,000,000 offset commits"
-        commit = lambda number: runner.run(committed(members, number * COMMITS))
-        cost = lambda number: processes.cpu_spent(node.pid, lambda: commit(number)) * 1_000_000 / COMMITS
+        commit = lambda number: runner.run(group_load.committed(members, number * group_load.COMMITS))
+        cost = lambda number: processes.cpu_spent(node.pid, lambda: commit(number)) * 1_000_000 / group_load.COMMITS
         yield title, rounds.cheapest(f"{node.name}: {title}", cost), "s"
         group_load.close(members)
-
-
-async def committing(node):
-    """Members of as many groups, which may commit."""
-    members = await group_load.connected(node.port, [f"group-{number}" for number in range(COMMITTING_GROUPS)])
-    await group_load.coordinator_ready(members[0])
-    await group_load.stable(members)
-    return members
-
-
-async def committed(members, first):
-    """The members commit offsets, one by one, from this one on."""
-
-    async def some(member):
-        for offset in range(first, first + COMMITS // len(members)):
-            await member.commit("load", offset)
-
-    await asyncio.gather(*map(some, members))
 
 
 def rebalance(kind, _):

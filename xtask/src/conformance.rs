@@ -59,6 +59,9 @@ pub struct BenchOptions {
     /// The broker to measure alone (default: both, and their ratios).
     #[arg(long, value_enum)]
     only: Option<Target>,
+    /// Measure the static program of `cargo xtask dist`, as all published figures do.
+    #[arg(long)]
+    shipped: bool,
     /// Measures only these, such as cpu, lz4, tls, or one figure of them: produce-tls. `conformance/bench.py --help` explains all.
     measurements: Vec<String>,
 }
@@ -77,13 +80,8 @@ pub struct OracleOptions {
 /// When the build or a suite fails.
 pub fn run(options: &Options) -> anyhow::Result<()> {
     let target = options.target.name();
-    let mut environment = None;
-    if options.shipped {
-        let program = dist::run(&dist::Options::default())?;
-        environment = Some(format!("MILENA_BINARY={}", program.display()));
-    } else if matches!(options.target, Target::Milena) {
-        cargo(["build", "--release", "--package", "milena"])?;
-    }
+    let is_built = options.shipped || matches!(options.target, Target::Milena);
+    let environment = if is_built { build(options.shipped)? } else { None };
     let amount = options.quick.then_some("--quick").into_iter().chain(options.ci.then_some("--ci"));
     let jobs = options.jobs.to_string();
     let fixed = ["conformance/run.py", "--target", target, "--jobs", &jobs].into_iter().chain(amount);
@@ -97,13 +95,19 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
 /// # Errors
 /// When the build or a measurement fails.
 pub fn bench(options: &BenchOptions) -> anyhow::Result<()> {
-    if std::env::var_os("MILENA_BINARY").is_none() {
-        cargo(["build", "--release", "--package", "milena"])?;
-    }
+    let environment = match std::env::var_os("MILENA_BINARY") {
+        Some(_) if !options.shipped => None,
+        _ => build(options.shipped)?,
+    };
     let megabytes = options.megabytes.to_string();
-    let fixed = ["conformance/bench.py", "--megabytes", &megabytes].into_iter();
+    let fixed = environment.as_deref().into_iter().chain([
+        "python3",
+        "conformance/bench.py",
+        "--megabytes",
+        &megabytes,
+    ]);
     let only = options.only.into_iter().flat_map(|target| ["--only", target.name()]);
-    run_command("python3", fixed.chain(only).chain(options.measurements.iter().map(String::as_str)))
+    run_command("env", fixed.chain(only).chain(options.measurements.iter().map(String::as_str)))
 }
 
 /// Runs Apache Kafka or one of its tools.
@@ -113,4 +117,12 @@ pub fn bench(options: &BenchOptions) -> anyhow::Result<()> {
 pub fn oracle(options: &OracleOptions) -> anyhow::Result<()> {
     let arguments = options.arguments.iter().map(String::as_str);
     run_command("python3", ["conformance/oracle.py"].into_iter().chain(arguments))
+}
+
+/// Builds the static program or the release binary. Returns the variable that selects the program, if the Python programs need one.
+fn build(is_shipped: bool) -> anyhow::Result<Option<String>> {
+    if is_shipped {
+        return Ok(Some(format!("MILENA_BINARY={}", dist::run(&dist::Options::default())?.display())));
+    }
+    cargo(["build", "--release", "--package", "milena"]).map(|()| None)
 }

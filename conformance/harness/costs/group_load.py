@@ -15,6 +15,9 @@ FIND_COORDINATOR, JOIN_GROUP, HEARTBEAT, SYNC_GROUP, OFFSET_COMMIT = 10, 11, 12,
 REBALANCE_IN_PROGRESS = 27
 COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR = 14, 15, 16
 COME_BACK = (COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR)
+# Commits in one round, and the groups that share them.
+COMMITS = 40_000
+COMMITTING_GROUPS = 8
 
 
 def text(word):
@@ -193,3 +196,21 @@ async def stable(members):
 def close(members):
     for member in members:
         member.transport.abort()
+
+
+async def committing(port: int) -> list[Member]:
+    """One member in each of several groups, ready to commit."""
+    members = await connected(port, [f"group-{number}" for number in range(COMMITTING_GROUPS)])
+    await coordinator_ready(members[0])
+    await stable(members)
+    return members
+
+
+async def committed(members: list[Member], first: int) -> None:
+    """The members commit offsets of the topic `load` one by one, from `first` on."""
+
+    async def some(member: Member) -> None:
+        for offset in range(first, first + COMMITS // len(members)):
+            await member.commit("load", offset)
+
+    await asyncio.gather(*map(some, members))
