@@ -1,6 +1,6 @@
 //! How long a node takes from its start to its first answer, and to stop: the median and the slowest of many.
 //!
-//! `cargo run --release -p embedded --example time_to_ready [RUNS]`
+//! `cargo run --release --features measuring -p embedded --example time_to_ready [RUNS]`
 
 use std::io::{Read, Write};
 use std::net::TcpStream;

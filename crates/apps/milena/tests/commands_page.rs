@@ -1,6 +1,6 @@
 //! The reference in docs/commands.md is generated from the same definitions as `--help`.
 //!
-//! `MILENA_WRITE_DOCS=1 cargo test -p milena --test commands_page` writes it again.
+//! `MILENA_WRITE_DOCS=1 cargo test -p milena commands_page` writes it again.
 
 use std::fmt::Write as _;
 use std::path::Path;

@@ -8,7 +8,7 @@ use record::{BatchHeader, RecordView};
 
 type Visitor<'a> = &'a mut dyn FnMut(Option<&BatchHeader>, RecordView<'_>) -> ControlFlow<()>;
 
-/// [`PartitionRecords::for_each_with_batch`], for callers that are compiled without optimisation: only `visit` is compiled in
+/// [`PartitionRecords::for_each_with_batch`], for callers that are compiled for size: only `visit` is compiled in
 /// the caller's crate, and the decoding of batches in this crate.
 ///
 /// # Errors

@@ -1,4 +1,4 @@
-//! How long plans take for 10,000 partitions on 100 brokers: `cargo run --release -p balance --example plan_time`.
+//! How long plans take for 10,000 partitions on 100 brokers: `cargo run --release --features measuring -p balance --example plan_time`.
 
 #![allow(clippy::disallowed_methods, reason = "it measures time")]
 

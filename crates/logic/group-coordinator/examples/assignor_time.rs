@@ -1,5 +1,5 @@
 //! How long the server-side assignors take for 1,000 members over 10,000 partitions:
-//! `cargo run --release -p group-coordinator --example assignor_time`.
+//! `cargo run --release --features measuring -p group-coordinator --example assignor_time`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

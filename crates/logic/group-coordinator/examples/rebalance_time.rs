@@ -1,5 +1,5 @@
 //! How long a shard is busy, and how long a parallel job takes, while 1,000 members join a consumer group over 10,000
-//! partitions until all have their assignment: `cargo run --release -p group-coordinator --example rebalance_time`.
+//! partitions until all have their assignment: `cargo run --release --features measuring -p group-coordinator --example rebalance_time`.
 
 mod timing;
 

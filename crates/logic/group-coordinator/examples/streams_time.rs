@@ -1,5 +1,5 @@
 //! How long a shard is busy, and how long a job beside it takes, while 1,000 members in 250 processes and three zones join a streams
-//! group with 10,000 tasks, until all have theirs: `cargo run --release -p group-coordinator --example streams_time`.
+//! group with 10,000 tasks, until all have theirs: `cargo run --release --features measuring -p group-coordinator --example streams_time`.
 
 #[allow(dead_code, reason = "tests use more of it")]
 #[path = "../tests/groups/cluster.rs"]

@@ -1,4 +1,4 @@
-//! Prints what a decision costs with 0 to 100,000 ACLs, in nanoseconds: `cargo run --release --package security --example acl_cost`.
+//! Prints what a decision costs with 0 to 100,000 ACLs, in nanoseconds: `cargo run --release --features measuring -p security --example acl_cost`.
 #![allow(clippy::disallowed_methods, reason = "it measures time")]
 
 use std::hint::black_box;

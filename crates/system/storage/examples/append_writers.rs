@@ -1,7 +1,7 @@
 //! Two ways to append to one partition from many connections, compared: a short mutex in which each writes its own
 //! batch, and a writer, one thread that combines all waiting batches into one write.
 //!
-//! `cargo run --release --package storage --example append_writers [DIRECTORY]` prints CPU-microseconds and wall-clock
+//! `cargo run --release --features measuring -p storage --example append_writers [DIRECTORY]` prints CPU-microseconds and wall-clock
 //! microseconds for each batch. The figures and the decision are in docs/decisions/0007-append-under-a-short-mutex.md.
 
 use std::io::IoSlice;

@@ -13,7 +13,7 @@
 //!
 //! docs/production.md has three machines, which [`production`] provides.
 //!
-//! `MILENA_SHOW_DOCS=1 cargo test -p milena --test documents -- --nocapture` shows what every command prints.
+//! `MILENA_SHOW_DOCS=1 cargo test -p milena documents -- --nocapture` shows what every command prints.
 
 mod fence;
 mod pages;

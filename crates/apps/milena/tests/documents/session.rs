@@ -53,6 +53,9 @@ until [ -s SCRATCH/bootstrap ]; do sleep 0.02; done
 exec BINARY "$@" --bootstrap-server "$(cat SCRATCH/bootstrap)"
 "#;
 
+/// The `cargo` of a page: the program is built already.
+const CARGO: &str = "#!/bin/sh\n[ \"$*\" = 'run --release' ] && exec milena\n";
+
 /// The state of a page.
 pub struct Session {
     page: String,
@@ -96,6 +99,7 @@ impl Session {
             background: Vec::new(),
         };
         session.provide("milena", &wrapper);
+        session.provide("cargo", CARGO);
         session
     }
 

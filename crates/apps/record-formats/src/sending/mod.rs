@@ -16,7 +16,7 @@ pub use self::under_way::UnderWay;
 /// A future whose code is compiled in this crate.
 pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// [`Producer::send`], for callers that are compiled without optimisation.
+/// [`Producer::send`], for callers that are compiled for size.
 pub fn send<'a>(
     producer: &'a Producer,
     record: ProducerRecord<'a>,
