@@ -1,7 +1,7 @@
 //! Request bytes to messages and messages to response bytes.
 
 use net::{Answer, Chunk, CloseReason, Request, RequestHeader, Response};
-use protocol::{DecodeBudget, Message, Reader, Writer};
+use protocol::{DecodeBudget, EncodeError, Message, Reader, Writer};
 use smallvec::SmallVec;
 
 /// What a handler returns: an answer, or why the connection ends.
@@ -38,6 +38,16 @@ pub(crate) fn respond<M: Message>(
     message: &M,
     regions: Vec<io::FileRegion>,
 ) -> Result<Response, CloseReason> {
+    respond_with(header, M::NAME, &|writer| message.encode(writer, header.api_version), regions)
+}
+
+/// The part of [`respond`] that is the same for all messages.
+fn respond_with(
+    header: &RequestHeader,
+    name: &str,
+    encode: &dyn Fn(&mut Writer) -> Result<(), EncodeError>,
+    regions: Vec<io::FileRegion>,
+) -> Result<Response, CloseReason> {
     let mut writer = Writer::with_capacity(SMALL_RESPONSE);
     protocol::frame::encode_response_header(
         &mut writer,
@@ -45,9 +55,7 @@ pub(crate) fn respond<M: Message>(
         header.api_version,
         header.correlation_id,
     );
-    message
-        .encode(&mut writer, header.api_version)
-        .map_err(|error| CloseReason::refused(format!("unencodable {}: {error}", M::NAME)))?;
+    encode(&mut writer).map_err(|error| CloseReason::refused(format!("unencodable {name}: {error}")))?;
     let (throttle_time_at, errors) = (writer.throttle_time_at(), writer.take_errors());
     let (mut bytes, gaps) = writer.into_parts();
     if gaps.is_empty() {
