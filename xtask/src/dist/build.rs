@@ -34,8 +34,8 @@ pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathB
     let prefixes = prefixes.map(|(from, to)| format!("--remap-path-prefix={}={to}", from.display()));
     // The linker of cargo-zigbuild has other options.
     let linking = if is_native { small_linking()? } else { String::new() };
-    // The compiler's own threshold, 225, makes the program larger by a tenth.
-    let inlined = "-Cllvm-args=-inline-threshold=125";
+    // The compiler's own threshold, 225, makes hot crates larger. `-inline-threshold` would also raise that of crates built for size.
+    let inlined = "-Cllvm-args=-inlinedefault-threshold=125";
     let flags = format!("{} -Ctarget-feature=+crt-static {inlined} {linking}", prefixes.join(" "));
     let build = if is_native { "build" } else { "zigbuild" };
     let arguments = [build, "--locked", "--package", "milena", "--target", target, "--profile", profile];
