@@ -22,7 +22,7 @@ const MECHANISMS: [(&str, &str); 3] = [
     ("PLAIN", "plain.PlainLoginModule"),
 ];
 
-/// The most users whose history is kept for their next login.
+/// The number of users for whom the console keeps the history of samples until their next login.
 const USERS_MAX: usize = 8;
 
 /// Returns metrics of the node in which the console runs, in Prometheus' text format. A call may block.
@@ -30,7 +30,7 @@ pub type NodeMetrics = Arc<dyn Fn() -> String + Send + Sync>;
 
 /// How the console reaches a cluster.
 pub struct ClusterSettings {
-    /// The name of the cluster in pages and addresses.
+    /// The name of the cluster in pages and URLs.
     pub name: String,
     /// The settings of Kafka's clients, with `bootstrap.servers`. If the settings choose SASL with passwords, each user logs
     /// in, and the console ignores a login in the settings.
@@ -146,8 +146,8 @@ impl Cluster {
         })
     }
 
-    /// Logs in at the cluster, with each mechanism in turn. Without TLS, PLAIN is tried only if the cluster has no SCRAM, or
-    /// if the user `allows_plain`.
+    /// Logs in at the cluster, with each mechanism in turn. Without TLS, a password that SCRAM has refused is tried with PLAIN only if
+    /// `allows_plain` is true or the settings choose PLAIN.
     ///
     /// # Errors
     /// If the cluster refuses all mechanisms, or does not answer. A refusal does not tell whether the user exists.

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `access` | who may use the console: hosts and origins, logins, sessions |
 //! | `answer` | from a request to its response |
-//! | `routes`, `openapi` | every address, and their description |
+//! | `routes`, `openapi` | every URL, and the description of the JSON API |
 //! | `visit`, `query`, `command` | what a page is given: a cluster, parameters, and the verbs |
 //! | `pages` | a file for each subject |
 //! | `changes` | every change, with its form and its commands |
@@ -54,7 +54,7 @@ pub struct Settings {
     pub clusters: Vec<ClusterSettings>,
     /// The names of this machine under which browsers may reach the console, besides `localhost` and its addresses.
     pub host_names: Vec<String>,
-    /// The address for browsers, if a proxy stands before the console.
+    /// The URL that browsers use, if the console runs behind a proxy.
     pub url: Option<ConsoleUrl>,
     /// Whether every change is refused.
     pub is_read_only: bool,

@@ -1,4 +1,4 @@
-//! The parameters of an address or a form.
+//! The parameters of a URL or a form.
 
 use std::fmt::{self, Display};
 use std::str::FromStr;
@@ -6,7 +6,7 @@ use std::str::FromStr;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use terminal::failure::Failure;
 
-/// The most parameters that are read; further parameters are ignored.
+/// The limit on the number of parameters; further parameters are ignored.
 const PAIRS_MAX: usize = 64;
 
 const OF_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b':');
@@ -69,7 +69,7 @@ impl Query {
     }
 }
 
-/// Displays the parameters as in an address, with the question mark.
+/// Displays the parameters as the query string of a URL, with the question mark.
 impl Display for Query {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.0.is_empty() { Ok(()) } else { write!(f, "?{}", self.encoded()) }

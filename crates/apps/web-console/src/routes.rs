@@ -1,5 +1,4 @@
-//! Every address of a cluster, below `/clusters/NAME`. A new page needs a row here; that row also puts the page into the JSON
-//! API.
+//! Every URL of a cluster, below `/clusters/NAME`. A new page needs a row here; that row also puts the page into the JSON API.
 
 use std::sync::LazyLock;
 
@@ -15,10 +14,10 @@ use crate::pages::{
 use crate::query::Query;
 use crate::visit::Visit;
 
-/// An address below a cluster, and the function that answers it.
+/// A URL below a cluster, and the function that answers requests for the URL.
 pub(crate) struct Route {
     pub(crate) path: &'static str,
-    /// What the address shows, for the description of the API.
+    /// What the URL shows, for the description of the API.
     pub(crate) summary: &'static str,
     /// The names of the parameters, and what they mean.
     pub(crate) parameters: &'static [(&'static str, &'static str)],
@@ -27,7 +26,7 @@ pub(crate) struct Route {
 
 #[derive(Clone, Copy)]
 pub(crate) enum Show {
-    /// A page, which is sent as HTML, and below `/api` as JSON.
+    /// A page. The page is sent as JSON if the path is below `/api`, and as HTML otherwise.
     Page(fn(&Visit) -> Result<Page, Failure>),
     /// A response with this content type.
     Other(&'static str, fn(&Visit) -> Result<Response, Failure>),

@@ -29,7 +29,7 @@ pub(crate) struct Visit {
     pub(crate) query: Query,
 }
 
-/// The text and the address of a link.
+/// The text and the URL of a link.
 #[derive(Clone, Debug)]
 pub(crate) struct Link {
     pub(crate) text: String,
@@ -95,7 +95,7 @@ impl Visit {
         }
     }
 
-    /// The address of a path of this cluster.
+    /// The URL for a path below this cluster.
     pub(crate) fn href(&self, path: impl Display) -> String {
         format!("{}{path}", cluster_href(&self.console, &self.cluster))
     }
@@ -104,7 +104,7 @@ impl Visit {
         Link { text: text.into(), href: self.href(path) }
     }
 
-    /// The address of this page with other parameters.
+    /// The URL of this page with other parameters.
     pub(crate) fn here(&self, query: &Query) -> String {
         self.href(format!("{}{query}", self.path))
     }
@@ -115,7 +115,7 @@ impl Visit {
     }
 }
 
-/// The address of a cluster's first page.
+/// The URL of a cluster's first page.
 pub(crate) fn cluster_href(console: &Console, cluster: &Cluster) -> String {
     format!("{}/clusters/{}", console.address.base(), segment(cluster.name()))
 }

@@ -47,9 +47,10 @@ pub struct Partition {
     pub health: Health,
     /// The size of the largest replica, in bytes.
     pub bytes: u64,
-    /// The bytes a second that clients write and read, at all replicas together.
+    /// The bytes per second that are written to the partition and read from it. `bytes_in` is the highest rate among the replicas, and
+    /// `bytes_out` is the sum over the replicas.
     pub rates: Rates,
-    /// The partition's share of the CPU time of its leader, in seconds for each second.
+    /// The partition's share of its leader's CPU time, in CPU seconds per second.
     pub cpu: f64,
 }
 

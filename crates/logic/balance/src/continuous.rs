@@ -20,13 +20,13 @@ use types::{ColdCollect, NodeId, TopicPartition};
 
 use crate::{ClusterLoad, Health, Move, Plan, even_out, has_own_rates};
 
-/// The most replicas that a broker copies at a time.
+/// The limit on the replicas that a broker copies at a time.
 const COPIES_MAX: usize = 5;
-/// The most partitions that move at a time.
+/// The limit on the partitions that move at a time.
 const MOVES_MAX: usize = 1_000;
 /// How many intervals a moved partition stays in its new place, unless a broker comes or goes.
 const REST_INTERVALS: u32 = 10;
-/// How soon a new broker gets its share of the load, if the balancing interval is longer than this delay.
+/// The delay before a new broker gets its share of the load. If the balancing interval is shorter, the interval applies.
 const NEW_BROKER_DELAY: Duration = Duration::from_secs(30);
 /// How long a move waits for a broker that is down, before the move is cancelled.
 const STALL_TIMEOUT: Duration = Duration::from_secs(300);
@@ -40,7 +40,7 @@ pub struct Balancer {
     begun: Vec<Move>,
     /// The time since which a running move has been waiting for a broker that is down.
     stalled_since: Option<Duration>,
-    /// The time since which no partition has moved, and no replica has been on a broker that is down.
+    /// When the cluster became calm. A cluster is calm while no partition moves and no replica is on a broker that is down.
     calm_since: Option<Duration>,
     /// The brokers that could get replicas at the last plan.
     planned_for: BTreeSet<NodeId>,

@@ -14,7 +14,7 @@ struct Disk<'a> {
 }
 
 impl<'a> Disks<'a> {
-    /// The directories that are not cordoned.
+    /// Collects the directories that are not cordoned.
     pub fn new(directories: impl IntoIterator<Item = &'a DirectoryLoad>) -> Self {
         let open = directories.into_iter().filter(|directory| !directory.is_cordoned);
         Self(open.map(|it| Disk { path: &it.path, room: it.room(), replicas: it.replicas.len() }).collect())
@@ -25,8 +25,8 @@ impl<'a> Disks<'a> {
         self.0.len() > 1
     }
 
-    /// Chooses the directory for a replica of this size, and counts the replica there. Of the directories whose room is within
-    /// 10 % of the largest room, the directory with the fewest replicas is chosen. Returns `None` if no directory has room.
+    /// Chooses the directory for a replica of this size, and counts the replica there. The candidates are the directories whose free space
+    /// is within 10 % of the largest free space. The candidate with the fewest replicas wins. Returns `None` if no directory has room.
     pub fn choose(&mut self, bytes: u64) -> Option<&'a str> {
         let most = self.0.iter().map(|disk| disk.room).max()?;
         let roomy = self.0.iter_mut().filter(|disk| disk.room >= bytes.max(most - most / 10));

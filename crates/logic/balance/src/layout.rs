@@ -35,11 +35,11 @@ pub(crate) struct BrokerState {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Candidate {
     pub(crate) broker: usize,
-    /// How much the move would crowd a rack: the number of the partition's other replicas in the candidate's rack, minus their
-    /// number in the rack of the present broker.
+    /// How many more of the partition's other replicas are in the candidate's rack than in the present broker's rack. A negative number
+    /// means that the move spreads the partition better.
     pub(crate) crowding: isize,
-    /// How much the cost of the cluster falls, divided by the size of the move. The size is a share of the replicas and bytes
-    /// of a mean broker.
+    /// How much the move lowers the cost of the cluster, divided by the size of the move. The size is the average of two shares: the
+    /// replica's share of a mean broker's replica count, and its share of a mean broker's bytes.
     pub(crate) gain: f64,
 }
 
@@ -80,8 +80,8 @@ impl<'a> Layout<'a> {
         Self { cluster, baseline, brokers, replicas }
     }
 
-    /// The best other broker for a replica: first by the fewest replicas of the partition in the broker's rack, then by the
-    /// highest gain. Returns `None` if no broker has room for the replica.
+    /// The best other broker for a replica; `None` if no broker has room. The best broker is in the rack with the fewest other replicas of
+    /// the partition. Among such brokers, the highest gain decides.
     pub(crate) fn best_broker(&self, partition: usize, position: usize) -> Option<Candidate> {
         let replicas = &self.replicas[partition];
         let weight = weight(self.cluster, partition, position);

@@ -6,8 +6,8 @@ use crate::Partition;
 
 /// How far from the mean a broker may be without any cost, as a share of the mean.
 pub(crate) const TOLERANCE: f64 = 0.05;
-/// How far a broker may be above the mean before its cost rises steeply, as a share of the mean. If a single partition is larger
-/// than this share, the size of that partition is the limit.
+/// How far a broker may be above the mean before its cost rises steeply, as a share of the mean. If a single partition has a larger share
+/// of the mean, that partition's share replaces this limit.
 const LIMIT: f64 = 0.2;
 /// The fixed cost of a broker above [`LIMIT`], and the factor for the square of the excess.
 const LIMIT_COST: (f64, f64) = (10.0, 100.0);
@@ -25,7 +25,7 @@ pub enum Measure {
     Leaders,
     /// The bytes a second that the broker sends as a leader, to consumers and followers.
     BytesOut,
-    /// Seconds of CPU time for each second.
+    /// The CPU seconds per second.
     Cpu,
 }
 
@@ -98,7 +98,7 @@ pub(crate) struct Baseline {
     /// The factor that turns an amount into a share of the mean: `1 / mean`. A mean below `noise / TOLERANCE` is replaced by that
     /// value, so that noise stays within the tolerance.
     scale: Load,
-    /// The distance above the mean from which the cost rises steeply, in the unit of `scale`.
+    /// The distance above the mean from which the cost rises steeply, as a share of the mean.
     limit: Load,
     tolerance: f64,
 }

@@ -8,9 +8,8 @@ use crate::layout::Layout;
 use crate::measures::{Load, Measure, TOLERANCE};
 use crate::{Availability, ClusterLoad, Health};
 
-/// For each round of planning, the least gain that a step must have. The values fall, so the moves that gain most for their bytes
-/// come first. The last value is the gain of a move from a broker that is about 1 % outside the tolerance; no replica moves for
-/// less.
+/// The minimum gain of a step, for each round of planning. The values fall, so the moves with the highest gain per byte come first. No
+/// replica moves for less than the last value. That value is the gain of relieving a broker that is about 1 % outside the tolerance.
 const GAINS: [f64; 6] = [2.0, 1.0, 0.5, 0.2, 0.07, 0.02];
 
 /// The least improvement that makes a plan worth its moves: a broker has to come nearer to the mean by this share of the mean.
@@ -23,10 +22,10 @@ pub struct Plan {
     pub moves: Vec<Move>,
     /// The load of each broker before and after the moves.
     pub loads: BTreeMap<NodeId, (Load, Load)>,
-    /// Whether a partition gets into more racks.
+    /// Whether the plan spreads a partition over more racks.
     mends_racks: bool,
-    /// How far the worst broker that the plan improves was from the mean before the moves, as a share of the mean. Only
-    /// improvements of at least [`IMPROVEMENT_MIN`] count.
+    /// The largest distance from the mean that the plan reduces, as a share of the mean. The distance is measured before the moves. Only
+    /// reductions of at least [`IMPROVEMENT_MIN`] count.
     mended_distance: f64,
 }
 
@@ -50,8 +49,7 @@ pub enum Obstacle {
     Offline,
     /// The partition is being reassigned, and keeps its replica on the broker.
     Moving,
-    /// Another replica of the partition is on this broker, which is cordoned or not registered, so that no assignment may name
-    /// the broker.
+    /// Another replica of the partition is on this broker, which is cordoned or not registered. No new assignment may name such a broker.
     Unassignable(NodeId),
     /// No broker that could take the replica has room for the replica.
     NoRoom,

@@ -51,7 +51,7 @@ pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTre
     lists.0.into_iter().map(|(topic, lists)| (topic, lists.map(value))).cold_collect()
 }
 
-/// Whether the default rates of all brokers are `rate`, as continuous balancing sets them.
+/// Whether the cluster-wide defaults of both [`THROTTLED_RATES`] equal `rate`. Continuous balancing sets these defaults.
 pub fn has_own_rates(image: &MetadataImage, rate: u64) -> bool {
     let settings = image.configs.of(&ConfigResource::broker_defaults());
     THROTTLED_RATES.iter().all(|key| settings.get(*key) == Some(&rate.to_string()))

@@ -73,7 +73,7 @@ impl ConsoleAddress {
         pairs.filter(move |(key, _)| *key == name).map(|(_, id)| id)
     }
 
-    /// The `Set-Cookie` header that begins a session, or with `None` ends it.
+    /// The `Set-Cookie` header that begins a session. If `session` is `None`, the header deletes the cookie.
     pub(crate) fn cookie(&self, session: Option<&str>) -> String {
         let secure = if self.url.as_ref().is_some_and(|url| url.uses_tls) { "; Secure" } else { "" };
         let (id, end) = session.map_or(("", "; Max-Age=0"), |id| (id, ""));

@@ -17,14 +17,13 @@ const IDLE_MAX: Duration = Duration::from_secs(8 * 3600);
 /// A session ends at this age, even if the session is in use.
 const AGE_MAX: Duration = Duration::from_secs(24 * 3600);
 
-/// The most sessions of a console. A further session replaces the session that has been idle longest.
+/// The limit on the number of sessions. At the limit, a new session replaces the session that has been idle longest.
 const SESSIONS_MAX: usize = 64;
 
-/// The most sessions of one user, so that one user cannot push out the sessions of all others.
+/// The limit on the sessions of one user, so that one user cannot push out the sessions of all others.
 const OF_USER_MAX: usize = 8;
 
-/// The most streamed responses, such as live tails, that a session has at once. Browsers open no more connections than this to
-/// one host.
+/// The limit on a session's concurrent streamed responses, such as live tails. Browsers open at most 6 connections to one host.
 const STREAMS_MAX: usize = 6;
 
 const CONFIRMED_MAX: usize = 100;
@@ -54,7 +53,7 @@ impl Session {
         self.logins.get(cluster).filter(is_valid).filter(|_| !self.has_ended.load(Ordering::Relaxed))
     }
 
-    /// Whether the preview with this number is confirmed for the first time, and not by a second click.
+    /// Records that the preview with this number is confirmed. Returns `false` for a repeated confirmation, such as a second click.
     pub(crate) fn confirms(&self, preview: u64) -> bool {
         let mut confirmed = self.confirmed.lock();
         let is_first = !confirmed.contains(&preview);
@@ -133,8 +132,7 @@ impl Sessions {
     }
 }
 
-/// Ends the session that has been idle longest among the sessions for which `counted` is true, if there are at least `max` such
-/// sessions.
+/// Counts the sessions for which `counted` is true. If there are at least `max`, ends the one that has been idle longest.
 fn make_room(all: &mut HashMap<String, Entry>, max: usize, counted: &dyn Fn(&Entry) -> bool) {
     let found: Vec<_> = all.iter().filter(|(_, entry)| counted(entry)).collect();
     let idlest = found.iter().min_by_key(|(_, entry)| entry.used_at).filter(|_| found.len() >= max);

@@ -11,16 +11,16 @@ use types::Mutex;
 /// How long a failed attempt counts against the limits.
 const WINDOW: Duration = Duration::from_secs(60);
 
-/// The most failed attempts for one user from one address.
+/// The limit on failed attempts for one user from one address.
 const OF_USER_THERE_MAX: usize = 5;
 
-/// The most failed attempts for one user from all addresses. One address alone cannot lock a user out.
+/// The limit on failed attempts for one user from all addresses. One address alone cannot lock a user out.
 const OF_USER_MAX: usize = 20;
 
-/// The most failed attempts from one address. Behind a proxy, all users have the same address.
+/// The limit on failed attempts from one address. Behind a proxy, all users have the same address.
 const OF_ADDRESS_MAX: usize = 30;
 
-/// The most failed attempts in all. This limit bounds the memory of the console, and the work of the brokers.
+/// The limit on all failed attempts together. This limit bounds the memory of the console, and the work of the brokers.
 const OF_ALL_MAX: usize = 600;
 
 /// The attempts of the last minute that have not succeeded.

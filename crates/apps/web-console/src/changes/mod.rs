@@ -1,10 +1,10 @@
-//! Every change, with its form and its commands. Every change has the same steps: the form, a preview with the commands of `milena` that
-//! do the same, and the confirmation. A new change needs a row in `table`, and a link.
+//! The changes that the console offers, with their forms and commands. A change has three steps: the form, a preview, and the confirmation.
+//! The preview shows the equivalent commands of `milena`. To add a change, add a row to `table` and a link to the form.
 //!
 //! | file | content |
 //! |---|---|
 //! | `table` | the changes |
-//! | `send` | the only change that the console makes without a verb: sending a record |
+//! | `send` | sending a record, the only change that does not run a command of `milena` |
 
 pub(crate) mod send;
 mod table;
@@ -17,7 +17,7 @@ use crate::query::Query;
 
 /// A change that the console offers, such as the creation of a topic.
 pub(crate) struct Change {
-    /// The name of the change in addresses.
+    /// The name of the change in URLs.
     pub(crate) name: &'static str,
     /// The title of the change's page, and the text of the button that confirms the change.
     pub(crate) title: &'static str,

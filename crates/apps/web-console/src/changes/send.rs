@@ -96,7 +96,7 @@ impl<'a> Draft<'a> {
         format!("printf '%s\\n' {} | {}", quoted(&self.line), produce.text(cluster))
     }
 
-    /// The record in the form in which a page shows records.
+    /// Converts the draft to a [`Found`], so that the preview can show the draft like any other record.
     pub(crate) fn found(&self) -> Found {
         let part = |bytes: &[u8]| Part::of(bytes, usize::MAX);
         let RecordToProduce { key, value, headers, .. } = &self.record;
@@ -112,8 +112,8 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Fails if the topic or the chosen partition does not exist; a producer might create a missing topic. The topic is
-    /// described anew, because the partition of a key depends on the present number of partitions.
+    /// Fails if the topic or the chosen partition does not exist. Without this check, the producer might create the missing topic. The
+    /// check refreshes the topic's metadata, because the partition of a key depends on the current number of partitions.
     pub(crate) fn check(&self, visit: &Visit) -> Result<(), Failure> {
         let topic = visit.describe_anew(self.values.text("topic"))?;
         match self.partition.filter(|index| !topic.partitions.iter().any(|it| it.index.0 == *index)) {

@@ -601,7 +601,7 @@ fn to_settings(values: &Query) -> String {
     }
 }
 
-/// A verb that moves replicas, with the fields `node` and `throttle` if the change has them.
+/// Builds a command that moves replicas. The form fields `node` and `throttle` are passed on if they have values.
 fn moving(verb: &'static str, values: &Query) -> Command {
     Command::new(verb).arguments(values.get("node")).option("throttle", values.get("throttle"))
 }

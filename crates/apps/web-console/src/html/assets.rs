@@ -13,7 +13,7 @@ const ASSETS: [(&str, &str, &str); 3] = [
     ("icon.svg", "image/svg+xml", include_str!("../../assets/icon.svg")),
 ];
 
-/// A hash of the assets, for their addresses. The hash changes with the content, so browsers may cache the assets.
+/// A hash of the assets, for their URLs. The hash changes with the content, so browsers may cache the assets.
 static VERSION: LazyLock<u64> = LazyLock::new(|| {
     let mut hasher = DefaultHasher::new();
     ASSETS.hash(&mut hasher);

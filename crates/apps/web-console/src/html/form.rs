@@ -9,7 +9,7 @@ use crate::changes::{Field, Kind};
 use crate::query::Query;
 use crate::visit::Visit;
 
-/// A field with its value in `values`.
+/// The HTML of a form field, filled in from `values`.
 pub(crate) fn field(field: &Field, values: &Query) -> Markup {
     let Field { name, label, hint, kind, is_required } = *field;
     let value = values.text(name);
@@ -57,7 +57,7 @@ fn without_zone(text: &str) -> String {
     terminal::output::words::time_ms(ms).trim_end_matches('Z').to_owned()
 }
 
-/// The search field that limits a list to some names, with the markup `more` beside the field.
+/// The search field that filters a list by name. The markup `more` appears beside the field.
 pub(crate) fn find(visit: &Visit, label: &str, more: Markup) -> Markup {
     html! {
         form.bar #find role="search" action=(visit.href(&visit.path)) {

@@ -41,7 +41,7 @@ impl Place {
 pub(crate) struct Page {
     pub(crate) title: String,
     pub(crate) place: Option<Place>,
-    /// The breadcrumbs: links to the pages above this page, below its entry in the navigation.
+    /// The breadcrumbs: links to the parent pages. The frame puts the page's navigation entry before these links.
     pub(crate) trail: Vec<Link>,
     pub(crate) tabs: Vec<Link>,
     /// Buttons beside the title.
@@ -63,7 +63,7 @@ impl Page {
         Self { place: Some(place), ..Self::titled(title) }
     }
 
-    /// A page that is not below an entry of the navigation.
+    /// A page that belongs to no navigation entry.
     pub(crate) fn titled(title: impl Into<String>) -> Self {
         Self { title: title.into(), ..Self::default() }
     }

@@ -52,7 +52,7 @@ pub(crate) fn milliseconds(time: f64) -> String {
     format!("{} ms", rounded(time))
 }
 
-/// A measured number for the JSON API, with the text that `in_words` makes for people.
+/// A measured number as a [`Value`]. The JSON API shows the number, and the HTML shows the text that `in_words` returns.
 pub(crate) fn measured(number: Option<f64>, in_words: fn(f64) -> String) -> Value {
     number.map(|number| Value::from((number * 1000.0).round() / 1000.0).in_words(in_words(number))).into()
 }

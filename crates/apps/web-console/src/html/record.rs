@@ -10,14 +10,14 @@ use super::parts;
 use crate::records::{Found, Part};
 use crate::visit::{Visit, topic_path};
 
-/// The most characters of a key or value in the row of a record.
+/// The limit on the characters of a key or value in a table row.
 const PREVIEW_MAX: usize = 240;
 
-/// The most bytes that are shown in hex.
+/// The limit on the bytes that are shown in hex.
 const HEX_MAX: usize = 16 * 1024;
 
-/// The most bytes of JSON that get indentation. Longer JSON is shown unchanged, because indentation may make it fifty times as
-/// long.
+/// The size limit, in bytes, for JSON that gets indentation. Longer JSON is shown unchanged, because indentation may make the text fifty
+/// times as long.
 const LAID_OUT_MAX: usize = 128 * 1024;
 
 /// Deeper levels of JSON are not indented further.

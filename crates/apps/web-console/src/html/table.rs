@@ -1,4 +1,4 @@
-//! Lists of items, sorted and in pages. Order and page are parameters of the address, so a table needs no script.
+//! Lists of items, sorted and in pages. The sort order and the page number are URL parameters, so a table needs no script.
 
 use std::cmp::Ordering;
 
@@ -12,7 +12,7 @@ use crate::visit::{Link, Visit, group_path, topic_path};
 
 const ROWS: usize = 100;
 
-/// The fewest rows for which a table offers the link "Save as CSV".
+/// A table with at least this many rows offers the link "Save as CSV".
 const SAVED_MIN: usize = 10;
 
 /// What the rows of a table are, such as topics or groups. The kind decides to which page the `name` of a row links.
@@ -44,7 +44,7 @@ pub(crate) struct Table<'a> {
 }
 
 impl<'a> Table<'a> {
-    /// A table without columns and rows. [`Self::of`] or the report of a command provides them.
+    /// Creates a table without columns and rows. The columns and rows come later, from [`Self::of`] or from the report of a command.
     pub(crate) fn new(key: &'a str, named: Named, empty: &'a str) -> Self {
         Self { key, columns: &[], rows: &[], named, empty, actions: &|_| Vec::new(), is_fixed: false }
     }
@@ -77,7 +77,8 @@ impl<'a> Table<'a> {
         table.into_inner().unwrap_or_default()
     }
 
-    /// The HTML of the table's page that the visit asks for, and the items on this page.
+    /// Renders one page of the table, and returns the HTML and the rows on that page. The URL parameters choose the page and the sort
+    /// order.
     pub(super) fn render(&self, visit: &Visit) -> (Markup, Vec<&'a Value>) {
         if self.rows.is_empty() {
             return (html! { @if !self.empty.is_empty() { p.empty { (self.empty) } } }, Vec::new());
@@ -101,7 +102,7 @@ impl<'a> Table<'a> {
         let actions: Vec<_> = rows.iter().map(|row| (self.actions)(row)).collect();
         let has_actions = actions.iter().any(|links| !links.is_empty());
         let sorting = |key: &str, is_number: bool| {
-            // A column of numbers is first sorted with the largest number at the top.
+            // The first click on a column of numbers puts the largest number at the top.
             let is_descending = if order.trim_start_matches('-') == key { order == key } else { is_number };
             let sign = if is_descending { "-" } else { "" };
             visit.here(&visit.query.clone().without(&page).with(&sort, format!("{sign}{key}")))

@@ -147,7 +147,7 @@ pub(crate) fn quotas(visit: &Visit) -> Result<Page, Failure> {
         for kind in ["user", "client-id", "ip"] {
             match row.at("entity").and_then(|entity| entity.at(kind)) {
                 Some(Value::Null) => given = given.with(kind, "*"),
-                // The form could not tell the name `*` or an empty name from the default entity, so the row gets no links.
+                // In the form, `*` and an empty name cannot be told apart from the default entity. A row with such a name gets no links.
                 Some(name) if matches!(&*name.plain(), "*" | "") => return Vec::new(),
                 Some(name) => given = given.with(kind, name.plain()),
                 None => {}

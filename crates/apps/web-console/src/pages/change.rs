@@ -73,8 +73,8 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     Ok(frame.page(done))
 }
 
-/// The value of each field of a change. Browsers change line ends in form fields, so a value that must stay unchanged is taken
-/// from the address, or from the hidden field `previewed`.
+/// The value of each field of a change. Browsers change line ends in form fields, so a value that must stay unchanged is taken from the
+/// URL, or from the hidden field `previewed`.
 fn values(change: &Change, address: &Query, form: &Query) -> Query {
     let previewed = form.get("previewed").map(|encoded| Query::parse(encoded.as_bytes()));
     let asked = change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password));
@@ -104,7 +104,7 @@ fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
     let mut values = visit.query.clone();
     if let Some(like) = visit.query.get("like") {
         let described = topic::describe(visit, like)?;
-        // If the user may not see the settings of the model topic, the new topic would lack these settings.
+        // Fails if the user may not see the settings of the topic `like`. Otherwise the new topic would silently lack these settings.
         described.failure.clone().map_or(Ok(()), Err)?;
         let [topic] = described.items() else { return Ok(values) };
         let Some(Value::Object(settings)) = topic.at("configs") else { return Ok(values) };

@@ -51,7 +51,8 @@ pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
     })
 }
 
-/// Two cells for a key or value: its text, and its bytes in Base64 unless the text is exactly these bytes.
+/// The two CSV cells for a key or value: the text, and the bytes in Base64. The Base64 cell is empty if the text has exactly the original
+/// bytes.
 fn cells(bytes: Option<&[u8]>) -> [String; 2] {
     let bytes = bytes.unwrap_or_default();
     let text = str::from_utf8(bytes).map(inert).unwrap_or_default();

@@ -27,7 +27,8 @@ pub(crate) fn with_token(console: &Console) -> impl Iterator<Item = (String, Arc
         .filter_map(|cluster| Some((cluster.name().to_owned(), Arc::new(cluster.with_token()?))))
 }
 
-/// The login form, which leads to the path `back` of the cluster. `failed` has the status and the failure of the last attempt.
+/// The login form. After the login, the browser goes to the cluster's path `back`. `failed` has the status and the failure of the last
+/// attempt.
 pub(crate) fn ask(
     frame: &Frame<'_>,
     cluster: &Cluster,

@@ -71,7 +71,8 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     Ok(page)
 }
 
-/// Brokers with their throughput, their size, and how far the number of their leaders is from the mean.
+/// Adds three fields to each broker: throughput, size, and leader skew. The skew is how far the broker's leader count is from the mean, in
+/// percent.
 fn with_load(visit: &Visit, brokers: &[Value]) -> Vec<Value> {
     let figures = visit.sample().and_then(|sample| sample.figures.clone()).unwrap_or_default();
     let leaders = |broker: &Value| text(broker, "leaders").parse().unwrap_or(0.0);

@@ -13,7 +13,7 @@ use crate::html::{Named, Page, Place, Table, chart};
 use crate::visit::Visit;
 use crate::watch::{Figures, Measure, NodeFigures, Sample, Subject};
 
-/// The most rows in the lists of the busiest topics and of the groups furthest behind.
+/// The row limit of two lists: the busiest topics, and the groups that are furthest behind.
 const TOP: usize = 8;
 
 const FACTS: &[Column] = &[
@@ -63,8 +63,8 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         lists(&mut page, visit, figures);
     }
     if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node)
-        // The node's figures come from this process, so no ACL protects the figures. The page shows the figures only to a user
-        // who may describe the cluster. Only such a user gets the sizes of brokers.
+        // The node's figures come from this process, so no ACL protects them. The page shows the figures only to a user who may describe
+        // the cluster. A known broker size proves that the user has this right.
         && sample.figures.as_ref().is_ok_and(|it| it.nodes.get(id).is_some_and(|(_, flow)| flow.size.is_some()))
     {
         page.heading(&format!("Node {id}, in which this console runs"));

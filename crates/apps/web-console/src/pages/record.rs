@@ -13,10 +13,10 @@ use crate::records::{Event, Found, Next, Reader};
 use crate::response;
 use crate::visit::{Visit, topic_path};
 
-/// The most bytes of a value that a page shows.
+/// A page shows at most this many bytes of a value.
 const SHOWN_MAX: usize = 1 << 20;
 
-/// The most bytes of a value that can be downloaded.
+/// The size limit, in bytes, for a value that is downloaded. A larger value is refused.
 const SAVED_MAX: usize = 16 << 20;
 
 const FACTS: &[Column] = &[
@@ -96,7 +96,7 @@ pub(crate) fn value(visit: &Visit) -> Result<Response, Failure> {
     Ok(response::download(visit.stream("application/octet-stream", |_, sink| sink.send(bytes))?, &name))
 }
 
-/// The record in the path, not decoded, with at most `max` bytes of its value.
+/// Reads the record that the URL names, without decoding. Keeps at most `max` bytes of the value.
 pub(super) fn unchanged(visit: &Visit, max: usize) -> Result<Found, Failure> {
     read(visit, &mut Reader::of_log(visit, IsolationLevel::ReadUncommitted)?.undecoded(), max)
 }

@@ -188,8 +188,8 @@ pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
         };
         let begun_at = Instant::now();
         let ended = request.run(&mut reader, &mut search, &mut |search| match begun_at.elapsed() {
-            // The page has already searched for `PAGE_TIME` and shows those results, so nothing is sent until this search has run
-            // as long.
+            // The page already shows the results of a search that ran for `PAGE_TIME`. This search starts over, so it sends nothing during
+            // its first `PAGE_TIME`.
             elapsed if elapsed < PAGE_TIME => !sink.is_closed(),
             elapsed => tell(search) && elapsed < BOUND.0 && search.read.1 < BOUND.1,
         });

@@ -18,8 +18,9 @@ use crate::visit::Visit;
 /// How often the live tail describes its topic, so that an outage does not look like a quiet topic.
 const CHECK: Duration = Duration::from_secs(4);
 
-/// Sends the records that come after the offsets in `next`, four times a second. If more records arrive than fit on a page,
-/// only the newest are sent. When the partitions with leaders change, the event `again` tells the page to begin anew.
+/// Sends new records four times a second, starting at the offsets in the parameter `next`. If more records arrive than fit on a page, only
+/// the newest are sent. The event `again` tells the page to restart the tail. That event is sent when a partition gains or loses its
+/// leader, or when the topic is created again.
 pub(crate) fn tail(visit: &Visit) -> Result<Response, Failure> {
     events(visit, follow)
 }
@@ -57,7 +58,7 @@ fn follow(visit: &Visit, sink: &Sink) -> Result<(), Failure> {
     })
 }
 
-/// The id of a topic, and its partitions with leaders.
+/// The id of a topic, and the indexes of the partitions that have a leader.
 fn shape(visit: &Visit, topic: &str) -> Result<(Uuid, Vec<i32>), Failure> {
     let topic = visit.describe_anew(topic)?;
     Ok((topic.id, topic.partitions.iter().filter(|it| it.leader.is_some()).map(|it| it.index.0).collect()))

@@ -27,7 +27,7 @@ pub(crate) struct Part {
 }
 
 impl Found {
-    /// The most bytes of a value that a list of records keeps.
+    /// A list of records keeps at most this many bytes of each value.
     pub(crate) const IN_LIST: usize = 4096;
 
     /// Copies a record: `max` bytes of the value, `max / 4` bytes of the key, and about `max / 4` bytes of all headers

@@ -19,7 +19,7 @@ use crate::visit::Visit;
 /// The time between two [`Event::Tick`]s.
 const TICK: Duration = Duration::from_millis(250);
 
-/// The most partitions that are read at one time. Each partition has up to a megabyte in memory.
+/// The limit on the partitions that are read at one time. Each partition has up to a megabyte in memory.
 pub(super) const PARTITIONS_MAX: usize = 16;
 
 /// An event that a reader reports to its listener.
@@ -120,7 +120,8 @@ impl<'a> Reader<'a> {
         self
     }
 
-    /// The offset of each online partition for `spec`. A partition has no offset for a time after its last record.
+    /// The offset of each online partition for `spec`. If `spec` is a time after a partition's last record, the result omits that
+    /// partition.
     pub(crate) fn offsets(&self, spec: OffsetSpec) -> Result<BTreeMap<i32, i64>, Failure> {
         let specs = self.online.iter().map(|index| (self.partition(*index), spec)).cold_collect();
         let isolation_level = self.consumer().config().isolation_level;
@@ -229,8 +230,8 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Passes the records in `range` to the listener, and removes their offsets from `range`: after a log was truncated, the
-    /// consumer may return earlier records again.
+    /// Passes the records in `range` to the listener, and advances the start of `range` past each record. No record is passed twice, even
+    /// if the consumer returns earlier records again after a log truncation.
     fn pass_on(
         &mut self,
         records: &PartitionRecords,

@@ -12,8 +12,8 @@ use types::{ColdCollect, ColdSort};
 use super::reader::PARTITIONS_MAX;
 use super::{Found, Ranges, length};
 
-/// The target size of a window. A window with fewer bytes is followed by a wider window, and a window with four times as many
-/// bytes by a narrower window.
+/// The target size of a window, in bytes. If a window has fewer bytes, the next window covers more offsets. If a window has at least four
+/// times as many bytes, the next window covers fewer offsets.
 const WINDOW_BYTES: u64 = 16 << 20;
 
 /// Which records come first.
@@ -29,7 +29,8 @@ pub(crate) struct Search {
     order: Order,
     limit: usize,
     partitions: BTreeMap<i32, PartitionSearch>,
-    /// The records of the page so far, sorted by [`PartitionSearch::rank`], partition, and offset in the order of the search.
+    /// The records of the page so far. The key is [`PartitionSearch::rank`], the partition, and the offset. The offset is negated if the
+    /// newest records come first.
     best: BTreeMap<(i64, i32, i64), Found>,
     /// The number of offsets in all ranges when the search began.
     offsets: u64,
@@ -44,7 +45,7 @@ struct PartitionSearch {
     left: Range<i64>,
     /// The end of the partition's range when the search began.
     end: i64,
-    /// Whether the first record of `left`, in the order of the search, matches and did not fit on the page.
+    /// Whether the search has left this partition, because the partition's next matching record did not fit on the page.
     is_closed: bool,
     /// The number of offsets in the partition's next window.
     width: i64,
@@ -75,7 +76,7 @@ impl Search {
         Self { order, limit, partitions, best: BTreeMap::new(), offsets, read: (0, 0) }
     }
 
-    /// The windows to read next, in the partitions that are least advanced; empty if the page is complete.
+    /// The windows to read next; empty if the page is complete. The partitions with the narrowest windows are read first.
     pub(super) fn windows(&self) -> Ranges {
         let mut open: Vec<_> = self.partitions.iter().filter(|(_, state)| state.is_open()).collect();
         open.cold_sort_by_key(|(_, state)| state.width);

@@ -21,7 +21,7 @@ const POLICIES_AGE_MAX: Duration = Duration::from_secs(60);
 pub(super) struct Details(BTreeMap<TopicName, Arc<str>>, Option<Instant>);
 
 impl Details {
-    /// Makes the next sample request the policies of all topics.
+    /// Marks the cached cleanup policies as outdated. The next sample then requests the policies of all topics.
     pub(super) fn forget(&mut self) {
         self.1 = None;
     }

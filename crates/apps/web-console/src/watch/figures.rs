@@ -13,7 +13,7 @@ use types::{ColdCollect, Offset, TopicName, TopicPartition};
 #[derive(Debug, Default)]
 pub(crate) struct Figures {
     pub(crate) cluster_id: String,
-    /// The flow of all topics that are not internal. The lag is the sum over all groups.
+    /// The rates and the size of all topics that are not internal. `flow.lag` is the sum over all groups.
     pub(crate) flow: Flow,
     pub(crate) topics: BTreeMap<TopicName, TopicFigures>,
     pub(crate) groups: BTreeMap<String, GroupFigures>,
@@ -21,7 +21,7 @@ pub(crate) struct Figures {
     pub(crate) group_count: usize,
     /// Whether some groups or log end offsets are missing, so that the total lags are too small.
     pub(crate) is_partial: bool,
-    /// The state and the flow of each broker. The rates count the partitions that the broker leads; the size counts all replicas
+    /// The state, the rates and the size of each broker. The rates count the partitions that the broker leads; the size counts all replicas
     /// on the broker.
     pub(crate) nodes: BTreeMap<i32, (&'static str, Flow)>,
 }
@@ -48,7 +48,7 @@ pub(crate) struct TopicFigures {
     /// The number of offsets in the topic.
     pub(crate) records: Option<i64>,
     pub(crate) cleanup_policy: Option<Arc<str>>,
-    /// The flow of the topic. The lag is the lag of the group that is furthest behind.
+    /// The rates and the size of the topic. `flow.lag` is the lag of the group that is furthest behind.
     pub(crate) flow: Flow,
 }
 
@@ -57,7 +57,7 @@ pub(crate) struct GroupFigures {
     pub(crate) state: String,
     pub(crate) group_type: String,
     pub(crate) members: Option<usize>,
-    /// The flow of the group. `flow.records` is the number of offsets by which the group's commits advance per second.
+    /// The rate and the lag of the group. `flow.records` is the number of offsets by which the group's commits advance per second.
     pub(crate) flow: Flow,
     /// Whether the group's lag has grown or shrunk since the previous sample.
     pub(crate) trend: Option<Ordering>,
@@ -173,8 +173,8 @@ fn progress(earlier: &BTreeMap<TopicPartition, i64>, partition: &TopicPartition,
     earlier.get(partition).map_or(0, |earlier| committed.saturating_sub(*earlier).max(0)) as f64
 }
 
-/// The flow of a partition. `before` is `Some(None)` if the earlier snapshot lacks the partition, which may be new, or may only
-/// have become visible.
+/// The rates and the size of a partition. `before` is `Some(None)` if the earlier snapshot lacks the partition. Such a partition may be
+/// new, or may only have become visible.
 fn flow(before: Option<Option<&PartitionSnapshot>>, after: &PartitionSnapshot, seconds: f64) -> Flow {
     let growth = |of: fn(&PartitionSnapshot) -> Option<i64>| Some(of(after)?.saturating_sub(of(before??)?));
     // The growth is negative if the topic was created again, because its offsets then begin at 0.

@@ -70,8 +70,8 @@ impl History {
         minutes.filter(|(_, mean)| !mean.is_nan()).map(|(minute, mean)| (minute, f64::from(*mean))).collect()
     }
 
-    /// Keeps the history of at most `max` subjects of one kind, such as topics, and adds their new flows. The subjects with the
-    /// highest sum of `measure` over their history are kept, and the other subjects of this kind are forgotten.
+    /// Adds `flows` to the histories of one kind of subject, such as topics. At most `max` subjects of this kind keep a history: the
+    /// subjects with the highest sum of `measure`.
     fn keep(
         &mut self,
         max: usize,
@@ -90,8 +90,8 @@ impl History {
         flows.sort_by_cached_key(weight);
         flows.truncate(max);
         let kept: BTreeMap<Subject, Flow> = flows.into_iter().cold_collect();
-        // A missing subject keeps its history while there is room. The subject may be back soon, like the groups of a broker
-        // that restarts.
+        // A subject that is missing from this sample keeps its history while there is room. The subject may be back soon, like the groups
+        // of a broker that restarts.
         let mut room = max - kept.len();
         self.0.retain(|subject, _| {
             !is_of_kind(subject)

@@ -58,8 +58,8 @@ const REST_MAX: Duration = Duration::from_secs(16);
 /// How long a page waits for a new sample that the page has triggered. After this time, the page shows the previous sample.
 const FRESH_SAMPLE_TIMEOUT: Duration = Duration::from_millis(15);
 
-/// How long a page waits for the sample after a change. The wait for the first sample is this time plus the timeout of a
-/// request.
+/// How long a page waits for a new sample after the user has made a change. For the first sample, a page waits this long plus the request
+/// timeout.
 const NEW_SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A cluster at one moment.
@@ -136,7 +136,7 @@ impl Watch {
         Ok(Arc::new(Self(shared)))
     }
 
-    /// The latest sample. Looking makes samples more frequent.
+    /// Returns the latest sample. The call tells the sampler that somebody is looking, so samples become more frequent.
     ///
     /// # Errors
     /// If the first sample takes longer than a request may.
@@ -154,7 +154,7 @@ impl Watch {
         self.0.state.lock().latest.clone().ok_or_else(silent)
     }
 
-    /// Waits a short time for a sample that begins now, so that the next page shows a change.
+    /// Requests a new sample, and waits a short time for the result. The next page then shows the change that the user has made.
     pub(crate) fn refresh(&self) {
         let now = Instant::now();
         self.0.update(|state| state.is_requested = true);
@@ -222,8 +222,8 @@ impl Sampler<'_> {
                 state.is_looked_at = false;
                 state.is_requested = false;
             });
-            // Each sample runs on a thread of its own: the allocator keeps the memory that a thread has freed until this thread
-            // works again, or ends.
+            // Each sample runs on a new thread. The allocator keeps a thread's freed memory until the thread works again or ends, so a
+            // sleeping sampler would hold that memory.
             let sampled = std::thread::scope(|threads| {
                 let sample = || {
                     let _context = self.runtime.enter();
@@ -292,9 +292,9 @@ impl Sampler<'_> {
     }
 }
 
-/// The time of a small request in milliseconds, and a snapshot.
+/// Measures the latency of a DescribeCluster request, and takes a snapshot. Returns the latency in milliseconds, and the snapshot.
 async fn measure(admin: &Admin) -> Result<(f64, Snapshot), ClientError> {
-    // Only a new connection shows that the login still holds.
+    // Only a new connection shows whether the cluster still accepts the login.
     let new = Admin::new(NetworkClient::new(admin.client().config().clone()));
     new.describe_cluster(FencedBrokers::Excluded).await?;
     let asked_at = Instant::now();

@@ -43,8 +43,8 @@ impl Group for StreamsGroup {
     }
 
     fn loaded(&mut self, context: &mut EventContext<'_>) {
-        // Members may still have a small endpoints epoch from the previous coordinator, for a different list of endpoints. An epoch that
-        // starts from the clock is unlikely to equal that number.
+        // The endpoints epoch starts from the clock. Members may still have an epoch from the previous coordinator, for a different list of
+        // endpoints. The new epoch is unlikely to equal that old epoch.
         self.endpoints_epoch = context.now.clock_ms.rem_euclid(1 << 30) as i32;
         self.restore_alarms(context);
     }

@@ -27,8 +27,8 @@ pub(crate) struct StreamsEpoch {
     /// The topology epoch if all topics of the topology exist with the right partitions; otherwise −1.
     pub(crate) validated_topology_epoch: i32,
     pub(crate) assignment_configs: BTreeMap<String, String>,
-    /// Two topology epochs: the epoch whose description Kafka's plug-in has stored, and the epoch whose description the plug-in has
-    /// refused. Milena preserves both numbers, but does not use them.
+    /// Two topology epochs from Kafka's plug-in for topology descriptions: the epoch of the stored description, and the epoch of the
+    /// refused description. Milena preserves both numbers, but does not use them.
     pub(crate) description_epochs: (i32, i32),
 }
 

@@ -169,8 +169,8 @@ impl PartitionCounts<'_> {
         }
     }
 
-    /// Step 2: gives joined topics equal partition counts. A copartition group may consist of repartition topics only. As in Kafka, such a
-    /// group takes the count that the application has set for any repartition topic of the topology, if there is such a count.
+    /// Step 2: gives joined topics equal partition counts. A copartition group may consist of repartition topics only. If the application
+    /// has set a count for any repartition topic of the topology, such a group takes that count, as in Kafka.
     fn copartition(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let internal = || all.iter().flat_map(|it| &it.repartition_source_topics);
         let repartitions: BTreeSet<_> = internal().map(|it| &it.name).cold_collect();

@@ -49,7 +49,8 @@ impl StreamsGroup {
         let target_epoch = self.target_epoch.epoch;
         let (mut assigned, mut revoking): (HeldTasks, HeldTasks) =
             before.assigned.clone().into_iter().partition(|(it, _)| {
-                // If the goal has a standby or warm-up task as an active task, the member keeps the task until its role can change.
+                // The member keeps a standby or warm-up task that is to become active. The task changes its role later, without being
+                // revoked.
                 goal.contains(it) || goal.contains(&(Role::Active, it.1.clone()))
             });
         let wanted = goal.iter().filter(|it| !before.assigned.contains_key(it));

@@ -60,7 +60,8 @@ pub struct StreamsHeartbeatAnswer {
     pub heartbeat_interval_ms: i32,
     /// How often the member reports its task offsets.
     pub task_offset_interval_ms: i32,
-    /// The lag, in records, at which a warm-up task reports its offsets at once; `None` for a member that has left.
+    /// The lag threshold for warm-up tasks, in records. A task that has caught up this far reports its offsets at once. `None` for a member
+    /// that has left.
     pub acceptable_recovery_lag: Option<i64>,
     /// Conditions of the group that the application should know.
     pub statuses: Vec<Status>,

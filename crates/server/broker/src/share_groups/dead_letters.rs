@@ -24,7 +24,7 @@ use crate::partition::{Isolation, Partition, ReadRequest, Source};
 /// The topic setting that allows share groups to write dead letters to the topic.
 const ENABLE: &str = "errors.deadletterqueue.group.enable";
 
-/// The most dead letters in one batch.
+/// The limit on the dead letters in one batch.
 const LETTERS_MAX: i64 = 1_000;
 
 /// How many bytes of the source partition are read at once, to copy the original records.

@@ -69,7 +69,8 @@ struct PendingFetch {
     request: ShareFetch,
     /// The share partition for each partition of the request; `None` if this broker does not lead the partition.
     share_partitions: Vec<Option<Arc<LedSharePartition>>>,
-    /// For each partition of the request, the state check that has to pass before records are delivered.
+    /// For each partition of the request, a check that the state in memory still matches the share coordinator's state. Records are
+    /// delivered only after the check has passed.
     checks: Vec<Check>,
     limits: Limits,
     isolation: Isolation,
@@ -147,7 +148,7 @@ impl ShareGroups {
 }
 
 impl PendingFetch {
-    /// Tries to acquire records. Returns `None` if the fetch has to wait longer, which never happens with `is_last`.
+    /// Tries to acquire records. Returns `None` if the fetch has to wait longer. If `is_last` is true, the result is never `None`.
     async fn attempt(self: &Arc<Self>, is_last: bool) -> Option<Results> {
         let mut results = self.read_all(is_last, IoMode::NonBlocking);
         if !results.iter().any(|(_, result)| result.is_ok())

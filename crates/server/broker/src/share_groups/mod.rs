@@ -3,9 +3,9 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `requests` | the order of acknowledging, fetching and giving back in ShareAcknowledge and ShareFetch |
+//! | `requests` | the order of acknowledging, fetching and releasing records in ShareAcknowledge and ShareFetch |
 //! | `sessions` | share sessions, acknowledgements, and which share partitions are in memory |
-//! | `fetch` | ShareFetch: reads, locks, and waits |
+//! | `fetch` | ShareFetch: reads the log, locks records, and waits for new records |
 //! | `led_share_partition` | the state of a share partition that this broker leads |
 //! | `partition_driver` | the task of each share partition: loads the state, writes changes, and expires locks |
 //! | `dead_letters` | records that cannot be delivered (KIP-1191) |

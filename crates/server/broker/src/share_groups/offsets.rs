@@ -18,7 +18,7 @@ use super::persister::StateCall;
 use crate::coordinators::share::SHARE_STATE_TOPIC;
 use crate::coordinators::{Asked, Unavailable};
 
-/// The most calls that one request has under way at the same time.
+/// The limit on the concurrent calls of one request.
 const CALLS_MAX: usize = 256;
 
 /// The result for each partition.

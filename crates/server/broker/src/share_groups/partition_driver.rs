@@ -19,7 +19,8 @@ use crate::partition::{Isolation, OffsetQuery, OffsetsRequest, ReadFrom};
 /// The pause before the search for a start offset is repeated.
 const SEARCH_BACKOFF: Duration = Duration::from_millis(200);
 
-/// The longest sleep between two checks for expired locks. If the lock duration was lowered, a new lock may expire before the older locks.
+/// The longest sleep between two checks for expired locks. The limit is needed because a new lock may expire before the older locks, if the
+/// lock duration was lowered.
 const LOCK_CHECK_MS: i64 = 1_000;
 
 impl ShareGroups {
@@ -139,8 +140,8 @@ impl ShareGroups {
         }
     }
 
-    /// Makes a state check, if a check is due. The start offsets are compared as well as the state epochs, because the epochs of a group
-    /// that is deleted and created again start from the beginning.
+    /// If a check is due, compares `stored` with the share coordinator's state epoch and start offset. The state epoch alone is not enough:
+    /// the epochs start over when a group is deleted and created again.
     async fn check(
         &self,
         share_partition: &LedSharePartition,

@@ -155,8 +155,8 @@ impl ShareGroups {
             .cloned()
             .filter(|share_partition| self.is_current(share_partition));
         let acknowledge = |partition: &mut SharePartition| {
-            // The ticket covers all earlier changes, too. An acknowledgement below the start offset changes nothing, but has to wait until
-            // that start offset is durable.
+            // The ticket covers all earlier changes, too. An acknowledgement below the start offset changes nothing. Its response still has
+            // to wait until that start offset is durable.
             partition
                 .acknowledge(&member.member_id, acknowledgements, &limits, now_ms)
                 .map(|()| partition.ticket())

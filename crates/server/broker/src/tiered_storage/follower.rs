@@ -21,7 +21,7 @@ const EARLIEST_PENDING_UPLOAD: (i64, i16) = (-6, 11);
 
 impl TieredStorage {
     /// Finds the follower's new local start, with the leader epochs and producers at that offset. The new start is the end of a remote
-    /// segment after which the leader has all records on its disk. `None` if the follower can continue at its own log end, or at the
+    /// segment. The leader has all later records on its disk. Returns `None` if the follower can continue at its own log end, or at the
     /// leader's log start.
     pub(crate) async fn find_start(
         &self,

@@ -1,4 +1,5 @@
-//! Inspects a partition against a current ledger: up to which offset the log is copied, what retention removes, and which work is due.
+//! Compares a partition's log with the ledger, the list of remote segments. The inspection finds how far the log is copied, which segments
+//! retention removes, and which work is due.
 
 use std::sync::Arc;
 
@@ -26,7 +27,7 @@ pub(super) struct DueWork {
     pub(super) has_new_start: bool,
 }
 
-/// Tells the partition's log up to which offset remote storage has its records. May wait for the disk.
+/// Tells the partition's log the offset up to which the records are in remote storage. May wait for the disk.
 pub(super) fn update_tiered_end(partition: &Partition, shard: &Shard) {
     partition.log().update_tiered_end(|epochs, offsets| {
         let state = shard.state();
@@ -35,7 +36,7 @@ pub(super) fn update_tiered_end(partition: &Partition, shard: &Shard) {
     });
 }
 
-/// Whether the first segment that remote storage lacks is to be copied now.
+/// Whether `segment` has to be copied now. `segment` is the first segment that remote storage lacks.
 pub(super) fn is_due(log: &Log, segment: &ClosedSegment, now_ms: i64) -> bool {
     let config = log.config();
     let age_ms = now_ms.saturating_sub(segment.max_timestamp_ms);
@@ -45,8 +46,8 @@ pub(super) fn is_due(log: &Log, segment: &ClosedSegment, now_ms: i64) -> bool {
 }
 
 impl TieredStorage {
-    /// Applies retention, updates the partition's status, and returns the work that is due. This broker must have led the partition in
-    /// `epoch` since before `shard` was read. May wait for the disk.
+    /// Applies retention, updates the partition's status, and returns the work that is due. May wait for the disk. The caller must have
+    /// read `shard` to its end after this broker became the leader in `epoch`.
     pub(super) fn inspect(
         &self,
         partition: &Partition,
@@ -102,8 +103,8 @@ impl TieredStorage {
         Ok(DueWork { copies, removals: segments, is_switched_off: false, has_new_start })
     }
 
-    /// The explanations for segments that are not copied yet. Warnings are added only if `first` was already due at the previous
-    /// inspection, because every segment waits for some time between its closing and the next inspection.
+    /// The explanations for segments that are not copied yet. Warnings are added only if the segment `first` was already due at the
+    /// previous inspection. A shorter wait is normal: every closed segment waits for the next inspection.
     fn waits(
         &self,
         partition: &Partition,

@@ -1,5 +1,5 @@
-//! This broker's copy of the ledger: all of `__remote_log_metadata` in memory. No task follows the topic continuously. A caller that needs
-//! a current view of a partition first reads the partition's shard to its end.
+//! This broker's copy of the ledger: all of `__remote_log_metadata` in memory. A *shard* is one partition of that topic. No task follows
+//! the topic continuously. A caller that needs a current view first reads the shard to its end.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, RwLockReadGuard, RwLockWriteGuard};

@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::partition::TierError;
 
-/// The most memory that all transfers of one kind use together, unless a single transfer needs more.
+/// The limit on the memory of all transfers of one kind together. A single transfer may exceed the limit.
 const MEMORY_BYTES: u64 = 128 << 20;
 const PERMITS: u32 = 1 << 20;
 /// A throttled transfer reads the rate limit again after this time, in case the limit has changed.
@@ -18,7 +18,8 @@ const RATE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(super) struct Limits {
     permits: Semaphore,
-    /// The bytes of earlier transfers that the rate has not covered yet, and the time at which that number was computed.
+    /// The bytes of earlier transfers that are not paid off yet, and the time at which that number was computed. The debt shrinks at the
+    /// configured byte rate.
     debt: Mutex<(f64, Instant)>,
     /// While the store fails: the length of the backoff, and the time of the next attempt.
     backoff: watch::Sender<Option<(Duration, Instant)>>,
@@ -44,7 +45,7 @@ impl Limits {
         self.permits.acquire_many((PERMITS / count_max).max(of_memory)).await.expect("it is never closed")
     }
 
-    /// Waits until `rate`, in bytes a second, has covered the earlier transfers. Then charges `bytes` for the caller's transfer.
+    /// Waits until the debt of earlier transfers is paid off at `rate` bytes per second. Then adds `bytes` to the debt.
     pub(super) async fn throttle(&self, bytes: u64, rate: impl Fn() -> u64) {
         let mut debt = self.debt.lock().await;
         loop {

@@ -22,7 +22,7 @@ impl TieredStorage {
         segments: &[Arc<RemoteSegment>],
         meter: &Meter,
     ) -> Result<(), TierError> {
-        // All segments are marked before any wait for the store, while the decision to delete is still current.
+        // All segments are marked as `DeleteStarted` first. The store may be slow, and the decision to delete may be outdated after a wait.
         for some in segments.chunks(SEGMENTS_AT_ONCE) {
             self.mark(shard, some, SegmentState::DeleteStarted).await?;
         }

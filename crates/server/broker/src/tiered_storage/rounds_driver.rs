@@ -136,7 +136,7 @@ impl Rounds {
             (TierWork::Sweep, sweeps),
         ] {
             if !is_due {
-                // Clears an earlier failure: the work has been done since, or is no longer needed.
+                // Clears an earlier failure of this work. The work is not due, so it has succeeded meanwhile or is no longer needed.
                 if work != TierWork::Sweep {
                     partition.tier().note(work, None);
                 }

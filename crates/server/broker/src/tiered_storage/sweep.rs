@@ -11,7 +11,7 @@ use types::{ColdCollect, Uuid};
 use super::TieredStorage;
 use crate::partition::{Findings, Partition, TierError};
 
-/// The most segments that one log line names.
+/// One log line names at most this many segments.
 const NAMED_MAX: usize = 10;
 
 impl TieredStorage {
@@ -33,7 +33,8 @@ impl TieredStorage {
         self.removals.note(&listed, config.backoff);
         drop(permit);
         let mut listed = listed?;
-        // A segment is in the ledger before its objects exist, so a ledger that is read after the listing knows every listed copy.
+        // The ledger is read after the listing. A segment is in the ledger before its objects exist, so the ledger then knows every listed
+        // copy.
         let shard = self.ledger.current(id).await?;
         let (abandoned, found) = {
             let state = shard.state();

@@ -19,7 +19,7 @@ pub(super) struct Draft {
 pub(super) struct Process {
     pub(super) members: Vec<usize>,
     tasks: usize,
-    /// The members of the process, by their numbers of tasks. Built on demand, and discarded by `Draft::give`.
+    /// The members of the process, ordered by their task counts. The queue is built on demand, and discarded by `Draft::give`.
     queue: Option<Queue>,
 }
 
@@ -122,8 +122,8 @@ impl Draft {
     }
 }
 
-/// The processes and their members, in the iteration order of Kafka's hash maps. Kafka's map of processes grows before an insertion, and
-/// has the newest key of each bucket first.
+/// The processes and their members, in the iteration order of Kafka's hash maps. Kafka's map of processes is resized before an insertion.
+/// Within a bucket of that map, the newest key comes first.
 fn processes(members: &[Candidate], order: &[usize]) -> Vec<Process> {
     let mut table = HashOrder::with_capacity(members.len());
     let mut by_id = BTreeMap::new();

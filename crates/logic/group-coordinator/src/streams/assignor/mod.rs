@@ -33,7 +33,7 @@ pub(super) struct Candidate {
     pub(super) offsets: Arc<TaskOffsets>,
 }
 
-/// A task, where the task was before, and where the assignor has placed the task. Members and processes are given as indexes.
+/// A task with its previous holders and its new processes. Members and processes are given as indexes.
 struct TaskPlacement {
     task: Task,
     is_stateful: bool,

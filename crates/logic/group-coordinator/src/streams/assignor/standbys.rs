@@ -10,8 +10,8 @@ use super::draft::Draft;
 use super::{Candidate, TaskPlacement};
 use crate::streams::{Role, StreamsGroupSettings};
 
-/// Places all standby tasks. Tasks are visited in reverse order, so the tasks that members had to give up as active tasks come first, and
-/// can stay with these members as standbys.
+/// Places all standby tasks. Tasks are visited in reverse order, so the active tasks that members had to give up come first. Each such task
+/// can then stay with its previous member as a standby.
 pub(super) fn place(
     draft: &mut Draft,
     placements: &mut [TaskPlacement],

@@ -7,7 +7,7 @@ use waits::{Explanation, FlightState, QueueReport, QueueWait, RecordsInFlight};
 
 use crate::share_groups::ShareGroups;
 
-/// The most ranges of records in a report. Rounding may add one range for each partition.
+/// The limit on the ranges of records in a report. Rounding may add one range for each partition.
 const LISTED_MAX: usize = 5_000;
 
 /// The deliveries of a share partition at one moment.
@@ -42,7 +42,8 @@ impl ShareGroups {
         self.registry().share_partitions.keys().cloned().collect()
     }
 
-    /// The deliveries of each share partition of a group. All partitions together list about `listed_max` ranges of records at most.
+    /// The deliveries of each share partition of a group. `listed_max` limits the listed ranges of records. The limit is divided among the
+    /// partitions, and rounded up.
     pub(crate) fn deliveries(&self, group_id: &str, listed_max: usize) -> impl Iterator<Item = Deliveries> {
         let all: Vec<_> = self
             .registry()

@@ -13,8 +13,8 @@ use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
-    /// Puts the aborted transactions with records in `first` into the cache. Does nothing while a transaction that began before the end of
-    /// `first` is still open.
+    /// Caches the aborted transactions that have records in the span `first`. Does nothing while the last stable offset is below the end of
+    /// that span.
     pub(super) async fn load_aborted(
         &self,
         partition: &Arc<Partition>,

@@ -14,8 +14,9 @@ use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
-    /// For each partition, finds the first record below the local start whose timestamp is at least the given timestamp. Search the local
-    /// log first, because the local start may move up at any time. Without a `timeout`, the timeout from the settings applies.
+    /// For each partition, finds the first remote record whose timestamp is at least the given timestamp. Only offsets below the local
+    /// start are searched. The caller has to search the local log first, because the local start may move up at any time. Without a
+    /// `timeout`, the timeout from the settings applies.
     #[io::boxed]
     pub async fn find_by_time(
         &self,

@@ -13,15 +13,15 @@ use types::{ColdCollect, Offset, TopicIdPartition, Uuid};
 
 use crate::partition::{Partition, TierError};
 
-/// The most windows in the cache. Each window needs a file descriptor.
+/// The limit on the windows in the cache. Each window needs a file descriptor.
 const WINDOWS_MAX: usize = 256;
 const SEGMENTS_MAX: usize = 1024;
 /// The smallest size limit of the cache. In a smaller cache, two readers would evict each other's windows.
 const BYTES_MIN: u64 = 128 << 20;
 /// How long a window or the information about a segment stays in the cache after its last use.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a window stays after a reader has reached its end. The time lets other readers of the same offsets use the window, and is short
-/// so that the window is usually gone before the kernel writes its file to the disk.
+/// How long a window stays after a reader has reached its end. Other readers of the same offsets can use the window meanwhile. The time is
+/// short, so the window's file is usually deleted before the kernel writes the file to the disk.
 const IDLE_TIMEOUT_WHEN_READ: Duration = Duration::from_secs(5);
 /// The pause before a failed download is tried again.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
@@ -123,7 +123,7 @@ impl Cache {
         evicted.into_iter().map(|entry| entry.loaded).collect()
     }
 
-    /// The window size at which the cache has room for four windows of each segment that is being read.
+    /// The size limit for a window, in bytes. With this size, the cache has room for four windows of each segment that is being read.
     pub(super) fn fair_window_bytes(&self, bytes_max: u64) -> u64 {
         let fresh = Instant::now() + IDLE_TIMEOUT_WHEN_READ;
         let read =

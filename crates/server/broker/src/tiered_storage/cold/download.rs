@@ -16,8 +16,8 @@ use crate::tiered_storage::TieredStorage;
 /// Each window of a sequential reader is twice as large as the previous window, from 1 MiB up to 32 MiB.
 const WINDOW_BYTES_MIN: u64 = 1 << 20;
 const WINDOW_BYTES_MAX: u64 = 32 << 20;
-/// The most attempts to download a window. Four attempts are enough for this case: one attempt that continues the previous window, one
-/// damaged download, and two downloads that confirm each other.
+/// The limit on the attempts to download a window. Four attempts cover one attempt that continues the previous window, one damaged
+/// download, and two downloads that confirm each other.
 const ATTEMPTS: usize = 4;
 
 fn damaged(segment: &RemoteSegment, reason: impl std::fmt::Display) -> TierError {
@@ -141,8 +141,8 @@ impl TieredStorage {
             let open = self.open(partition, segment).await?;
             let meter = &partition.tier().meter;
             let content = self.segments.index(&open, index, meter).await?;
-            // Two indexes need no second download: a producer snapshot has a checksum, and a wrong position in the offset index is noticed
-            // when the window is verified.
+            // The producer snapshot and the offset index need no second download. The snapshot has a checksum. A wrong position in the
+            // offset index is noticed when the window is verified.
             let is_verified_later = matches!(index, Index::Producers | Index::Offsets);
             let is_sound = is_verified_later || content == self.segments.index(&open, index, meter).await?;
             decode(&content)

@@ -51,8 +51,8 @@ impl TieredStorage {
         let needs_aborted = request.isolation == Isolation::ReadCommitted;
         let span = span_of(partition, &*self.ledger.shard(partition.id())?, offset);
         let visible_end = if needs_aborted { read.last_stable_offset } else { read.high_watermark };
-        // If the replica has just started its local log after this segment, the replica may not know yet whether the segment's transactions
-        // were committed or aborted.
+        // A read_committed fetch waits until the last stable offset has reached the end of the span. A replica whose local log has just
+        // started after this segment may not know yet which of the segment's transactions were aborted.
         if needs_aborted && span.as_ref().is_some_and(|span| span.end > visible_end) {
             return Ok(None);
         }
