@@ -28,6 +28,9 @@ const LOGGERS: &[(&str, &[&str])] = &[
             "commands",
             "kafka_commands",
             "kcat",
+            "kafka_node_commands",
+            "connection",
+            "record_formats",
             "web_console",
             "terminal",
         ],
@@ -54,7 +57,20 @@ const LOGGERS: &[(&str, &[&str])] = &[
 const RENAMED: &[(&str, &[&str])] = &[
     ("log", &["storage"]),
     ("http_server", &["web"]),
-    ("command_line", &["command_line", "commands", "kafka_commands", "kcat", "web_console", "terminal"]),
+    (
+        "command_line",
+        &[
+            "command_line",
+            "commands",
+            "kafka_commands",
+            "kcat",
+            "kafka_node_commands",
+            "connection",
+            "record_formats",
+            "web_console",
+            "terminal",
+        ],
+    ),
 ];
 
 /// Replaces the filter of the log by a new one, in the notation of `RUST_LOG`.
@@ -257,7 +273,17 @@ mod tests {
         assert_eq!(filter, "info,storage::cleaner=debug,storage,storage=warn,net::log=debug,[log]=trace");
         assert_eq!(unknown_word(&filter), None);
         let split = with_current_names("command_line=debug");
-        let crates = ["command_line", "commands", "kafka_commands", "kcat", "web_console", "terminal"];
+        let crates = [
+            "command_line",
+            "commands",
+            "kafka_commands",
+            "kcat",
+            "kafka_node_commands",
+            "connection",
+            "record_formats",
+            "web_console",
+            "terminal",
+        ];
         assert_eq!(split, crates.map(|name| format!("{name}=debug")).join(","));
         let inner = with_current_names("command_line::commands::connect=warn,command_line::commands");
         assert_eq!(inner, "commands::connect=warn,commands");
