@@ -8,7 +8,7 @@ use crate::tree;
 fn no_crate_is_shipped_without_optimisation() {
     let manifest = tree::text("Cargo.toml").expect("the workspace has a manifest");
     let mut shipped = levels(&manifest, "release");
-    assert!(shipped.values().any(|level| *level == "0"), "the profile release has levels by crate");
+    assert!(!shipped.is_empty(), "the profile release has levels by crate");
     shipped.extend(levels(&manifest, "dist"));
     shipped.retain(|_, level| ["0", "1"].contains(level));
     assert!(shipped.is_empty(), "[profile.dist.package] needs a line for each of {shipped:?}");

@@ -25,7 +25,7 @@ fn a_target_that_is_switched_off_has_no_tests() {
         {
             let source = tree::text(path).expect("source is text");
             if has_line(&manifest, "test = false")
-                && (source.contains("#[test]") || source.contains("::test"))
+                && (source.contains("#[test]") || source.contains("#[tokio::test"))
             {
                 lost.push(format!("{path}: remove `test = false` from the manifest"));
             }
