@@ -1,6 +1,7 @@
-//! Dead letters (KIP-1191): a record in another topic for each record that is rejected or delivered too often.
+//! Dead letters (KIP-1191). When a record is rejected or reaches the delivery limit, the broker writes a record about the failure, the dead
+//! letter, to the group's dead-letter topic.
 //!
-//! A record's state "archiving" is durable before its dead letter is written, and the record is archived only afterwards. So a crash may
+//! The broker first makes the record's state "archiving" durable, then writes the dead letter, and then archives the record. So a crash may
 //! duplicate a dead letter, but never loses a dead letter.
 
 use std::collections::BTreeMap;
@@ -24,20 +25,20 @@ use crate::partition::{Isolation, Partition, ReadRequest, Source};
 /// The topic setting that allows share groups to write dead letters to the topic.
 const ENABLE: &str = "errors.deadletterqueue.group.enable";
 
-/// The limit on the dead letters in one batch.
+/// The maximum number of dead letters in one batch.
 const LETTERS_MAX: i64 = 1_000;
 
 /// How many bytes of the source partition are read at once, to copy the original records.
 const READ_BYTES: usize = 1 << 20;
 
-/// The pause after a failure.
+/// The pause before a failed write of dead letters is retried.
 const RETRY_BACKOFF: Duration = Duration::from_secs(1);
 
 /// Why dead letters are not written.
 enum Failure {
     /// The settings allow no dead letters. As in Kafka, the records are archived without dead letters.
     Refused(String),
-    /// A failure that may pass; the write is tried again.
+    /// The failure may be temporary, so the write is retried.
     Temporary(String),
 }
 
@@ -135,8 +136,8 @@ impl ShareGroups {
         Ok(end)
     }
 
-    /// The partition that receives the dead letters of a source partition, and its `max.message.bytes`. A missing topic is created if the
-    /// settings allow that.
+    /// The partition that receives the dead letters of a source partition, and the `max.message.bytes` of the dead-letter topic. Creates a
+    /// missing dead-letter topic if the settings allow automatic creation.
     async fn destination(
         &self,
         config: &GroupConfig,
@@ -223,8 +224,8 @@ impl ShareGroups {
         }
     }
 
-    /// Reads about `bytes_max` bytes of the records in `first..end` that the log still has. Also returns the offset up to which the log was
-    /// searched.
+    /// Reads the keys and values of the records in `first..end`, and stops after about `bytes_max` bytes. Records that are no longer in the
+    /// log are left out. Also returns the offset up to which the log was searched.
     async fn originals(
         &self,
         source: &Arc<Partition>,
@@ -258,8 +259,8 @@ impl ShareGroups {
     }
 }
 
-/// Decodes the keys and values for [`ShareGroups::originals`]. Records that cannot be decoded are left out, and get dead letters without a
-/// copy: the damage may be the reason why consumers have failed on these records.
+/// Decodes the keys and values for [`ShareGroups::originals`]. A record that cannot be decoded is left out, so its dead letter has no key
+/// and no value. Such a record is not an error here, because the damage may be the reason why consumers have failed on the record.
 fn decoded(batches: Bytes, first: i64, end: i64, bytes_max: usize) -> (Originals, i64) {
     let mut originals = Originals::new();
     let mut bytes = 0;

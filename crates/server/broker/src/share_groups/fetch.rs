@@ -1,7 +1,7 @@
 //! ShareFetch: reads the log from the first available record, and locks the records that the member gets.
 //!
-//! No mutex is held while the log is read. If another member has acquired the records meanwhile, the read is repeated at the next available
-//! record.
+//! No mutex is held while the log is read. If another member acquires the records during the read, the fetch reads again from the next
+//! available record.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use crate::partition::{
 /// The records that a ShareFetch request asks for.
 #[derive(Clone, Debug)]
 pub struct ShareFetch {
-    /// The member.
+    /// The member that has sent the request.
     pub member: ShareMember,
     /// The partitions, in the order in which they are read.
     pub partitions: Vec<Arc<Partition>>,
@@ -50,7 +50,7 @@ pub struct ShareRead {
     share_partition: Arc<LedSharePartition>,
 }
 
-/// Why a partition delivers nothing.
+/// Why a ShareFetch fails for one partition.
 #[derive(Debug, thiserror::Error)]
 pub enum ShareFetchError {
     /// The partition's log cannot be read on this broker.
@@ -114,8 +114,9 @@ impl ShareGroups {
             return results;
         }
         loop {
-            // The wait is registered before the attempt, so that no change is missed. The purgatory calls the closure at the first poll;
-            // `is_first` keeps that call from counting as a change.
+            // The wait is registered in the purgatory before the attempt to acquire records, so that no change of a partition is missed.
+            // The purgatory also calls the closure at the first poll, when nothing has changed. `is_first` makes the closure ignore that
+            // call.
             let keys = pending.request.partitions.iter().map(|partition| partition.id());
             let mut is_first = true;
             let mut changed = pin!(
@@ -140,7 +141,7 @@ impl ShareGroups {
         }
     }
 
-    /// Undoes the locks on records that are not sent.
+    /// Unlocks records that were acquired but will not be sent, and restores their delivery counts.
     pub(super) fn give_back(&self, member: &ShareMember, read: &ShareRead) {
         read.share_partition.change(|partition| partition.give_back(&member.member_id, &read.acquired));
         self.wake_fetches(&read.share_partition);
@@ -164,8 +165,8 @@ impl PendingFetch {
                 .await;
         }
         results.retain(|(_, result)| !needs_disk(result));
-        // The wait ends if there are records, or if there is a leadership error. Other errors do not end the wait, because a client would
-        // repeat its request at once.
+        // The fetch stops waiting if there are records or a leadership error. After any other error the fetch keeps waiting, because an
+        // early response would make the client repeat its request immediately.
         let ends_wait = |result: &_| {
             matches!(result, Ok(_) | Err(ShareFetchError::Read(PartitionReadError::Leadership(_))))
         };
@@ -216,8 +217,8 @@ impl PendingFetch {
         results
     }
 
-    /// The bytes that the fetch could deliver now. A partition that is read from remote storage, or whose read fails, counts as
-    /// `min_bytes`.
+    /// The number of bytes that the fetch could deliver now. If a partition's records are in remote storage, or if the read fails, the
+    /// partition counts as having `min_bytes` available.
     fn available_bytes(&self, io_mode: IoMode) -> usize {
         let of_partition =
             |(partition, share_partition): (&Arc<Partition>, &Option<Arc<LedSharePartition>>)| {
@@ -254,7 +255,7 @@ impl PendingFetch {
             self.next_offset(partition, share_partition).filter(|from| tried.replace(*from) != Some(*from))
         {
             let read = match self.read(partition, from, max_bytes, io_mode) {
-                // The log start has just moved.
+                // The log start offset has just moved past `from`. The next iteration skips the deleted records.
                 Err(PartitionReadError::Read(ReadError::OffsetOutOfRange { .. })) => continue,
                 read => read?,
             };
@@ -285,7 +286,8 @@ impl PendingFetch {
         Ok(None)
     }
 
-    /// The offset of the first available record that the member may read. Archives the records before the log start.
+    /// The offset of the first available record that the member may read. As a side effect, archives the records before the log start
+    /// offset.
     fn next_offset(&self, partition: &Partition, share_partition: &LedSharePartition) -> Option<Offset> {
         let offsets = partition.log().offsets();
         let (next, _) = share_partition.change(|it| {

@@ -18,7 +18,8 @@ pub(super) struct LedSharePartition {
     led_until: AtomicI32,
     /// The locks and delivery counts; `None` while the state is being loaded, and after the driver task has ended.
     state: Mutex<Option<SharePartition>>,
-    /// The checks that detect whether the group's state was reset after this broker loaded the state.
+    /// Tracks the comparisons of `state` with the share coordinator's state. A comparison detects whether the group's state was reset after
+    /// this broker loaded the state.
     checks: Mutex<Checks>,
     /// The [`Ticket`] (sequence number) of the last durable change, or the error with which the driver task has ended.
     pub(super) written: watch::Sender<Result<Ticket, ErrorCode>>,
@@ -42,8 +43,9 @@ impl LedSharePartition {
         }
     }
 
-    /// Whether the state is still valid if this broker now leads the partition in `epoch`. The state stays valid if the epoch has risen by
-    /// at most one, because a move to another broker and back raises the epoch by at least two.
+    /// Whether the state in memory is still valid, given that this broker now leads the partition in `epoch` (`None`: not the leader). The
+    /// state is valid if `epoch` is at most `led_until + 1`. Another broker cannot have led in between, because moving the leadership away
+    /// and back raises the epoch by at least two.
     pub(super) fn is_current(&self, epoch: Option<LeaderEpoch>) -> bool {
         let follows = |LeaderEpoch(epoch)| {
             let next = |until: i32| (epoch <= until.saturating_add(1)).then_some(until.max(epoch));
@@ -66,8 +68,8 @@ impl LedSharePartition {
         self.changed.notify_one();
     }
 
-    /// Calls `change` on the state; `None` if the state is not loaded. Returns the result of `change`, and a ticket if there are new
-    /// changes to write.
+    /// Calls `change` on the state. Returns the result of `change`, with a ticket if `change` has left new changes to write. Returns `None`
+    /// if the state is not loaded.
     pub(super) fn change<T>(
         &self,
         change: impl FnOnce(&mut SharePartition) -> T,

@@ -1,5 +1,5 @@
 //! Share groups on this broker (KIP-932): the sessions of members, the share partitions that this broker leads, and the calls to the share
-//! coordinator. The rules are in the crates `share-coordinator` and `group-coordinator`.
+//! coordinator. The logic without IO is in the crates `share-coordinator` and `group-coordinator`.
 //!
 //! | file | what |
 //! |---|---|
@@ -9,10 +9,10 @@
 //! | `led_share_partition` | the state of a share partition that this broker leads |
 //! | `partition_driver` | the task of each share partition: loads the state, writes changes, and expires locks |
 //! | `dead_letters` | records that cannot be delivered (KIP-1191) |
-//! | `offsets` | requests that need both the group coordinator and the share coordinator: heartbeats, and describing, altering and deleting offsets |
+//! | `offsets` | requests that need both the group coordinator and the share coordinator: heartbeat; describe, alter and delete offsets |
 //! | `persister` | calls to the share coordinator, on this broker or on another broker |
 //!
-//! *Lock order:* the registry, then a share partition. No lock is held over `.await`.
+//! *Lock order:* `ShareGroups::registry` first, then the locks of a share partition. No lock is held over `.await`.
 
 mod dead_letters;
 mod fetch;
@@ -83,7 +83,7 @@ impl ShareGroups {
         }
     }
 
-    /// Runs the tasks of share partitions and the jobs of requests, until the future is dropped.
+    /// Runs the driver tasks of share partitions, and the background jobs that requests start, until the future is dropped.
     ///
     /// # Panics
     /// If a task or a job panics.
@@ -134,13 +134,13 @@ impl ShareGroups {
         }
     }
 
-    /// Starts a job that continues if its caller stops waiting.
+    /// Starts a background job. The job runs to its end even if the caller is cancelled.
     fn spawn(&self, job: impl Future<Output = ()> + Send + 'static) {
-        // Fails only if the node stops.
+        // Sending fails only while the node shuts down.
         let _ = self.jobs.send(Box::pin(job));
     }
 
-    /// Like [`Self::spawn`], but returns a future with the job's result; `None` if the node stops.
+    /// Like [`Self::spawn`], but returns a future with the job's result. The future yields `None` if the node shuts down first.
     fn detached<T: Send + 'static, J: Future<Output = T> + Send + 'static>(
         &self,
         job: J,

@@ -1,4 +1,5 @@
-//! Requests that need both the group coordinator and the share coordinator. A change continues even if its client disconnects.
+//! Requests that need both the group coordinator and the share coordinator. A change of a group's offsets continues even if the client
+//! disconnects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,7 +19,7 @@ use super::persister::StateCall;
 use crate::coordinators::share::SHARE_STATE_TOPIC;
 use crate::coordinators::{Asked, Unavailable};
 
-/// The limit on the concurrent calls of one request.
+/// The maximum number of concurrent calls that one request makes to share coordinators or to partition leaders.
 const CALLS_MAX: usize = 256;
 
 /// The result for each partition.
@@ -43,15 +44,15 @@ pub enum ShareOffsetsError {
 pub struct ShareOffset {
     /// All records before this offset are acknowledged or archived; −1 if the group has not read the partition.
     pub start_offset: Offset,
-    /// The leader epoch of the last leader that has read the state.
+    /// The leader epoch of the partition leader that has most recently read the share partition's state.
     pub leader_epoch: LeaderEpoch,
     /// The number of records that are neither acknowledged nor archived (KIP-1226); `None` if the number is not known.
     pub lag: Option<i64>,
 }
 
 impl ShareGroups {
-    /// ShareGroupHeartbeat. The answer does not wait until the state of new partitions is initialized; a later heartbeat assigns these
-    /// partitions.
+    /// ShareGroupHeartbeat. The state of new partitions is initialized in the background, and the response does not wait for the
+    /// initialization. A later heartbeat assigns the new partitions.
     pub fn heartbeat(
         self: &Arc<Self>,
         request: ShareHeartbeat,

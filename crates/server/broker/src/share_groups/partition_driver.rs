@@ -1,5 +1,5 @@
-//! The task of a share partition. Only this task writes the state to the share coordinator, so one write can carry the changes of several
-//! requests.
+//! The driver task of a share partition. Only the driver task writes the state to the share coordinator, so one write can carry the changes
+//! of several requests.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -19,8 +19,8 @@ use crate::partition::{Isolation, OffsetQuery, OffsetsRequest, ReadFrom};
 /// The pause before the search for a start offset is repeated.
 const SEARCH_BACKOFF: Duration = Duration::from_millis(200);
 
-/// The longest sleep between two checks for expired locks. The limit is needed because a new lock may expire before the older locks, if the
-/// lock duration was lowered.
+/// The longest sleep between two checks for expired locks. Sleeping until the earliest known expiry is not enough: if the lock duration is
+/// lowered, a new lock may expire before the older locks.
 const LOCK_CHECK_MS: i64 = 1_000;
 
 impl ShareGroups {
@@ -57,8 +57,9 @@ impl ShareGroups {
         }
     }
 
-    /// Reads the state from the share coordinator. If `share.auto.offset.reset` has to decide the start offset, that offset is written
-    /// before any record is delivered. Otherwise the next leader would decide again, and might skip records.
+    /// Reads the state from the share coordinator. If the state has no start offset yet, `share.auto.offset.reset` chooses the offset. The
+    /// chosen offset is written to the share coordinator before any record is delivered. Without that write, the next leader would choose
+    /// again, and might skip records.
     async fn load(&self, share_partition: &LedSharePartition) -> Result<ShareState, ErrorCode> {
         let state =
             self.persist_while_needed(share_partition, ReadState(share_partition.leader_epoch)).await?;
@@ -116,7 +117,8 @@ impl ShareGroups {
         remote.map(|found| found.offset).or(local).or(end)
     }
 
-    /// Writes changes as they come. `stored` is the state epoch and the start offset that the share coordinator has.
+    /// Writes each new change of the state to the share coordinator. `stored` holds the state epoch and the start offset that the share
+    /// coordinator has stored.
     async fn write_changes(
         &self,
         share_partition: &LedSharePartition,
@@ -140,8 +142,8 @@ impl ShareGroups {
         }
     }
 
-    /// If a check is due, compares `stored` with the share coordinator's state epoch and start offset. The state epoch alone is not enough:
-    /// the epochs start over when a group is deleted and created again.
+    /// If a check is due, compares `stored` with the share coordinator's state epoch and start offset. Comparing only the state epoch is
+    /// not enough, because state epochs start over when a group is deleted and created again.
     async fn check(
         &self,
         share_partition: &LedSharePartition,

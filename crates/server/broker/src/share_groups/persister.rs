@@ -1,4 +1,5 @@
-//! Calls to the share coordinator, on this broker or on another broker. Errors are Kafka's codes, because most errors come over the wire.
+//! Calls to the share coordinator, on this broker or on another broker. The calls fail with Kafka's error codes, because most errors arrive
+//! as codes in a response from another broker.
 
 use std::time::Duration;
 
@@ -21,7 +22,8 @@ use crate::CoordinatorTopic;
 use crate::coordinators::share::ShareCoordinator;
 use crate::coordinators::{Asked, Unavailable};
 
-/// How long a call is repeated. The time is below the default of `group.share.initialize.retry.interval.ms`.
+/// How long a call to the share coordinator is retried. The timeout is below the default of `group.share.initialize.retry.interval.ms` (30
+/// s).
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The first pause between two attempts. The pause doubles with each attempt.
@@ -30,13 +32,13 @@ const PAUSE_MIN: Duration = Duration::from_millis(10);
 /// The longest pause between two attempts.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// Whether a later call may succeed.
+/// Whether a call that has failed with `error` may succeed when retried.
 pub(super) fn is_temporary(error: ErrorCode) -> bool {
     use ErrorCode::{CoordinatorLoadInProgress, CoordinatorNotAvailable, NotCoordinator, RequestTimedOut};
     matches!(error, CoordinatorLoadInProgress | CoordinatorNotAvailable | NotCoordinator | RequestTimedOut)
 }
 
-/// A request to the share coordinator, as a direct call on this broker and as a message to another broker.
+/// A request to the share coordinator. The request is a direct call if the coordinator is on this broker, and a protocol message otherwise.
 pub(super) trait StateCall: Sync {
     type Answer: Send;
     type Message: Request<Response: Send> + Send + Sync;

@@ -3,11 +3,11 @@
 //! 1. The acknowledgements are applied, before the call returns.
 //! 2. If the request closes the session, the records that the member still holds are released, also before the call returns.
 //! 3. The returned future waits until the acknowledgements are durable. ShareAcknowledge ends here.
-//! 4. Records are read and locked. This step follows step 3 so that the locks begin as late as possible, and so that the acknowledged
+//! 4. Records are read and locked. This step follows step 3 so that the lock timeouts start as late as possible, and so that acknowledged
 //!    records no longer count against the limit on records in flight.
-//! 5. If the client's quota withholds the records, their locks are undone.
+//! 5. If the records are not sent because the client has exceeded its quota, the records are unlocked again.
 //!
-//! A client that disconnects drops the future. Steps 1 and 2 stay in effect.
+//! If the client disconnects, the future is dropped. Steps 1 and 2 stay in effect.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,14 +44,14 @@ pub type ChargeQuota = Box<dyn FnOnce(usize) -> FetchDecision + Send>;
 pub struct ShareFetchOutcome {
     /// The results of the acknowledgements.
     pub acknowledged: AcknowledgeResults,
-    /// The partitions that have records to send, or an error.
+    /// The records to send, or the error, for each partition. Partitions with neither records nor an error are omitted.
     pub fetched: Vec<(TopicIdPartition, Result<ShareRead, ShareFetchError>)>,
     /// How long the quota makes the client wait before its next request.
     pub throttle_time: Duration,
 }
 
 impl ShareGroups {
-    /// ShareAcknowledge: applies the acknowledgements at once. The future waits until the acknowledgements are durable.
+    /// ShareAcknowledge: applies the acknowledgements before returning. The returned future waits until the acknowledgements are durable.
     pub fn acknowledge(&self, request: &ShareAcknowledge) -> BoxFuture<'static, AcknowledgeResults> {
         let mut applied = Vec::new();
         for (id, acknowledgements) in &request.partitions {
@@ -69,8 +69,8 @@ impl ShareGroups {
         })
     }
 
-    /// ShareFetch: applies the acknowledgements at once. The future waits until the acknowledgements are durable, and then fetches.
-    /// `charge_quota` is called even if no records were fetched.
+    /// ShareFetch: applies the acknowledgements before returning. The returned future waits until the acknowledgements are durable, and
+    /// then fetches records. `charge_quota` is called even if no records were fetched.
     pub fn acknowledge_and_fetch(
         self: &Arc<Self>,
         acknowledge: &ShareAcknowledge,

@@ -18,8 +18,8 @@ use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
 use super::ShareGroups;
 use super::led_share_partition::LedSharePartition;
 
-/// How long an acknowledgement waits for the share coordinator: longer than a failover of the coordinator, and shorter than the request
-/// timeout of clients.
+/// How long an acknowledgement waits for the share coordinator's write. The timeout is longer than a failover of the coordinator, and
+/// shorter than the request timeout of clients.
 const DURABLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[derive(Debug)]
@@ -27,7 +27,8 @@ pub(super) struct Registry {
     sessions: Sessions,
     /// The share partitions in memory, by group id.
     share_partitions: BTreeMap<Arc<str>, BTreeMap<TopicIdPartition, Arc<LedSharePartition>>>,
-    /// The connections that a job watches. When a connection closes, its job ends the sessions of that connection.
+    /// The ids of the connections that have opened a session. For each connection, a background job waits until the connection closes, and
+    /// then ends the connection's sessions.
     watched_connections: BTreeSet<u64>,
 }
 
@@ -61,16 +62,16 @@ impl Registry {
     }
 }
 
-/// Why acknowledgements are not known to be durable.
+/// Why the acknowledgements of a partition have failed, or could not be confirmed as durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AcknowledgeFailure {
-    /// This broker has no state of the share partition in memory for its current leadership, and so holds no locks.
+    /// This broker has not loaded the share partition since becoming the partition's leader, so the broker holds no record locks.
     #[error("the broker has no locks on records of the partition")]
     NotLoaded,
     /// The acknowledgements were refused, and had no effect.
     #[error(transparent)]
     Refused(#[from] AcknowledgeError),
-    /// The write has failed or timed out. The acknowledgements may take effect anyway.
+    /// The write to the share coordinator has failed or timed out. The acknowledgements may take effect anyway.
     #[error("the share coordinator has not written the acknowledgements: {0}")]
     NotWritten(ErrorCode),
 }
@@ -137,7 +138,7 @@ impl ShareGroups {
         }
     }
 
-    /// Applies the acknowledgements of one partition at once. The future waits until the acknowledgements are durable.
+    /// Applies the acknowledgements of one partition before returning. The returned future waits until the acknowledgements are durable.
     ///
     /// # Errors
     /// See [`AcknowledgeFailure`].
@@ -155,8 +156,8 @@ impl ShareGroups {
             .cloned()
             .filter(|share_partition| self.is_current(share_partition));
         let acknowledge = |partition: &mut SharePartition| {
-            // The ticket covers all earlier changes, too. An acknowledgement below the start offset changes nothing. Its response still has
-            // to wait until that start offset is durable.
+            // The response waits for all changes so far, including the changes of earlier requests. For example, an acknowledgement below
+            // the start offset changes nothing, but must not be confirmed before that start offset is durable.
             partition
                 .acknowledge(&member.member_id, acknowledgements, &limits, now_ms)
                 .map(|()| partition.ticket())
@@ -176,8 +177,8 @@ impl ShareGroups {
         self.registry().sessions.counts()
     }
 
-    /// The share partition for a partition that this broker leads in `epoch`. If no current share partition is in memory, a new task loads
-    /// the state.
+    /// Returns a group's share partition for `partition`, which this broker leads in `epoch`. If no valid share partition is in memory,
+    /// creates the share partition and starts a driver task that loads the state.
     pub(super) fn open(
         self: &Arc<Self>,
         group_id: &Arc<str>,
@@ -219,8 +220,8 @@ impl ShareGroups {
         )
     }
 
-    /// Removes a share partition from the registry if the partition is unused, replaced, or no longer led by this broker. Returns whether
-    /// the share partition is gone.
+    /// Removes a share partition from the registry if the share partition is unused or was replaced, or if this broker has lost the
+    /// leadership. Returns true if the share partition is no longer in the registry.
     pub(super) fn remove_if_unused(&self, share_partition: &LedSharePartition) -> bool {
         let mut registry = self.registry();
         let is_used = registry.sessions.has_group(&share_partition.key.group_id)

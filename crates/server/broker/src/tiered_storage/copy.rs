@@ -114,8 +114,9 @@ impl TieredStorage {
         let new =
             NewSegment { batches: Box::new(Batches(batches)), is_compressed, indexes: by_kind(indexes) };
         let copied = self.segments.copy(&segment, new, &partition.tier().meter, admit).await;
-        // If this broker has lost the right to copy, the copy is not marked as finished. The next leader may have copied a segment with
-        // other bounds by now. Kafka's brokers read only the copy that has finished last.
+        // If this broker may no longer copy the partition (`may_copy`), the copy is not marked as finished. The next leader may already
+        // have copied the same records in a segment with different start and end offsets. Apache Kafka's brokers read only the copy that
+        // has finished last, so finishing this copy would hide the next leader's copy from those brokers.
         let (state, custom_metadata) =
             match copied.clone().and_then(|custom| check_may_copy().map(|()| custom)) {
                 Ok(custom) => (

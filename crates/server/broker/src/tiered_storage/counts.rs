@@ -20,7 +20,7 @@ pub(crate) enum Counted {
     FailedRebuilds,
 }
 
-/// A number for each [`Counted`], by topic. The empty topic name has the totals, which include deleted topics.
+/// The value of each [`Counted`] counter, by topic. The entry with the empty topic name holds the totals, which include deleted topics.
 type ByTopic = BTreeMap<TopicName, [u64; Counted::FailedRebuilds as usize + 1]>;
 
 #[derive(Debug)]

@@ -15,7 +15,7 @@ use crate::partition::{Amount, Partition, TierError, TierSummary};
 /// A disk with less free space than this percentage counts as nearly full.
 const FREE_PERCENT_MIN: u64 = 15;
 
-/// The work that a leader has to do.
+/// The copies and deletions that are due for a partition that this broker leads.
 #[derive(Debug, Default)]
 pub(super) struct DueWork {
     pub(super) copies: bool,
@@ -27,7 +27,7 @@ pub(super) struct DueWork {
     pub(super) has_new_start: bool,
 }
 
-/// Tells the partition's log the offset up to which the records are in remote storage. May wait for the disk.
+/// Updates the log's tiered end: the offset up to which the records are in remote storage. May block on disk IO.
 pub(super) fn update_tiered_end(partition: &Partition, shard: &Shard) {
     partition.log().update_tiered_end(|epochs, offsets| {
         let state = shard.state();
@@ -46,8 +46,8 @@ pub(super) fn is_due(log: &Log, segment: &ClosedSegment, now_ms: i64) -> bool {
 }
 
 impl TieredStorage {
-    /// Applies retention, updates the partition's status, and returns the work that is due. May wait for the disk. The caller must have
-    /// read `shard` to its end after this broker became the leader in `epoch`.
+    /// Applies retention, updates the partition's status, and returns the work that is due. May block on disk IO. The caller must have read
+    /// `shard` to its end after this broker became the leader in `epoch`.
     pub(super) fn inspect(
         &self,
         partition: &Partition,
@@ -103,8 +103,9 @@ impl TieredStorage {
         Ok(DueWork { copies, removals: segments, is_switched_off: false, has_new_start })
     }
 
-    /// The explanations for segments that are not copied yet. Warnings are added only if the segment `first` was already due at the
-    /// previous inspection. A shorter wait is normal: every closed segment waits for the next inspection.
+    /// Explains why closed segments are not copied yet. `first` is the oldest of these segments. Warnings about retention and disk space
+    /// are added only if `first` was already due at the previous inspection, because every closed segment normally waits until the next
+    /// inspection.
     fn waits(
         &self,
         partition: &Partition,

@@ -1,5 +1,5 @@
-//! This broker's copy of the ledger: all of `__remote_log_metadata` in memory. A *shard* is one partition of that topic. No task follows
-//! the topic continuously. A caller that needs a current view first reads the shard to its end.
+//! This broker's in-memory copy of the ledger, the list of remote segments in `__remote_log_metadata`. A *shard* is one partition of that
+//! topic. No task consumes the topic continuously, so a caller that needs current data first reads the shard to its end.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, RwLockReadGuard, RwLockWriteGuard};
@@ -44,7 +44,7 @@ pub(super) struct ShardState {
     pub(super) ledger: Ledger,
     /// Whether the shard has been read to its end at least once.
     pub(super) is_loaded: bool,
-    /// Whether an unknown record was skipped, so that the ledger may lack segments.
+    /// Whether a record was skipped because the record could not be decoded. If so, `ledger` may lack segments.
     pub(super) has_unknown: bool,
     next: Offset,
 }
@@ -112,7 +112,7 @@ impl LedgerTopic {
         self.partitions().metadata().image().topics.id_of(REMOTE_LOG_METADATA_TOPIC).is_some()
     }
 
-    /// Creates `__remote_log_metadata`. A topic that another broker has already created is no error.
+    /// Creates `__remote_log_metadata`. Also succeeds if another broker has already created the topic.
     pub(super) async fn create(&self, creation: &TopicCreation) -> Result<(), TierError> {
         let LedgerTopicConfig { num_partitions, replication_factor, min_isr, retention_ms } = self.config;
         let configs = [
@@ -153,7 +153,8 @@ impl LedgerTopic {
         let found = topic.partitions.len();
         let expected = self.config.num_partitions;
         if usize::try_from(expected) != Ok(found) {
-            // With another partition count, events would be searched in the wrong partitions.
+            // The partition count determines which shard holds a partition's events. With a different count, the broker would look in the
+            // wrong shards.
             let reason = format!(
                 "it has {found} partitions, and rlmm.config.remote.log.metadata.topic.num.partitions is {expected}"
             );
@@ -169,7 +170,7 @@ impl LedgerTopic {
         Ok(shards.clone())
     }
 
-    /// The shard that has the events of the partition `of`.
+    /// The shard that holds the ledger events for the data partition `of`.
     pub(super) fn shard(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
         let shards = self.shards()?;
         Ok(shards[ledger_partition(of, shards.len()).0 as usize].clone())
@@ -181,7 +182,7 @@ impl LedgerTopic {
         self.read_to_end(&shard).await.map(|()| shard)
     }
 
-    /// Reads all shards to their ends, and returns the results in partition order. Each leader is asked for one shard at a time.
+    /// Reads all shards to their ends, and returns the results in partition order. Shards with the same leader are read one after another.
     pub(super) async fn all_current(&self) -> Result<Vec<Result<Arc<Shard>, TierError>>, TierError> {
         let mut by_leader = BTreeMap::<_, Vec<_>>::new();
         for shard in self.shards()?.iter() {
@@ -196,7 +197,8 @@ impl LedgerTopic {
                     Some(error) => Err(error),
                     None => self.read_to_end(&shard).await,
                 };
-                // A failure that takes over 400 ms means that the leader does not answer, so the leader's other shards fail without a call.
+                // If a read fails after more than 400 ms, the shard's leader counts as unreachable. The remaining shards of that leader
+                // then fail with the same error, without a request.
                 lost = lost.or(outcome.clone().err().filter(|_| began.elapsed().as_millis() > 400));
                 outcomes.push((shard.id.partition, outcome.map(|()| shard)));
             }

@@ -18,12 +18,12 @@ const RATE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(super) struct Limits {
     permits: Semaphore,
-    /// The bytes of earlier transfers that are not paid off yet, and the time at which that number was computed. The debt shrinks at the
-    /// configured byte rate.
+    /// The throttle's debt in bytes, and the time at which the debt was computed. Each transfer adds its bytes to the debt, and the debt
+    /// shrinks at the configured byte rate.
     debt: Mutex<(f64, Instant)>,
-    /// While the store fails: the length of the backoff, and the time of the next attempt.
+    /// The length of the current backoff, and the time of the next attempt; `None` while the store works.
     backoff: watch::Sender<Option<(Duration, Instant)>>,
-    /// Held by the caller that waits to make the next attempt.
+    /// A caller holds this lock while waiting for the backoff to end, so that only one caller makes the next attempt.
     next_attempt: Mutex<()>,
 }
 
@@ -39,7 +39,8 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// Waits until a transfer that keeps `bytes` in memory may begin. At most `count_max` transfers run at once, within [`MEMORY_BYTES`].
+    /// Waits until a transfer that keeps `bytes` in memory may begin. At most `count_max` transfers run at once, and together they use at
+    /// most [`MEMORY_BYTES`].
     pub(super) async fn acquire_permit(&self, count_max: u32, bytes: u64) -> SemaphorePermit<'_> {
         let of_memory = (bytes.min(MEMORY_BYTES) * u64::from(PERMITS) / MEMORY_BYTES) as u32;
         self.permits.acquire_many((PERMITS / count_max).max(of_memory)).await.expect("it is never closed")
@@ -51,7 +52,7 @@ impl Limits {
         loop {
             let rate = rate() as f64;
             let now = Instant::now();
-            // A debt of less than a millisecond counts as paid, because timers are not more precise.
+            // A debt that would be paid within a millisecond counts as paid, because timers have a resolution of one millisecond.
             let left = debt.0 - rate * (now - debt.1 + Duration::from_millis(1)).as_secs_f64();
             if left <= 0.0 {
                 *debt = (bytes as f64, now);
@@ -78,8 +79,8 @@ impl Limits {
         }
     }
 
-    /// Starts or ends the backoff after an attempt. A missing or damaged object ends the backoff like a success, because the store has
-    /// answered.
+    /// Updates the backoff after an attempt: a failure of the store starts the backoff, and a success ends the backoff. A missing or
+    /// damaged object counts as a success here, because the store has answered.
     pub(super) fn note<T>(&self, outcome: &Result<T, TierError>, first_backoff: Duration) {
         match outcome {
             Err(TierError::Store(error)) if !matches!(error.cause, Cause::NotFound | Cause::Damaged) => {
@@ -94,7 +95,7 @@ impl Limits {
         }
     }
 
-    /// Lets the next attempt begin at once, because the last attempt has not shown whether the store works.
+    /// Lets the next attempt begin immediately. Called when an attempt has ended without showing whether the store works.
     pub(super) fn skip_backoff(&self) {
         self.backoff
             .send_if_modified(|backoff| backoff.as_mut().map(|(_, at)| *at = Instant::now()).is_some());

@@ -1,17 +1,20 @@
-//! Old segments in an object store (KIP-405): Kafka's RemoteLogManager. The rules are in the crate `tiering`.
+//! Tiered storage (KIP-405) keeps old segments in an object store. This module corresponds to Kafka's RemoteLogManager. The logic without
+//! IO is in the crate `tiering`.
 //!
 //! | file | what |
 //! |---|---|
-//! | `ledger_topic` | reads and writes the list of remote segments, `__remote_log_metadata` |
+//! | `ledger_topic` | reads and writes the *ledger*: the list of remote segments in the topic `__remote_log_metadata` |
 //! | `rounds_driver`, `inspection` | inspects every tiered partition periodically, and starts the work that is due |
 //! | `copy`, `removal`, `sweep` | copies segments, deletes segments, and compares the store with the ledger |
-//! | `cold` | Fetch and ListOffsets below the local start |
-//! | `follower` | where a follower continues that is below the local start of its leader |
+//! | `cold` | Fetch and ListOffsets below the local log start offset |
+//! | `follower` | finds the offset at which a follower continues if the leader no longer has the follower's next records on disk |
 //! | `limits` | concurrency, byte rates, and the backoff after a failure |
 //! | `counts` | the counters for the metrics |
 //!
-//! *Invariant:* a segment is in the ledger before the store has any object of the segment, and stays there until all objects are deleted.
-//! *Invariant:* a deletion is decided only on a ledger that was read to its end after this broker became the partition's leader.
+//! *Invariant:* a segment is added to the ledger before any object of the segment is uploaded. The segment stays in the ledger until all of
+//! its objects are deleted.
+//! *Invariant:* a broker decides to delete a partition's segments only if the broker has read the ledger to its end after becoming the
+//! partition's leader.
 
 mod cold;
 mod copy;
@@ -51,7 +54,8 @@ pub struct TieredStorage {
     ledger: LedgerTopic,
     partitions: Arc<Partitions>,
     controller: ControllerChannel,
-    /// The settings from the configuration file, and the effective settings as soon as these are known.
+    /// The settings from the configuration file, and a receiver of the effective settings, which include dynamic changes. The file's
+    /// settings apply until the effective settings are known.
     config: (TieringConfig, watch::Receiver<Option<Arc<NodeConfig>>>),
     copies: Limits,
     removals: Limits,
@@ -94,7 +98,7 @@ impl TieredStorage {
         &self.counts
     }
 
-    /// Notes the outcome of some work for a partition. Logs the first failure, and the first success after a failure.
+    /// Records the outcome of one kind of work in the partition's status. Logs the first failure, and the first success after a failure.
     fn report<T>(partition: &Partition, work: TierWork, outcome: &Result<T, TierError>) {
         if partition.tier().note(work, outcome.as_ref().err()) {
             let partition = partition.name();

@@ -1,5 +1,5 @@
-//! Deletes segments from remote storage. A deletion is written to the ledger before objects are deleted, so that no reader uses the segment
-//! any more, and any broker can finish the deletion after a failure.
+//! Deletes segments from remote storage. The start of a deletion is written to the ledger before any object is deleted. Readers then stop
+//! using the segment, and any broker can finish the deletion after a failure.
 
 use std::sync::Arc;
 
@@ -22,7 +22,8 @@ impl TieredStorage {
         segments: &[Arc<RemoteSegment>],
         meter: &Meter,
     ) -> Result<(), TierError> {
-        // All segments are marked as `DeleteStarted` first. The store may be slow, and the decision to delete may be outdated after a wait.
+        // All segments are marked as `DeleteStarted` before any object is deleted. The store may be slow, so the decision to delete could
+        // be outdated if later segments were marked only after waiting for the store.
         for some in segments.chunks(SEGMENTS_AT_ONCE) {
             self.mark(shard, some, SegmentState::DeleteStarted).await?;
         }
@@ -50,7 +51,8 @@ impl TieredStorage {
         shard: &Arc<Shard>,
         segments: &[Arc<RemoteSegment>],
     ) -> Result<(), TierError> {
-        // A broker that is cut off from the controller may not know yet that remote storage was switched on again.
+        // Catch up with the controller first: remote storage may have been switched on again while this broker was cut off from the
+        // controller.
         let is_current = self.partitions.metadata().catch_up(&self.controller).await;
         if is_current && !partition.log().is_tiered() && partition.led_epoch() == Some(epoch) {
             self.remove(shard, segments, &partition.tier().meter).await?;
@@ -68,7 +70,7 @@ impl TieredStorage {
             segments = tier.entries().map(|entry| entry.segment.clone()).collect();
             abandoned = tier.abandoned().cloned().collect();
         }
-        // Catch up with the controller first: the topic may be so new that only other brokers know the topic.
+        // Catch up with the controller first: the topic may be missing from this broker's metadata only because the topic is new.
         let metadata = self.partitions.metadata();
         if !metadata.catch_up(&self.controller).await || metadata.image().topics.by_id(id.topic_id).is_some()
         {
@@ -86,7 +88,8 @@ impl TieredStorage {
         }
     }
 
-    /// Deletes the objects of `segments`. For the `unfinished` segments, also aborts any upload that their copy has left open.
+    /// Deletes the objects of `segments`. `unfinished` lists the segments whose copy never finished; any open uploads of these segments are
+    /// aborted first.
     pub(super) async fn delete_objects(
         &self,
         segments: &[Arc<RemoteSegment>],
@@ -111,7 +114,7 @@ impl TieredStorage {
         outcome
     }
 
-    /// Writes `state` to the ledger for each segment that is still in the ledger and has another state.
+    /// Writes `state` to the ledger for each segment. Skips segments that already have `state` or are no longer in the ledger.
     async fn mark(
         &self,
         shard: &Arc<Shard>,

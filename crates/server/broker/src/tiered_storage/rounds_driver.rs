@@ -1,5 +1,5 @@
-//! The task of tiered storage. Each round reads the ledger, inspects every partition, and starts the work that is due. Each kind of work
-//! runs in a separate task for each partition, and at most one such task runs at a time.
+//! The periodic task of tiered storage. Each *round* reads the ledger, inspects every partition, and starts the work that is due. Copying,
+//! deleting and sweeping run in separate tasks. A partition has at most one running task for each of these three kinds of work.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,12 +21,12 @@ use crate::partition::{Partition, TierError};
 /// The shortest time between two rounds, unless the configured interval is shorter. A round that could not read the whole ledger is
 /// repeated after this time.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The disk space that each replica of the ledger reserves. Copies free a full disk, but each copy first has to write to the ledger. The
-/// reserve lasts for a day of failed copies.
+/// The disk space that each replica of `__remote_log_metadata` reserves. Copying segments frees space on a full disk, but a copy can begin
+/// only after a write to that topic. The reserve is large enough for the events of one day of failed copies.
 const LEDGER_RESERVE_BYTES: u64 = 1 << 20;
 
 type Shards = Result<Vec<Result<Arc<Shard>, TierError>>, TierError>;
-/// A partition, and the epoch in which this broker led the partition when the round began; `None` on a follower.
+/// A partition on this broker, and the leader epoch at the start of the round. The epoch is `None` if this broker was not the leader.
 type Hosted = (Arc<Partition>, Option<LeaderEpoch>);
 
 struct Rounds {
@@ -40,7 +40,8 @@ struct Rounds {
     next_sweep: Instant,
 }
 
-/// Runs rounds until the future is dropped. If the drop interrupts a copy or a deletion, a later leader completes or cleans up that work.
+/// Runs rounds until the future is dropped. If dropping the future interrupts a copy or a deletion, a later leader of the partition
+/// completes or cleans up the interrupted work.
 ///
 /// # Panics
 /// If a task for a copy, a deletion or a sweep panics.
@@ -136,7 +137,8 @@ impl Rounds {
             (TierWork::Sweep, sweeps),
         ] {
             if !is_due {
-                // Clears an earlier failure of this work. The work is not due, so it has succeeded meanwhile or is no longer needed.
+                // The work is not due, so the work has either succeeded meanwhile or is no longer needed. Any earlier failure is therefore
+                // cleared from the partition's status.
                 if work != TierWork::Sweep {
                     partition.tier().note(work, None);
                 }
@@ -161,8 +163,8 @@ impl Rounds {
         }
     }
 
-    /// Deletes the segments of deleted topics. A partition's last leader begins at once. In case that broker fails, the other brokers
-    /// follow in the order of their ids, one interval apart.
+    /// Deletes the remote segments of deleted topics. A partition's last leader begins immediately. The other brokers take over in case
+    /// that leader fails: they begin in the order of their ids, one `remote.log.manager.task.interval.ms` apart.
     fn remove_due_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
         let metadata = self.tier.partitions.metadata().clone();
         let now = Instant::now();
@@ -205,7 +207,7 @@ impl Rounds {
 }
 
 impl TieredStorage {
-    /// Inspects all hosted partitions, and returns the due work of the partitions that this broker leads. May wait for the disk.
+    /// Inspects all partitions on this broker, and returns the due work of the partitions that this broker leads. May block on disk IO.
     fn inspect_all(
         &self,
         hosted: Vec<Hosted>,
@@ -214,7 +216,8 @@ impl TieredStorage {
         let mut all = Vec::new();
         for (partition, epoch) in hosted {
             if &*partition.name().topic == REMOTE_LOG_METADATA_TOPIC && partition.log().size() > 0 {
-                // A failure is ignored: without the reserve, an operator has to free some space if the disk becomes full.
+                // A failure to reserve the space is ignored. The only consequence is that an operator has to free some space if the disk
+                // becomes full.
                 _ = partition.log().reserve(LEDGER_RESERVE_BYTES);
             }
             let shard = shard_in(shards, partition.id());
@@ -250,7 +253,8 @@ impl TieredStorage {
         all
     }
 
-    /// Finds the remote segments of a partition that is not tiered. All such segments are due for deletion.
+    /// Finds the remote segments of a partition whose remote storage is switched off, and returns them as due for deletion. Segments with a
+    /// leader epoch later than `epoch` are left out.
     fn inspect_switched_off(partition: &Partition, epoch: LeaderEpoch, shard: &Shard) -> Option<DueWork> {
         let state = shard.state();
         let removals: Vec<_> =

@@ -1,7 +1,7 @@
 //! The sweep: compares a partition's objects in the store with the ledger.
 //!
-//! *Invariant:* the sweep removes only objects of segments that the ledger knows as deleted. Unknown objects are only reported: these
-//! objects may be the last copy of records that a damaged ledger has forgotten.
+//! *Invariant:* the sweep removes only objects of segments that the ledger lists as deleted. Objects that the ledger does not list are
+//! reported but kept. If the ledger is damaged, such objects may hold the last copy of some records.
 
 use std::collections::BTreeSet;
 
@@ -33,8 +33,8 @@ impl TieredStorage {
         self.removals.note(&listed, config.backoff);
         drop(permit);
         let mut listed = listed?;
-        // The ledger is read after the listing. A segment is in the ledger before its objects exist, so the ledger then knows every listed
-        // copy.
+        // The ledger is read again after the store was listed. A segment is added to the ledger before its objects are uploaded, so this
+        // read includes every segment that was copied before the listing.
         let shard = self.ledger.current(id).await?;
         let (abandoned, found) = {
             let state = shard.state();
@@ -58,7 +58,8 @@ impl TieredStorage {
             let incomplete = named(missing.iter());
             tracing::warn!(code = "remote-storage", partition = %partition.name(), unknown, incomplete, "the segments in remote storage are not those of __remote_log_metadata");
         }
-        // Abandoned segments are deleted even if no object was listed, because listings do not show unfinished uploads.
+        // An abandoned segment is a segment that was deleted before its copy had finished. The deletion is repeated even if the listing has
+        // no object of the segment, because listings do not show unfinished uploads.
         self.delete_objects(&abandoned, &abandoned, &status.meter).await
     }
 }

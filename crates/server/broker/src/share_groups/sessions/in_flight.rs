@@ -1,4 +1,4 @@
-//! The records in flight of the share partitions in memory, and the reasons why deliveries wait: for `milena why` and the metrics.
+//! Reports for `milena why` and the metrics: which records of the loaded share partitions are in flight, and why deliveries wait.
 
 use std::sync::Arc;
 
@@ -7,14 +7,15 @@ use waits::{Explanation, FlightState, QueueReport, QueueWait, RecordsInFlight};
 
 use crate::share_groups::ShareGroups;
 
-/// The limit on the ranges of records in a report. Rounding may add one range for each partition.
+/// The maximum number of offset ranges that a report lists. The limit is divided among the partitions and rounded up, so a report may list
+/// up to one extra range for each partition.
 const LISTED_MAX: usize = 5_000;
 
-/// The deliveries of a share partition at one moment.
+/// A snapshot of a share partition's records in flight, with the reasons why deliveries wait.
 #[derive(Debug)]
 pub(crate) struct Deliveries {
     pub(crate) partition: TopicPartition,
-    /// The numbers of records that are locked, released and given up.
+    /// Three record counts, in this order: locked, released for another delivery, and waiting for a dead letter.
     pub(crate) records: [i64; 3],
     /// The first ranges of records in flight, up to the limit of the report.
     listed: Vec<RecordsInFlight>,
@@ -42,8 +43,8 @@ impl ShareGroups {
         self.registry().share_partitions.keys().cloned().collect()
     }
 
-    /// The deliveries of each share partition of a group. `listed_max` limits the listed ranges of records. The limit is divided among the
-    /// partitions, and rounded up.
+    /// A snapshot of each share partition of a group. `listed_max` limits the number of listed offset ranges. Each partition gets an equal
+    /// part of the limit, rounded up.
     pub(crate) fn deliveries(&self, group_id: &str, listed_max: usize) -> impl Iterator<Item = Deliveries> {
         let all: Vec<_> = self
             .registry()

@@ -1,7 +1,7 @@
 //! The aborted transactions that have records in a remote segment, for read_committed consumers.
 //!
-//! A segment's transaction index has the aborted transactions that end in the segment. The producer snapshot at the end of the segment
-//! shows whether a transaction is still open there. Later segments are read only if a transaction is open.
+//! A segment's transaction index lists the aborted transactions that end in the segment. The segment's producer snapshot shows whether any
+//! transaction is still open at the end of the segment. Later segments are read only if a transaction is still open.
 
 use std::sync::Arc;
 
@@ -43,8 +43,8 @@ impl TieredStorage {
             let is_open = |producer: &ProducerEntry| {
                 producer.current_transaction_first_offset.is_some_and(|it| it < end)
             };
-            // The producer snapshot is used only if the whole segment matches the log. The snapshot of a diverged segment describes another
-            // log.
+            // The producer snapshot is used only if the whole segment matches this replica's log. If the segment diverges from the log, the
+            // snapshot reflects records that this replica does not have.
             if from == span.segment.end
                 && !self
                     .index(partition, &span.segment, Index::Producers, decode_producer_snapshot)

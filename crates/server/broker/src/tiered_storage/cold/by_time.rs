@@ -1,4 +1,4 @@
-//! Finds the first record with a timestamp in remote storage (KIP-1075).
+//! ListOffsets by timestamp in remote storage (KIP-1075): finds the first record at or after a given time.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,9 +14,9 @@ use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
-    /// For each partition, finds the first remote record whose timestamp is at least the given timestamp. Only offsets below the local
-    /// start are searched. The caller has to search the local log first, because the local start may move up at any time. Without a
-    /// `timeout`, the timeout from the settings applies.
+    /// For each partition, finds the first remote record whose timestamp is at least the given timestamp. Only offsets below the local log
+    /// start offset are searched. The caller has to search the local log first, because that offset may advance at any time. If `timeout`
+    /// is `None`, `remote.list.offsets.request.timeout.ms` applies.
     #[io::boxed]
     pub async fn find_by_time(
         &self,

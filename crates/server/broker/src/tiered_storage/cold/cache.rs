@@ -13,15 +13,16 @@ use types::{ColdCollect, Offset, TopicIdPartition, Uuid};
 
 use crate::partition::{Partition, TierError};
 
-/// The limit on the windows in the cache. Each window needs a file descriptor.
+/// The maximum number of windows in the cache. Each window needs a file descriptor.
 const WINDOWS_MAX: usize = 256;
 const SEGMENTS_MAX: usize = 1024;
-/// The smallest size limit of the cache. In a smaller cache, two readers would evict each other's windows.
+/// The lower bound for the cache's size limit: a smaller setting is raised to this value. In a smaller cache, two readers would evict each
+/// other's windows.
 const BYTES_MIN: u64 = 128 << 20;
 /// How long a window or the information about a segment stays in the cache after its last use.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a window stays after a reader has reached its end. Other readers of the same offsets can use the window meanwhile. The time is
-/// short, so the window's file is usually deleted before the kernel writes the file to the disk.
+/// How long a window stays in the cache after a reader has reached the window's end. Other readers of the same offsets can use the window
+/// meanwhile. The timeout is short, so that the window's file is usually deleted before the kernel writes the file to the disk.
 const IDLE_TIMEOUT_WHEN_READ: Duration = Duration::from_secs(5);
 /// The pause before a failed download is tried again.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
@@ -31,13 +32,13 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 pub(super) struct LoadedWindow {
     pub(super) window: Window,
     pub(super) segment: Uuid,
-    /// The offsets for which the window has all records of the segment.
+    /// The offset range that the window covers. The window contains every record that the segment has in this range.
     pub(super) offsets: Range<Offset>,
     /// The byte position in the segment at which the window's file ends.
     pub(super) next_position: u64,
     /// The number of bytes that the download has requested.
     pub(super) window_bytes: u64,
-    /// Whether the window was downloaded because a reader was reading the previous window.
+    /// Whether the window was downloaded as read-ahead for a reader of the previous window.
     pub(super) is_sequential: bool,
 }
 
@@ -47,7 +48,7 @@ pub(super) struct DownloadRequest {
     pub(super) partition: Arc<Partition>,
     pub(super) offset: Offset,
     pub(super) needs_aborted: bool,
-    /// The previous window, which ends at `offset`, if the download reads ahead.
+    /// For a read-ahead, the previous window, which ends at `offset`; otherwise `None`.
     pub(super) after: Option<Arc<LoadedWindow>>,
 }
 
@@ -123,7 +124,7 @@ impl Cache {
         evicted.into_iter().map(|entry| entry.loaded).collect()
     }
 
-    /// The size limit for a window, in bytes. With this size, the cache has room for four windows of each segment that is being read.
+    /// The maximum size of one window in bytes, chosen so that the cache has room for four windows of each segment that is being read.
     pub(super) fn fair_window_bytes(&self, bytes_max: u64) -> u64 {
         let fresh = Instant::now() + IDLE_TIMEOUT_WHEN_READ;
         let read =
@@ -144,7 +145,7 @@ impl Cache {
         self.windows.extract_if(.., |_, entry| entry.until <= now).map(|(_, entry)| entry.loaded).collect()
     }
 
-    /// The cached information about a segment, empty at first. The call restarts the idle timeout of the information.
+    /// The cached information about a segment. Creates an empty entry if the segment has no entry, and restarts the entry's idle timeout.
     pub(super) fn segment_info(&mut self, segment: &RemoteSegment) -> &mut SegmentInfo {
         if self.segments.len() >= SEGMENTS_MAX && !self.segments.contains_key(&segment.id.id) {
             let oldest = self.segments.iter().min_by_key(|(_, (_, used))| *used).map(|(id, _)| *id);
@@ -164,8 +165,8 @@ impl Cache {
             .map(|(_, aborted)| aborted)
     }
 
-    /// Queues a download, unless the same download is under way or has just failed, or `loading_max` downloads are under way. Returns
-    /// whether the download was queued.
+    /// Queues a download, and returns whether the download was queued. Nothing is queued if the same download is under way or has failed
+    /// within the last 250 ms, or if `loading_max` downloads are already under way.
     pub(super) fn request_download(&mut self, request: DownloadRequest, loading_max: usize) -> bool {
         let key = (request.partition.id(), request.offset);
         let is_paused = self.failures.get(&key).is_some_and(|(_, at)| at.elapsed() < RETRY_PAUSE);

@@ -13,11 +13,11 @@ use super::cache::{LoadedWindow, SegmentInfo};
 use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
-/// Each window of a sequential reader is twice as large as the previous window, from 1 MiB up to 32 MiB.
+/// The size of a reader's first window, 1 MiB. While the reader reads sequentially, the size doubles with each window, up to 32 MiB.
 const WINDOW_BYTES_MIN: u64 = 1 << 20;
 const WINDOW_BYTES_MAX: u64 = 32 << 20;
-/// The limit on the attempts to download a window. Four attempts cover one attempt that continues the previous window, one damaged
-/// download, and two downloads that confirm each other.
+/// The maximum number of attempts to download a window. The four attempts allow for one failed attempt to continue the previous window, one
+/// damaged download, and two downloads that are compared with each other.
 const ATTEMPTS: usize = 4;
 
 fn damaged(segment: &RemoteSegment, reason: impl std::fmt::Display) -> TierError {
@@ -31,8 +31,8 @@ fn is_damage(error: &TierError) -> bool {
 }
 
 impl TieredStorage {
-    /// Downloads a window that contains `offset` into the cache. If `after` is the previous window, the new window is up to twice as large,
-    /// and begins with the incomplete batch at the end of `after`.
+    /// Downloads a window that contains `offset` into the cache. `after` is the reader's previous window, if there is any. The new window
+    /// is then up to twice as large as `after`, and begins with the incomplete batch at the end of `after`.
     pub(super) async fn download(
         &self,
         partition: &Arc<Partition>,
@@ -141,8 +141,8 @@ impl TieredStorage {
             let open = self.open(partition, segment).await?;
             let meter = &partition.tier().meter;
             let content = self.segments.index(&open, index, meter).await?;
-            // The producer snapshot and the offset index need no second download. The snapshot has a checksum. A wrong position in the
-            // offset index is noticed when the window is verified.
+            // An index is verified by comparing two downloads, with two exceptions. The producer snapshot has a checksum. A wrong position
+            // in the offset index is noticed when the window is verified.
             let is_verified_later = matches!(index, Index::Producers | Index::Offsets);
             let is_sound = is_verified_later || content == self.segments.index(&open, index, meter).await?;
             decode(&content)
@@ -152,7 +152,8 @@ impl TieredStorage {
         read.await.map_err(|error| self.invalidate_segment(segment, error))
     }
 
-    /// Forgets the cached manifest and indexes of a segment after an error, so that the next attempt downloads them again. Returns `error`.
+    /// Removes a segment's manifest and indexes from the cache after an error, so that the next attempt downloads fresh copies. Returns
+    /// `error`.
     fn invalidate_segment(&self, segment: &RemoteSegment, error: TierError) -> TierError {
         *self.cold.cache().segment_info(segment) = SegmentInfo::default();
         error

@@ -1,4 +1,4 @@
-//! Answers a Fetch from the cache, and requests the downloads that are missing.
+//! Answers a Fetch from the cache, and requests the download of data that is not cached.
 
 use std::sync::Arc;
 
@@ -13,8 +13,8 @@ use crate::partition::{
 use crate::tiered_storage::{Counted, TieredStorage};
 
 impl TieredStorage {
-    /// Like [`Partition::read`], but also returns remote records that are already downloaded. If the records are not downloaded yet, the
-    /// result has no records, and the fetches that wait for the partition are woken when the download ends.
+    /// Like [`Partition::read`], but also returns remote records that are already downloaded. If the records are not downloaded yet,
+    /// requests a download and returns no records. The end of the download wakes the fetches that wait for the partition.
     pub(crate) fn read(
         &self,
         partition: &Arc<Partition>,
@@ -33,7 +33,7 @@ impl TieredStorage {
         }
     }
 
-    /// Counts the bytes that a consumer gets.
+    /// Counts the bytes from remote storage that are sent to a consumer, for the metrics.
     pub(crate) fn note_sent(&self, partition: &Partition, bytes: usize) {
         self.counts.add(&partition.name().topic, Counted::SentBytes, bytes as u64);
     }
@@ -51,8 +51,8 @@ impl TieredStorage {
         let needs_aborted = request.isolation == Isolation::ReadCommitted;
         let span = span_of(partition, &*self.ledger.shard(partition.id())?, offset);
         let visible_end = if needs_aborted { read.last_stable_offset } else { read.high_watermark };
-        // A read_committed fetch waits until the last stable offset has reached the end of the span. A replica whose local log has just
-        // started after this segment may not know yet which of the segment's transactions were aborted.
+        // A read_committed fetch waits until the last stable offset has reached `span.end`. Until then, the replica may not know which of
+        // the segment's transactions were aborted. This happens when the replica's local log has just been started after this segment.
         if needs_aborted && span.as_ref().is_some_and(|span| span.end > visible_end) {
             return Ok(None);
         }

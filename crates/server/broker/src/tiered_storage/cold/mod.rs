@@ -1,5 +1,6 @@
-//! Reads below the local start offset. Segments are downloaded in parts, called *windows*. No thread waits for the store: a Fetch that
-//! finds no window with its offset requests a download, and waits like any delayed Fetch until the download wakes the Fetch.
+//! Serves reads below the local log start offset from remote storage. Segments are downloaded in parts, called *windows*. No thread blocks
+//! on the store. If no cached window contains the fetch offset, the Fetch requests a download, and waits like any delayed Fetch. The end of
+//! the download wakes the Fetch.
 //!
 //! | file | what |
 //! |---|---|
@@ -47,7 +48,7 @@ impl ColdReads {
     }
 }
 
-/// Runs the requested downloads and expires the cache, until the future is dropped.
+/// Runs the requested downloads and removes expired cache entries, until the future is dropped.
 ///
 /// # Panics
 /// If a download panics.
@@ -106,7 +107,8 @@ impl TieredStorage {
             }
             Ok(())
         };
-        // A failure below the log start is no error: retention may have deleted the segment meanwhile.
+        // A failure is ignored if `offset` is now below the log start offset, because retention may have deleted the segment during the
+        // download.
         let outcome = outcome
             .await
             .or_else(|error| if *offset < partition.log().log_start_offset() { Ok(()) } else { Err(error) });
@@ -126,7 +128,7 @@ impl TieredStorage {
         }
     }
 
-    /// Runs `read` after the backoff that earlier failures of the store require, and notes the outcome for the next backoff.
+    /// Waits for the backoff if the store has been failing, and then runs `read`. The outcome of `read` starts or ends the backoff.
     pub(super) async fn read_with_backoff<T>(
         &self,
         read: impl Future<Output = Result<T, TierError>>,
