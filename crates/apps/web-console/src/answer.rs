@@ -22,7 +22,7 @@ use crate::{Console, openapi};
 
 impl Pages for Console {
     fn answer_at_once(&self, request: &Request) -> Option<Response> {
-        // Health probes may send any host name. The answer tells them nothing about a cluster.
+        // A health probe may send any host name, so these paths skip the host check. The response reveals nothing about a cluster.
         if matches!(self.address.inner(request.uri().path()), "/livez" | "/readyz") {
             return Some(response::whole(StatusCode::OK, TEXT, "ok\n"));
         }
@@ -59,7 +59,8 @@ fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
     }
 }
 
-/// Refuses the requests that other sites can make a browser send.
+/// Refuses a request that another web site could make a browser send: a request with a foreign `Host`, or a POST with a foreign `Origin`.
+/// Also refuses every method except GET, HEAD and POST.
 fn admit(console: &Console, request: &Request) -> Result<(), (StatusCode, &'static str)> {
     let host = headers(request, header::HOST).next().unwrap_or_default();
     let origin = headers(request, header::ORIGIN).next().unwrap_or_default();
@@ -83,7 +84,7 @@ fn headers(request: &Request, name: HeaderName) -> impl Iterator<Item = &str> {
     request.headers().get_all(name).into_iter().filter_map(|value| value.to_str().ok())
 }
 
-/// A session for one request of a program that has the token.
+/// Creates a session for this request only, if the `Authorization` header has the console's token as a bearer token.
 fn bearer(console: &Console, request: &Request) -> Option<Arc<Session>> {
     let token = headers(request, header::AUTHORIZATION).next()?.strip_prefix("Bearer ")?;
     (Secret::from(token) == console.token)

@@ -14,15 +14,15 @@ use types::{Mutex, SecurityProtocol};
 use crate::access::refused;
 use crate::watch::{History, Watch};
 
-/// The mechanisms with a password, in the order in which a login tries them. PLAIN comes last, because PLAIN shows the password
-/// to the broker.
+/// The SASL mechanisms that use a password, each with its JAAS login module. A login tries the mechanisms in this order. PLAIN comes last,
+/// because PLAIN shows the password to the broker.
 const MECHANISMS: [(&str, &str); 3] = [
     ("SCRAM-SHA-512", "scram.ScramLoginModule"),
     ("SCRAM-SHA-256", "scram.ScramLoginModule"),
     ("PLAIN", "plain.PlainLoginModule"),
 ];
 
-/// The number of users for whom the console keeps the history of samples until their next login.
+/// The limit on the users whose history of samples the console keeps between their logins.
 const USERS_MAX: usize = 8;
 
 /// Returns metrics of the node in which the console runs, in Prometheus' text format. A call may block.
@@ -32,10 +32,10 @@ pub type NodeMetrics = Arc<dyn Fn() -> String + Send + Sync>;
 pub struct ClusterSettings {
     /// The name of the cluster in pages and URLs.
     pub name: String,
-    /// The settings of Kafka's clients, with `bootstrap.servers`. If the settings choose SASL with passwords, each user logs
-    /// in, and the console ignores a login in the settings.
+    /// The Kafka client settings, including `bootstrap.servers`. If the settings choose a SASL mechanism with passwords, each user logs in
+    /// with their own password. The console then ignores any credentials in the settings.
     pub client: Vec<(String, String)>,
-    /// The options with which a command of `milena` reaches the cluster.
+    /// The command-line options that point a `milena` command at this cluster.
     pub options: Vec<String>,
     /// How long a request to the cluster may take.
     pub timeout: Duration,
@@ -46,14 +46,13 @@ pub struct ClusterSettings {
 /// A cluster that the console shows.
 pub(crate) struct Cluster {
     pub(crate) settings: ClusterSettings,
-    /// The client settings and the samples of a cluster without users. Everybody sees the same samples, which begin when the
-    /// console starts.
+    /// The client settings and the samples that all sessions share in a cluster without users. Sampling begins when the console starts.
     shared: OnceLock<(ClientConfig, Arc<Watch>)>,
     /// The users who have logged in, each with a history of samples. The user with the latest login comes last.
     users: Mutex<VecDeque<User>>,
 }
 
-/// Somebody who has logged in.
+/// A user who has logged in at this cluster.
 struct User {
     name: String,
     history: Arc<Mutex<History>>,
@@ -61,7 +60,7 @@ struct User {
     watch: Weak<Watch>,
 }
 
-/// The access of one session to a cluster.
+/// One session's login at one cluster: the user, the admin client and the samples.
 pub(crate) struct Login {
     /// The name of the user; `None` after a login with the token.
     pub(crate) user: Option<String>,
@@ -70,10 +69,10 @@ pub(crate) struct Login {
 }
 
 impl ClusterSettings {
-    /// Checks the settings without a connection.
+    /// Validates the settings without connecting to the cluster.
     ///
     /// # Errors
-    /// Names a setting that cannot be used.
+    /// If a setting cannot be used. The failure names the setting.
     pub fn check(&self) -> Result<(), Failure> {
         let login = self.has_users().then(|| login(MECHANISMS[0], "anybody", &"any".into()));
         self.config(login).map(drop)
@@ -87,7 +86,7 @@ impl ClusterSettings {
         self.get("security.protocol").and_then(SecurityProtocol::find)
     }
 
-    /// Whether people log in with their own passwords.
+    /// Whether users log in with their own passwords.
     fn has_users(&self) -> bool {
         let is_with_password = |name| MECHANISMS.iter().any(|(mechanism, _)| *mechanism == name);
         self.protocol().is_some_and(SecurityProtocol::uses_sasl)
@@ -115,18 +114,18 @@ impl Cluster {
         &self.settings.name
     }
 
-    /// Whether people log in with their own passwords, and not with the token.
+    /// Whether users log in with their own passwords, and not with the console's token.
     pub(crate) fn has_users(&self) -> bool {
         self.settings.has_users()
     }
 
-    /// Whether a password that SCRAM has refused may be tried with PLAIN, without asking the user.
+    /// Whether the console may retry with PLAIN after SCRAM has refused a password, without the user's consent.
     pub(crate) fn may_try_plain(&self) -> bool {
         self.settings.protocol().is_some_and(SecurityProtocol::uses_tls)
             || self.settings.get("sasl.mechanism") == Some("PLAIN")
     }
 
-    /// Starts to sample the cluster, unless people log in with their own passwords.
+    /// Starts to sample the cluster, unless users log in with their own passwords.
     pub(crate) fn begin_watch(&self, runtime: &Handle) -> Result<(), Failure> {
         if !self.has_users() {
             let config = self.settings.config(None)?;
@@ -136,7 +135,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// The login of somebody who has the token; `None` if the cluster has users.
+    /// Creates the login for a session that has presented the console's token; `None` if the cluster has users.
     pub(crate) fn with_token(&self) -> Option<Login> {
         let (config, watch) = self.shared.get()?;
         Some(Login {
@@ -171,7 +170,8 @@ impl Cluster {
                 Err(error) if error.is_login_refused() => {
                     is_refused |= !error.to_string().contains("does not accept SCRAM")
                 }
-                // A broker answers only after a login, so an error in its answer shows a successful login, too.
+                // A broker answers DescribeCluster only after authentication, so an error code in the response also
+                // proves a successful login.
                 Ok(_) | Err(ClientError::Server { .. }) => {
                     let watch = self.watch_of(user, password, &config, runtime)?;
                     return Ok(Login { user: Some(user.to_owned()), admin, watch });

@@ -12,7 +12,7 @@ use terminal::output::{Report, Value};
 
 use crate::Console;
 
-/// The nouns that the console uses.
+/// The subcommands of `milena` that the console uses, such as `topic` or `group`.
 #[derive(Parser)]
 #[command(name = "milena")]
 enum Noun {
@@ -43,8 +43,8 @@ enum Noun {
     Why(why::WhyVerb),
 }
 
-/// A command line. Verbs and the names of options are constants, so the text of a user can only be a value: the text cannot
-/// name a file or another cluster.
+/// A command line of `milena`. Verbs and option names are constants, so a user's input can only become the value of an option or an
+/// argument. The input therefore cannot select a file or another cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct Command {
     verb: &'static str,
@@ -53,7 +53,7 @@ pub(crate) struct Command {
     pub(crate) role: Role,
 }
 
-/// When a command of a change runs: for the preview, after the confirmation, or both.
+/// The step of a change in which a command runs: the preview, the execution after the confirmation, or both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     /// The command runs with `--dry-run` for the preview, and without that option after the confirmation.
@@ -64,14 +64,14 @@ pub(crate) enum Role {
     Check,
 }
 
-/// How a command has ended. A command may have a report for some items, and a failure for others.
+/// The outcome of a command. A command may have a report for some items, and a failure for other items.
 pub(crate) struct CommandResult {
     pub(crate) report: Option<Report>,
     pub(crate) failure: Option<Failure>,
 }
 
 impl Command {
-    /// A command without options. `verb` includes its noun and the words that always follow, such as `topic create`.
+    /// Creates a command without options. `verb` has the fixed words after `milena`, such as `topic create`.
     pub(crate) fn new(verb: &'static str) -> Self {
         Self { verb, options: Vec::new(), arguments: Vec::new(), role: Role::Previewed }
     }
@@ -115,7 +115,7 @@ impl Command {
         dry.flag("dry-run")
     }
 
-    /// The command line for a shell. `cluster` has the options that name the cluster.
+    /// The command line, quoted for a shell. `cluster` has the options that select the cluster, such as `-b`.
     pub(crate) fn text(&self, cluster: &[String]) -> String {
         self.words(cluster).into_iter().map(quoted).collect::<Vec<_>>().join(" ")
     }
@@ -172,7 +172,7 @@ impl CommandResult {
         }
     }
 
-    /// Fails if the command says that its subject does not exist. Any other failure stays in the result.
+    /// Fails if the command reports "not found", such as for a missing topic. Any other failure stays in the result.
     pub(crate) fn existing(mut self) -> Result<Self, Failure> {
         self.failure.take_if(|failure| failure.is_not_found()).map_or(Ok(self), Err)
     }

@@ -1,23 +1,23 @@
-//! The console: pages in a browser about clusters of Milena or of Apache Kafka, and the same as JSON (docs/console.md).
+//! The web console for clusters of Milena or of Apache Kafka. Each page is available as HTML and as JSON (docs/console.md).
 //!
-//! A request passes `access`, finds its function in `routes`, and becomes a `Page`, which is sent as HTML or as JSON. Pages get
-//! their content from the verbs of the command line, from the latest sample of a `watch`, or from `records`. Every change is a
-//! command of `milena`.
+//! `access` checks a request, and `routes` finds the function that handles the request. That function returns a `Page`, which is sent as
+//! HTML or as JSON. Pages get their content from the commands of `milena`, from the latest sample of a `watch`, or from `records`. Every
+//! change to a cluster has an equivalent command of `milena`.
 //!
 //! | module | content |
 //! |---|---|
 //! | `access` | who may use the console: hosts and origins, logins, sessions |
-//! | `answer` | from a request to its response |
+//! | `answer` | turns a request into its response |
 //! | `routes`, `openapi` | every URL, and the description of the JSON API |
-//! | `visit`, `query`, `command` | what a page is given: a cluster, parameters, and the verbs |
-//! | `pages` | a file for each subject |
+//! | `visit`, `query`, `command` | the input of a page: the cluster, the parameters, and the commands that the page can run |
+//! | `pages` | the pages, with one file for each subject |
 //! | `changes` | every change, with its form and its commands |
 //! | `records` | reading, searching and decoding records |
 //! | `watch` | samples of a cluster, and six hours of their history |
 //! | `html` | the parts of pages |
 //!
-//! *Boundary:* a cluster is reached only over the wire, as the user who is logged in. The console asks no other service,
-//! and stores nothing.
+//! *Boundary:* the console reaches a cluster only through the Kafka protocol, as the user who is logged in. The console calls no other
+//! service, and persists nothing.
 
 mod access;
 mod answer;
@@ -48,11 +48,11 @@ use crate::access::{ConsoleAddress, Sessions, Throttle};
 use crate::cluster::Cluster;
 pub use crate::cluster::{ClusterSettings, NodeMetrics};
 
-/// What a console shows, and to whom.
+/// The settings of a console: its clusters, its addresses, and whether changes are allowed.
 pub struct Settings {
     /// The clusters: at least one, each with its own name.
     pub clusters: Vec<ClusterSettings>,
-    /// The names of this machine under which browsers may reach the console, besides `localhost` and its addresses.
+    /// The host names under which browsers may reach the console. `localhost` and the console's IP addresses are always allowed.
     pub host_names: Vec<String>,
     /// The URL that browsers use, if the console runs behind a proxy.
     pub url: Option<ConsoleUrl>,
@@ -64,7 +64,7 @@ pub struct Settings {
 struct Console {
     clusters: Vec<Arc<Cluster>>,
     address: ConsoleAddress,
-    /// The token, which is the login for the clusters without users.
+    /// The secret token that logs a browser in at every cluster without users.
     token: Secret,
     sessions: Sessions,
     throttle: Throttle,
@@ -73,11 +73,11 @@ struct Console {
     runtime: Handle,
 }
 
-/// Serves the console on these sockets, which have one port, until the process ends. Returns the link for people; the link has the
-/// token if a cluster has no users.
+/// Serves the console on `sockets` until the process ends. All sockets have the same port. Returns the URL to open in a browser. The URL
+/// includes the token if any cluster has no users.
 ///
 /// # Errors
-/// If the settings of a cluster cannot be used, or the system provides no thread.
+/// If the settings of a cluster cannot be used, or a thread cannot be started.
 pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Failure> {
     let failed = |error| Failure::runtime("threads", format!("cannot start the console: {error}"));
     let addresses = sockets.iter().map(TcpListener::local_addr).collect::<Result<Vec<SocketAddr>, _>>();

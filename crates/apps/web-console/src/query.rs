@@ -48,7 +48,7 @@ impl Query {
         parsed.map_err(|reason| Failure::unparsed(reason).about(name))
     }
 
-    /// These parameters with another value for `name`.
+    /// Sets the parameter `name` to `value`. An empty value removes the parameter.
     pub(crate) fn with(mut self, name: &str, value: impl Display) -> Self {
         self.0.retain(|(key, _)| key != name);
         self.0.extend(Some((name.to_owned(), value.to_string())).filter(|(_, value)| !value.is_empty()));

@@ -14,7 +14,7 @@ const HEADERS: [(HeaderName, &str); 5] = [
     ),
     (header::CACHE_CONTROL, "no-store"),
     (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-    // With no-referrer, browsers would send no origin with a form.
+    // With the policy `no-referrer`, browsers would not send the console's origin when they submit a form.
     (header::REFERRER_POLICY, "same-origin"),
     // Without this header, nginx would buffer streams.
     (HeaderName::from_static("x-accel-buffering"), "no"),
@@ -63,7 +63,7 @@ pub(crate) fn with(mut response: Response, name: HeaderName, value: &str) -> Res
     response
 }
 
-/// Makes browsers save the content.
+/// Marks the response as an attachment, so that browsers save the content as `file_name`.
 pub(crate) fn download(response: Response, file_name: &str) -> Response {
     let name =
         file_name.replace(|letter: char| !letter.is_ascii_alphanumeric() && !"._-".contains(letter), "_");
@@ -83,7 +83,7 @@ pub(crate) fn status_of(failure: &Failure) -> StatusCode {
     }
 }
 
-/// Sends an event for `EventSource`. The data is sent as a JSON string, which has no line feed that could begin another event.
+/// Sends a server-sent event. `data` is encoded as a JSON string, so that a line feed in `data` cannot begin another event.
 pub(crate) fn event(sink: &Sink, name: &str, data: &str) -> io::Result<()> {
     sink.send(format!("event: {name}\ndata: {}\n\n", serde_json::Value::from(data)))
 }

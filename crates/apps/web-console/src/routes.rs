@@ -17,9 +17,9 @@ use crate::visit::Visit;
 /// A URL below a cluster, and the function that answers requests for the URL.
 pub(crate) struct Route {
     pub(crate) path: &'static str,
-    /// What the URL shows, for the description of the API.
+    /// A one-line summary of the page, for the OpenAPI description.
     pub(crate) summary: &'static str,
-    /// The names of the parameters, and what they mean.
+    /// The name and the description of each query parameter.
     pub(crate) parameters: &'static [(&'static str, &'static str)],
     pub(crate) show: Show,
 }
@@ -28,7 +28,7 @@ pub(crate) struct Route {
 pub(crate) enum Show {
     /// A page. The page is sent as JSON if the path is below `/api`, and as HTML otherwise.
     Page(fn(&Visit) -> Result<Page, Failure>),
-    /// A response with this content type.
+    /// A response that is not a page, such as a download or an event stream. The first field is the content type.
     Other(&'static str, fn(&Visit) -> Result<Response, Failure>),
     /// The form, the preview and the execution of a change.
     Change,
@@ -119,7 +119,7 @@ static ROUTER: LazyLock<matchit::Router<&Route>> = LazyLock::new(|| {
     router
 });
 
-/// The route of a path, and the variable parts of the path.
+/// Finds the route for a path. Also returns the values of the path's variables, such as `{topic}`.
 pub(crate) fn find(path: &str) -> Option<(&'static Route, Query)> {
     let path = format!("/cluster{path}");
     let found = ROUTER.at(&path).ok()?;

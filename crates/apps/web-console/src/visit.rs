@@ -15,16 +15,16 @@ use crate::command::{Command, CommandResult};
 use crate::query::{Query, segment};
 use crate::watch::Sample;
 
-/// A request for a page of a cluster by somebody who is logged in there.
+/// A request for a page of a cluster, from a session that is logged in at that cluster.
 #[derive(Clone)]
 pub(crate) struct Visit {
     pub(crate) console: Arc<Console>,
     pub(crate) cluster: Arc<Cluster>,
     pub(crate) session: Arc<Session>,
     pub(crate) login: Arc<Login>,
-    /// The path below `/clusters/NAME`, as the browser has sent the path.
+    /// The request's path below `/clusters/NAME`, still percent-encoded.
     pub(crate) path: String,
-    /// The variable parts of the path.
+    /// The values of the path's variables, such as `{topic}`.
     pub(crate) parts: Query,
     pub(crate) query: Query,
 }
@@ -50,8 +50,8 @@ impl Visit {
         command.run(self.admin(), &self.console, None)
     }
 
-    /// Describes a topic as it is now. The session's client refreshes its metadata, too: the topic may have been changed, or
-    /// created again.
+    /// Requests the current description of a topic. Also refreshes the topic's metadata in the session's client, because the topic may have
+    /// been changed, or deleted and created again.
     pub(crate) fn describe_anew(&self, topic: &str) -> Result<TopicDescription, Failure> {
         let described = self.wait(self.admin().describe_topics(&[topic.to_owned()]))?.into_values().next();
         let missing = || Failure::not_found("topic", format!("there is no topic {topic}"));
@@ -70,7 +70,7 @@ impl Visit {
         self.session.login(self.cluster.name()).is_some()
     }
 
-    /// A response that `write` fills while the response is sent.
+    /// Creates a streamed response, whose body `write` produces while the response is sent. Fails if the session has too many streams.
     pub(crate) fn stream(
         &self,
         content_type: &'static str,
@@ -88,7 +88,7 @@ impl Visit {
     /// The name of the topic in the path.
     pub(crate) fn topic(&self) -> Result<&str, Failure> {
         let name = self.parts.text("topic");
-        // The verbs would read a name with `*` or `?` as a pattern.
+        // The commands of `milena` would read a topic name with `*` or `?` as a pattern.
         match name.contains(['*', '?']) {
             true => Err(Failure::not_found("topic", format!("there is no topic {name}"))),
             false => Ok(name),
@@ -109,13 +109,13 @@ impl Visit {
         self.href(format!("{}{query}", self.path))
     }
 
-    /// The link to the form of a change, filled in with `given`; `None` if nothing may be changed.
+    /// The link to the form of the change `name`, with the form's fields filled in from `given`; `None` if the console is read-only.
     pub(crate) fn change(&self, text: &str, name: &str, given: &Query) -> Option<Link> {
         (!self.console.is_read_only).then(|| self.link(text, format!("/change/{name}{given}")))
     }
 }
 
-/// The URL of a cluster's first page.
+/// The URL of a cluster's overview page.
 pub(crate) fn cluster_href(console: &Console, cluster: &Cluster) -> String {
     format!("{}/clusters/{}", console.address.base(), segment(cluster.name()))
 }
@@ -124,8 +124,8 @@ pub(crate) fn topic_path(topic: &str) -> String {
     format!("/topics/{}", segment(topic))
 }
 
-/// The path of a group's page. The name is a parameter, because a name may be any text: browsers and proxies would change `..`
-/// and `/` in a path.
+/// The path of a group's page. The group id is a query parameter, because a group id may be any text. Browsers and proxies would rewrite
+/// `..` and `/` in a path.
 pub(crate) fn group_path(group: &str) -> String {
     format!("/group{}", Query::of("name", group))
 }

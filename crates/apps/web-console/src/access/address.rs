@@ -33,12 +33,12 @@ impl ConsoleAddress {
         }
     }
 
-    /// The prefix of all paths of the console. The prefix is empty, or has no slash at its end.
+    /// The prefix of all paths of the console. The prefix may be empty, and never ends with a slash.
     pub(crate) fn base(&self) -> &str {
         self.url.as_ref().map_or("", |url| &url.path)
     }
 
-    /// The path of a request without [`Self::base`]. Some proxies remove the prefix, and others do not.
+    /// Removes the prefix [`Self::base`] from a request's path, if the path has the prefix. Some proxies have already removed the prefix.
     pub(crate) fn inner<'a>(&self, path: &'a str) -> &'a str {
         match path.strip_prefix(self.base()) {
             Some("") => "/",
@@ -80,8 +80,8 @@ impl ConsoleAddress {
         format!("{}={id}; Path={}/; HttpOnly; SameSite=Lax{secure}{end}", self.cookie_name(), self.base())
     }
 
-    /// The name of the cookie, which differs for each console. Browsers share cookies between the ports of a host, and tunnels
-    /// bring the consoles of many machines to one host.
+    /// The name of the session cookie. Each console needs its own name: browsers share cookies between the ports of a host, and tunnels can
+    /// put the consoles of many machines on one host.
     pub(crate) fn cookie_name(&self) -> String {
         let mut hasher = DefaultHasher::new();
         (&self.addresses, &self.names).hash(&mut hasher);

@@ -1,10 +1,10 @@
-//! Who may use the console.
+//! Access control for the console.
 //!
 //! | file | content |
 //! |---|---|
 //! | `address` | the host names and origins of the console, and its cookie |
-//! | `sessions` | who is logged in, and until when |
-//! | `throttle` | how often a login may fail |
+//! | `sessions` | the sessions of browsers, and their expiry |
+//! | `throttle` | the rate limits on failed logins |
 
 mod address;
 mod sessions;

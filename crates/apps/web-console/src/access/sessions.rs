@@ -1,4 +1,4 @@
-//! Who is logged in, and until when. Sessions are only in memory.
+//! The sessions of logged-in browsers, and their expiry. Sessions are kept only in memory.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -35,7 +35,7 @@ pub(crate) struct Session {
     pub(crate) logins: BTreeMap<String, Arc<Login>>,
     /// The result of a change, which the next page shows.
     pub(crate) notice: Mutex<Option<Markup>>,
-    /// The numbers of the previews that the session has confirmed most recently.
+    /// The random ids of the previews that the session has confirmed most recently.
     confirmed: Mutex<VecDeque<u64>>,
     /// Counts the running streams of the session: each stream holds a clone.
     streams: Arc<()>,
@@ -53,7 +53,7 @@ impl Session {
         self.logins.get(cluster).filter(is_valid).filter(|_| !self.has_ended.load(Ordering::Relaxed))
     }
 
-    /// Records that the preview with this number is confirmed. Returns `false` for a repeated confirmation, such as a second click.
+    /// Records that the preview with this id is confirmed. Returns `false` for a repeated confirmation, such as a second click.
     pub(crate) fn confirms(&self, preview: u64) -> bool {
         let mut confirmed = self.confirmed.lock();
         let is_first = !confirmed.contains(&preview);
@@ -62,7 +62,7 @@ impl Session {
         is_first
     }
 
-    /// A permit that a stream holds while the stream runs; `None` if the session has too many streams.
+    /// Returns a permit, which a streamed response holds until the response ends; `None` if the session already has 6 streams.
     pub(crate) fn begin_stream(&self) -> Option<Arc<()>> {
         Some(self.streams.clone()).filter(|stream| Arc::strong_count(stream) <= STREAMS_MAX + 1)
     }
@@ -88,7 +88,7 @@ impl Entry {
 }
 
 impl Drop for Entry {
-    /// Marks the session as ended. Running streams still hold the session, and have to notice its end.
+    /// Marks the session as ended. A running stream still holds the session, and learns from this flag that the session has ended.
     fn drop(&mut self) {
         self.session.has_ended.store(true, Ordering::Relaxed);
     }
@@ -107,7 +107,7 @@ impl Sessions {
         all.insert(id, Entry { session: Arc::new(session), begun_at: now, used_at: now });
     }
 
-    /// The session with this id. The session counts as used at `now`.
+    /// Finds the unexpired session with this id, and sets the session's time of last use to `now`.
     pub(crate) fn find(&self, id: &str, now: Instant) -> Option<Arc<Session>> {
         let mut all = self.0.lock();
         let entry = all.get_mut(id).filter(|entry| entry.is_alive(now))?;
@@ -119,7 +119,7 @@ impl Sessions {
         self.0.lock().remove(id);
     }
 
-    /// A task that frees the connections and passwords of sessions that are over.
+    /// Returns a task that drops expired sessions once a minute, to free their connections and passwords.
     pub(crate) fn expire(&self) -> impl Future<Output = ()> + use<> {
         let all = self.0.clone();
         async move {
@@ -132,7 +132,7 @@ impl Sessions {
     }
 }
 
-/// Counts the sessions for which `counted` is true. If there are at least `max`, ends the one that has been idle longest.
+/// Ends the longest-idle session among the sessions that match `counted`, if at least `max` sessions match.
 fn make_room(all: &mut HashMap<String, Entry>, max: usize, counted: &dyn Fn(&Entry) -> bool) {
     let found: Vec<_> = all.iter().filter(|(_, entry)| counted(entry)).collect();
     let idlest = found.iter().min_by_key(|(_, entry)| entry.used_at).filter(|_| found.len() >= max);

@@ -1,4 +1,4 @@
-//! How often a login with a password may fail. Logins with the token need no limit, because nobody can guess the token.
+//! Rate limits on failed password logins. Logins with the token need no limit, because the token cannot be guessed.
 
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, RandomState};
@@ -14,7 +14,8 @@ const WINDOW: Duration = Duration::from_secs(60);
 /// The limit on failed attempts for one user from one address.
 const OF_USER_THERE_MAX: usize = 5;
 
-/// The limit on failed attempts for one user from all addresses. One address alone cannot lock a user out.
+/// The limit on failed attempts for one user from all addresses. The limit is higher than the limit for one address, so that one address
+/// alone cannot lock a user out.
 const OF_USER_MAX: usize = 20;
 
 /// The limit on failed attempts from one address. Behind a proxy, all users have the same address.
@@ -23,7 +24,7 @@ const OF_ADDRESS_MAX: usize = 30;
 /// The limit on all failed attempts together. This limit bounds the memory of the console, and the work of the brokers.
 const OF_ALL_MAX: usize = 600;
 
-/// The attempts of the last minute that have not succeeded.
+/// The login attempts of the last minute that were refused or are still running.
 #[derive(Debug, Default)]
 pub(crate) struct Throttle {
     attempts: Mutex<VecDeque<Attempt>>,
@@ -39,8 +40,8 @@ pub(crate) struct Attempt {
 }
 
 impl Throttle {
-    /// Counts an attempt before the attempt is made, so that concurrent attempts count, too. Returns `None` if a limit is
-    /// reached.
+    /// Registers a login attempt; `None` if a limit is reached. The caller registers the attempt before contacting the cluster, so that
+    /// concurrent attempts count against the limits, too.
     pub(crate) fn admit(&self, address: IpAddr, user: &str, now: Instant) -> Option<Attempt> {
         let attempt = Attempt { at: now, address, user: self.names.hash_one(user) };
         let mut attempts = self.attempts.lock();

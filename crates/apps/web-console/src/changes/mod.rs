@@ -32,7 +32,7 @@ pub(crate) struct Change {
 
 #[derive(Clone, Copy)]
 pub(crate) enum Work {
-    /// Commands that run one after the other, until one fails.
+    /// Builds the change's commands from the form's values. The commands run in order, and the first failure ends the change.
     Commands(fn(&Query) -> Vec<Command>),
     Send,
 }
@@ -75,8 +75,8 @@ impl Field {
         Self { is_required: true, ..self }
     }
 
-    /// Whether the form shows this value as fixed text, and not in an input field. A single-line input would drop line feeds, and
-    /// the changed value would name another resource.
+    /// Whether the form shows `value` as fixed text, and not in an input field. A text with line breaks or NUL is shown as fixed text: a
+    /// single-line input would alter the text, and the altered text would name another resource.
     pub(crate) fn is_fixed(&self, value: &str) -> bool {
         matches!(self.kind, Kind::Fixed)
             || matches!(self.kind, Kind::Text) && value.contains(['\r', '\n', '\0'])
@@ -121,7 +121,7 @@ pub(crate) const RESOURCE: Field = Field::new(
 )
 .required();
 
-/// Adds the options for the fields `resource` and `name`.
+/// Adds the option that selects a resource, such as `--topic=NAME`, from the form fields `resource` and `name`.
 pub(crate) fn with_resource(command: Command, values: &Query) -> Command {
     let name = [values.text("name")];
     match values.text("resource") {

@@ -1,4 +1,4 @@
-//! Sending a record. The fields become a line for `milena produce --json`, and this line is what is sent.
+//! Sends a record. The form's fields become an input line of `milena produce --json`, and the console parses the record from that line.
 
 use client::Clock;
 use client::PartitionIndex;
@@ -35,7 +35,7 @@ pub(super) const FIELDS: &[Field] = &[
     Field::new("partition", "Partition", Number).hint("Empty for that of the key."),
 ];
 
-/// A record that the fields describe.
+/// The record that the user has entered in the form, before the record is sent.
 pub(crate) struct Draft<'a> {
     values: &'a Query,
     line: String,
@@ -89,7 +89,7 @@ impl<'a> Draft<'a> {
         Ok(Self { values, line, record, partition: values.number("partition")? })
     }
 
-    /// The command line for a shell that sends the same record. `cluster` has the options that name the cluster.
+    /// The shell command that sends the same record. `cluster` has the options that select the cluster, such as `-b`.
     pub(crate) fn command(&self, cluster: &[String]) -> String {
         let produce = Command::new("produce").argument(self.values.text("topic")).flag("json");
         let produce = produce.option("partition", self.values.get("partition"));
@@ -140,7 +140,7 @@ impl<'a> Draft<'a> {
             headers: &headers,
         };
         let timeout = visit.cluster.settings.timeout;
-        // The topic decides how large a record may be.
+        // The request limit is raised to 8 MiB, so that the topic's `max.message.bytes` decides how large a record may be.
         let config = ProducerConfig {
             delivery_timeout: timeout,
             max_block: timeout,

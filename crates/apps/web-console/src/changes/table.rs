@@ -1,6 +1,6 @@
 //! The table of all changes that the console offers.
 //!
-//! A long text is continued with `\`: rustfmt leaves the whole table unformatted if one text does not fit on its line.
+//! Long string literals are continued with `\`, because rustfmt leaves the whole table unformatted if one literal exceeds the line width.
 
 use super::Kind::{Choice, Fixed, Flag, Lines, Number, Password, Text, Time};
 use super::Work::{Commands, Send};
@@ -96,8 +96,8 @@ pub(crate) const CHANGES: &[Change] = &[
         loss: "All its records, and the offsets of groups in it, are deleted. This cannot be undone.",
         fields: &[TOPIC, PARTITIONS, REPLICAS, SETTINGS],
         work: Commands(|values| {
-            // If the topic exists, a dry run of its creation checks only the right to create the topic. A second dry run, with an
-            // unused name, checks the partitions, replicas and settings.
+            // The topic still exists during the preview, so a dry run of its creation checks only the permission to create the topic. A
+            // second dry run, with an unused name, checks the partitions, replicas and settings.
             let unused =
                 values.clone().with("topic", format!("{:.230}-milena-preview", values.text("topic")));
             let checks =

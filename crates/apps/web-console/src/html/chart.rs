@@ -1,4 +1,4 @@
-//! A history as a chart in SVG. The lines stretch with the page, so all text is outside of the SVG.
+//! Draws the history of a measure as an SVG chart. The SVG stretches with the page's width, so all text is outside of the SVG.
 
 use std::fmt::Write;
 
@@ -11,7 +11,7 @@ use super::parts::{bytes_per_second, milliseconds, rounded};
 use crate::visit::Visit;
 use crate::watch::{MINUTE_MS, Measure, Subject};
 
-/// The shortest time axis of a chart, in minutes. A longer history gets an axis of its own length.
+/// The shortest time axis of a chart, in minutes. If the history is longer, the axis is as long as the history.
 const MINUTES_MIN: i64 = 10;
 
 /// Adds a chart for each measure, with its title and its present value.

@@ -51,7 +51,7 @@ pub(crate) fn field(field: &Field, values: &Query) -> Markup {
     }
 }
 
-/// Converts any time that a command takes into the notation of an input `datetime-local`.
+/// Converts a time, in any notation that the commands accept, into the notation of an HTML `datetime-local` input.
 fn without_zone(text: &str) -> String {
     let ms = record_formats::datetime::parse_ms(text).unwrap_or(-1);
     terminal::output::words::time_ms(ms).trim_end_matches('Z').to_owned()
@@ -69,7 +69,7 @@ pub(crate) fn find(visit: &Visit, label: &str, more: Markup) -> Markup {
     }
 }
 
-/// A drop-down list for the form of [`find`]. The list has each distinct value once, with the number of its occurrences.
+/// A drop-down list for the form of [`find`]. The list shows each distinct value once, with a count of the value's occurrences.
 pub(crate) fn choice_among<'a>(
     visit: &Visit,
     name: &str,

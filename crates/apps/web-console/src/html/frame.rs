@@ -1,4 +1,4 @@
-//! The HTML around the content of a page, and the response with the page.
+//! Wraps the content of a page in the HTML document, with the header and the navigation, and builds the response.
 
 use maud::{DOCTYPE, Markup, html};
 use terminal::failure::{Failure, FailureClass};
@@ -11,7 +11,7 @@ use crate::access::Session;
 use crate::response::{self, HTML};
 use crate::visit::{Link, Visit, cluster_href};
 
-/// The console, the session and the format for which a page is made.
+/// The context in which a page is rendered: the console, the session, and the format (HTML or JSON).
 #[derive(Clone, Copy)]
 pub(crate) struct Frame<'a> {
     pub(crate) console: &'a std::sync::Arc<Console>,

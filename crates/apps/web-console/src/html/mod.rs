@@ -4,11 +4,11 @@
 //! |---|---|
 //! | `page` | the content of a page, as HTML and as data |
 //! | `frame` | the HTML around the content, and the response |
-//! | `table` | lists of items, sorted and in pages |
+//! | `table` | tables with sorting and paging |
 //! | `parts` | facts, findings, failures, times |
 //! | `chart` | a history as SVG |
 //! | `form` | fields with their labels |
-//! | `record` | keys and values: JSON laid out, other bytes in hex |
+//! | `record` | keys and values: JSON with indentation, text unchanged, other bytes in hex |
 //! | `assets` | style, script and icon |
 
 pub(crate) mod assets;

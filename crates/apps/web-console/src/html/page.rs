@@ -1,4 +1,4 @@
-//! The content of a page, as HTML and as data. Each part of a page adds HTML and data, so the JSON API has what people see.
+//! The content of a page, as HTML and as JSON data. Each part of a page adds both, so the JSON API has the same content as the HTML.
 
 use maud::{Markup, html};
 use terminal::failure::Failure;
@@ -116,7 +116,8 @@ impl Page {
         self.data(format!("{}_count", table.key), table.rows.len());
     }
 
-    /// Adds the report of a command in the command's own layout, and the command's failure. `table` says how a list is shown.
+    /// Adds a command's report, in the layout that the command has chosen, and the command's failure. If the report has tables, `table`
+    /// supplies their options, such as the row actions.
     pub(crate) fn result(&mut self, visit: &Visit, result: &CommandResult, table: Table<'_>) {
         let Table { key, .. } = table;
         match result.report.as_ref().map(|report| report.view()) {

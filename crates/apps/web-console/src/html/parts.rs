@@ -11,7 +11,7 @@ use super::Named;
 use crate::command::CommandResult;
 use crate::visit::Visit;
 
-/// The fields whose numbers get commas between their thousands. Offsets and ids get none, because people copy them.
+/// The fields whose numbers get thousands separators. Offsets and ids get no separators, because users copy these numbers.
 const AMOUNTS: [&str; 10] = [
     "topics",
     "groups",
@@ -64,7 +64,7 @@ pub(super) fn title(text: &str) -> String {
     letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
 }
 
-/// Marks the parts between backticks as code, in a text that Milena itself has written.
+/// Renders the parts of `text` between backticks as code. Only for texts that Milena itself has written.
 pub(crate) fn with_code(text: &str) -> Markup {
     html! { @for (at, part) in text.split('`').enumerate() { @if at % 2 == 1 { code { (part) } } @else { (part) } } }
 }
@@ -81,7 +81,7 @@ pub(crate) fn time(ms: i64) -> Markup {
     html! { @if text.is_empty() { span.quiet { "–" } } @else { time datetime=(text) { (text) } } }
 }
 
-/// The field `key` of an item, as a link if the field names something that has a page.
+/// Renders the field `key` of an item. The field becomes a link if its value names a topic, partition, group, transaction or node.
 pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str) -> Markup {
     let value = item.at(key).unwrap_or(&Value::Null);
     let text = match value {
@@ -110,7 +110,7 @@ pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str)
     }
 }
 
-/// A state, in a colour that says how good the state is.
+/// Renders a state as a badge. The badge's colour shows whether the state is good, neutral, a warning or bad.
 pub(crate) fn badge(state: &str) -> Markup {
     let tone = match state {
         "healthy" | "in sync" | "in service" | "online" | "voting" | "Stable" | "CompleteCommit" => "good",
@@ -151,13 +151,13 @@ pub(crate) fn finding(finding: &Finding) -> Markup {
     }
 }
 
-/// The lines that a command prints for people, as paragraphs.
+/// Renders a command's text output, with one paragraph for each line.
 pub(super) fn sentences(result: &CommandResult) -> Markup {
     let text = result.report.as_ref().and_then(|report| report.render(&Format::Table).ok());
     html! { @for line in text.unwrap_or_default().lines() { p.sentence { (line) } } }
 }
 
-/// An item of `milena why`.
+/// Renders an answer of `milena why`: each wait with its cause and evidence, and the facts that the broker reports.
 pub(super) fn why(answer: &Value) -> Markup {
     let text = |item: &Value, key| item.at(key).map(Value::plain).unwrap_or_default();
     let waits = answer.at("waits").map_or(&[][..], Value::items);

@@ -20,7 +20,7 @@ const HEX_MAX: usize = 16 * 1024;
 /// times as long.
 const LAID_OUT_MAX: usize = 128 * 1024;
 
-/// Deeper levels of JSON are not indented further.
+/// The deepest level of indentation. JSON that is nested deeper is indented like this level.
 const DEPTH_MAX: usize = 16;
 
 /// The rows of a table of records.
@@ -151,7 +151,7 @@ fn tokens(mut json: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// A hex dump with sixteen bytes on each line: position, digits, letters.
+/// A hex dump. Each line has the position, 16 bytes in hex, and the same bytes as ASCII.
 fn hex(bytes: &[u8]) -> String {
     let mut text = String::new();
     for (line, bytes) in bytes.chunks(16).enumerate() {

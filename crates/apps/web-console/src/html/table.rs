@@ -1,4 +1,4 @@
-//! Lists of items, sorted and in pages. The sort order and the page number are URL parameters, so a table needs no script.
+//! Tables with sorting and paging. The sort order and the page number are URL parameters, so a table needs no script.
 
 use std::cmp::Ordering;
 
@@ -15,7 +15,7 @@ const ROWS: usize = 100;
 /// A table with at least this many rows offers the link "Save as CSV".
 const SAVED_MIN: usize = 10;
 
-/// What the rows of a table are, such as topics or groups. The kind decides to which page the `name` of a row links.
+/// The kind of resource that a table's rows name, such as topics or groups. The kind decides to which page a row's `name` links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Named {
     Nothing,
@@ -29,7 +29,7 @@ pub(crate) enum Named {
 /// A list of items.
 #[derive(Clone, Copy)]
 pub(crate) struct Table<'a> {
-    /// The name of the table's field in JSON, and the prefix of the table's parameters.
+    /// The name of the table's field in JSON. The name is also the prefix of the URL parameters `KEY-sort` and `KEY-page`.
     pub(crate) key: &'a str,
     pub(crate) columns: &'a [Column],
     pub(crate) rows: &'a [Value],
@@ -61,7 +61,7 @@ impl<'a> Table<'a> {
         Self { is_fixed: true, ..self }
     }
 
-    /// All rows of the table as CSV, with the numbers of the JSON API.
+    /// All rows of the table as CSV. Numbers are unformatted, as in the JSON API.
     pub(super) fn csv(&self) -> Vec<u8> {
         let cells = |row: &Value| -> Vec<_> {
             self.columns
@@ -94,7 +94,7 @@ impl<'a> Table<'a> {
         let is_number = |column: &Column| {
             let mut values =
                 rows.iter().filter_map(|row| row.at(column.key)).filter(|it| **it != Value::Null);
-            // The first column is the name of its row, and never counts as a number.
+            // The first column identifies the row, so that column is never treated as a column of numbers.
             column.key != self.columns[0].key && values.all(Value::is_number)
         };
         let columns: Vec<_> =

@@ -1,4 +1,4 @@
-//! ACLs, users and quotas; and whether a user may do something, and which ACL says so.
+//! The pages for ACLs, users and quotas. The ACL page also tells whether a user may perform an operation, and which ACL decides.
 
 use maud::html;
 use terminal::failure::Failure;
@@ -48,7 +48,7 @@ pub(crate) fn of_topic(visit: &Visit) -> Result<Page, Failure> {
     Ok(page)
 }
 
-/// The links that add ACLs, filled in for this topic.
+/// The links to the forms that add ACLs, with `topic` filled in.
 fn additions(visit: &Visit, topic: &str) -> Vec<Link> {
     let all = [
         ("Allow reading", "allow-reading", "topic"),
@@ -147,7 +147,8 @@ pub(crate) fn quotas(visit: &Visit) -> Result<Page, Failure> {
         for kind in ["user", "client-id", "ip"] {
             match row.at("entity").and_then(|entity| entity.at(kind)) {
                 Some(Value::Null) => given = given.with(kind, "*"),
-                // In the form, `*` and an empty name cannot be told apart from the default entity. A row with such a name gets no links.
+                // The form reads `*` as the default entity, and an empty name as no entity. A row with one of these
+                // names therefore gets no links.
                 Some(name) if matches!(&*name.plain(), "*" | "") => return Vec::new(),
                 Some(name) => given = given.with(kind, name.plain()),
                 None => {}

@@ -1,4 +1,4 @@
-//! Sizes, nulls and distinct keys of a topic.
+//! The analysis page of a topic: the sizes, null counts and distinct counts of its keys and values.
 
 use client::consumer::IsolationLevel;
 use maud::html;
@@ -49,7 +49,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
 
 pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     events(visit, |visit, sink| {
-        // The links of the tables lead to the page of the analysis, and not to this stream.
+        // The links in the tables must lead to the analysis page, and not to this event stream, so the visit gets that page's path.
         let visit = &Visit { path: topic_path(visit.topic()?) + "/analysis", ..visit.clone() };
         let tell = |analysis: &Analysis, progress| {
             event(sink, "results", &results(visit, analysis, progress).markup().into_string()).is_ok()
@@ -65,8 +65,8 @@ pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     })
 }
 
-/// Reads the topic while `goes_on` returns true. Returns the analysis, and the share of the topic that was read, from 0 to 1;
-/// the share is `None` if the whole topic was read.
+/// Reads the topic while `goes_on` returns true. Returns the analysis, and the fraction of the topic that was read, from 0 to 1. The
+/// fraction is `None` if the whole topic was read.
 fn run(
     visit: &Visit,
     goes_on: &mut dyn FnMut(&Analysis, f64) -> bool,

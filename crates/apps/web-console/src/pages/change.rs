@@ -1,5 +1,5 @@
-//! The steps of every change. GET shows the form. POST shows what would happen, with the commands that do the same; only POST
-//! with `confirm` changes something.
+//! The three steps of every change. GET shows the form. POST shows a preview, with the equivalent commands of `milena`. Only a POST with
+//! the field `confirm` makes the change.
 
 use client::Secret;
 use maud::html;
@@ -73,8 +73,8 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     Ok(frame.page(done))
 }
 
-/// The value of each field of a change. Browsers change line ends in form fields, so a value that must stay unchanged is taken from the
-/// URL, or from the hidden field `previewed`.
+/// Collects the values of a change's fields, except passwords. Browsers change line ends in form fields. A value that must stay unchanged
+/// is therefore taken from the URL, or from the hidden field `previewed`.
 fn values(change: &Change, address: &Query, form: &Query) -> Query {
     let previewed = form.get("previewed").map(|encoded| Query::parse(encoded.as_bytes()));
     let asked = change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password));
@@ -262,7 +262,7 @@ fn perform(
     Ok((change.then)(values))
 }
 
-/// The field in JSON for the result of a command: `done`, `done_2` and so on.
+/// The name of the JSON field for the result of a change's command: `done` for the first command, `done_2` for the second, and so on.
 fn numbered(key: &str, number: usize) -> String {
     if number == 0 { key.to_owned() } else { format!("{key}_{}", number + 1) }
 }

@@ -1,4 +1,4 @@
-//! All clusters side by side.
+//! The page that lists all clusters, with a summary of each cluster.
 
 use maud::html;
 use terminal::output::{Column, Value, column};

@@ -1,4 +1,4 @@
-//! All records that a search finds, as a file.
+//! Exports all records that match a search, as a file of JSON lines or CSV.
 
 use std::io;
 
@@ -18,7 +18,7 @@ use crate::visit::Visit;
 /// The size of the chunks in which an export is sent, in bytes.
 const CHUNK_BYTES: usize = 64 * 1024;
 
-/// Appends a record of this topic and partition.
+/// A function that appends one record to the export. The arguments are the output, the topic, the partition and the record.
 type Write = fn(&mut Vec<u8>, &str, i32, &RecordView<'_>) -> io::Result<()>;
 
 pub(crate) fn lines(visit: &Visit) -> Result<Response, Failure> {
@@ -51,8 +51,8 @@ pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
     })
 }
 
-/// The two CSV cells for a key or value: the text, and the bytes in Base64. The Base64 cell is empty if the text has exactly the original
-/// bytes.
+/// The two CSV cells for a key or value: the text, and the bytes in Base64. The Base64 cell is empty if the text cell
+/// already has exactly the original bytes.
 fn cells(bytes: Option<&[u8]>) -> [String; 2] {
     let bytes = bytes.unwrap_or_default();
     let text = str::from_utf8(bytes).map(inert).unwrap_or_default();
@@ -74,8 +74,8 @@ fn export(
         let text = format!("partition {partition} has no leader, so its records would be missing");
         return Err(Failure::runtime("partition", text));
     }
-    // A trial read: only a Fetch shows that the user may not read the topic, and that failure has to be reported before the
-    // download begins.
+    // Reads up to the first record as a test. Only a Fetch reveals that the user may not read the topic, and that failure has to be
+    // reported before the download begins.
     reader
         .read(&ranges, &mut |event| Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop }))?;
     let send = move |visit: &Visit, sink: &Sink| {

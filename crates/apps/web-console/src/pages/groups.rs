@@ -1,4 +1,4 @@
-//! Groups: their lag, their members, and what they wait for.
+//! The pages for groups: the list of groups, and each group's lag, members and reasons for waiting.
 
 use std::cmp::Ordering;
 
@@ -63,7 +63,8 @@ const MEMBERS: &[Column] = &[
     column("member", "member_id"),
 ];
 
-/// The explanation of the state `NotReady`. Only the members and `milena why` are told which of the causes applies.
+/// The explanation of the group state `NotReady`. The text lists all possible causes, because the coordinator reports the actual cause only
+/// to the members and to `milena why`.
 pub(super) const NOT_READY: &str = "It gets no tasks: source topics are missing, topics have the wrong numbers of partitions, or internal topics are not created yet.";
 
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
@@ -133,7 +134,7 @@ fn page(visit: &Visit) -> Result<(Page, Value), Failure> {
     Ok((page, group))
 }
 
-/// Like [`page`], but fails unless the group has this type.
+/// Like [`page`], but fails unless the group's type is `wanted`.
 pub(super) fn page_of_type(visit: &Visit, wanted: &str) -> Result<(Page, Value), Failure> {
     let (page, group) = page(visit)?;
     match text(&group, "type") == wanted {
@@ -230,7 +231,8 @@ fn written(figures: &Figures, group: &str) -> Option<f64> {
     topics.map(|(topic, _)| figures.topics.get(topic)?.flow.records).sum()
 }
 
-/// Explains a lag by the rates of the last seconds. The explanation also works with brokers of Apache Kafka.
+/// Explains a group's lag by comparing the group's recent commit rate with the write rate of its topics. The explanation also works with
+/// brokers of Apache Kafka.
 fn reason(flow: Flow, written: Option<f64>, members: usize) -> Option<String> {
     let lag = flow.lag.filter(|lag| *lag > 0)?;
     let read = flow.records.unwrap_or(0.0);

@@ -27,8 +27,8 @@ pub(crate) fn with_token(console: &Console) -> impl Iterator<Item = (String, Arc
         .filter_map(|cluster| Some((cluster.name().to_owned(), Arc::new(cluster.with_token()?))))
 }
 
-/// The login form. After the login, the browser goes to the cluster's path `back`. `failed` has the status and the failure of the last
-/// attempt.
+/// Shows the login form. After the login, the browser goes to the path `back` below the cluster. `failed` has the HTTP status and the
+/// failure of the previous attempt.
 pub(crate) fn ask(
     frame: &Frame<'_>,
     cluster: &Cluster,
@@ -73,8 +73,8 @@ pub(crate) fn ask(
     frame.page(page)
 }
 
-/// Begins a new session with one more login. The new session replaces the sessions whose `ids` the browser has sent, and keeps
-/// their logins.
+/// Logs in with the token or password in `form`, and begins a new session. The new session keeps the logins of the browser's current
+/// session. The old sessions, whose `ids` the browser has sent, end.
 pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr) -> Response {
     let console = frame.console;
     let token = form.get("token").map(str::trim);

@@ -1,5 +1,5 @@
-//! The pages, in a file for each subject. A page asks the cluster as the user who is logged in, and puts the answers into a
-//! `Page`.
+//! The pages, with one file for each subject. A page's function queries the cluster as the user who is logged in, and
+//! puts the answers into a `Page`.
 
 pub(crate) mod access;
 pub(crate) mod analysis;
@@ -34,7 +34,7 @@ fn list<'a>(item: &'a Value, key: &str) -> &'a [Value] {
     item.at(key).map_or(&[], Value::items)
 }
 
-/// An item with more fields.
+/// A copy of `item` with the fields `more` appended.
 fn with<'a>(item: &Value, more: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
     let fields = if let Value::Object(fields) = item { fields.as_slice() } else { &[] };
     Value::Object(

@@ -1,4 +1,4 @@
-//! Moves that are under way, between brokers and between disks, and the disks themselves.
+//! The page that shows the running replica moves, between brokers and between disks, and the brokers' data directories.
 
 use terminal::failure::Failure;
 use terminal::output::Value;

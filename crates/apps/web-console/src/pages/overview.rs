@@ -1,5 +1,5 @@
-//! The first page of a cluster: what is wrong now, throughput, lag and latency. The page shows the latest sample, and sends no
-//! request of its own.
+//! The overview page of a cluster: current problems, throughput, lag and latency. The page shows the latest sample, and
+//! sends no request of its own.
 
 use commands::checks::{Finding, State};
 use maud::html;
@@ -63,8 +63,8 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         lists(&mut page, visit, figures);
     }
     if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node)
-        // The node's figures come from this process, so no ACL protects them. The page shows the figures only to a user who may describe
-        // the cluster. A known broker size proves that the user has this right.
+        // The node's figures come from this process, so no ACL protects these figures. The page shows the figures only to a user who may
+        // describe the cluster. The sample has the broker's size only if the user has that permission.
         && sample.figures.as_ref().is_ok_and(|it| it.nodes.get(id).is_some_and(|(_, flow)| flow.size.is_some()))
     {
         page.heading(&format!("Node {id}, in which this console runs"));
@@ -73,7 +73,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     Ok(page)
 }
 
-/// A cluster in a few numbers.
+/// Summarizes a sample: the cluster's state, its counts of brokers, topics, partitions and groups, and its throughput, lag and size.
 pub(super) fn summary(sample: &Sample) -> Result<Value, Failure> {
     let figures = sample.figures.as_ref().map_err(Failure::clone)?;
     let state = sample.findings.as_ref().map(|all| {

@@ -42,12 +42,12 @@ pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
     let empty = "No record is in flight. Delivery counts are known only while the group has members.";
     let actions = |row: &Value| Vec::from_iter(record(visit, "First record", row));
     page.result(visit, &result, Table::new("totals", Named::Nothing, empty).with(&actions));
-    // An empty result without a failure turns the automatic reload off. Brokers of Apache Kafka give such a result, and close the
-    // connection at each request for records in flight.
+    // Brokers of Apache Kafka close the connection at each request for records in flight, which leaves an empty result without a failure.
+    // The page does not reload itself after such a result.
     Ok(if result.items().is_empty() && result.failure.is_none() { page } else { page.live() })
 }
 
-/// The page of dead letters. The page is not live, because each request for the page reads the topic.
+/// The page of dead letters. The page does not reload itself, because each request for the page reads the dead-letter topic.
 pub(crate) fn dead_letters(visit: &Visit) -> Result<Page, Failure> {
     let mut page = groups::page_of_type(visit, "share")?.0;
     let name = visit.query.text("name");

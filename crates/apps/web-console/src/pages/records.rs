@@ -1,4 +1,4 @@
-//! The records of a topic: a page of them, and the progress of a long search.
+//! The page that lists and searches a topic's records, and the event stream that reports the progress of a long search.
 
 use std::time::Duration;
 
@@ -17,10 +17,10 @@ use crate::records::{Found, Order, Reader, Search, SearchRequest};
 use crate::response::{self, event};
 use crate::visit::{Visit, topic_path};
 
-/// How long a page searches before the page is sent. The page's script continues the search.
+/// How long a search runs before the console sends the page. The page's script then continues the search through an event stream.
 pub(super) const PAGE_TIME: Duration = Duration::from_secs(1);
 
-/// A search stops after this time, or after this many bytes, and offers a link to continue.
+/// The limits of one search: its duration, and the bytes read. At either limit, the search stops and offers a link to continue.
 pub(super) const BOUND: (Duration, u64) = (Duration::from_secs(300), 10_000_000_000);
 
 const FORMS: Kind = Kind::Choice(&[
@@ -165,7 +165,7 @@ fn results(visit: &Visit, request: &SearchRequest, search: &Search, offline: &[i
     }
 }
 
-/// Runs `work` as a stream of events. The last event is `end`, which has the failure of `work` if `work` fails.
+/// Runs `work` as a stream of server-sent events. The last event is `end`. If `work` fails, that event carries the failure as HTML.
 pub(super) fn events(
     visit: &Visit,
     work: fn(&Visit, &Sink) -> Result<(), Failure>,
@@ -176,7 +176,7 @@ pub(super) fn events(
     })
 }
 
-/// Sends the results of a search repeatedly, until the search ends or the browser leaves.
+/// Sends the results of a running search repeatedly, until the search ends or the browser disconnects.
 pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     events(visit, |visit, sink| {
         let request = SearchRequest::of(&visit.query)?;
@@ -188,8 +188,8 @@ pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
         };
         let begun_at = Instant::now();
         let ended = request.run(&mut reader, &mut search, &mut |search| match begun_at.elapsed() {
-            // The page already shows the results of a search that ran for `PAGE_TIME`. This search starts over, so it sends nothing during
-            // its first `PAGE_TIME`.
+            // The page already shows the results of a search that ran for `PAGE_TIME`. This second search starts over, and therefore sends
+            // nothing during its first `PAGE_TIME`.
             elapsed if elapsed < PAGE_TIME => !sink.is_closed(),
             elapsed => tell(search) && elapsed < BOUND.0 && search.read.1 < BOUND.1,
         });

@@ -1,7 +1,8 @@
-//! The category of a setting of a topic or a broker. The words in the setting's name decide, so settings of later versions get
-//! a category, too.
+//! Assigns a category to each setting of a topic or a broker. The words in a setting's name decide the category, so settings of later Kafka
+//! versions get a category, too.
 
-/// Each category with its words. A word has to stand between the dots of a name. The first category that matches counts.
+/// The categories, each with its keywords. A keyword must match whole dot-separated parts of a setting's name. The
+/// first matching category wins.
 const CATEGORIES: &[(&str, &[&str])] = &[
     ("security", &["ssl", "sasl", "security", "token", "acl", "authorizer", "principal", "users", "reauth"]),
     ("tiered storage", &["remote", "local.retention", "tiered"]),

@@ -1,4 +1,4 @@
-//! The settings of a topic or a broker: first the settings that are set, then the defaults, each by category.
+//! The table of a topic's or a broker's settings. Explicitly set values come before the defaults, and each group is sorted by category.
 
 use config::{KeyFamily, KeyType, KnownKey, Valid};
 use terminal::failure::Failure;
@@ -23,15 +23,15 @@ pub(super) fn describe(visit: &Visit, resource: &str, name: &str) -> CommandResu
     visit.run(&Command::new("config describe").arguments([resource, name]).flag("all"))
 }
 
-/// Milena's own description of a setting of this kind of resource. Kafka's descriptions are not used, because they are long and
-/// in HTML.
+/// Milena's own description of the setting `key` for this kind of resource (topic or broker). Kafka's descriptions are long and in HTML, so
+/// the console does not use them.
 pub(super) fn known(resource: &str, key: &str) -> Option<KnownKey> {
     KnownKey::named(key)
         .into_iter()
         .find(|it| !resource.is_empty() && (it.family == KeyFamily::Topic) == (resource == "topic"))
 }
 
-/// The values that the field for a setting suggests.
+/// The values that the form suggests for a setting.
 pub(super) fn choices(known: &KnownKey) -> &'static [&'static str] {
     match known.key.valid {
         Valid::OneOf(all) | Valid::OneOfAnyCase(all) | Valid::ListOf(all) | Valid::ListOfOrEmpty(all) => all,

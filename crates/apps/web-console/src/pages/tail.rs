@@ -1,4 +1,4 @@
-//! The live tail: new records of a topic, as rows for the page of records.
+//! The live tail: streams a topic's new records to the records page, as table rows.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::records::{Event, Found, Next, Reader, SearchRequest};
 use crate::response::event;
 use crate::visit::Visit;
 
-/// How often the live tail describes its topic, so that an outage does not look like a quiet topic.
+/// How often the live tail checks the topic's metadata. Without the check, an outage would look like a topic without new records.
 const CHECK: Duration = Duration::from_secs(4);
 
 /// Sends new records four times a second, starting at the offsets in the parameter `next`. If more records arrive than fit on a page, only

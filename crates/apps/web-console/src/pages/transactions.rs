@@ -1,4 +1,4 @@
-//! The pages about transactions: the hanging transactions, and what each transaction waits for.
+//! The pages about transactions: the hanging transactions, the transactional ids, and the reasons why a transaction waits.
 
 use maud::html;
 use terminal::failure::Failure;

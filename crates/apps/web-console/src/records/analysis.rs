@@ -1,4 +1,4 @@
-//! Sizes, nulls and distinct keys of records, in constant memory.
+//! Computes statistics of records in constant memory: sizes, null counts, and estimates of the distinct keys and values.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher};
@@ -17,7 +17,7 @@ pub(crate) struct Analysis {
     values: Parts,
     /// The earliest and the latest timestamp.
     times: Option<(i64, i64)>,
-    /// The records and bytes of each partition.
+    /// The record count and the bytes of keys and values, by partition.
     partitions: BTreeMap<i32, (i64, i64)>,
 }
 
@@ -27,7 +27,8 @@ struct Parts {
     bytes: i64,
     largest: usize,
     sizes: Histogram<u64>,
-    /// HyperLogLog (Flajolet and others, 2007): the longest run of zeros among the hashes of each register.
+    /// The registers of HyperLogLog (Flajolet and others, 2007). Each register has 1 plus the longest run of leading zeros among the hashes
+    /// that belong to the register.
     registers: Vec<u8>,
 }
 

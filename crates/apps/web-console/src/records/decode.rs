@@ -1,5 +1,5 @@
-//! Decodes the records of Kafka's own topics into JSON: the topics of the coordinators, and the topics of MirrorMaker 2
-//! (KIP-382). If the user asks for it, this module also decodes the numbers of Kafka's serializers.
+//! Decodes the records of Kafka's own topics into JSON: the topics of the coordinators, and the topics of MirrorMaker 2 (KIP-382). This
+//! module also decodes keys and values in a format that the user chooses, such as the numbers of Kafka's serializers.
 
 use internal_records::{Coordinator, Json};
 
@@ -13,7 +13,7 @@ pub(super) enum Decoder {
     Fields(Fields, Fields),
 }
 
-/// The names of fields, each with the size of its number in bytes, or with [`STRING`].
+/// The fields of a key or value. Each field has a name, and either the size of its integer in bytes or the marker [`STRING`].
 type Fields = &'static [(&'static str, usize)];
 
 const STRING: usize = 0;
@@ -55,7 +55,7 @@ impl Form {
         all.into_iter().find(|(known, _)| *known == name).map(|(_, form)| form)
     }
 
-    /// The text for the bytes; `None` if the bytes have another length or format. Numbers are big-endian.
+    /// Decodes the bytes into text; `None` if their length or content does not fit this format. Numbers are big-endian.
     pub(super) fn decode(self, bytes: &[u8]) -> Option<String> {
         let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
         match (self, bytes.len()) {
@@ -109,7 +109,7 @@ fn number(bytes: &[u8]) -> i64 {
     bytes.iter().fold(sign, |number, byte| number << 8 | i64::from(*byte))
 }
 
-/// The fields as a JSON object; `None` unless the bytes are exactly these fields.
+/// Decodes `bytes` into a JSON object with these fields; `None` if the bytes are malformed, too short or too long for the fields.
 fn object(fields: Fields, mut bytes: &[u8]) -> Option<String> {
     let mut written = Vec::new();
     for (name, length) in fields {

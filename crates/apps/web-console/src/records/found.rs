@@ -4,12 +4,12 @@ use record::RecordView;
 use terminal::output::Value;
 use types::base64;
 
-/// A record, or its beginning.
+/// A copy of a record. A long key, a long value and long headers are truncated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Found {
     pub(crate) partition: i32,
     pub(crate) offset: i64,
-    /// Milliseconds since 1970; −1 if there is none.
+    /// The record's timestamp in milliseconds since 1970; −1 if the record has no timestamp.
     pub(crate) timestamp: i64,
     pub(crate) key: Option<Part>,
     pub(crate) value: Option<Part>,
@@ -18,7 +18,7 @@ pub(crate) struct Found {
     pub(crate) header_count: usize,
 }
 
-/// The beginning of a key or value.
+/// A copy of a key, a value, or a header's name or value. The copy may be truncated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Part {
     pub(crate) bytes: Vec<u8>,
@@ -80,7 +80,7 @@ impl Found {
     }
 }
 
-/// The JSON fields for a key or value: a text in `name`, or other bytes in `name_base64`.
+/// The JSON fields for a key or value. UTF-8 text goes into the field `name`; other bytes go into the field `name_base64`, as Base64.
 fn field(name: &str, part: Option<&Part>) -> Vec<(String, Value)> {
     let text = part.and_then(Part::utf8);
     let bytes = part.filter(|_| text.is_none()).map(|part| base64::encode(&part.bytes).into());
@@ -103,7 +103,7 @@ impl Part {
 
     fn utf8(&self) -> Option<&str> {
         match str::from_utf8(&self.bytes) {
-            // The copy ends within a character.
+            // The truncation has split the last character, so that character is left out.
             Err(error) if error.error_len().is_none() && self.bytes.len() < self.length => {
                 str::from_utf8(&self.bytes[..error.valid_up_to()]).ok()
             }

@@ -1,4 +1,4 @@
-//! Reading, searching and decoding records. No group is joined, and no offset committed.
+//! Reads, searches and decodes records. The console joins no consumer group, and commits no offsets.
 //!
 //! | file | content |
 //! |---|---|
@@ -6,7 +6,7 @@
 //! | `decode` | the records of Kafka's own topics as JSON, and numbers as text |
 //! | `packed` | CBOR and MessagePack as JSON |
 //! | `found` | the copy of a record that a page keeps |
-//! | `search` | which ranges are read next, and which records make a page; without IO |
+//! | `search` | decides which offset ranges to read next, and which records go on a page; does no IO |
 //! | `request` | the parameters of a search, and the loop that runs the search |
 //! | `analysis` | sizes, nulls and distinct keys |
 
@@ -27,7 +27,7 @@ pub(crate) use reader::{Event, Next, Reader};
 pub(crate) use request::SearchRequest;
 pub(crate) use search::{Order, Search};
 
-/// Offsets by partition.
+/// A range of offsets for each partition index.
 pub(crate) type Ranges = BTreeMap<i32, Range<i64>>;
 
 /// The number of offsets in all ranges.

@@ -40,8 +40,8 @@ impl Serialize for Json<'_> {
             Value::Bytes(bytes) => json.serialize_str(&base64::encode(bytes)),
             Value::Tag(_, tagged) => Json(tagged).serialize(json),
             Value::Array(items) => json.collect_seq(items.iter().map(Json)),
-            // A list or map as a key is refused. Such a key would become a JSON string, and each nested key would double the escaped
-            // quotes.
+            // Serialization fails if a map key is a list or a map. Such a key would have to become a JSON string, and each level of nested
+            // keys would double the escaping of the quotes.
             Value::Map(entries) => json.collect_map(entries.iter().map(|(key, it)| (Json(key), Json(it)))),
             plain => plain.serialize(json),
         }

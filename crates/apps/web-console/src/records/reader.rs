@@ -26,9 +26,9 @@ pub(super) const PARTITIONS_MAX: usize = 16;
 pub(crate) enum Event<'a> {
     /// A record, with the index of its partition.
     Record(i32, &'a RecordView<'a>),
-    /// The range of the partition with this index is read to its end.
+    /// The reader has reached the end of the range in the partition with this index.
     Finished(i32),
-    /// Some time has passed, with or without records.
+    /// A periodic event, every 250 ms. The reader sends ticks whether or not records arrive.
     Tick,
 }
 
@@ -54,7 +54,7 @@ pub(crate) struct Reader<'a> {
     decoder: Option<Decoder>,
     /// The formats that the user has chosen for keys and for values.
     forms: [Option<Form>; 2],
-    /// The attributes of the last record's batch; `None` for the old message formats.
+    /// The attributes of the batch that contains the last record read; `None` for the old message formats.
     pub(crate) attributes: Option<Attributes>,
     /// The id of the topic.
     pub(crate) id: Uuid,
@@ -68,7 +68,7 @@ pub(crate) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// A reader of the visit's topic. `wait` is how long a broker holds a request when there is nothing to read.
+    /// Creates a reader of the visit's topic. `wait` is the consumer's `fetch.max.wait.ms`.
     pub(crate) fn new(
         visit: &'a Visit,
         isolation_level: IsolationLevel,
@@ -108,7 +108,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// A reader for records that are already in the log. Its fetches wait only 2 ms for new records.
+    /// Creates a reader for records that are already in the log. The reader's fetches wait only 2 ms for new records.
     pub(crate) fn of_log(visit: &'a Visit, isolation_level: IsolationLevel) -> Result<Self, Failure> {
         Self::new(visit, isolation_level, Duration::from_millis(2))
     }
@@ -134,7 +134,7 @@ impl<'a> Reader<'a> {
         Ok(offsets)
     }
 
-    /// All offsets that the online partitions have now.
+    /// The current range of offsets in each online partition, from the earliest offset to the latest offset.
     pub(crate) fn ranges(&self) -> Result<Ranges, Failure> {
         let begins = self.offsets(OffsetSpec::Earliest)?;
         let ends = self.offsets(OffsetSpec::Latest)?;
@@ -144,7 +144,7 @@ impl<'a> Reader<'a> {
             .cold_collect())
     }
 
-    /// Reads the ranges, a few partitions at a time. Returns `false` if the listener has stopped the reading.
+    /// Reads the ranges, at most 16 partitions at a time. Returns `false` if the listener has stopped the reading.
     pub(crate) fn read(&mut self, ranges: &Ranges, listen: &mut Listener<'_>) -> Result<bool, Failure> {
         let ranges: Vec<_> = ranges.clone().into_iter().filter(|(_, range)| !range.is_empty()).collect();
         for some in ranges.chunks(PARTITIONS_MAX) {
@@ -212,7 +212,8 @@ impl<'a> Reader<'a> {
 
     /// Polls the consumer, at most until the next tick. Returns the records, and the positions that have moved.
     fn poll(&self, left: &Ranges) -> Result<(Option<PartitionRecords>, Positions), Failure> {
-        // A range may end with markers of transactions, which no poll returns.
+        // A range may end with transaction markers, which `poll` does not return. The consumer's position then shows
+        // that the range is read.
         let is_read = |partition: &TopicPartition, end: Offset| {
             left.get(&partition.partition.0).is_some_and(|range| end.0 >= range.end)
         };

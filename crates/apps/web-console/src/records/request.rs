@@ -24,7 +24,7 @@ pub(crate) struct SearchRequest {
     partitions: Vec<i32>,
     offset: Option<i64>,
     from: Option<i64>,
-    /// The offset at which the previous page has ended, for each partition that has more records.
+    /// The offset at which the previous page ended, for each partition that has more records; `None` on the first page.
     pub(crate) next: Option<BTreeMap<i32, i64>>,
 }
 
@@ -69,13 +69,13 @@ impl SearchRequest {
         })
     }
 
-    /// The parameter `next` for these positions.
+    /// Encodes pairs of partition and offset as the value of the URL parameter `next`.
     pub(crate) fn next_of(positions: impl Iterator<Item = (i32, i64)>) -> String {
         positions.map(|(partition, offset)| format!("{partition}.{offset}")).collect::<Vec<_>>().join("_")
     }
 
-    /// The parameter `next` for the page after the page of `search`; empty after the last page. Partitions that are `offline`
-    /// keep their position, in case they return.
+    /// The value of the URL parameter `next` that continues after the results of `search`; empty after the last page. The partitions in
+    /// `offline` keep their position, because these partitions may get a leader again.
     pub(crate) fn next_after(&self, search: &Search, offline: &[i32]) -> String {
         let position =
             |range: std::ops::Range<i64>| if self.order == Order::Oldest { range.start } else { range.end };

@@ -1,8 +1,9 @@
-//! Which ranges are read next, and which records make a page; without IO.
+//! Decides which offset ranges to read next, and which records go on a page. This module does no IO.
 //!
-//! A partition is read from its beginning, or from its end in windows that grow. The records of all partitions are merged by
-//! time, but the records of one partition always keep the order of their offsets. So the search leaves a partition as soon as
-//! one of its records does not fit on the page, and the next page begins with that record. No record is missed or repeated.
+//! For the order "oldest first", the search reads a partition forward from its beginning. For "newest first", the search steps backward
+//! from the partition's end, in growing ranges of offsets called windows. The records of all partitions are merged by timestamp, but the
+//! records of one partition always keep their offset order. The search therefore stops reading a partition as soon as a matching record of
+//! that partition does not fit on the page. The next page continues with that record, so no record is missed or repeated.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -29,8 +30,8 @@ pub(crate) struct Search {
     order: Order,
     limit: usize,
     partitions: BTreeMap<i32, PartitionSearch>,
-    /// The records of the page so far. The key is [`PartitionSearch::rank`], the partition, and the offset. The offset is negated if the
-    /// newest records come first.
+    /// The records of the page so far. The map's key consists of [`PartitionSearch::rank`], the partition, and the offset. The offset is
+    /// negated if the newest records come first.
     best: BTreeMap<(i64, i32, i64), Found>,
     /// The number of offsets in all ranges when the search began.
     offsets: u64,
@@ -45,15 +46,15 @@ struct PartitionSearch {
     left: Range<i64>,
     /// The end of the partition's range when the search began.
     end: i64,
-    /// Whether the search has left this partition, because the partition's next matching record did not fit on the page.
+    /// Whether the search has stopped reading this partition, because the partition's next matching record did not fit on the page.
     is_closed: bool,
     /// The number of offsets in the partition's next window.
     width: i64,
     /// The sort key of the partition's last matching record: its timestamp, negated if the newest records come first. The rank
     /// never falls, even if timestamps are out of order.
     rank: i64,
-    /// The last matching records of the current window, by offset. At most `limit + 1` records are kept: the first record that
-    /// does not fit on the page ends the search in this partition.
+    /// The last matching records of the current window, in offset order. At most `limit + 1` records are kept: `limit` records fill the
+    /// page, and one more record ends the search in this partition.
     matched: VecDeque<Found>,
     window_bytes: u64,
 }
@@ -86,8 +87,8 @@ impl Search {
             .cold_collect()
     }
 
-    /// Takes the next record of a window. `bytes` is the size of its key and value, and `matched` is its copy if the record
-    /// matches. Returns whether the rest of the window is needed.
+    /// Processes the next record of a window. `bytes` is the size of the record's key and value. `matched` is a copy of the record if the
+    /// record matches the filter. Returns whether the search needs the rest of the window.
     pub(super) fn take(&mut self, partition: i32, offset: i64, bytes: usize, matched: Option<Found>) -> bool {
         self.read = (self.read.0 + 1, self.read.1 + bytes as u64);
         let Some(state) = self.partitions.get_mut(&partition).filter(|state| !state.is_closed) else {
@@ -109,7 +110,7 @@ impl Search {
         true
     }
 
-    /// Notes that the window of this partition is read to its end.
+    /// Records that this partition's window is read to its end. The window's matching records then compete for a place on the page.
     pub(super) fn finish(&mut self, partition: i32) {
         let Some(state) = self.partitions.get_mut(&partition).filter(|state| !state.is_closed) else {
             return;
@@ -158,7 +159,7 @@ impl Search {
         left.filter(|(_, range)| !range.is_empty()).cold_collect()
     }
 
-    /// The share of the offsets that is searched, from 0 to 1.
+    /// The fraction of the offsets that have been searched, from 0 to 1.
     pub(crate) fn progress(&self) -> f64 {
         1.0 - length(&self.rest()) as f64 / self.offsets.max(1) as f64
     }
@@ -185,7 +186,7 @@ mod tests {
 
     use super::*;
 
-    /// For each offset of each partition, the time of its record if the record matches.
+    /// A test topic, indexed by partition and offset. A matching record has its timestamp, and any other record is `None`.
     type Topic = Vec<Vec<Option<i64>>>;
 
     /// All pages of a search. The search for each page stops after `windows_max` windows.

@@ -1,5 +1,5 @@
-//! Requests the figures that lists show and a snapshot lacks: record counts, cleanup policies and member counts. A figure stays
-//! unknown if its request fails.
+//! Requests the figures that the lists of topics and groups show, but that a snapshot lacks: record counts, cleanup policies and member
+//! counts. A figure stays unknown if its request fails.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use types::{ColdCollect, TopicName};
 
 use super::Figures;
 
-/// How long cleanup policies are cached. Settings seldom change, and their request is the most expensive one in this file.
+/// How long cleanup policies are cached. Policies seldom change, and DescribeConfigs is the most expensive request in this file.
 const POLICIES_AGE_MAX: Duration = Duration::from_secs(60);
 
 /// The cleanup policies of topics, and the time when the policies of all topics were requested.

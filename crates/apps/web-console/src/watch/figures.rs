@@ -9,7 +9,7 @@ use commands::snapshot::{GroupSnapshot, PartitionSnapshot, Snapshot};
 use types::measures::lag;
 use types::{ColdCollect, Offset, TopicName, TopicPartition};
 
-/// The figures of a cluster. A figure that is `None` is not known.
+/// The sums and rates of a cluster, of its brokers, topics and groups. A figure that is `None` is not known.
 #[derive(Debug, Default)]
 pub(crate) struct Figures {
     pub(crate) cluster_id: String,
@@ -29,11 +29,11 @@ pub(crate) struct Figures {
 /// The rates, the size and the lag of a set of partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Flow {
-    /// Offsets per second.
+    /// The records per second, measured as the advance of offsets.
     pub(crate) records: Option<f64>,
     /// The growth of logs in bytes per second.
     pub(crate) bytes: Option<f64>,
-    /// The size in bytes, with one replica of each partition.
+    /// The size in bytes, counting one replica of each partition.
     pub(crate) size: Option<i64>,
     pub(crate) lag: Option<i64>,
 }
@@ -45,7 +45,7 @@ pub(crate) struct TopicFigures {
     pub(crate) under_replicated: usize,
     pub(crate) offline: usize,
     pub(crate) groups: usize,
-    /// The number of offsets in the topic.
+    /// The number of offsets in the topic: log end offset minus log start offset, summed over the partitions.
     pub(crate) records: Option<i64>,
     pub(crate) cleanup_policy: Option<Arc<str>>,
     /// The rates and the size of the topic. `flow.lag` is the lag of the group that is furthest behind.
@@ -66,7 +66,7 @@ pub(crate) struct GroupFigures {
 }
 
 impl AddAssign for Flow {
-    /// Adds another flow. A figure that only one of the two flows knows keeps its value.
+    /// Adds another flow, figure by figure. If only one of the two flows has a figure, the sum is that figure.
     fn add_assign(&mut self, other: Self) {
         let rates = |one: Option<f64>, other| one.into_iter().chain(other).reduce(|a, b| a + b);
         let counts = |one: Option<i64>, other| one.into_iter().chain(other).reduce(i64::saturating_add);
@@ -80,7 +80,7 @@ impl AddAssign for Flow {
 }
 
 impl Figures {
-    /// The figures of the snapshot `after`. Rates need the earlier snapshot `before`.
+    /// Computes the figures of the snapshot `after`. The rates are `None` without the earlier snapshot `before`.
     pub(super) fn of(before: Option<&Snapshot>, after: &Snapshot) -> Self {
         let mut figures =
             Self { cluster_id: after.cluster_id.clone(), group_count: after.group_count, ..Self::default() };
@@ -125,7 +125,7 @@ impl Figures {
         figures
     }
 
-    /// Whether brokers write the topic, and not applications.
+    /// Whether the topic is one of the three internal topics of the coordinators.
     pub(crate) fn is_internal(topic: &str) -> bool {
         matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
     }
@@ -156,7 +156,7 @@ impl Figures {
     }
 }
 
-/// The lag of a group, if the ends of all its partitions are known.
+/// The lag of a group; `None` unless the log end offsets of all the group's partitions are known.
 fn lag_of(snapshot: &Snapshot, group: &str) -> Option<i128> {
     let known = snapshot
         .groups
@@ -167,8 +167,8 @@ fn lag_of(snapshot: &Snapshot, group: &str) -> Option<i128> {
     known.map(|(partition, committed)| Some(i128::from(partition.end?) - i128::from(*committed))).sum()
 }
 
-/// The number of offsets that a group has committed in a partition since `earlier`. A first commit, which may be anywhere, and
-/// a reset to an earlier offset count as 0.
+/// How far a group's committed offset in a partition has advanced since `earlier`. A first commit counts as 0, because a group may start at
+/// any offset. A reset to an earlier offset also counts as 0.
 fn progress(earlier: &BTreeMap<TopicPartition, i64>, partition: &TopicPartition, committed: i64) -> f64 {
     earlier.get(partition).map_or(0, |earlier| committed.saturating_sub(*earlier).max(0)) as f64
 }
@@ -177,9 +177,9 @@ fn progress(earlier: &BTreeMap<TopicPartition, i64>, partition: &TopicPartition,
 /// new, or may only have become visible.
 fn flow(before: Option<Option<&PartitionSnapshot>>, after: &PartitionSnapshot, seconds: f64) -> Flow {
     let growth = |of: fn(&PartitionSnapshot) -> Option<i64>| Some(of(after)?.saturating_sub(of(before??)?));
-    // The growth is negative if the topic was created again, because its offsets then begin at 0.
+    // The growth is negative if the topic was deleted and created again, because the new topic's offsets begin at 0.
     let records = growth(|it| it.end).map(|records| records.max(0));
-    // While a segment is deleted, the size of a log does not tell what was written.
+    // A log shrinks when a segment is deleted. The number of bytes written is then unknown.
     let bytes = growth(|it| it.bytes).filter(|bytes| *bytes >= 0);
     let rate = |count: Option<i64>| count.map(|count| count as f64 / seconds);
     Flow { records: rate(records), bytes: rate(bytes), size: after.bytes, lag: None }
@@ -194,8 +194,8 @@ mod tests {
 
     use super::*;
 
-    /// A snapshot with the end and the size of each partition of a topic, and with the offset of one group in the first
-    /// partition.
+    /// Builds a snapshot of one topic and one group. `partitions` has the log end offset and the size of each partition. `committed` is the
+    /// group's offset in partition 0.
     fn snapshot(taken_at: Instant, partitions: &[Option<(i64, i64)>], committed: i64) -> Snapshot {
         let partition = |(index, known): (i32, &Option<(i64, i64)>)| {
             let (end, bytes) = known.unzip();

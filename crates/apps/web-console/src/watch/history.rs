@@ -1,4 +1,4 @@
-//! Six hours of figures, by the minute, in bounded memory: at most about 5 MB.
+//! The history of a cluster's figures: one mean for each minute of the last six hours. The history takes at most about 5 MB.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -32,7 +32,7 @@ pub(crate) enum Measure {
 #[derive(Debug, Default)]
 pub(crate) struct History(BTreeMap<Subject, [Series; 4]>);
 
-/// The means of consecutive minutes; NaN for a minute without a sample.
+/// The mean of one measure for each of a run of consecutive minutes. A minute without a sample has NaN.
 #[derive(Debug, Default)]
 struct Series {
     means: VecDeque<f32>,
@@ -62,7 +62,7 @@ impl History {
         self.keep(GROUPS_MAX, Measure::Lag, minute, groups.collect(), |it| matches!(it, Subject::Group(_)));
     }
 
-    /// The points of a chart: each minute since 1970 that has a value, with the mean of this minute.
+    /// The points of a chart, as pairs of a minute (counted since 1970) and that minute's mean. Minutes without a sample are left out.
     pub(crate) fn points(&self, subject: &Subject, measure: Measure) -> Vec<(i64, f64)> {
         let Some(all) = self.0.get(subject) else { return Vec::new() };
         let series = &all[measure as usize];
@@ -83,15 +83,15 @@ impl History {
         let weight = |(subject, flow): &(Subject, Flow)| {
             let earlier = self.0.get(subject).map(|all| all[measure as usize].sum());
             let weight = earlier.unwrap_or(0.0) + value(flow, measure).unwrap_or(0.0);
-            // The bits of positive floating-point numbers sort like the numbers. Among equal weights, subjects with a history
-            // stay.
+            // The bits of positive floating-point numbers sort like the numbers. Among equal weights, a subject that
+            // already has a history comes first.
             std::cmp::Reverse((weight.to_bits(), earlier.is_some()))
         };
         flows.sort_by_cached_key(weight);
         flows.truncate(max);
         let kept: BTreeMap<Subject, Flow> = flows.into_iter().cold_collect();
-        // A subject that is missing from this sample keeps its history while there is room. The subject may be back soon, like the groups
-        // of a broker that restarts.
+        // A subject that is missing from this sample keeps its history, as far as the limit `max` allows. The subject may return soon: for
+        // example, groups are missing while their coordinator restarts.
         let mut room = max - kept.len();
         self.0.retain(|subject, _| {
             !is_of_kind(subject)
@@ -123,7 +123,7 @@ fn value(flow: &Flow, measure: Measure) -> Option<f64> {
 impl Series {
     fn add(&mut self, minute: i64, value: Option<f64>) {
         let Some(value) = value else { return };
-        // The series begins anew after a long pause, or if the clock was set back by more than a minute.
+        // The series is reset after six hours without a sample, or if the clock was set back by more than a minute.
         if !(-1..MINUTES as i64).contains(&(minute - self.minute)) {
             *self = Self { minute: minute - 1, ..Self::default() };
         }

@@ -1,10 +1,10 @@
-//! Samples of a cluster, so that no page has to ask for the whole cluster. A sample is taken once a
-//! minute, and every few seconds while somebody looks.
+//! Samples a cluster in the background, so that no page has to request the state of the whole cluster. A sample is taken every 50 seconds,
+//! and every few seconds while a user views a page.
 //!
 //! | file | content |
 //! |---|---|
 //! | `figures` | sums and rates, computed from two snapshots |
-//! | `details` | records, cleanup policies and members for the lists |
+//! | `details` | record counts, cleanup policies and member counts for the lists of topics and groups |
 //! | `node` | the figures of the console's own node, computed from two scrapes of its metrics |
 //! | `history` | six hours of figures, by the minute |
 
@@ -34,18 +34,18 @@ use crate::NodeMetrics;
 
 const SCOPE: Scope = Scope { internal: true, groups_max: 10_000 };
 
-/// The time between samples while nobody looks at a page. The time is less than a minute, so that each minute has a sample.
+/// The time between samples while no user views a page. The time is less than a minute, so that each minute has a sample.
 const INTERVAL_IDLE: Duration = Duration::from_secs(50);
 
-/// The time between samples while somebody looks at a page.
+/// The time between samples while a user views a page.
 const INTERVAL_LOOKING: Duration = Duration::from_secs(4);
 
-/// The sampler of a user pauses when nobody has looked at its samples for this long. Without the pause, each user who has ever
+/// A user's sampler pauses when no page has read its samples for this long. Without the pause, each user who has ever
 /// logged in would keep a sampler busy.
 const UNSEEN_MAX: Duration = Duration::from_secs(3600);
 
-/// A login ends when the cluster refuses it this many times in a row. A single refusal may come from a broker whose metadata is
-/// behind.
+/// A login ends when the cluster has refused the login this many times in a row. One refusal is not enough, because that refusal may come
+/// from a broker with stale metadata.
 const REFUSALS_MAX: u8 = 2;
 
 /// The time between the first and the second sample. Rates need the second sample, so this time is short.
@@ -62,20 +62,20 @@ const FRESH_SAMPLE_TIMEOUT: Duration = Duration::from_millis(15);
 /// timeout.
 const NEW_SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A cluster at one moment.
+/// The figures and the findings of a cluster at one moment.
 pub(crate) struct Sample {
     pub(crate) begun_at: Instant,
     pub(crate) figures: Result<Arc<Figures>, Failure>,
-    /// What `milena doctor` finds. In an outage, the findings take longer than the figures; until they arrive, the sample has
-    /// the previous findings.
+    /// The findings of `milena doctor`. In an outage, the findings take longer than the figures. Until the new findings arrive, the sample
+    /// has the findings of the previous sample.
     pub(crate) findings: Option<Arc<[Finding]>>,
-    /// How long a small request took, in milliseconds.
+    /// The round-trip time of a DescribeCluster request, in milliseconds.
     pub(crate) latency_ms: Option<f64>,
     pub(crate) node: Option<NodeFigures>,
 }
 
-/// The samples of a cluster as one user sees the cluster; a cluster without users has one watch for everybody. Dropping the watch
-/// ends its sampler.
+/// The samples of a cluster, taken with one user's permissions. In a cluster without users, all sessions share one watch. Dropping the
+/// watch ends its sampler thread.
 pub(crate) struct Watch(Arc<Shared>);
 
 struct Shared {
@@ -90,11 +90,11 @@ struct Shared {
 #[derive(Default)]
 struct State {
     latest: Option<Arc<Sample>>,
-    /// Whether somebody has looked since the latest sample began.
+    /// Whether a page has asked for a sample since the latest sample began.
     is_looked_at: bool,
-    /// Whether the next sample begins at once.
+    /// Whether `Watch::refresh` has requested a sample. The sampler then begins the next sample at once.
     is_requested: bool,
-    /// The number of consecutive samples, up to the latest, for which the cluster has refused the login.
+    /// How many of the latest samples in a row have failed because the cluster refused the login.
     refusals: u8,
     has_ended: bool,
 }
@@ -136,10 +136,10 @@ impl Watch {
         Ok(Arc::new(Self(shared)))
     }
 
-    /// Returns the latest sample. The call tells the sampler that somebody is looking, so samples become more frequent.
+    /// Returns the latest sample. The call tells the sampler that a user is viewing a page, so samples become more frequent.
     ///
     /// # Errors
-    /// If the first sample takes longer than a request may.
+    /// If the first sample does not arrive within the request timeout plus 3 seconds.
     pub(crate) fn look(&self) -> Result<Arc<Sample>, Failure> {
         let since = Instant::now().checked_sub(REST_MAX + INTERVAL_LOOKING);
         let is_fresh = |state: &State| state.latest.as_ref().is_some_and(|it| Some(it.begun_at) > since);
@@ -154,14 +154,14 @@ impl Watch {
         self.0.state.lock().latest.clone().ok_or_else(silent)
     }
 
-    /// Requests a new sample, and waits a short time for the result. The next page then shows the change that the user has made.
+    /// Requests a new sample, and waits up to 3 seconds for that sample. The next page then shows the change that the user has made.
     pub(crate) fn refresh(&self) {
         let now = Instant::now();
         self.0.update(|state| state.is_requested = true);
         self.0.wait(NEW_SAMPLE_TIMEOUT, &|state| state.latest.as_ref().is_some_and(|it| it.begun_at >= now));
     }
 
-    /// Whether the cluster has refused the login, because its password was changed or its user deleted.
+    /// Whether the cluster now refuses the login, because the password was changed or the user was deleted.
     pub(crate) fn is_refused(&self) -> bool {
         self.0.is_refused()
     }

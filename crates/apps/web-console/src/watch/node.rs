@@ -2,7 +2,7 @@
 
 use tokio::time::Instant;
 
-/// The figures that only the node itself knows. A figure that is `None` is not known yet.
+/// The figures from the node's own metrics, which the Kafka protocol does not report. A figure that is `None` is not known yet.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct NodeFigures {
     /// The CPU time, in percent of one core.
@@ -16,7 +16,7 @@ pub(crate) struct NodeFigures {
     pub(crate) received: Option<f64>,
     /// The sent bytes per second.
     pub(crate) sent: Option<f64>,
-    /// The 99th percentile of the time of Produce, in milliseconds.
+    /// The 99th percentile of the total time of Produce requests, in milliseconds.
     pub(crate) produce_ms: Option<f64>,
 }
 
