@@ -11,7 +11,8 @@ use types::{NodeId, TopicPartition};
 const BROKERS: u64 = 100;
 const PARTITIONS: u64 = 10_000;
 
-/// Three racks, and three replicas on the first `used` brokers. Some partitions are a hundred times as large, or as busy, as most.
+/// A cluster with three racks, in which each partition has three replicas among the first `used` brokers. Some partitions are 100 times as
+/// large, or as busy, as a typical partition.
 fn cluster(used: u64) -> ClusterLoad {
     let mut state = 1_u64;
     let mut below = |bound: u64| {

@@ -1,4 +1,4 @@
-//! The input of a plan: brokers and partitions, with what the brokers have reported.
+//! The input of a plan: brokers and partitions, with the load that the brokers have reported.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use metadata::MetadataImage;
 use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
 use types::{NodeId, TopicPartition};
 
-/// A cluster at one moment.
+/// A snapshot of a cluster's brokers, partitions and load.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ClusterLoad {
     /// The registered brokers.
@@ -42,7 +42,7 @@ pub enum Availability {
 #[allow(missing_docs, reason = "the names say it")]
 pub struct Partition {
     pub name: TopicPartition,
-    /// The replicas, with the preferred leader first. During a reassignment, these are the replicas at its end.
+    /// The replicas, with the preferred leader first. During a reassignment, the list holds the target replicas.
     pub replicas: Vec<NodeId>,
     pub health: Health,
     /// The size of the largest replica, in bytes.
@@ -50,7 +50,7 @@ pub struct Partition {
     /// The bytes per second that are written to the partition and read from it. `bytes_in` is the highest rate among the replicas, and
     /// `bytes_out` is the sum over the replicas.
     pub rates: Rates,
-    /// The partition's share of its leader's CPU time, in CPU seconds per second.
+    /// The partition's share of its preferred leader's CPU time, in CPU seconds per second.
     pub cpu: f64,
 }
 
@@ -87,7 +87,7 @@ impl Health {
 }
 
 impl ClusterLoad {
-    /// The cluster in the metadata, without any load.
+    /// Reads the brokers and partitions from the metadata image. All sizes and rates are zero.
     pub fn of_image(image: &MetadataImage) -> Self {
         let brokers = image.cluster.brokers().map(|broker| Broker {
             id: broker.id,
@@ -110,8 +110,8 @@ impl ClusterLoad {
         Self { brokers: brokers.collect(), partitions: partitions.collect() }
     }
 
-    /// Adds the load that brokers have reported. The CPU time of a broker is divided among the partitions that the broker
-    /// leads, by their traffic.
+    /// Adds the load that brokers have reported. The CPU time of a broker is divided among the partitions that have this broker as their
+    /// preferred leader, in proportion to their traffic.
     pub fn add_reports(&mut self, reports: &BTreeMap<NodeId, BrokerLoad>) {
         let mut reported: BTreeMap<&TopicPartition, Vec<&ReplicaLoad>> = BTreeMap::new();
         for replica in reports.values().flat_map(BrokerLoad::replicas) {

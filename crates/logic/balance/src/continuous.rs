@@ -1,14 +1,15 @@
-//! Continuous balancing: when the active controller looks at the load, and which moves it begins.
+//! Continuous balancing: decides when the active controller measures the load of the brokers, and which moves the controller begins.
 //!
-//! [`Balancer`] is an event machine. Its driver calls [`Balancer::next`] periodically, and carries out the [`Step`]. A new
-//! controller begins with a new balancer: moves under way end by themselves, and the rest is planned again.
+//! [`Balancer`] is a state machine without IO. Its driver calls [`Balancer::next`] periodically, and carries out the returned [`Step`].
+//! After a failover, the new active controller starts with a new balancer. Running moves finish as ordinary reassignments, and the moves
+//! that had not begun are planned again.
 //!
 //! | the balancer never | because |
 //! |---|---|
 //! | moves partitions for a small gain | a plan has to be [worthwhile](Plan::is_worthwhile) |
-//! | endangers `min.insync.replicas` | only partitions with all replicas in sync move, and old replicas leave after the new replicas are in sync |
-//! | adds to an outage | the balancer waits while a broker with replicas is down, or while other reassignments run |
-//! | oscillates | a plan ends well within the threshold, and a partition rests after its move |
+//! | endangers `min.insync.replicas` | only fully in-sync partitions move, and old replicas stay until the new replicas are in sync |
+//! | adds load during an outage | the balancer waits while a broker with replicas is down, or while other reassignments run |
+//! | oscillates | a plan aims at a load well within the threshold, and a moved partition stays in place for 10 intervals |
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,15 +21,16 @@ use types::{ColdCollect, NodeId, TopicPartition};
 
 use crate::{ClusterLoad, Health, Move, Plan, even_out, has_own_rates};
 
-/// The limit on the replicas that a broker copies at a time.
+/// The maximum number of new replicas that one broker copies at a time.
 const COPIES_MAX: usize = 5;
-/// The limit on the partitions that move at a time.
+/// The maximum number of partitions that move at a time.
 const MOVES_MAX: usize = 1_000;
-/// How many intervals a moved partition stays in its new place, unless a broker comes or goes.
+/// For how many balancing intervals a moved partition is not moved again. The pause ends early if the set of brokers that can get replicas
+/// changes.
 const REST_INTERVALS: u32 = 10;
 /// The delay before a new broker gets its share of the load. If the balancing interval is shorter, the interval applies.
 const NEW_BROKER_DELAY: Duration = Duration::from_secs(30);
-/// How long a move waits for a broker that is down, before the move is cancelled.
+/// How long a move may wait for a destination broker that is down. After this time, the move is cancelled.
 const STALL_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The state of continuous balancing on the active controller. All times are monotonic.
@@ -42,7 +44,7 @@ pub struct Balancer {
     stalled_since: Option<Duration>,
     /// When the cluster became calm. A cluster is calm while no partition moves and no replica is on a broker that is down.
     calm_since: Option<Duration>,
-    /// The brokers that could get replicas at the last plan.
+    /// The brokers that were able to get replicas when the last plan was made.
     planned_for: BTreeSet<NodeId>,
     /// For each partition that has moved within the last [`REST_INTERVALS`] intervals, the time at which the move began.
     moved_at: BTreeMap<TopicPartition, Duration>,
@@ -59,18 +61,18 @@ pub enum Step {
     Begin(Vec<Move>),
     /// The driver cancels the reassignments of these partitions.
     Cancel(Vec<TopicPartition>),
-    /// The driver ends the moves of these partitions (`Controller::decide_end_moves`). An empty list removes the throttles that
-    /// an earlier controller has left.
+    /// The driver ends the moves of these partitions (`Controller::decide_end_moves`). With an empty list, the driver only removes the
+    /// replication throttles that an earlier controller has left behind.
     End(Vec<TopicPartition>),
 }
 
 impl Balancer {
-    /// Whether balancing is disabled and no move is under way, so that the balancer has no work until the settings change.
+    /// Whether balancing is disabled and no move is running. In that case the balancer has no work until the settings change.
     pub fn is_off(&self, config: &BalanceConfig) -> bool {
         !config.is_enabled && self.begun.is_empty()
     }
 
-    /// The next step. `image` has to contain the records of all earlier steps.
+    /// Returns the next step for the driver. `image` has to contain the metadata records of all earlier steps.
     pub fn next(&mut self, image: &MetadataImage, config: &BalanceConfig, now: Duration) -> Step {
         if !self.begun.is_empty() {
             return self.follow(image, config, now);
@@ -97,8 +99,8 @@ impl Balancer {
         }
     }
 
-    /// Makes a plan, and returns the plan if the plan is worth carrying out. A partition that no broker has reported counts as
-    /// replicas without size and traffic.
+    /// Makes a plan and queues its moves. Returns `None`, and queues nothing, if the plan is not worthwhile. A partition that is missing
+    /// from all `reports` is assumed to have no data and no traffic.
     pub fn plan(
         &mut self,
         image: &MetadataImage,
@@ -133,8 +135,8 @@ impl Balancer {
         if self.begun.iter().any(|it| under_way(it).is_some()) {
             return Step::Wait;
         }
-        // If a partition has not reached its target, somebody has cancelled the move, or the cluster has changed. The rest of
-        // the plan may then be wrong.
+        // If a partition has not reached its target, then the move was cancelled or the cluster has changed. The queued moves may be
+        // outdated in that case, so the balancer drops them.
         let has_arrived = |it: &Move| partition(image, &it.partition).is_none_or(|now| now.replicas == it.to);
         if !config.is_enabled || !self.begun.iter().all(has_arrived) {
             self.queue.clear();

@@ -25,8 +25,9 @@ impl<'a> Disks<'a> {
         self.0.len() > 1
     }
 
-    /// Chooses the directory for a replica of this size, and counts the replica there. The candidates are the directories whose free space
-    /// is within 10 % of the largest free space. The candidate with the fewest replicas wins. Returns `None` if no directory has room.
+    /// Chooses the directory for a replica of this size, and adds the replica to that directory's usage. The candidates are the directories
+    /// whose free space is within 10 % of the largest free space. The candidate with the fewest replicas wins. Returns `None` if no
+    /// directory has room.
     pub fn choose(&mut self, bytes: u64) -> Option<&'a str> {
         let most = self.0.iter().map(|disk| disk.room).max()?;
         let roomy = self.0.iter_mut().filter(|disk| disk.room >= bytes.max(most - most / 10));

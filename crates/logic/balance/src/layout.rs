@@ -1,5 +1,5 @@
-//! The replicas of a cluster while a plan is made, and what a move would gain. Brokers and partitions are named by their
-//! indexes in the [`ClusterLoad`].
+//! The replica assignment of a cluster during planning, and the *gain* of a move: how much the move lowers the cost of the cluster,
+//! relative to the size of the move. Brokers and partitions are identified by their indexes in the [`ClusterLoad`].
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::{Availability, ClusterLoad};
 /// The cost of changing a preferred leader, as a share of the cost of copying a replica.
 const ELECTION_PRICE: f64 = 0.2;
 
-/// The assignment of replicas to brokers, which each step of a plan changes.
+/// The assignment of replicas to brokers. Each planning step changes this assignment.
 pub(crate) struct Layout<'a> {
     pub(crate) cluster: &'a ClusterLoad,
     pub(crate) baseline: Baseline,
@@ -27,7 +27,7 @@ pub(crate) struct BrokerState {
     pub(crate) takes: bool,
     cost: f64,
     room: u64,
-    /// A number that all brokers of a rack share. A broker without a rack has its own number.
+    /// The number that identifies the broker's rack. Each broker without a rack gets a number of its own.
     rack: usize,
 }
 
@@ -35,11 +35,11 @@ pub(crate) struct BrokerState {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Candidate {
     pub(crate) broker: usize,
-    /// How many more of the partition's other replicas are in the candidate's rack than in the present broker's rack. A negative number
-    /// means that the move spreads the partition better.
+    /// The number of the partition's other replicas in the candidate's rack, minus their number in the current broker's rack. A negative
+    /// value means that the move spreads the partition more evenly over the racks.
     pub(crate) crowding: isize,
-    /// How much the move lowers the cost of the cluster, divided by the size of the move. The size is the average of two shares: the
-    /// replica's share of a mean broker's replica count, and its share of a mean broker's bytes.
+    /// How much the move lowers the cost of the cluster, divided by the size of the move. The size is the average of two ratios:
+    /// `1 / mean replicas per broker` and `bytes of the replica / mean bytes per broker`.
     pub(crate) gain: f64,
 }
 
@@ -80,8 +80,8 @@ impl<'a> Layout<'a> {
         Self { cluster, baseline, brokers, replicas }
     }
 
-    /// The best other broker for a replica; `None` if no broker has room. The best broker is in the rack with the fewest other replicas of
-    /// the partition. Among such brokers, the highest gain decides.
+    /// The best destination for the replica at `position`; `None` if no eligible broker has enough free space. The racks with the fewest
+    /// other replicas of the partition are preferred. Within those racks, the broker with the highest gain is chosen.
     pub(crate) fn best_broker(&self, partition: usize, position: usize) -> Option<Candidate> {
         let replicas = &self.replicas[partition];
         let weight = weight(self.cluster, partition, position);
@@ -112,7 +112,7 @@ impl<'a> Layout<'a> {
         best
     }
 
-    /// The position of the follower that would gain most as the preferred leader, and this gain.
+    /// Finds the follower whose promotion to preferred leader has the highest gain. Returns the follower's position and the gain.
     pub(crate) fn best_leader(&self, partition: usize) -> Option<(usize, f64)> {
         let weight = Load::of_leadership(&self.cluster.partitions[partition]);
         let from = &self.brokers[self.replicas[partition][0]?];
@@ -125,7 +125,7 @@ impl<'a> Layout<'a> {
         gains.max_by(|a, b| a.1.total_cmp(&b.1))
     }
 
-    /// Gives a replica to another broker. The old broker gains no room, because its room is free only after the move.
+    /// Moves a replica to the broker `to`. The old broker's `room` does not grow, because the disk space is freed only after the move.
     pub(crate) fn relocate(&mut self, partition: usize, position: usize, to: usize) {
         let from = self.replicas[partition][position].replace(to);
         self.shift(weight(self.cluster, partition, position), from, Some(to));

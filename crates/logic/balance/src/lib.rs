@@ -1,22 +1,22 @@
-//! Balancing: which replicas and leaderships move, so that brokers have an even load or become empty.
+//! Plans which replicas and preferred leaders to move, in order to even out the load of the brokers or to drain brokers.
 //!
 //! | file | content |
 //! |---|---|
 //! | `cluster_load` | the input: brokers and partitions, with what the brokers have reported |
-//! | `measures` | what is balanced, and what a distance from the mean costs |
-//! | `layout` | the replicas while a plan is made, and what a move would gain |
+//! | `measures` | the quantities that are balanced, and the cost function that plans minimize |
+//! | `layout` | the replica assignment during planning, and how much a move would lower the cost |
 //! | `plan` | [`even_out`] and [`drain`] |
 //! | `disks` | which data directory gets a replica |
-//! | `continuous` | the machine that decides when the active controller moves something |
+//! | `continuous` | the state machine that decides when the active controller moves partitions |
 //! | `throttles` | the settings that limit the rate of moves |
 //! | [`placement`] | which brokers get the replicas of new partitions |
 //!
 //! The controller, `milena balance`, `milena node drain` and `kafka-reassign-partitions` make their plans here. The crate
 //! `controller` turns a plan into records.
 //!
-//! *Invariants:* a plan keeps the number of replicas of each partition. [`even_out`] never puts more replicas of a partition
-//! into one rack. Each step of [`even_out`] lowers the cost of the whole cluster, so the planning ends, and a second plan for
-//! the result is empty.
+//! *Invariants:* a plan keeps the number of replicas of each partition. [`even_out`] never puts more replicas of a partition into one rack.
+//! Each step of [`even_out`] lowers the cost of the whole cluster, so planning always terminates. Running [`even_out`] again on the
+//! balanced cluster gives an empty plan.
 
 mod cluster_load;
 mod continuous;

@@ -1,15 +1,16 @@
-//! What is balanced, and what a broker's distance from the mean costs.
+//! The quantities that are balanced, and the cost function that plans minimize. A broker's cost grows with the distance of its load from
+//! the mean load.
 
 use std::ops::{Add, Index, Sub};
 
 use crate::Partition;
 
-/// How far from the mean a broker may be without any cost, as a share of the mean.
+/// How far a broker's load may differ from the mean load without any cost, as a share of the mean.
 pub(crate) const TOLERANCE: f64 = 0.05;
-/// How far a broker may be above the mean before its cost rises steeply, as a share of the mean. If a single partition has a larger share
-/// of the mean, that partition's share replaces this limit.
+/// How far a broker's load may exceed the mean before the cost rises steeply, as a share of the mean. If the load of the largest partition
+/// is more than 20 % of the mean, that partition's load is the limit instead.
 const LIMIT: f64 = 0.2;
-/// The fixed cost of a broker above [`LIMIT`], and the factor for the square of the excess.
+/// The penalty for a broker whose load exceeds [`LIMIT`]: the first number, plus the second number times the square of the excess.
 const LIMIT_COST: (f64, f64) = (10.0, 100.0);
 
 /// A quantity that should be about the same on all brokers.
@@ -25,7 +26,7 @@ pub enum Measure {
     Leaders,
     /// The bytes a second that the broker sends as a leader, to consumers and followers.
     BytesOut,
-    /// The CPU seconds per second.
+    /// The CPU usage, in CPU seconds per second.
     Cpu,
 }
 
@@ -95,8 +96,8 @@ impl Sub for Load {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Baseline {
     mean: Load,
-    /// The factor that turns an amount into a share of the mean: `1 / mean`. A mean below `noise / TOLERANCE` is replaced by that
-    /// value, so that noise stays within the tolerance.
+    /// The factor that turns an amount into a share of the mean: `1 / max(mean, noise / TOLERANCE)`. The lower bound on the divisor keeps
+    /// noise within the tolerance when the mean is small.
     scale: Load,
     /// The distance above the mean from which the cost rises steeply, as a share of the mean.
     limit: Load,
@@ -125,13 +126,13 @@ impl Baseline {
         self.share(load - self.mean)
     }
 
-    /// Amounts as shares of the mean.
+    /// Converts each amount of `load` into a share of the mean.
     pub(crate) fn share(&self, load: Load) -> Load {
         load.with(self.scale, |amount, scale| amount * scale)
     }
 
-    /// The cost of a broker with this load: the sum of the squared distances beyond the tolerance, so that a plan relieves the
-    /// worst brokers first.
+    /// The cost of a broker with this load, summed over all measures. Each measure costs the square of its distance beyond the tolerance,
+    /// plus a penalty above the limit. Because of the squares, a plan corrects the most unbalanced brokers first.
     pub(crate) fn cost(&self, load: Load) -> f64 {
         let cost = |distance: f64, limit: f64| {
             let outside = (distance.abs() - self.tolerance).max(0.0);

@@ -1,9 +1,9 @@
-//! Striped placement: the replicas of a partition rotate over the racks, leaders over the brokers.
+//! Striped placement: the replicas of a partition are spread round-robin over the racks, and the leaders round-robin over the brokers.
 //!
 //! - Racks are taken in the order of their names, and a rack's brokers in the order of their ids. Both orders start at a random
 //!   position. Each partition starts one rack further than the previous partition, and one broker further within each rack.
 //! - Every unfenced broker leads once before any broker leads again: the choice of a leader skips brokers that have led, and
-//!   racks whose brokers have all led. In Kafka, three racks of three brokers get only three leaders.
+//!   racks whose brokers have all led. In Kafka, only 3 brokers become leaders if there are 3 racks of 3 brokers.
 //! - The first replica becomes the leader, and is therefore on an unfenced broker. For the other replicas, a rack's unfenced
 //!   brokers are used before its fenced brokers.
 //! - After as many partitions as there are unfenced brokers, racks and brokers are shuffled, so that the same brokers do not
@@ -39,7 +39,7 @@ pub struct UsableBroker {
     pub fenced: bool,
 }
 
-/// The replicas of `partitions` new partitions, `factor` for each.
+/// Chooses the brokers for `partitions` new partitions with the replication factor `factor`.
 ///
 /// # Errors
 /// If `factor` is not positive or exceeds the number of brokers, or if all brokers are fenced.
@@ -63,7 +63,8 @@ pub fn place(
     Ok((0..partitions).map(|_| racks.next_partition(count, random)).collect())
 }
 
-/// Brokers that are returned in rotation. An *epoch* is the placement of one partition, and has nothing to do with leader epochs.
+/// A list of brokers that are returned in rotation. Here an *epoch* is the sequence number of the partition that is being placed, not a
+/// leader epoch.
 #[derive(Default)]
 struct RoundRobin {
     brokers: Vec<NodeId>,
@@ -129,7 +130,7 @@ struct Rack {
 struct Racks {
     racks: Vec<Rack>,
     unfenced: usize,
-    /// Counts partitions since the last shuffle.
+    /// The number of partitions that were placed since the last shuffle.
     epoch: usize,
     /// The rack where the next partition starts.
     offset: usize,

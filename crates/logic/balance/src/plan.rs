@@ -8,11 +8,12 @@ use crate::layout::Layout;
 use crate::measures::{Load, Measure, TOLERANCE};
 use crate::{Availability, ClusterLoad, Health};
 
-/// The minimum gain of a step, for each round of planning. The values fall, so the moves with the highest gain per byte come first. No
-/// replica moves for less than the last value. That value is the gain of relieving a broker that is about 1 % outside the tolerance.
+/// For each round of planning, the minimum gain that a move needs (see `Candidate::gain`). The minimum falls from round to round, so the
+/// moves with the highest gain for their size come first. A move below the last minimum, 0.02, is made only if racks or a drain require the
+/// move. A gain of 0.02 corresponds to taking load off a broker that is about 1 % outside the tolerance.
 const GAINS: [f64; 6] = [2.0, 1.0, 0.5, 0.2, 0.07, 0.02];
 
-/// The least improvement that makes a plan worth its moves: a broker has to come nearer to the mean by this share of the mean.
+/// The smallest improvement that makes a plan worthwhile: a broker's distance from the mean load has to shrink by 5 % of the mean.
 const IMPROVEMENT_MIN: f64 = 0.05;
 
 /// The moves of a plan, and their effect on the load.
@@ -24,12 +25,12 @@ pub struct Plan {
     pub loads: BTreeMap<NodeId, (Load, Load)>,
     /// Whether the plan spreads a partition over more racks.
     mends_racks: bool,
-    /// The largest distance from the mean that the plan reduces, as a share of the mean. The distance is measured before the moves. Only
-    /// reductions of at least [`IMPROVEMENT_MIN`] count.
+    /// The largest distance of a broker's load from the mean before the moves, as a share of the mean. A distance counts only if the plan
+    /// reduces that distance by at least [`IMPROVEMENT_MIN`].
     mended_distance: f64,
 }
 
-/// A partition that gets other replicas, or another order of its replicas.
+/// The reassignment of one partition: the partition gets different replicas, or the same replicas in a different order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the names say it")]
 pub struct Move {
@@ -43,28 +44,29 @@ pub struct Move {
 /// Why a partition cannot leave a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Obstacle {
-    /// The partition has this number of replicas, and fewer brokers can take replicas.
+    /// Too few brokers can take replicas. The value is the partition's replication factor.
     TooFewBrokers(usize),
     /// The partition has no leader from which a broker could copy the records.
     Offline,
     /// The partition is being reassigned, and keeps its replica on the broker.
     Moving,
-    /// Another replica of the partition is on this broker, which is cordoned or not registered. No new assignment may name such a broker.
+    /// The partition has another replica on the broker with this id, which is cordoned or not registered. A new assignment must not include
+    /// such a broker.
     Unassignable(NodeId),
-    /// No broker that could take the replica has room for the replica.
+    /// No eligible broker has enough free disk space for the replica.
     NoRoom,
 }
 
 impl Move {
-    /// The brokers that copy the partition.
+    /// The brokers that get a new replica, and therefore have to copy the partition.
     pub fn adding(&self) -> impl Iterator<Item = NodeId> {
         self.to.iter().copied().filter(|id| !self.from.contains(id))
     }
 }
 
 impl Plan {
-    /// Whether the plan spreads a partition over more racks, or improves an outlier by at least 5 % of the mean. An outlier is
-    /// a broker that is more than `threshold` from the mean in some measure. `threshold` is a share of the mean.
+    /// Whether the plan spreads a partition over more racks, or brings an outlier closer to the mean load by at least 5 % of the mean. An
+    /// outlier is a broker whose load differs from the mean by more than `threshold` in some measure. `threshold` is a share of the mean.
     pub fn is_worthwhile(&self, threshold: f64) -> bool {
         self.mends_racks || self.mended_distance > threshold
     }
@@ -102,7 +104,7 @@ pub fn even_out(cluster: &ClusterLoad) -> Plan {
         cluster.partitions[*at].health == Health::InSync && layout.replicas[*at].iter().all(is_serving)
     };
     let mut movable: Vec<usize> = (0..cluster.partitions.len()).filter(may_move).collect();
-    // This order gives a new broker some partitions of every topic, and not all partitions of the first topics.
+    // Sorting by partition index first gives a new broker some partitions of every topic, instead of all partitions of a few topics.
     movable.sort_by_key(|at| (cluster.partitions[*at].name.partition, &cluster.partitions[*at].name.topic));
     let mut mends_racks = false;
     for (round, gain_min) in GAINS.into_iter().enumerate() {
@@ -128,11 +130,11 @@ pub fn even_out(cluster: &ClusterLoad) -> Plan {
     Plan::of(&layout, &before, mends_racks)
 }
 
-/// Gives the replicas of the brokers that are `leaving` to the brokers with the least load. A replica goes to a rack without
-/// other replicas of its partition, if there is such a rack. No other replica moves.
+/// Moves all replicas from the `leaving` brokers to the least loaded brokers. A replica goes to a rack without other replicas of its
+/// partition, if there is such a rack. No other replica moves.
 ///
 /// # Errors
-/// The partitions that cannot leave.
+/// Each partition that cannot be moved off the `leaving` brokers, with the reason.
 pub fn drain(cluster: &ClusterLoad, leaving: &[NodeId]) -> Result<Plan, Vec<(TopicPartition, Obstacle)>> {
     let mut layout = Layout::new(cluster, leaving, 0.0);
     let before: Vec<Load> = layout.brokers.iter().map(|place| place.load).collect();

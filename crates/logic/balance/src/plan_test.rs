@@ -1,4 +1,4 @@
-//! Plans for random loads.
+//! Tests of plans, for random loads and for small fixed clusters.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use types::{NodeId, TopicPartition};
 
 use crate::*;
 
-/// Numbers below a bound, from a seed.
+/// A seeded random number generator. Each call returns a number below the given bound.
 fn numbers(seed: u64) -> impl FnMut(usize) -> usize {
     let mut state = seed.wrapping_mul(0x9E37_79B9_7F4A_7C15);
     move |bound| {
@@ -16,7 +16,7 @@ fn numbers(seed: u64) -> impl FnMut(usize) -> usize {
     }
 }
 
-/// Brokers with the ids from 0 on, in so many racks, and partitions without load.
+/// A cluster of `brokers` brokers, numbered from 0 and spread over `racks` racks. The partitions have the given replicas and no load.
 fn cluster(brokers: i32, racks: i32, partitions: &[&[i32]]) -> ClusterLoad {
     let broker = |id| Broker {
         id: NodeId(id),
@@ -37,7 +37,8 @@ fn cluster(brokers: i32, racks: i32, partitions: &[&[i32]]) -> ClusterLoad {
     }
 }
 
-/// Partitions on the first half of the brokers; a few are a hundred times as large, or as busy, as most.
+/// A cluster with all replicas on the first half of the brokers (at least 3 brokers). About a tenth of the partitions are 100 times as
+/// large as a typical partition, and about a tenth are 100 times as busy.
 fn random_cluster(seed: u64, brokers: i32, racks: i32, partitions: usize) -> ClusterLoad {
     let mut below = numbers(seed);
     let mut cluster = cluster(brokers, racks, &[]);

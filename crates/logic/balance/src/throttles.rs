@@ -7,17 +7,17 @@ use types::{ColdCollect, NodeId, TopicName, TopicPartition};
 
 use crate::Move;
 
-/// The broker settings that limit how many bytes a second leaders send, and followers fetch.
+/// The broker settings that limit replication traffic in bytes per second: first for leaders, then for followers.
 pub const THROTTLED_RATES: [&str; 2] =
     ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
 
-/// The broker setting that limits how many bytes a second a broker copies between its directories (KIP-113).
+/// The broker setting that limits copying between the log directories of one broker, in bytes per second (KIP-113).
 pub const DIRECTORY_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 
 /// All broker settings that limit the rate of moves.
 pub const BROKER_RATES: [&str; 3] = [THROTTLED_RATES[0], THROTTLED_RATES[1], DIRECTORY_RATE];
 
-/// The topic settings that list the throttled replicas: the replicas that send, and the replicas that fetch.
+/// The topic settings that list the throttled replicas: first on the leader side, then on the follower side.
 pub const THROTTLED_REPLICAS: [&str; 2] =
     ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
@@ -26,7 +26,7 @@ pub const THROTTLED_REPLICAS: [&str; 2] =
 pub struct ThrottleLists(pub BTreeMap<TopicName, [Vec<String>; 2]>);
 
 impl ThrottleLists {
-    /// Adds the brokers that send a partition, and the brokers that fetch the partition.
+    /// Adds the replicas of a partition: `senders` to the leader-side list, and `fetchers` to the follower-side list.
     pub fn add(&mut self, partition: &TopicPartition, senders: &[NodeId], fetchers: &[NodeId]) {
         let lists = self.0.entry(partition.topic.clone()).or_default();
         for (list, brokers) in lists.iter_mut().zip([senders, fetchers]) {
@@ -44,7 +44,8 @@ pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTre
             lists.add(&planned.partition, &planned.from, &fetchers);
         }
     }
-    // The metadata log takes values of at most 32,767 bytes. `*` throttles all replicas of the topic.
+    // A config value in the metadata log has at most 32,767 bytes. A longer list is replaced by `*`, which throttles all replicas of the
+    // topic.
     let value = |list: Vec<String>| {
         Some(list.join(",")).filter(|value| value.len() <= 32_767).unwrap_or_else(|| "*".to_owned())
     };

@@ -10,9 +10,9 @@ use crate::consumer::LEAVE_STATIC_EPOCH;
 use crate::records::StreamsRecord;
 use crate::timers::MemberId;
 
-/// The result of the checks of a heartbeat that is accepted.
+/// The result of validating a heartbeat successfully.
 pub(super) struct Admitted {
-    /// The static member that has left, and whose place the sender takes.
+    /// The old member id of a static member that has left temporarily, and that rejoins with this heartbeat.
     pub(super) replaces: Option<MemberId>,
     pub(super) topology: Arc<Topology>,
     pub(super) layout: Arc<Layout>,
@@ -38,8 +38,8 @@ impl StreamsGroup {
             Some(layout) => layout.clone(),
             None => Arc::new(Layout::of(&topology, context.topics.cluster())?),
         };
-        // A task that a member still holds is known even if the layout lacks the task: a topic may have been created again with fewer
-        // partitions.
+        // A task that a member still holds counts as known, even if the layout lacks the task. A held task can drop out of the layout when
+        // a topic is recreated with fewer partitions.
         let is_unknown =
             |task| layout.subtopology_of(task).is_none() && self.holders_of(task).next().is_none();
         if layout.is_ready()
@@ -78,8 +78,8 @@ impl StreamsGroup {
         }
     }
 
-    /// Checks the member epoch of a heartbeat. The previous epoch is accepted if all tasks that the member reports are still assigned to
-    /// the member: then the member has only missed a response.
+    /// Checks the member epoch of a heartbeat. The member's previous epoch is also accepted if all reported tasks are still assigned to the
+    /// member. In that case the member has only missed a response.
     fn validate_epoch(&self, id: &str, request: &StreamsHeartbeat) -> Result<(), GroupError> {
         let current = self.assignment_of(id);
         let owned = request.owned.as_ref();
@@ -113,7 +113,8 @@ impl StreamsGroup {
                 Ok(sent.clone())
             }
             (None, Some(_)) => Err(GroupError::TooLarge.into()),
-            // The log has lost the topology. The fenced member joins again, and sends the topology with that heartbeat.
+            // The topology record is missing from the log. The error makes the member rejoin, and a joining heartbeat contains the
+            // topology.
             (None, None) => Err(GroupError::FencedMemberEpoch.into()),
         }
     }

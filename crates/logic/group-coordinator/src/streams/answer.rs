@@ -1,4 +1,4 @@
-//! The second half of a heartbeat: the member makes a step towards its target assignment, and the response is built.
+//! The second half of handling a heartbeat: moves the member one step towards its target assignment, and builds the response.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,8 +39,8 @@ impl StreamsGroup {
         let AppliedHeartbeat { id, member, layout, request, .. } = heartbeat;
         let settings = context.streams_settings(&self.id);
         let known = self.assignment_of(id);
-        // A member that joins, or has missed the response with its tasks, is sent its tasks even without a change. Otherwise the member
-        // would never start or revoke these tasks.
+        // The response lists the member's tasks, even if unchanged, when the member joins or may have missed an earlier response. Otherwise
+        // the member would never start or revoke these tasks.
         let may_not_know = request.member_epoch == 0
             || request.member_epoch != known.epoch
             || request.owned.as_ref().is_some_and(|owned| !owned.iter().eq(known.assigned.keys()));

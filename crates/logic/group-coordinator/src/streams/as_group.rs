@@ -43,8 +43,8 @@ impl Group for StreamsGroup {
     }
 
     fn loaded(&mut self, context: &mut EventContext<'_>) {
-        // The endpoints epoch starts from the clock. Members may still have an epoch from the previous coordinator, for a different list of
-        // endpoints. The new epoch is unlikely to equal that old epoch.
+        // Members may still have an endpoints epoch from the previous coordinator, for a different list of endpoints. The new epoch is
+        // derived from the wall clock, so that the two epochs are unlikely to be equal.
         self.endpoints_epoch = context.now.clock_ms.rem_euclid(1 << 30) as i32;
         self.restore_alarms(context);
     }
@@ -137,8 +137,8 @@ impl Group for StreamsGroup {
 }
 
 impl StreamsGroup {
-    /// Checks the member epoch of an offset commit. An earlier epoch than the member's current epoch is accepted for active tasks that the
-    /// member has held since that earlier epoch (KIP-1251).
+    /// Checks the member epoch of an offset commit. A commit with an outdated epoch is accepted if each of its partitions belongs to an
+    /// active task that the member has held since that epoch or longer (KIP-1251).
     fn validate_offsets(
         &self,
         id: &str,

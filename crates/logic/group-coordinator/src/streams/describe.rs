@@ -23,7 +23,8 @@ pub struct StreamsGroupDescription {
     pub group_epoch: i32,
     /// The group epoch for which the target assignment was computed.
     pub assignment_epoch: i32,
-    /// The topology. Once all topics exist with the right partitions, the internal topics have their actual partition counts here.
+    /// The topology. Once all topics exist with the right partition counts, this copy of the topology shows the actual counts of the
+    /// internal topics.
     pub topology: Option<Topology>,
     /// The description of the topology that a member has sent to this coordinator (KIP-1331).
     pub topology_description: Option<Bytes>,
@@ -36,7 +37,7 @@ pub struct StreamsGroupDescription {
 pub struct StreamsMemberDescription {
     /// The member id.
     pub member_id: String,
-    /// The member epoch; −2 while a static member is away.
+    /// The member epoch; −2 while a static member has left temporarily.
     pub member_epoch: i32,
     /// The metadata from the member's heartbeats.
     pub member: Arc<StreamsMember>,

@@ -24,7 +24,7 @@ use crate::uncommitted::Previous;
 pub(crate) struct StreamsEpoch {
     pub(crate) epoch: i32,
     pub(crate) metadata_hash: i64,
-    /// The topology epoch if all topics of the topology exist with the right partitions; otherwise −1.
+    /// The topology epoch if all topics of the topology exist with the right partition counts; otherwise −1.
     pub(crate) validated_topology_epoch: i32,
     pub(crate) assignment_configs: BTreeMap<String, String>,
     /// Two topology epochs from Kafka's plug-in for topology descriptions: the epoch of the stored description, and the epoch of the
@@ -68,7 +68,7 @@ pub struct StreamsGroup {
     pub(super) not_created: BTreeMap<TopicName, String>,
     /// The end of the initial rebalance delay, during which a group that was empty waits for more members.
     pub(super) delayed_until_ms: i64,
-    /// The heartbeat that waits for the running assignment job, and the time at which the job began.
+    /// The token of the heartbeat that waits for the running assignment job, and the time at which the job began.
     pub(super) assigning: Option<(Token, i64)>,
     pub(super) moves: Moves,
     /// The version of the list of endpoints. The version rises when a member's endpoint changes, or when the tasks of a member with an
@@ -132,8 +132,8 @@ impl StreamsGroup {
         }
     }
 
-    /// Applies a record, and adds the record to the step for the log. If the records of a step do not fit into a batch, the append fails
-    /// and all changes of the step are undone.
+    /// Applies a record, and adds the record to `context.step`, which collects the records that the current event appends to the log. If
+    /// these records do not fit into one batch, the append fails and all their changes are undone.
     pub(super) fn write(&mut self, record: StreamsRecord, context: &mut EventContext<'_>) {
         context.step.records.push(record.encode(&self.id));
         let before = self.apply(record);
@@ -157,7 +157,8 @@ impl StreamsGroup {
         process(one) == process(other)
     }
 
-    /// Finds the member with this `group.instance.id`. The member `claimant` is tried first, which usually saves the search.
+    /// Finds the member with this `group.instance.id`. The member with the id `claimant` is checked first, which usually avoids a scan of
+    /// all members.
     pub(super) fn static_member(&self, instance_id: &str, claimant: &str) -> Option<&MemberId> {
         let mut members = self.members.get_key_value(claimant).into_iter().chain(&self.members);
         members.find(|(_, member)| member.instance_id.as_deref() == Some(instance_id)).map(|(id, _)| id)

@@ -1,4 +1,5 @@
-//! The first half of a heartbeat: updates the member, the topology and the group epoch, before the target assignment is used.
+//! The first half of handling a heartbeat: updates the member, the topology and the group epoch. The second half, in `answer`, uses the
+//! target assignment.
 
 use std::sync::Arc;
 
@@ -63,7 +64,7 @@ impl StreamsGroup {
         }
     }
 
-    /// Gives the metadata and the tasks of the static member `away` to its successor, which has joined with the member id `id`.
+    /// Transfers the metadata and the tasks of a static member that has rejoined, from its old member id `away` to its new member id `id`.
     fn replace(&mut self, away: &MemberId, id: &MemberId, context: &mut EventContext<'_>) {
         let member = self.members.get(away).cloned();
         let target = self.target_of(away);
@@ -114,7 +115,7 @@ fn updated(before: Option<&StreamsMember>, request: &StreamsHeartbeat) -> Stream
     }
 }
 
-/// Whether a change of a static member needs a rebalance. A new address, for example, does not.
+/// Whether a change of a static member needs a rebalance. For example, a new client address needs no rebalance.
 fn matters_to_assignor(before: &StreamsMember, after: &StreamsMember) -> bool {
     before.topology_epoch != after.topology_epoch
         || before.rack_id != after.rack_id

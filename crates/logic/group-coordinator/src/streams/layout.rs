@@ -2,11 +2,12 @@
 //!
 //! 1. A repartition topic has the partition count that the application sets, or else the largest count among the inputs of the subtopology
 //!    that writes the topic.
-//! 2. Topics that are joined get equal partition counts. The user's topics cannot be changed, so their count decides.
+//! 2. Topics that are joined get equal partition counts. The user's topics cannot be changed, so a joined repartition topic takes the
+//!    count of the user's topics.
 //! 3. A subtopology has a task for each partition of its largest input topic. Each changelog topic has a partition for each task.
 //!
-//! The result depends on the order in which subtopologies are visited. That order has to be Kafka's order: a coordinator assigns no tasks
-//! if the internal topics were created with other partition counts than the coordinator expects.
+//! The result depends on the order in which subtopologies are visited. Milena has to use the same order as Kafka, so that both compute the
+//! same partition counts. A coordinator assigns no tasks if existing internal topics differ from the counts that the coordinator computes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,7 +34,8 @@ pub(super) struct Layout {
     pub(super) partitions: BTreeMap<TopicName, i32>,
     /// The internal topics to create.
     pub(super) missing: Vec<InternalTopic>,
-    /// Why no tasks can be assigned, and the topics concerned, each with a remark.
+    /// The reason why no tasks can be assigned, and the affected topics. Each topic has a detail for the status message, which may be
+    /// empty.
     pub(super) fault: Option<(TopicsFault, BTreeMap<TopicName, String>)>,
 }
 
@@ -132,8 +134,8 @@ impl PartitionCounts<'_> {
         Ok(Layout { parts, partitions, missing: missing.into_values().collect(), fault })
     }
 
-    /// Step 1: decides the partition counts of repartition topics. Subtopologies are visited in rounds. A subtopology decides the counts of
-    /// its sink topics as soon as a visit finds an input with a known count.
+    /// Step 1: decides the partition counts of repartition topics. Subtopologies are visited in rounds. The sink topics of a subtopology
+    /// get their counts in the first round in which the count of one of the subtopology's inputs is known.
     fn size_repartition_topics(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let mut readers = BTreeMap::<_, Vec<_>>::new();
         for (at, subtopology) in all.iter().enumerate() {
@@ -169,8 +171,9 @@ impl PartitionCounts<'_> {
         }
     }
 
-    /// Step 2: gives joined topics equal partition counts. A copartition group may consist of repartition topics only. If the application
-    /// has set a count for any repartition topic of the topology, such a group takes that count, as in Kafka.
+    /// Step 2: gives joined topics equal partition counts. A copartition group that contains only repartition topics is a special case, as
+    /// in Kafka. If the application has set a count for any repartition topic of the topology, even outside the group, the group takes that
+    /// count.
     fn copartition(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let internal = || all.iter().flat_map(|it| &it.repartition_source_topics);
         let repartitions: BTreeSet<_> = internal().map(|it| &it.name).cold_collect();
@@ -195,7 +198,8 @@ impl PartitionCounts<'_> {
         Ok(())
     }
 
-    /// The partition count that all `topics` have in common; `None` if `topics` is empty. Different counts are a fault.
+    /// The partition count that all `topics` have in common; `None` if `topics` is empty. Fails with `PartitionsDiffer` if the counts
+    /// differ.
     fn common(&self, topics: &BTreeSet<&TopicName>) -> Result<Option<i32>, Undecided> {
         let first = topics.first().map(|topic| self.of(topic));
         if topics.iter().all(|topic| Some(self.of(topic)) == first) {

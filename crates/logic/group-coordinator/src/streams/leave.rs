@@ -14,7 +14,8 @@ use crate::timers::{MemberId, TimerKey};
 
 impl StreamsGroup {
     /// # Errors
-    /// `UnknownMemberId`, `FencedInstanceId`. A request to stop the application takes effect even after these errors.
+    /// `UnknownMemberId`, `FencedInstanceId`. If the heartbeat asks to shut down the application, the shutdown is recorded despite these
+    /// errors.
     pub(super) fn apply_leave(
         &mut self,
         request: &StreamsHeartbeat,
@@ -24,7 +25,8 @@ impl StreamsGroup {
         let id = self.sender(request)?.clone();
         if request.member_epoch == LEAVE_STATIC_EPOCH {
             let before = self.assignment_of(&id);
-            // With epoch 0 on each task, the member's successor may commit offsets for these tasks in any epoch.
+            // Each task's assignment epoch is reset to 0. The member that rejoins with this instance id can then commit offsets for these
+            // tasks from its first member epoch on.
             let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).cold_collect();
             let away =
                 TaskAssignment { epoch: LEAVE_STATIC_EPOCH, assigned, revoking: HeldTasks::new(), ..*before };
@@ -78,7 +80,8 @@ impl StreamsGroup {
         }
     }
 
-    /// Starts the session and rebalance timeouts that are missing after a load or a failed append. Running timeouts keep their deadlines.
+    /// Starts any missing session and rebalance timeouts after the group was loaded from the log, or after an append has failed. Running
+    /// timeouts keep their deadlines.
     pub(super) fn restore_alarms(&mut self, context: &mut EventContext<'_>) {
         self.sessions.retain(|id, _| self.members.contains_key(id));
         for id in self.members.keys().cloned().collect::<Vec<_>>() {

@@ -43,15 +43,15 @@ pub struct Endpoint {
 /// The tasks of a member. The value is the member epoch in which an active task was assigned, and 0 for standby and warm-up tasks.
 pub(crate) type HeldTasks = BTreeMap<(Role, Task), i32>;
 
-/// How far a member has come towards its target assignment. The numbers are stored in the log.
+/// How far a member has come towards its target assignment. The numeric values of the variants are stored in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TaskState {
     Stable = 1,
     /// The member has to revoke tasks.
     Unrevoked = 2,
-    /// The member waits for tasks that are not released yet.
+    /// The member waits for tasks that their previous holders have not released yet.
     Unreleased = 3,
-    /// A state that a later version has written to the log.
+    /// A state that a newer broker version has written to the log, and that this version does not know.
     Unknown = 127,
 }
 
@@ -62,7 +62,7 @@ pub(crate) struct TaskAssignment {
     pub(crate) previous_epoch: i32,
     pub(crate) state: TaskState,
     pub(crate) assigned: HeldTasks,
-    /// Tasks that no other member gets until this member has confirmed that the tasks are stopped.
+    /// The tasks that the member has to revoke. The member counts as a holder of these tasks until a heartbeat confirms the revocation.
     pub(crate) revoking: HeldTasks,
 }
 
@@ -93,11 +93,11 @@ impl TaskAssignment {
 /// The state of a member that is kept only in memory, not in the log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Session {
-    /// Expires if the member is silent for its session timeout.
+    /// Expires if the member sends no heartbeat within the session timeout.
     pub(super) silence: Alarm,
     /// Expires if the member does not revoke tasks in time.
     pub(super) rebalance: Alarm,
-    /// The member's latest heartbeat.
+    /// The token that identifies the member's latest heartbeat request.
     pub(super) request: Option<Token>,
     /// For each task, the sum of the changelog offsets that the member's local state has reached.
     pub(super) offsets: Arc<TaskOffsets>,
@@ -106,7 +106,8 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// How many changelog records the member's copy of the task's state lacks; `None` if the member has not reported both offsets.
+    /// How many changelog records the member's copy of the task's state lacks; `None` unless the member has reported both the offset sum
+    /// and the end offset sum of the task.
     pub(super) fn lag(&self, task: &Task) -> Option<i64> {
         let known = |offsets: &TaskOffsets| offsets.get(task).copied().filter(|sum| *sum != i64::MAX);
         Some(known(&self.end_offsets)?.saturating_sub(known(&self.offsets)?))

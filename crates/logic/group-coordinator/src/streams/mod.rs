@@ -1,19 +1,19 @@
-//! Streams groups (KIP-1071): the members run the tasks of one application of Kafka Streams, and the coordinator assigns them.
+//! Streams groups (KIP-1071): the members run the tasks of one Kafka Streams application, and the coordinator assigns the tasks.
 //!
-//! The first member sends the topology. The topology and the topics of the cluster determine the tasks and the internal topics. A change
-//! raises the group epoch, a job computes the target assignment for that epoch, and each member moves towards its target with each
-//! heartbeat.
+//! The first member sends the topology. The topology and the topics of the cluster determine the tasks and the internal topics. A change of
+//! members, topics or settings raises the group epoch. A job then computes the target assignment for the new epoch. With each heartbeat, a
+//! member moves towards its target assignment.
 //!
 //! | file | what |
 //! |---|---|
 //! | `task`, `topology`, `member`, `settings`, `request` | the data types |
 //! | `group` | the state of a group, and how records change the state |
 //! | `layout` | the partitions of internal topics, and the number of tasks |
-//! | `admit`, `heartbeat`, `answer`, `leave` | StreamsGroupHeartbeat: checks, changes, the response, and the end of a member |
-//! | `target`, `assignor` | the target assignment: its job, and the assignor `sticky` |
+//! | `admit`, `heartbeat`, `answer`, `leave` | StreamsGroupHeartbeat: checks, changes, the response, and the removal of a member |
+//! | `target`, `assignor` | the job that computes the target assignment, and the assignor `sticky` |
 //! | `warm_ups` | tasks that stay with their owners while the next owners copy the state |
-//! | `reconcile` | one step of a member towards its target |
-//! | `describe`, `topology_description`, `why` | what operators see |
+//! | `reconcile` | moves a member one step towards its target assignment |
+//! | `describe`, `topology_description`, `why` | descriptions of a group and its topology, and why a group is not stable |
 //! | `verbs`, `as_group` | the entry points |
 
 mod admit;

@@ -1,9 +1,10 @@
-//! One step of a member towards its goal: the target assignment without the moves that `warm_ups` holds back.
+//! Moves a member one step towards its *goal*: the member's target assignment, without the task moves that still wait for a warm-up (see
+//! `warm_ups`).
 //!
 //! A member first revokes the tasks that are not in its goal, and stays in its epoch until the member has confirmed the revocation. Then
-//! the member gets the tasks of its goal that are free. Two rules decide whether a task is free: at most one member runs the task as
-//! active, and at most one member of each process has the task. A task that only changes its role is never revoked, so that the task's
-//! state stores stay open.
+//! the member gets the tasks of its goal that are free. A task is free if assigning the task breaks neither of two rules: at most one
+//! member runs a task as active, and at most one member of each process has a task in any role. A task that only changes its role is never
+//! revoked, so that the task's state stores stay open.
 
 use std::sync::Arc;
 
@@ -13,8 +14,8 @@ use crate::records::StreamsRecord;
 use crate::timers::MemberId;
 
 impl StreamsGroup {
-    /// Moves a member one step towards `goal`, and returns whether its assigned tasks have changed. `owned` has the tasks that the member
-    /// reports.
+    /// Moves a member one step towards `goal`, and returns whether the member's assigned tasks have changed. `owned` holds the tasks that
+    /// the member reports in its heartbeat.
     pub(super) fn reconcile(
         &mut self,
         id: &MemberId,
@@ -92,7 +93,7 @@ impl StreamsGroup {
     }
 }
 
-/// Whether the member may still run any of `tasks`. A member that has not reported its tasks may run any task.
+/// Whether the member may still run any of `tasks`. If the heartbeat does not list the member's tasks, the answer is always `true`.
 fn may_run_any(owned: Option<&Tasks>, tasks: &HeldTasks) -> bool {
     owned.is_none_or(|owned| tasks.keys().any(|it| owned.contains(it)))
 }

@@ -17,9 +17,10 @@ pub struct StreamsHeartbeat {
     pub group_id: String,
     /// The member id, which the member chooses.
     pub member_id: String,
-    /// The member epoch. 0 joins the group, −1 leaves, and −2 leaves but keeps the tasks of a static member.
+    /// The member epoch. A member sends 0 to join the group, and −1 to leave. A static member sends −2 to leave temporarily and keep its
+    /// tasks.
     pub member_epoch: i32,
-    /// The version of the list of endpoints that the member has.
+    /// The version of the endpoint list that the member has last received.
     pub endpoints_epoch: i32,
     /// The member's `group.instance.id`.
     pub instance_id: Option<String>,
@@ -31,7 +32,7 @@ pub struct StreamsHeartbeat {
     pub client_host: String,
     /// How long the member may take to revoke tasks.
     pub rebalance_timeout_ms: Option<i32>,
-    /// The topology, sent only when the member joins. The caller has checked that there is no [`Topology::mistake`].
+    /// The topology, sent only when the member joins. The caller has validated the topology with [`Topology::mistake`].
     pub topology: Option<Arc<Topology>>,
     /// The tasks that the member runs.
     pub owned: Option<Tasks>,
@@ -47,7 +48,7 @@ pub struct StreamsHeartbeat {
     pub end_offsets: Option<Arc<TaskOffsets>>,
     /// Whether the member asks all members to stop.
     pub shuts_down: bool,
-    /// Whether the version of the request knows topology descriptions and [`StatusCode::MissingClientTags`] (v1+).
+    /// Whether the request version supports topology descriptions and [`StatusCode::MissingClientTags`] (v1+).
     pub knows_descriptions: bool,
 }
 
@@ -60,10 +61,10 @@ pub struct StreamsHeartbeatAnswer {
     pub heartbeat_interval_ms: i32,
     /// How often the member reports its task offsets.
     pub task_offset_interval_ms: i32,
-    /// The lag threshold for warm-up tasks, in records. A task that has caught up this far reports its offsets at once. `None` for a member
-    /// that has left.
+    /// The lag threshold for warm-up tasks, in records. When the lag of a warm-up task falls to this threshold, the member reports its task
+    /// offsets at once. `None` for a member that has left.
     pub acceptable_recovery_lag: Option<i64>,
-    /// Conditions of the group that the application should know.
+    /// Conditions of the group to report to the application, such as missing source topics.
     pub statuses: Vec<Status>,
     /// The tasks that the member has to run; `None` if the member already knows these tasks.
     pub tasks: Option<Tasks>,
@@ -73,7 +74,7 @@ pub struct StreamsHeartbeatAnswer {
     pub endpoints_epoch: i32,
     /// The list of endpoints; `None` if the member already has this version.
     pub endpoints: Option<Vec<EndpointPartitions>>,
-    /// Missing internal topics. The caller creates these topics with the rights of the member, and reports failures by
+    /// Missing internal topics. The caller creates these topics with the member's permissions, and reports failures with
     /// [`TopicsNotCreated`].
     pub create: Vec<InternalTopic>,
 }
@@ -103,9 +104,9 @@ pub struct Status {
 pub enum StatusCode {
     /// The group has a later topology than the member.
     StaleTopology = 0,
-    /// No tasks are assigned until the user creates topics.
+    /// No tasks are assigned until the user creates the missing source topics.
     MissingSourceTopics = 1,
-    /// No tasks are assigned, because numbers of partitions do not fit together.
+    /// No tasks are assigned, because the partition counts of the topics conflict.
     IncorrectlyPartitionedTopics = 2,
     /// No tasks are assigned until internal topics are created.
     MissingInternalTopics = 3,
@@ -113,7 +114,7 @@ pub enum StatusCode {
     ShutdownApplication = 4,
     /// The next target assignment is not computed yet.
     AssignmentDelayed = 5,
-    /// The member lacks tags by which standby tasks are placed.
+    /// The member has not set all client tags that the rack-aware placement of standby tasks uses.
     MissingClientTags = 6,
 }
 
@@ -142,7 +143,8 @@ impl Refusal {
     }
 }
 
-/// Cuts a text to 8,000 characters. A text may quote ids of any length, but has to fit into a string of a response.
+/// Cuts a text to 8,000 characters. An error or status message may quote ids of any length, but has to fit into a string field of a
+/// response.
 pub(super) fn bounded(text: &str) -> String {
     text.chars().take(8_000).collect()
 }

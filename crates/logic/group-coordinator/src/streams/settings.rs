@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use types::ColdCollect;
 
-/// The group's own settings, or the broker's `group.streams.*`.
+/// The effective settings of a streams group. A setting that the group does not override comes from the broker's `group.streams.*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamsGroupSettings {
     /// `streams.session.timeout.ms`.
@@ -21,7 +21,7 @@ pub struct StreamsGroupSettings {
     pub acceptable_recovery_lag: i64,
     /// `streams.num.standby.replicas`.
     pub standby_replicas: usize,
-    /// `streams.num.warmup.replicas`; with 0, tasks move at once.
+    /// `streams.num.warmup.replicas`. With 0, tasks move to their new members without a warm-up.
     pub warmup_replicas: usize,
     /// `streams.rack.aware.assignment.tags`.
     pub rack_tags: Vec<String>,

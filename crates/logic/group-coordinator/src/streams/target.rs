@@ -1,5 +1,6 @@
 //! The target assignment: when a new target is computed, and how the result is applied. As in consumer groups, the heartbeat that finds the
-//! target outdated waits for a job outside the coordinator's loop. Meanwhile, other members get the old target.
+//! target outdated starts an assignment job and waits for the result. The job runs outside the coordinator's event loop. Meanwhile, the
+//! other members are served from the old target.
 
 use std::sync::Arc;
 
@@ -32,7 +33,7 @@ pub struct TasksAssigned {
 }
 
 impl TaskJob {
-    /// Computes the assignment; this may take long.
+    /// Computes the target assignment. The computation may take a long time.
     pub fn run(self) -> TasksAssigned {
         TasksAssigned {
             targets: assignor::assign(&self.members, &self.heartbeat.layout, &self.settings),
@@ -71,8 +72,8 @@ impl StreamsGroup {
         heartbeat: AppliedHeartbeat,
         context: &mut EventContext<'_>,
     ) -> TaskJob {
-        // A new member gets an empty assignment now: the log may end after this step, and Kafka cannot serve a member that has no
-        // assignment.
+        // A new member gets an empty assignment record now, because the coordinator may stop before the job ends. A Kafka coordinator that
+        // loads this log cannot serve a member without an assignment.
         if !self.assignments.contains_key(&heartbeat.id) {
             let empty = Arc::new(self.assignment_of(&heartbeat.id).clone());
             self.write(StreamsRecord::Current(heartbeat.id.clone(), Some(empty)), context);
@@ -93,9 +94,9 @@ impl StreamsGroup {
         }
     }
 
-    /// Applies the result of a job if the job is the latest, and answers the heartbeat that waits for the job. Members that have joined or
-    /// left meanwhile have raised the group epoch, so another job follows. A static member that has returned meanwhile gets the target of
-    /// its former member id.
+    /// Applies the result of a job unless a newer job has started, and answers the heartbeat that waits for the job. If members have joined
+    /// or left during the job, the group epoch has risen, so another job follows. A static member that has rejoined during the job gets the
+    /// target that was computed for its former member id.
     ///
     /// # Errors
     /// `NotFinished` if the member has sent another heartbeat or has left, so that the waiting heartbeat is outdated.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The work on one partition of each input topic of a subtopology.
+/// A Kafka Streams task: processes the partition with the same index in each input topic of a subtopology.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Task {
     /// The id of the subtopology.
@@ -17,7 +17,7 @@ pub struct Task {
 pub enum Role {
     /// The member processes the records of the task.
     Active,
-    /// The member keeps a copy of the task's state, in case the active member fails.
+    /// The member keeps a copy of the task's state, in case the member that runs the active task fails.
     Standby,
     /// The member copies the task's state, in order to take the task over.
     Warmup,
@@ -49,7 +49,7 @@ pub fn by_subtopology<'a>(
     lists.into_iter()
 }
 
-/// The inverse of [`by_subtopology`], for the list of one subtopology.
+/// Turns the partition list of one subtopology into tasks with this role. The inverse of [`by_subtopology`].
 pub fn tasks_of(role: Role, subtopology: String, partitions: Vec<i32>) -> impl Iterator<Item = (Role, Task)> {
     let subtopology = Arc::<str>::from(subtopology);
     partitions.into_iter().map(move |partition| (role, Task { subtopology: subtopology.clone(), partition }))

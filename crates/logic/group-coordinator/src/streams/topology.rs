@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use types::{ColdCollect, TopicName};
 
-/// A topology. All lists keep the order in which the client has sent them.
+/// A topology. The entries of each list keep the order in which the client has sent them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Topology {
     /// The version of the topology, which the application sets.
@@ -31,7 +31,7 @@ pub struct Subtopology {
     pub copartition_groups: Vec<CopartitionGroup>,
 }
 
-/// A topic that is created for the application.
+/// A repartition or changelog topic, which is created automatically for the application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InternalTopic {
     /// The topic name.
@@ -44,12 +44,12 @@ pub struct InternalTopic {
     pub configs: Vec<(String, String)>,
 }
 
-/// Topics that need equal partition counts, as indexes into the lists of the same names in a [`Subtopology`].
+/// Topics that need equal partition counts. Each field holds indexes into the field of the same name in the [`Subtopology`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopartitionGroup {
-    /// Topics of the user.
+    /// The user's topics, as indexes into the subtopology's `source_topics`.
     pub source_topics: Vec<i16>,
-    /// Internal topics.
+    /// The internal topics, as indexes into the subtopology's `repartition_source_topics`.
     pub repartition_source_topics: Vec<i16>,
 }
 
@@ -71,7 +71,7 @@ impl Topology {
         self.subtopologies.iter().map(|it| (&*it.id, it)).cold_collect()
     }
 
-    /// Why the topology is invalid, whatever topics the cluster has; `None` for a valid topology.
+    /// The reason why the topology is invalid, or `None`. Only the checks that do not depend on the cluster's topics are made here.
     pub fn mistake(&self) -> Option<String> {
         if self.epoch < 0 {
             return Some("the epoch of the topology is negative".to_owned());

@@ -1,6 +1,7 @@
-//! The processors and stores of an application, for people to look at (KIP-1331).
+//! Topology descriptions (KIP-1331): the processors and state stores of an application, stored only so that operators can inspect them.
 //!
-//! Descriptions are kept only in memory. A coordinator that lacks a description asks a member, with growing pauses between the requests.
+//! Descriptions are kept only in memory. A coordinator that lacks a description asks a member to send the description, with exponential
+//! backoff between the requests.
 
 use bytes::Bytes;
 

@@ -81,7 +81,7 @@ impl Groups {
     }
 
     /// Creates the group for a member that joins, if the group id is unused or belongs to an empty classic group. The offsets of the
-    /// classic group stay. Returns the result of the member's checks, or `None` if no group was created.
+    /// classic group stay. Returns the result of validating the heartbeat (`admit`), or `None` if no group was created.
     fn create_streams_group(
         &mut self,
         request: &StreamsHeartbeat,

@@ -1,8 +1,11 @@
 //! Warm-up: a stateful task stays with its owner until the next owner has copied the task's state.
 //!
-//! The target assignment says where tasks end up. A member's *goal* is its target without the moves that are held back. Moves are not in
-//! the log: the next coordinator finds the moves by comparing the target with the current assignments. If the goal of a stable member
-//! changes, the group epoch and the assignment epoch both rise without a new target, so that all members reconcile again.
+//! The target assignment names the final owner of each task. A member's *goal* is the set of tasks that the member should have now: the
+//! member's target, except that a task stays with its old owner until the task's warm-up has ended.
+//!
+//! Task moves are not stored in the log. A new coordinator finds the moves by comparing the target with the current assignments. If the
+//! goal of a stable member changes, the coordinator raises the group epoch and the assignment epoch without computing a new target. The new
+//! epoch makes all members reconcile again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -123,8 +126,8 @@ impl StreamsGroup {
         Moves { by_task, is_current: true }
     }
 
-    /// Ends the warm-ups that have caught up, and starts queued warm-ups in their place. A warm-up whose member reports no lag ends after
-    /// two task offset intervals, because clients before Kafka 4.4 report no offsets.
+    /// Ends the warm-ups that have caught up, and starts queued warm-ups in their place. Clients before Kafka 4.4 report no task offsets,
+    /// so their lag is unknown. A warm-up with an unknown lag ends after twice `streams.task.offset.interval.ms`.
     fn advance_moves(&mut self, settings: &StreamsGroupSettings, now_ms: i64) {
         let mut places = settings.warmup_replicas;
         for (task, it) in &mut self.moves.by_task {

@@ -23,8 +23,8 @@ pub(super) struct Process {
     queue: Option<Queue>,
 }
 
-/// The number of tasks that a member may keep: the remaining `tasks`, divided among the `members` that are not full yet, and rounded up.
-/// For example, 7 tasks give 3 members quotas of 3, 2 and 2.
+/// The number of tasks that a member may keep: `tasks / members`, rounded up. When a member reaches the quota, that member and its tasks
+/// are subtracted from the two counts. For example, 7 tasks give 3 members quotas of 3, 2 and 2.
 struct Quota {
     tasks: usize,
     members: usize,
@@ -58,8 +58,8 @@ impl Draft {
         self.targets[member].len() < if role == Role::Active { self.active.each() } else { self.total.each() }
     }
 
-    /// The member with the best copy of the task's state. A member with a worse copy is preferred if that member has fewer tasks and also
-    /// runs in a process with a lower load.
+    /// Among the members that `is_allowed` accepts, finds the member with the best copy of the task's state. A member with a worse copy is
+    /// chosen instead if that member has fewer tasks and also runs in a process with a lower load.
     pub(super) fn best_copy(
         &self,
         placement: &TaskPlacement,
@@ -116,14 +116,14 @@ impl Draft {
         self.processes[process].queue = Some(queue);
     }
 
-    /// The load of a process: its tasks divided by its members.
+    /// The load of a process: the average number of tasks per member of the process.
     fn load(&self, process: usize) -> f64 {
         self.processes[process].tasks as f64 / self.processes[process].members.len() as f64
     }
 }
 
-/// The processes and their members, in the iteration order of Kafka's hash maps. Kafka's map of processes is resized before an insertion.
-/// Within a bucket of that map, the newest key comes first.
+/// The processes and their members, in the iteration order of Kafka's hash maps. Two details of Kafka's map of processes affect that order:
+/// the map is resized before an insertion, and the newest key of a bucket comes first.
 fn processes(members: &[Candidate], order: &[usize]) -> Vec<Process> {
     let mut table = HashOrder::with_capacity(members.len());
     let mut by_id = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! The assignor `sticky`: equal numbers of tasks for all members, and as little state to restore as possible.
+//! The assignor `sticky`: gives all members equal numbers of tasks, and keeps the amount of state to restore as small as possible.
 //!
 //! A task stays with its current member while that member is below its quota. Otherwise the task goes to a member with a copy of the task's
 //! state, or else to the process with the lowest load. Standby tasks are then placed in the same way. Without rack tags, the results equal
@@ -6,8 +6,8 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `draft` | the tasks that are placed, and the loads of members and processes |
-//! | `standbys` | standby tasks, and rack tags |
+//! | `draft` | the tasks that are assigned so far, and the loads of members and processes |
+//! | `standbys` | the placement of standby tasks, with rack tags |
 //! | `queue` | a heap that orders equal loads as Java does |
 
 mod draft;
@@ -24,7 +24,7 @@ use crate::assignors::java_order::{HashOrder, hash_of_text};
 use crate::timers::MemberId;
 use draft::Draft;
 
-/// What the assignor needs to know about a member.
+/// The assignor's input for one member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Candidate {
     pub(super) id: MemberId,
@@ -33,13 +33,15 @@ pub(super) struct Candidate {
     pub(super) offsets: Arc<TaskOffsets>,
 }
 
-/// A task with its previous holders and its new processes. Members and processes are given as indexes.
+/// A task, with the members that have the task's state and the processes to which the task is newly assigned. Members and processes are
+/// given as indexes.
 struct TaskPlacement {
     task: Task,
     is_stateful: bool,
     /// The member that currently runs the task as an active task.
     owner: Option<usize>,
-    /// The members with a copy of the task's state, best first: members with a standby or warm-up task, then by descending offset sums.
+    /// The members with a copy of the task's state, best copy first. Members that hold the task as a standby or warm-up task come before
+    /// other members. Within both sets, a higher offset sum comes first.
     copies: Vec<(Reverse<(bool, i64)>, usize)>,
     /// The processes that have received the task so far, in any role.
     placed: Vec<usize>,

@@ -1,5 +1,5 @@
-//! A binary heap that returns equal loads in the order of Java's `PriorityQueue`. Most loads are equal, so this order decides where
-//! most tasks go.
+//! A binary min-heap of loads that breaks ties in the same way as Java's `PriorityQueue`. Most loads are equal, so the tie-breaking decides
+//! where most tasks go.
 
 /// Indexes of members or of processes, each with its load.
 #[derive(Debug, Default)]

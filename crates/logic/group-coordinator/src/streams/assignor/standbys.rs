@@ -1,5 +1,5 @@
-//! Places standby tasks. Each standby goes to a process that does not have the task yet, in the rack that shares the fewest tag values with
-//! the processes that have the task.
+//! Places standby tasks. Each standby goes to a process that does not have the task yet. The assignor prefers the rack that shares the
+//! fewest tag values with the processes that already have the task.
 //!
 //! A *rack* is the set of processes with the same values of `streams.rack.aware.assignment.tags`. Without tags, all processes form a single
 //! rack.
@@ -67,7 +67,7 @@ struct Racks {
 }
 
 struct Rack {
-    /// For each tag, a number that stands for the rack's value. A missing tag counts as a value like any other.
+    /// For each tag, a number that identifies the rack's value of that tag. A missing tag counts as a value like any other.
     values: Vec<usize>,
     processes: Vec<usize>,
 }
@@ -98,7 +98,7 @@ impl Racks {
         })
     }
 
-    /// How many values of tags the rack shares with the processes that have the task.
+    /// How many tag values the rack shares with the processes that have the task.
     fn overlap(&self, rack: usize, placement: &TaskPlacement) -> usize {
         let pairs = placement.placed.iter().flat_map(|process| {
             self.all[self.of_process[*process]].values.iter().zip(&self.all[rack].values)
