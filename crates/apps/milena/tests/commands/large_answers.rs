@@ -12,6 +12,11 @@ use protocol::messages::describe_transactions_request::DescribeTransactionsReque
 use protocol::messages::offset_fetch_request::{OffsetFetchRequest, OffsetFetchRequestTopic};
 use protocol::messages::share_group_describe_request::ShareGroupDescribeRequest;
 use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
+use protocol::messages::streams_group_describe_response::StreamsGroupDescribeResponse;
+use protocol::messages::streams_group_heartbeat_request::{
+    StreamsGroupHeartbeatRequest, Subtopology, TaskOffset, Topology,
+};
+use protocol::messages::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse;
 use protocol::{Message, api};
 use types::ErrorCode;
 
@@ -74,4 +79,40 @@ fn settings_are_described_until_their_memory_is_used_up_and_those_of_each_topic_
     let results = [20, 1_999, 2_000, 2_001, 2_002]
         .map(|at| (answer.results[at].error_code, answer.results[at].configs.len()));
     assert_eq!(results, [described, refused, refused, described, refused]);
+}
+
+#[test]
+fn a_large_streams_group_is_repeated_until_the_memory_of_a_request_is_used_up() {
+    let node = Node::start();
+    node.done(&["topic", "create", "t"]);
+    // Creates the offsets topic, and waits until the coordinator has loaded the group's partition.
+    node.done(&["consume", "t", "--group", "g", "--exit-at-end"]);
+    let subtopology_id = "s".repeat(200);
+    let offset =
+        |partition| TaskOffset { subtopology_id: subtopology_id.clone(), partition, ..Default::default() };
+    let subtopology = Subtopology {
+        subtopology_id: subtopology_id.clone(),
+        source_topics: vec!["t".to_owned()],
+        ..Default::default()
+    };
+    let join = StreamsGroupHeartbeatRequest {
+        group_id: "g".to_owned(),
+        member_id: "m".to_owned(),
+        rebalance_timeout_ms: 1_000,
+        topology: Some(Box::new(Topology { subtopologies: vec![subtopology], ..Default::default() })),
+        active_tasks: Some(Vec::new()),
+        standby_tasks: Some(Vec::new()),
+        warmup_tasks: Some(Vec::new()),
+        task_offsets: Some((0..14_000).map(offset).collect()),
+        task_end_offsets: Some((0..14_000).map(offset).collect()),
+        ..Default::default()
+    };
+    let mut wire = Wire::to(&node.bootstrap);
+    let joined: StreamsGroupHeartbeatResponse = wire.ask(api::STREAMS_GROUP_HEARTBEAT, 1, &join);
+    assert_eq!((joined.error_code, joined.error_message), (0, None));
+
+    let request = StreamsGroupDescribeRequest { group_ids: vec!["g".to_owned(); 16], ..Default::default() };
+    let answer: StreamsGroupDescribeResponse = wire.ask(api::STREAMS_GROUP_DESCRIBE, 1, &request);
+    let groups = [0, 1, 15].map(|at| (answer.groups[at].error_code, answer.groups[at].members.len()));
+    assert_eq!(groups, [(0, 1), (0, 1), (ErrorCode::InvalidRequest.code(), 0)]);
 }

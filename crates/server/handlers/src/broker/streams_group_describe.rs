@@ -3,7 +3,7 @@
 //! v1 has the assignor, and on request the description of the topology (KIP-1331). Broker listeners. Needs DESCRIBE on each group, and on
 //! each topic of its topology. Errors of each group: UNSUPPORTED_VERSION (where the protocol is off), INVALID_GROUP_ID,
 //! GROUP_ID_NOT_FOUND, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED,
-//! TOPIC_AUTHORIZATION_FAILED.
+//! TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST (for a repeated group, once the repetitions have used the memory that a request may take).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,6 +18,7 @@ use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequ
 use protocol::messages::streams_group_describe_response::{
     self as wire, DescribedGroup, StreamsGroupDescribeResponse,
 };
+use protocol::{Message, Writer};
 use types::{ColdSort, ErrorCode, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
@@ -30,6 +31,8 @@ const ASSIGNOR: &str = "sticky";
 /// Values of `TopologyDescriptionStatus`.
 const NOT_STORED: i8 = 1;
 const AVAILABLE: i8 = 3;
+/// About the memory of a described group for each byte of its encoding.
+const MEMORY_PER_BYTE: usize = 6;
 
 /// Groups that are refused at once come first in the response.
 pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
@@ -49,6 +52,7 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
     }
     let asked = named.iter().map(|group| groups.ask(group, DescribeStreamsGroup(group.clone()))).collect();
     let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
+    let mut budget = Budget::of(request);
     group_replies::answer_all(&request.header, asked, move |replies| {
         let is_hidden =
             |topic: &TopicName| !authorizer.allows(&connection, Operation::Describe, Resource::Topic(topic));
@@ -57,17 +61,46 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
             Ok(group) if group.topology.iter().flat_map(Topology::topics).any(is_hidden) => {
                 refused(group_id, ErrorCode::TopicAuthorizationFailed)
             }
-            Ok(group) => {
+            Ok(group) => budget.spend(group_id, |group_id| {
                 let mut answer = described(group_id, group, body.include_topology_description);
                 if body.include_authorized_operations {
                     answer.authorized_operations =
                         authorizer.allowed_operations(&connection, Resource::Group(&answer.group_id));
                 }
                 answer
-            }
+            }),
         }));
         StreamsGroupDescribeResponse { groups: answers, ..Default::default() }
     })
+}
+
+/// The memory that is left for groups which the request repeats. The first description of each group is free.
+struct Budget {
+    bytes: usize,
+    version: i16,
+    described: BTreeSet<String>,
+}
+
+impl Budget {
+    fn of(request: &Request) -> Self {
+        let (bytes, version) = (request.connection.decoded_bytes_max, request.header.api_version);
+        Self { bytes, version, described: BTreeSet::new() }
+    }
+
+    fn spend(&mut self, group_id: String, describe: impl FnOnce(String) -> DescribedGroup) -> DescribedGroup {
+        if self.described.insert(group_id.clone()) {
+            return describe(group_id);
+        }
+        if self.bytes == 0 {
+            return refused(group_id, ErrorCode::InvalidRequest);
+        }
+        let mut alone =
+            StreamsGroupDescribeResponse { groups: vec![describe(group_id)], ..Default::default() };
+        let mut encoded = Writer::new();
+        let bytes = alone.encode(&mut encoded, self.version).map_or(0, |()| encoded.into_bytes().len());
+        self.bytes = self.bytes.saturating_sub(bytes * MEMORY_PER_BYTE);
+        alone.groups.remove(0)
+    }
 }
 
 fn described(group_id: String, group: StreamsGroupDescription, with_description: bool) -> DescribedGroup {
@@ -171,6 +204,7 @@ fn refused(group_id: String, error: ErrorCode) -> DescribedGroup {
         ErrorCode::TopicAuthorizationFailed => {
             Some("not allowed to describe a topic of the topology".to_owned())
         }
+        ErrorCode::InvalidRequest => Some("the request names this large group too often".to_owned()),
         _ => None,
     };
     DescribedGroup { error_code: error.code(), error_message, group_id, ..Default::default() }
