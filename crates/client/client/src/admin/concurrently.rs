@@ -15,6 +15,7 @@ const AT_ONCE: usize = 32;
 /// futures.
 ///
 /// The iterator is consumed before the first wait: the compiler cannot prove that a future is `Send` while it holds a closure that borrows.
+/// So all futures exist at once. With one for each group or topic, the future should only call a function that is `#[io::boxed]`.
 pub(crate) fn concurrently<'a, T: Send + 'a>(
     work: impl IntoIterator<Item = impl Future<Output = T> + Send + 'a>,
 ) -> BoxFuture<'a, Vec<T>> {

@@ -92,6 +92,7 @@ impl Admin {
         self.incremental_alter_configs(changes, effect).await
     }
 
+    #[io::boxed]
     async fn alter_config(
         &self,
         resource: &ConfigResource,

@@ -140,6 +140,7 @@ impl Admin {
         each(concurrently(described).await)
     }
 
+    #[io::boxed]
     async fn describe_config(
         &self,
         resource: &ConfigResource,

@@ -19,6 +19,7 @@ impl Admin {
         each(concurrently(deleted).await)
     }
 
+    #[io::boxed]
     async fn delete_group(&self, group: &str) -> Result<Result<(), ClientError>, ClientError> {
         let request =
             DeleteGroupsRequest { groups_names: vec![group.to_owned()], ..DeleteGroupsRequest::default() };

@@ -118,6 +118,7 @@ impl Admin {
         each(concurrently(described).await)
     }
 
+    #[io::boxed]
     async fn describe_group(
         &self,
         group: &str,

@@ -54,6 +54,7 @@ impl Admin {
         )
     }
 
+    #[io::boxed]
     async fn describe_share_group(&self, group: &str) -> Answered<GroupDescription> {
         let request = ShareGroupDescribeRequest { group_ids: vec![group.to_owned()], ..Default::default() };
         let answer = self

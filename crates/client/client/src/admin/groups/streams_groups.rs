@@ -82,6 +82,7 @@ impl Admin {
         each(concurrently(calls).await)
     }
 
+    #[io::boxed]
     async fn describe_streams_group(
         &self,
         group: &str,

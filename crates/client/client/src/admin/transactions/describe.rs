@@ -70,6 +70,7 @@ impl Admin {
         each(concurrently(described).await)
     }
 
+    #[io::boxed]
     async fn describe_transaction(
         &self,
         id: &str,
