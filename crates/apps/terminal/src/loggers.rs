@@ -10,31 +10,14 @@ use std::fmt;
 use config::{LogLevel, Loggers, ROOT_LOGGER};
 use types::{ColdCollect, Mutex};
 
-/// Each logger, and the modules that it controls. Loggers without modules exist only to be inherited from.
+/// Each logger, and the modules that it controls, which [`current_names`] completes. Loggers without modules exist only to be inherited from.
 const LOGGERS: &[(&str, &[&str])] = &[
     ("kafka", &[]),
     ("kafka.coordinator.group", &["broker::coordinators"]),
     ("kafka.log", &["broker::log_maintenance", "broker::log_sync_driver", "storage::log_dirs"]),
     ("kafka.network", &["net"]),
     ("kafka.raft", &["quorum"]),
-    (
-        "kafka.server",
-        &[
-            "broker",
-            "handlers",
-            "web",
-            "node",
-            "command_line",
-            "commands",
-            "kafka_commands",
-            "kcat",
-            "kafka_node_commands",
-            "connection",
-            "record_formats",
-            "web_console",
-            "terminal",
-        ],
-    ),
+    ("kafka.server", &["broker", "handlers", "web", "node", "command_line"]),
     ("kafka.server.metadata", &["broker::metadata_applier"]),
     ("org.apache.kafka", &[]),
     ("org.apache.kafka.clients", &["client"]),
@@ -57,6 +40,8 @@ const LOGGERS: &[(&str, &[&str])] = &[
 const RENAMED: &[(&str, &[&str])] = &[
     ("log", &["storage"]),
     ("http_server", &["web"]),
+    ("commands", &["commands", "connection"]),
+    ("kafka_commands", &["kafka_commands", "kafka_node_commands", "record_formats"]),
     (
         "command_line",
         &[
@@ -113,7 +98,7 @@ impl LogFilter {
         let mut filter = format!("{},{}", self.start, directive(root));
         for (name, parts) in LOGGERS {
             let level = directive(self.effective(own, name));
-            parts.iter().for_each(|part| filter.push_str(&format!(",{part}={level}")));
+            modules(parts).for_each(|part| filter.push_str(&format!(",{part}={level}")));
         }
         filter
     }
@@ -154,6 +139,17 @@ fn level_at_start(filter: &str, part: Option<&str>) -> Option<LogLevel> {
     })
 }
 
+/// The modules that have the code of the module `name` today.
+fn current_names<'a>(name: &'a &'a str) -> &'a [&'a str] {
+    let renamed = RENAMED.iter().find(|(earlier, _)| earlier == name);
+    renamed.map_or(std::slice::from_ref(name), |(_, current)| current)
+}
+
+/// All modules of a logger in [`LOGGERS`].
+fn modules(parts: &'static [&str]) -> impl Iterator<Item = &'static &'static str> {
+    parts.iter().flat_map(current_names)
+}
+
 /// The filter with the names that modules have now, and without spaces between its directives.
 pub fn with_current_names(filter: &str) -> String {
     let current = |directive: &str| {
@@ -164,10 +160,7 @@ pub fn with_current_names(filter: &str) -> String {
         if let Some(rest) = moved {
             return format!("commands{rest}");
         }
-        let renamed = RENAMED.iter().find(|(earlier, _)| *earlier == name);
-        let same = [name];
-        let names = renamed.map_or(&same[..], |(_, current)| *current);
-        names.iter().map(|name| format!("{name}{rest}")).collect::<Vec<_>>().join(",")
+        current_names(&name).iter().map(|name| format!("{name}{rest}")).collect::<Vec<_>>().join(",")
     };
     filter.split(',').map(str::trim).map(current).collect::<Vec<_>>().join(",")
 }
@@ -176,7 +169,7 @@ pub fn with_current_names(filter: &str) -> String {
 /// mistyped level would disable the whole log.
 pub fn unknown_word(filter: &str) -> Option<&str> {
     let is_part = |word: &str| {
-        let mut parts = LOGGERS.iter().flat_map(|(_, parts)| *parts);
+        let mut parts = LOGGERS.iter().flat_map(|(_, parts)| modules(parts));
         parts.any(|part| {
             word.strip_prefix(*part).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
         })
@@ -287,6 +280,7 @@ mod tests {
         assert_eq!(split, crates.map(|name| format!("{name}=debug")).join(","));
         let inner = with_current_names("command_line::commands::connect=warn,command_line::commands");
         assert_eq!(inner, "commands::connect=warn,commands");
+        assert_eq!(with_current_names("commands=debug"), "commands=debug,connection=debug");
     }
 
     /// Checks that the filter is valid, and that each module has the level of its logger, not that of a module with the same
@@ -334,7 +328,7 @@ mod tests {
             parts_that_log(source, name, &mut saying);
         }
         assert!(saying.len() > 20, "{saying:?}");
-        let parts = || LOGGERS.iter().flat_map(|(_, parts)| *parts);
+        let parts = || LOGGERS.iter().flat_map(|(_, parts)| modules(parts));
         let is_of = |saying: &str, part: &str| saying == part || saying.starts_with(&format!("{part}::"));
         for said in &saying {
             assert!(parts().any(|part| is_of(said, part)), "{said} has no logger");
@@ -344,7 +338,7 @@ mod tests {
     #[test]
     fn every_part_is_there() {
         let sources = sources();
-        for part in LOGGERS.iter().flat_map(|(_, parts)| *parts) {
+        for part in LOGGERS.iter().flat_map(|(_, parts)| modules(parts)) {
             let (room, module) = part.split_once("::").unwrap_or((part, ""));
             let source = sources[room].join(module.replace("::", "/"));
             assert!(source.is_dir() || source.with_extension("rs").is_file(), "{part}");
@@ -353,7 +347,7 @@ mod tests {
 
     #[test]
     fn every_module_belongs_to_one_logger() {
-        let mut parts: Vec<_> = LOGGERS.iter().flat_map(|(_, parts)| *parts).collect();
+        let mut parts: Vec<_> = LOGGERS.iter().flat_map(|(_, parts)| modules(parts)).collect();
         let count = parts.len();
         parts.sort_unstable();
         parts.dedup();
