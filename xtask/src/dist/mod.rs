@@ -122,7 +122,7 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
         kafka_commands: kafka_commands::names(&binary, architecture.emulator())?,
         epoch: build::epoch()?,
     };
-    if options.profile == "dist" && options.binary.is_none() {
+    if options.profile == "dist" && options.binary.is_none() && matches!(architecture, Architecture::Amd64) {
         Limits::read()?.check_program(release.binary.len() as u64)?;
     }
     if out.exists() {
