@@ -12,7 +12,7 @@ import signal
 import subprocess
 
 from harness import processes
-from harness.checks import case, equal
+from harness.checks import case, equal, true
 from harness.faults.networks import Place
 from harness.nodes import brokers, kafka
 
@@ -66,6 +66,9 @@ def run(world) -> None:
             machines.type(f"milena security create {added}")
             machines.type(install.replace(" ".join(HOSTS), added))
             machines.await_nodes(4)
+            machines.type("milena balance")
+            row = next(row for row in machines.type("milena node list").splitlines() if added in row)
+            true(int(row.split()[-2]) > 0, f"the new broker has replicas: {row}")
         with case("a machine with the file of another one says so, and the cluster stays healthy"):
             wrong = "kafka-5.example.org"
             machines.add(wrong)
