@@ -25,8 +25,9 @@ HAS_LETTERS = kafka.VERSION == kafka.NEWEST
 
 def run(world: Any) -> None:
     # Only Milena is asked to notice a reset despite old sessions, and to survive a full disk.
+    # Kafka keeps the records of a throttled fetch locked, and delivers them again later (docs/differences.md).
     is_milena = world.target == "milena"
-    scenarios = [*[resets] * is_milena, by_duration, quota, *[letter_topics] * HAS_LETTERS, levels]
+    scenarios = [*[resets] * is_milena, by_duration, *[quota] * is_milena, *[letter_topics] * HAS_LETTERS, levels]
     play("one node", Cluster([world.target], (), overrides=SETTINGS), *scenarios)
     play("with ACLs", SecuredCluster([world.target] * 2, (), overrides=SETTINGS), secured)
     if is_milena:
