@@ -84,7 +84,7 @@ fn headers(request: &Request, name: HeaderName) -> impl Iterator<Item = &str> {
     request.headers().get_all(name).into_iter().filter_map(|value| value.to_str().ok())
 }
 
-/// Creates a session for this request only, if the `Authorization` header has the console's token as a bearer token.
+/// Creates a session that lasts for this request only, if the `Authorization` header carries the console's token as a bearer token.
 fn bearer(console: &Console, request: &Request) -> Option<Arc<Session>> {
     let token = headers(request, header::AUTHORIZATION).next()?.strip_prefix("Bearer ")?;
     (Secret::from(token) == console.token)

@@ -22,7 +22,7 @@ const MECHANISMS: [(&str, &str); 3] = [
     ("PLAIN", "plain.PlainLoginModule"),
 ];
 
-/// The limit on the users whose history of samples the console keeps between their logins.
+/// The maximum number of users for whom the console keeps the sample history between logins.
 const USERS_MAX: usize = 8;
 
 /// Returns metrics of the node in which the console runs, in Prometheus' text format. A call may block.
@@ -46,7 +46,8 @@ pub struct ClusterSettings {
 /// A cluster that the console shows.
 pub(crate) struct Cluster {
     pub(crate) settings: ClusterSettings,
-    /// The client settings and the samples that all sessions share in a cluster without users. Sampling begins when the console starts.
+    /// The client settings and the samples that all sessions share if the cluster has no user logins. Sampling begins when the console
+    /// starts.
     shared: OnceLock<(ClientConfig, Arc<Watch>)>,
     /// The users who have logged in, each with a history of samples. The user with the latest login comes last.
     users: Mutex<VecDeque<User>>,
@@ -119,7 +120,7 @@ impl Cluster {
         self.settings.has_users()
     }
 
-    /// Whether the console may retry with PLAIN after SCRAM has refused a password, without the user's consent.
+    /// Whether the console may retry a password with PLAIN, without asking the user, after the cluster has refused it with SCRAM.
     pub(crate) fn may_try_plain(&self) -> bool {
         self.settings.protocol().is_some_and(SecurityProtocol::uses_tls)
             || self.settings.get("sasl.mechanism") == Some("PLAIN")
@@ -135,7 +136,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Creates the login for a session that has presented the console's token; `None` if the cluster has users.
+    /// Creates the login for a session that has presented the console's token; `None` if the cluster requires user logins.
     pub(crate) fn with_token(&self) -> Option<Login> {
         let (config, watch) = self.shared.get()?;
         Some(Login {
@@ -145,8 +146,8 @@ impl Cluster {
         })
     }
 
-    /// Logs in at the cluster, with each mechanism in turn. Without TLS, a password that SCRAM has refused is tried with PLAIN only if
-    /// `allows_plain` is true or the settings choose PLAIN.
+    /// Logs in at the cluster, trying each SASL mechanism in turn. Without TLS, a password that was refused with SCRAM is retried with
+    /// PLAIN only if `allows_plain` is true or the settings choose PLAIN.
     ///
     /// # Errors
     /// If the cluster refuses all mechanisms, or does not answer. A refusal does not tell whether the user exists.

@@ -71,7 +71,7 @@ pub(crate) struct CommandResult {
 }
 
 impl Command {
-    /// Creates a command without options. `verb` has the fixed words after `milena`, such as `topic create`.
+    /// Creates a command without options. `verb` is the subcommand: the fixed words after `milena`, such as `topic create`.
     pub(crate) fn new(verb: &'static str) -> Self {
         Self { verb, options: Vec::new(), arguments: Vec::new(), role: Role::Previewed }
     }
@@ -108,14 +108,14 @@ impl Command {
         self
     }
 
-    /// This command with `--dry-run`, so that the command only shows what would change.
+    /// Returns a copy of this command with `--dry-run` added. The copy only shows what would change.
     pub(crate) fn dry(&self) -> Self {
         let mut dry = self.clone();
         dry.options.retain(|option| option != "--execute");
         dry.flag("dry-run")
     }
 
-    /// The command line, quoted for a shell. `cluster` has the options that select the cluster, such as `-b`.
+    /// The command line, quoted for a shell. `cluster` holds the command-line options that select the cluster, such as `-b`.
     pub(crate) fn text(&self, cluster: &[String]) -> String {
         self.words(cluster).into_iter().map(quoted).collect::<Vec<_>>().join(" ")
     }
@@ -186,7 +186,7 @@ impl CommandResult {
     }
 }
 
-/// Quotes a word so that a POSIX shell reads the same word.
+/// Quotes `word` so that a POSIX shell reads it unchanged, as a single word.
 pub(crate) fn quoted(word: &str) -> String {
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "_-+=.,:/@%".contains(letter);
     match !word.is_empty() && word.chars().all(is_plain) && !word.starts_with('=') {

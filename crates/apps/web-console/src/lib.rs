@@ -64,7 +64,7 @@ pub struct Settings {
 struct Console {
     clusters: Vec<Arc<Cluster>>,
     address: ConsoleAddress,
-    /// The secret token that logs a browser in at every cluster without users.
+    /// The secret token with which a browser logs in at every cluster that has no user logins.
     token: Secret,
     sessions: Sessions,
     throttle: Throttle,
@@ -74,7 +74,7 @@ struct Console {
 }
 
 /// Serves the console on `sockets` until the process ends. All sockets have the same port. Returns the URL to open in a browser. The URL
-/// includes the token if any cluster has no users.
+/// includes the console's login token if at least one cluster has no user logins.
 ///
 /// # Errors
 /// If the settings of a cluster cannot be used, or a thread cannot be started.

@@ -11,7 +11,7 @@ const PAIRS_MAX: usize = 64;
 
 const OF_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b':');
 
-/// Parameters as names with values. An empty value counts as absent, because forms send their empty fields.
+/// The name-value pairs of a URL's query or of a form. An empty value counts as absent, because forms also send their empty fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Query(Vec<(String, String)>);
 

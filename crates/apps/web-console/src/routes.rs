@@ -1,4 +1,5 @@
-//! Every URL of a cluster, below `/clusters/NAME`. A new page needs a row here; that row also puts the page into the JSON API.
+//! Every URL of a cluster, below `/clusters/NAME`. A new page needs a row in this file's table of routes; that row also puts the page into
+//! the JSON API.
 
 use std::sync::LazyLock;
 

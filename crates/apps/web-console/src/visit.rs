@@ -41,7 +41,7 @@ impl Visit {
         &self.login.admin
     }
 
-    /// Runs `work` to its end, and blocks this thread meanwhile.
+    /// Runs the future `work` to completion, and blocks this thread meanwhile.
     pub(crate) fn wait<T>(&self, work: impl Future<Output = T>) -> T {
         connection::block_in(&self.console.runtime, work)
     }
@@ -109,7 +109,7 @@ impl Visit {
         self.href(format!("{}{query}", self.path))
     }
 
-    /// The link to the form of the change `name`, with the form's fields filled in from `given`; `None` if the console is read-only.
+    /// The link to the form of the change called `name`, with the form's fields filled in from `given`; `None` if the console is read-only.
     pub(crate) fn change(&self, text: &str, name: &str, given: &Query) -> Option<Link> {
         (!self.console.is_read_only).then(|| self.link(text, format!("/change/{name}{given}")))
     }

@@ -47,8 +47,8 @@ impl ConsoleAddress {
         }
     }
 
-    /// Whether the header `Host` names the console. Without this check, another site could point its own name at the console,
-    /// and read the pages (DNS rebinding). Any port is accepted, because tunnels and containers change the port.
+    /// Whether the `Host` header names the console. Without this check, another site could point its own name at the console, and read the
+    /// pages (DNS rebinding). Any port is accepted, because tunnels and containers change the port.
     pub(crate) fn is_own_host(&self, host: &str) -> bool {
         let host = without_port(host);
         let is_bound = |ip: IpAddr| {
@@ -57,8 +57,8 @@ impl ConsoleAddress {
         host.parse().is_ok_and(is_bound) || self.names.iter().any(|name| name.eq_ignore_ascii_case(host))
     }
 
-    /// Whether a request comes from a page of the console. `host` is the header `Host`, which [`Self::is_own_host`] has
-    /// accepted.
+    /// Whether a request comes from a page of the console. `origin` and `host` are the request's `Origin` and `Host` headers.
+    /// [`Self::is_own_host`] must already have accepted `host`.
     pub(crate) fn is_own_origin(&self, origin: &str, host: &str) -> bool {
         match &self.url {
             Some(url) => origin == url.origin(),

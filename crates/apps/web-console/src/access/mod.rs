@@ -17,12 +17,12 @@ pub(crate) use address::ConsoleAddress;
 pub(crate) use sessions::{Session, Sessions};
 pub(crate) use throttle::Throttle;
 
-/// The failure of a request without a login.
+/// The error for a request that needs a login but has none.
 pub(crate) fn login_needed() -> Failure {
     refused("log in first")
 }
 
-/// The failure of a login that is refused.
+/// The error for a refused login.
 pub(crate) fn refused(reason: &str) -> Failure {
     Failure::new(FailureClass::Denied, ErrorCode::SaslAuthenticationFailed.name(), reason)
 }

@@ -31,7 +31,7 @@ const CONFIRMED_MAX: usize = 100;
 /// The logins of one browser.
 #[derive(Default)]
 pub(crate) struct Session {
-    /// The logins by the name of their cluster.
+    /// The session's logins, keyed by cluster name.
     pub(crate) logins: BTreeMap<String, Arc<Login>>,
     /// The result of a change, which the next page shows.
     pub(crate) notice: Mutex<Option<Markup>>,
@@ -53,7 +53,7 @@ impl Session {
         self.logins.get(cluster).filter(is_valid).filter(|_| !self.has_ended.load(Ordering::Relaxed))
     }
 
-    /// Records that the preview with this id is confirmed. Returns `false` for a repeated confirmation, such as a second click.
+    /// Marks the preview with the id `preview` as confirmed. Returns `false` for a repeated confirmation, such as a second click.
     pub(crate) fn confirms(&self, preview: u64) -> bool {
         let mut confirmed = self.confirmed.lock();
         let is_first = !confirmed.contains(&preview);
@@ -88,7 +88,7 @@ impl Entry {
 }
 
 impl Drop for Entry {
-    /// Marks the session as ended. A running stream still holds the session, and learns from this flag that the session has ended.
+    /// Marks the session as ended. A running stream still holds the session, and learns of the end from the flag `has_ended`.
     fn drop(&mut self) {
         self.session.has_ended.store(true, Ordering::Relaxed);
     }

@@ -54,7 +54,7 @@ impl Throttle {
         is_admitted.then(|| attempts.push_back(attempt)).map(|()| attempt)
     }
 
-    /// Forgets an attempt that the cluster has not refused: only refusals count.
+    /// Removes an attempt that the cluster has not refused, because only refused attempts count against the limits.
     pub(crate) fn forgive(&self, attempt: Attempt) {
         self.attempts.lock().retain(|other| *other != attempt);
     }

@@ -58,7 +58,7 @@ pub(crate) enum Kind {
     Flag,
     /// A choice among values, each with its label.
     Choice(&'static [(&'static str, &'static str)]),
-    /// A password. The console asks for the password with the confirmation, so that no page contains the password.
+    /// A password. The console asks for it only in the confirmation step, so that no page has to contain it.
     Password,
 }
 
@@ -75,8 +75,8 @@ impl Field {
         Self { is_required: true, ..self }
     }
 
-    /// Whether the form shows `value` as fixed text, and not in an input field. A text with line breaks or NUL is shown as fixed text: a
-    /// single-line input would alter the text, and the altered text would name another resource.
+    /// Whether the form shows `value` as fixed text instead of an input field. A value with line breaks or NUL is always fixed: a
+    /// single-line input would alter the value, and the altered value would name another resource.
     pub(crate) fn is_fixed(&self, value: &str) -> bool {
         matches!(self.kind, Kind::Fixed)
             || matches!(self.kind, Kind::Text) && value.contains(['\r', '\n', '\0'])

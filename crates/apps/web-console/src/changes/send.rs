@@ -89,7 +89,7 @@ impl<'a> Draft<'a> {
         Ok(Self { values, line, record, partition: values.number("partition")? })
     }
 
-    /// The shell command that sends the same record. `cluster` has the options that select the cluster, such as `-b`.
+    /// The shell command that sends the same record. `cluster` holds the command-line options that select the cluster, such as `-b`.
     pub(crate) fn command(&self, cluster: &[String]) -> String {
         let produce = Command::new("produce").argument(self.values.text("topic")).flag("json");
         let produce = produce.option("partition", self.values.get("partition"));

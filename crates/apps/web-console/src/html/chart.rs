@@ -14,7 +14,7 @@ use crate::watch::{MINUTE_MS, Measure, Subject};
 /// The shortest time axis of a chart, in minutes. If the history is longer, the axis is as long as the history.
 const MINUTES_MIN: i64 = 10;
 
-/// Adds a chart for each measure, with its title and its present value.
+/// Adds charts of the history of `subject` to the page. Each entry of `charts` gives a measure, its title and its current value.
 pub(crate) fn add(
     page: &mut Page,
     visit: &Visit,
@@ -68,8 +68,8 @@ fn figure(
     }
 }
 
-/// The SVG paths of a line and of the area below the line. x is the minute since `first`; y is 100 at the value zero, and 0 at
-/// `peak`. Minutes without a value are gaps.
+/// The SVG paths of a chart's line and of the area below the line. The x coordinate counts minutes since the minute `first`. The y
+/// coordinate is 100 for the value zero, and 0 for the value `peak`. Minutes without a value are gaps.
 fn paths(points: &[(i64, f64)], first: i64, peak: f64) -> (String, String) {
     let y = |mean: f64| 100.0 - if peak > 0.0 { mean / peak * 100.0 } else { 0.0 };
     let mut line = String::new();

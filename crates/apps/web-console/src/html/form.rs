@@ -1,4 +1,4 @@
-//! Fields with their labels.
+//! Renders form fields with their labels.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +37,7 @@ pub(crate) fn field(field: &Field, values: &Query) -> Markup {
                 Kind::Password => (input("password", "")),
                 Kind::Time => (input("datetime-local", &without_zone(value))),
                 Kind::Flag => input id=(id) name=(name) type="checkbox" checked[!value.is_empty()] aria-describedby=[&described];,
-                // Browsers drop a line feed at the beginning of a textarea, so the value follows an additional line feed.
+                // Browsers drop a line feed at the beginning of a textarea, so an extra line feed is written before the value.
                 Kind::Lines => textarea id=(id) name=(name) rows=(value.lines().count().clamp(2, 16)) required[is_required]
                     aria-describedby=[&described] spellcheck="false" { "\n" (value) },
                 Kind::Choice(choices) => select id=(id) name=(name) aria-describedby=[&described] {
@@ -87,8 +87,8 @@ pub(crate) fn choice_among<'a>(
     }
 }
 
-/// Returns a filter for names, made from the search field of [`find`]. A name passes if the name contains the text, or matches a
-/// `/pattern/`. Case is ignored.
+/// Returns a filter for names, made from the text in the search field of [`find`]. A name passes if it contains that text. A text of the
+/// form `/pattern/` is matched as a regular expression. Case is ignored.
 pub(crate) fn finder(visit: &Visit) -> impl Fn(&str) -> bool + use<> {
     let wanted = visit.query.text("find").trim();
     let pattern = wanted.strip_prefix('/').and_then(|rest| rest.strip_suffix('/'));

@@ -16,7 +16,7 @@ use crate::visit::{Link, Visit, cluster_href};
 pub(crate) struct Frame<'a> {
     pub(crate) console: &'a std::sync::Arc<Console>,
     pub(crate) session: &'a Session,
-    /// The visit; `None` on pages that belong to no cluster.
+    /// The request for a cluster's page; `None` on pages that belong to no cluster.
     pub(crate) visit: Option<&'a Visit>,
     pub(crate) is_json: bool,
 }

@@ -48,13 +48,13 @@ pub(crate) struct Page {
     pub(crate) actions: Vec<Link>,
     /// Links to rarer actions, in a menu.
     pub(crate) more_actions: Vec<Link>,
-    /// Whether the script reloads the content every few seconds.
+    /// Whether the console's JavaScript reloads the content every few seconds.
     pub(super) is_live: bool,
     pub(crate) status: StatusCode,
     pub(super) body: Vec<Markup>,
     pub(super) data: Vec<(String, Value)>,
     pub(super) errors: Vec<Value>,
-    /// The CSV that is sent in place of the page, if the parameter `csv` names a table of the page.
+    /// The CSV that is sent in place of the page, if the URL parameter `csv` names a table of the page.
     pub(super) csv: Option<Vec<u8>>,
 }
 
@@ -98,7 +98,7 @@ impl Page {
         self.html(parts::failure(failure));
     }
 
-    /// Adds the `columns` of an item to the HTML. The JSON gets all fields of the item that are not lists.
+    /// Adds `item` to the page. The HTML shows the fields in `columns`. The JSON gets, under `key`, all fields that are not lists.
     pub(crate) fn facts(&mut self, visit: &Visit, key: &str, columns: &[Column], item: &Value) {
         self.html(parts::facts(Some(visit), columns, item));
         let Value::Object(fields) = item else { return };
@@ -116,8 +116,8 @@ impl Page {
         self.data(format!("{}_count", table.key), table.rows.len());
     }
 
-    /// Adds a command's report, in the layout that the command has chosen, and the command's failure. If the report has tables, `table`
-    /// supplies their options, such as the row actions.
+    /// Adds a command's report, in the layout that the command has chosen, and also the command's failure, if any. `table` supplies the
+    /// options for the report's tables, such as the row actions.
     pub(crate) fn result(&mut self, visit: &Visit, result: &CommandResult, table: Table<'_>) {
         let Table { key, .. } = table;
         match result.report.as_ref().map(|report| report.view()) {

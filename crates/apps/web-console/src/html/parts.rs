@@ -69,13 +69,13 @@ pub(crate) fn with_code(text: &str) -> Markup {
     html! { @for (at, part) in text.split('`').enumerate() { @if at % 2 == 1 { code { (part) } } @else { (part) } } }
 }
 
-/// Escapes a text so that no spreadsheet takes the text for a formula.
+/// Escapes `text` so that no spreadsheet interprets it as a formula.
 pub(crate) fn inert(text: &str) -> String {
     let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
     if is_formula { format!("'{text}") } else { text.to_owned() }
 }
 
-/// A time in UTC, which the script converts to the time zone of the browser.
+/// Renders a time in UTC. The console's JavaScript converts it to the browser's time zone.
 pub(crate) fn time(ms: i64) -> Markup {
     let text = words::time_ms(ms);
     html! { @if text.is_empty() { span.quiet { "–" } } @else { time datetime=(text) { (text) } } }
@@ -157,7 +157,7 @@ pub(super) fn sentences(result: &CommandResult) -> Markup {
     html! { @for line in text.unwrap_or_default().lines() { p.sentence { (line) } } }
 }
 
-/// Renders an answer of `milena why`: each wait with its cause and evidence, and the facts that the broker reports.
+/// Renders an answer of `milena why`: each reason for waiting, with its cause and evidence, and the facts that the broker reports.
 pub(super) fn why(answer: &Value) -> Markup {
     let text = |item: &Value, key| item.at(key).map(Value::plain).unwrap_or_default();
     let waits = answer.at("waits").map_or(&[][..], Value::items);

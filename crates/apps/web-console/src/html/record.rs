@@ -16,11 +16,11 @@ const PREVIEW_MAX: usize = 240;
 /// The limit on the bytes that are shown in hex.
 const HEX_MAX: usize = 16 * 1024;
 
-/// The size limit, in bytes, for JSON that gets indentation. Longer JSON is shown unchanged, because indentation may make the text fifty
+/// The size limit, in bytes, for JSON that is pretty-printed. Longer JSON is shown unchanged, because indentation may make the text fifty
 /// times as long.
 const LAID_OUT_MAX: usize = 128 * 1024;
 
-/// The deepest level of indentation. JSON that is nested deeper is indented like this level.
+/// The deepest level of indentation. More deeply nested JSON is not indented any further.
 const DEPTH_MAX: usize = 16;
 
 /// The rows of a table of records.

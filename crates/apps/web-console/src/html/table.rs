@@ -26,10 +26,10 @@ pub(crate) enum Named {
     Node,
 }
 
-/// A list of items.
+/// The rows and columns of a table, and the options for rendering it.
 #[derive(Clone, Copy)]
 pub(crate) struct Table<'a> {
-    /// The name of the table's field in JSON. The name is also the prefix of the URL parameters `KEY-sort` and `KEY-page`.
+    /// The name of the table's field in JSON. The name is also the prefix of the table's URL parameters, `{key}-sort` and `{key}-page`.
     pub(crate) key: &'a str,
     pub(crate) columns: &'a [Column],
     pub(crate) rows: &'a [Value],
@@ -38,8 +38,8 @@ pub(crate) struct Table<'a> {
     pub(crate) empty: &'a str,
     /// Returns the links to the actions for a row.
     pub(crate) actions: &'a dyn Fn(&Value) -> Vec<Link>,
-    /// Whether the table shows all rows in their given order, without paging or sorting. The response to a POST needs such a
-    /// table, because no link can request that response again with another page or order.
+    /// Whether the table shows all rows in their given order, without paging or sorting. The response to a POST needs such a table, because
+    /// a link cannot repeat the POST with another page number or sort order.
     pub(crate) is_fixed: bool,
 }
 

@@ -60,7 +60,7 @@ fn additions(visit: &Visit, topic: &str) -> Vec<Link> {
         .collect()
 }
 
-/// Adds the ACLs that `list` finds, and the form "May a user do this?" with its answer.
+/// Adds to the page the ACLs that the command `list` finds, and the form "May a user do this?" with its answer.
 fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: &Query) {
     let mut listed = visit.run(list);
     let is_open = |failure: &Failure| {
@@ -85,8 +85,8 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
             .with("resource", text(row, "resource_type").to_lowercase().replace('_', "-"))
             .with("name", text(row, "name"))
             .with("prefix", if text(row, "pattern") == "PREFIXED" { "on" } else { "" });
-        // A row gets the link "Delete" only if the form offers the row's operation and resource type. Otherwise the form would
-        // show another ACL.
+        // A row gets the link "Delete" only if the deletion form offers the row's operation and resource type. Otherwise the form would
+        // show a different ACL.
         let is_possible =
             OPERATION.allows(given.text("operation")) && RESOURCE.allows(given.text("resource"));
         visit.change("Delete", "delete-acl", &given).into_iter().filter(|_| is_possible).collect()
@@ -147,8 +147,8 @@ pub(crate) fn quotas(visit: &Visit) -> Result<Page, Failure> {
         for kind in ["user", "client-id", "ip"] {
             match row.at("entity").and_then(|entity| entity.at(kind)) {
                 Some(Value::Null) => given = given.with(kind, "*"),
-                // The form reads `*` as the default entity, and an empty name as no entity. A row with one of these
-                // names therefore gets no links.
+                // The quota form reads `*` as the default entity, and an empty name as no entity. A row whose entity really has one of
+                // these names therefore gets no links.
                 Some(name) if matches!(&*name.plain(), "*" | "") => return Vec::new(),
                 Some(name) => given = given.with(kind, name.plain()),
                 None => {}

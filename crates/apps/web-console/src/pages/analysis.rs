@@ -49,7 +49,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
 
 pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     events(visit, |visit, sink| {
-        // The links in the tables must lead to the analysis page, and not to this event stream, so the visit gets that page's path.
+        // The links in the tables must lead to the analysis page, not to this event stream, so `visit.path` is set to that page's path.
         let visit = &Visit { path: topic_path(visit.topic()?) + "/analysis", ..visit.clone() };
         let tell = |analysis: &Analysis, progress| {
             event(sink, "results", &results(visit, analysis, progress).markup().into_string()).is_ok()

@@ -16,7 +16,7 @@ use crate::query::Query;
 use crate::response;
 use crate::visit::{Visit, topic_path};
 
-/// The size limit, in bytes, for a record value that is put into the form to be sent again.
+/// The size limit, in bytes, for a record value that is copied into the send form so that the user can send the record again.
 const SENT_AGAIN_MAX: usize = 1 << 20;
 
 pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {
@@ -34,7 +34,7 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
         visit.session.notice.lock().get_or_insert(notice);
         return Ok(response::redirect(&visit.href((change.then)(&values))));
     }
-    // The preview also runs for a confirmed change, so that the first command does not run if a later command is known to fail.
+    // The preview runs again on confirmation, so that the change's first command does not run if a later command is known to fail.
     let preview = match check(change, &values).and_then(|()| preview(visit, change, &values)) {
         Ok(preview) => preview,
         Err(failure) => return Ok(frame.page(ask(visit, change, &values, Some(&failure)))),
@@ -73,8 +73,8 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     Ok(frame.page(done))
 }
 
-/// Collects the values of a change's fields, except passwords. Browsers change line ends in form fields. A value that must stay unchanged
-/// is therefore taken from the URL, or from the hidden field `previewed`.
+/// Collects the values of a change's fields, except passwords. Browsers rewrite line ends in form fields, so a value that must stay
+/// unchanged is taken from the URL's parameters (`address`), or from the hidden form field `previewed`.
 fn values(change: &Change, address: &Query, form: &Query) -> Query {
     let previewed = form.get("previewed").map(|encoded| Query::parse(encoded.as_bytes()));
     let asked = change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password));
@@ -98,13 +98,14 @@ fn check(change: &Change, values: &Query) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The initial values of a form: the parameters of the link to the form. If the link names a topic (`like`), a record (`again`)
-/// or a group, the values of that topic, record or group are added.
+/// The initial values of a form: the parameters of the form's URL. Three URL parameters fill in further values. `like=TOPIC` copies that
+/// topic's partition count, replication factor and settings. `again=PARTITION.OFFSET` copies that record. `group=ID` copies that group's
+/// committed offsets, if the form has a field for offsets.
 fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
     let mut values = visit.query.clone();
     if let Some(like) = visit.query.get("like") {
         let described = topic::describe(visit, like)?;
-        // Fails if the user may not see the settings of the topic `like`. Otherwise the new topic would silently lack these settings.
+        // Fails if the user may not see the settings of the topic being copied. Otherwise the new topic would silently lack these settings.
         described.failure.clone().map_or(Ok(()), Err)?;
         let [topic] = described.items() else { return Ok(values) };
         let Some(Value::Object(settings)) = topic.at("configs") else { return Ok(values) };
@@ -262,7 +263,8 @@ fn perform(
     Ok((change.then)(values))
 }
 
-/// The name of the JSON field for the result of a change's command: `done` for the first command, `done_2` for the second, and so on.
+/// The name of the JSON field for the result of a change's command. `number` counts the commands from 0. If `key` is `done`, the names are
+/// `done`, `done_2`, and so on.
 fn numbered(key: &str, number: usize) -> String {
     if number == 0 { key.to_owned() } else { format!("{key}_{}", number + 1) }
 }

@@ -60,7 +60,7 @@ fn cells(bytes: Option<&[u8]>) -> [String; 2] {
     [text, exact]
 }
 
-/// Sends all matching records that exist now. The records of each partition keep their order.
+/// Streams all matching records that exist when the export begins. The records of each partition keep their order.
 fn export(
     visit: &Visit,
     (extension, content_type): (&str, &'static str),
@@ -74,7 +74,7 @@ fn export(
         let text = format!("partition {partition} has no leader, so its records would be missing");
         return Err(Failure::runtime("partition", text));
     }
-    // Reads up to the first record as a test. Only a Fetch reveals that the user may not read the topic, and that failure has to be
+    // This trial read stops at the first record. Only a Fetch reveals that the user may not read the topic, and that failure has to be
     // reported before the download begins.
     reader
         .read(&ranges, &mut |event| Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop }))?;

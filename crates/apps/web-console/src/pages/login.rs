@@ -19,7 +19,7 @@ use crate::query::Query;
 use crate::response;
 use crate::visit::cluster_href;
 
-/// The logins for all clusters without users.
+/// Creates the logins that the console's token grants: one for each cluster that has no user logins.
 pub(crate) fn with_token(console: &Console) -> impl Iterator<Item = (String, Arc<Login>)> {
     console
         .clusters
@@ -27,8 +27,8 @@ pub(crate) fn with_token(console: &Console) -> impl Iterator<Item = (String, Arc
         .filter_map(|cluster| Some((cluster.name().to_owned(), Arc::new(cluster.with_token()?))))
 }
 
-/// Shows the login form. After the login, the browser goes to the path `back` below the cluster. `failed` has the HTTP status and the
-/// failure of the previous attempt.
+/// Shows the login form. After the login, the browser goes to `back`, a path relative to the cluster's URL. `failed` holds the HTTP status
+/// and the failure of the previous attempt.
 pub(crate) fn ask(
     frame: &Frame<'_>,
     cluster: &Cluster,
@@ -74,7 +74,7 @@ pub(crate) fn ask(
 }
 
 /// Logs in with the token or password in `form`, and begins a new session. The new session keeps the logins of the browser's current
-/// session. The old sessions, whose `ids` the browser has sent, end.
+/// session. `ids` are the session ids that the browser has sent; a successful login ends these sessions.
 pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr) -> Response {
     let console = frame.console;
     let token = form.get("token").map(str::trim);

@@ -63,8 +63,8 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         lists(&mut page, visit, figures);
     }
     if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node)
-        // The node's figures come from this process, so no ACL protects these figures. The page shows the figures only to a user who may
-        // describe the cluster. The sample has the broker's size only if the user has that permission.
+        // The node's figures come from this process, so no ACL protects them. The page shows them only to a user who may describe the
+        // cluster. The broker's size is the test for that permission: without the permission, the sample lacks the size.
         && sample.figures.as_ref().is_ok_and(|it| it.nodes.get(id).is_some_and(|(_, flow)| flow.size.is_some()))
     {
         page.heading(&format!("Node {id}, in which this console runs"));

@@ -11,7 +11,7 @@ use crate::html::{Named, Page, Table};
 use crate::query::Query;
 use crate::visit::{Link, Visit, topic_path};
 
-/// The limit on the dead letters on a page.
+/// The maximum number of dead letters that a page shows.
 const LETTERS_MAX: usize = 1_000;
 
 const LETTERS: &[Column] = &[

@@ -165,7 +165,7 @@ fn results(visit: &Visit, request: &SearchRequest, search: &Search, offline: &[i
     }
 }
 
-/// Runs `work` as a stream of server-sent events. The last event is `end`. If `work` fails, that event carries the failure as HTML.
+/// Runs `work` as a stream of server-sent events. The last event is named `end`. If `work` fails, that event carries the failure as HTML.
 pub(super) fn events(
     visit: &Visit,
     work: fn(&Visit, &Sink) -> Result<(), Failure>,
@@ -188,8 +188,8 @@ pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
         };
         let begun_at = Instant::now();
         let ended = request.run(&mut reader, &mut search, &mut |search| match begun_at.elapsed() {
-            // The page already shows the results of a search that ran for `PAGE_TIME`. This second search starts over, and therefore sends
-            // nothing during its first `PAGE_TIME`.
+            // The page already shows the results of a search that ran for `PAGE_TIME`. The search for this event stream starts over, and
+            // therefore sends nothing during its first `PAGE_TIME`.
             elapsed if elapsed < PAGE_TIME => !sink.is_closed(),
             elapsed => tell(search) && elapsed < BOUND.0 && search.read.1 < BOUND.1,
         });

@@ -72,7 +72,7 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
     let actions = |row: &Value| {
         let given = Query::of("resource", resource).with("name", name).with("key", text(row, "name"));
         let value = text(row, "value");
-        // Secrets and values with line feeds cannot be edited: a form would show the secret, and lose the line feeds.
+        // Secrets and values with line feeds cannot be edited: a form would reveal a secret, and would drop line feeds.
         let is_editable =
             text(row, "read_only") != "true" && text(row, "sensitive") != "true" && !value.contains('\n');
         let unset = visit.change("Reset", "unset", &given).filter(|_| is_own(row));

@@ -68,7 +68,7 @@ pub(crate) fn topology(visit: &Visit) -> Result<Page, Failure> {
         Ok(Some(StoredTopologyDescription::Failed)) => {
             Err("The coordinator could not read their description.")
         }
-        // The client cannot encode this request for brokers before Kafka 4.4.
+        // The client cannot encode the request for a topology description if the broker is older than Kafka 4.4.
         Ok(_) | Err(ClientError::UnsupportedApi { .. } | ClientError::Malformed { .. }) => Err(
             "The coordinator has no description of them. Members of Kafka Streams 4.4 send one; brokers of Apache Kafka need a plug-in to keep it.",
         ),

@@ -18,9 +18,9 @@ use crate::visit::Visit;
 /// How often the live tail checks the topic's metadata. Without the check, an outage would look like a topic without new records.
 const CHECK: Duration = Duration::from_secs(4);
 
-/// Sends new records four times a second, starting at the offsets in the parameter `next`. If more records arrive than fit on a page, only
-/// the newest are sent. The event `again` tells the page to restart the tail. That event is sent when a partition gains or loses its
-/// leader, or when the topic is created again.
+/// Sends new records four times a second, starting at the offsets in the URL parameter `next`. If more records arrive than fit on a page,
+/// only the newest are sent. When a partition gains or loses its leader, or the topic is recreated, a server-sent event named `again` tells
+/// the page to restart the tail.
 pub(crate) fn tail(visit: &Visit) -> Result<Response, Failure> {
     events(visit, follow)
 }

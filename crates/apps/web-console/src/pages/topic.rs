@@ -34,7 +34,7 @@ const PARTITIONS: &[Column] = &[
 
 const GROUPS: &[Column] = &[column("group", "name"), column("state", "state"), column("lag", "lag")];
 
-/// A page of the visit's topic, without content.
+/// Returns an empty page for the topic that the URL names.
 pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
     let topic = visit.topic()?;
     let mut page = Page::new(Place::Topics, topic);

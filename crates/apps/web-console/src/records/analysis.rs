@@ -27,8 +27,8 @@ struct Parts {
     bytes: i64,
     largest: usize,
     sizes: Histogram<u64>,
-    /// The registers of HyperLogLog (Flajolet and others, 2007). Each register has 1 plus the longest run of leading zeros among the hashes
-    /// that belong to the register.
+    /// The registers of HyperLogLog (Flajolet and others, 2007). Each register holds the longest run of leading zeros, plus 1, among the
+    /// hashes that belong to the register.
     registers: Vec<u8>,
 }
 
@@ -108,7 +108,7 @@ impl Parts {
         let sum: f64 = self.registers.iter().map(|run| 0.5_f64.powi(i32::from(*run))).sum();
         let estimate = 0.7213 * all * all / sum;
         let unused = self.registers.iter().filter(|run| **run == 0).count() as f64;
-        // For few items, the number of unused registers gives a better estimate.
+        // If there are few distinct items, the number of unused registers gives a better estimate.
         let estimate =
             if estimate <= 2.5 * all && unused > 0.0 { all * (all / unused).ln() } else { estimate };
         (estimate.round() as i64).min(self.sizes.len() as i64)

@@ -13,7 +13,8 @@ pub(super) enum Decoder {
     Fields(Fields, Fields),
 }
 
-/// The fields of a key or value. Each field has a name, and either the size of its integer in bytes or the marker [`STRING`].
+/// The layout of a key or value, as a list of fields. Each entry is the field's name and its type: the size in bytes for an integer, or the
+/// marker [`STRING`] for a string.
 type Fields = &'static [(&'static str, usize)];
 
 const STRING: usize = 0;

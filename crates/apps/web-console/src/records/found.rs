@@ -30,8 +30,8 @@ impl Found {
     /// A list of records keeps at most this many bytes of each value.
     pub(crate) const IN_LIST: usize = 4096;
 
-    /// Copies a record: `max` bytes of the value, `max / 4` bytes of the key, and about `max / 4` bytes of all headers
-    /// together.
+    /// Copies a record. The copy keeps at most `max` bytes of the value, `max / 4` bytes of the key, and about `max / 4` bytes of all
+    /// headers together.
     pub(crate) fn of(partition: i32, record: &RecordView<'_>, max: usize) -> Self {
         let mut room = max / 4;
         let headers = record.headers.iter().map_while(|header| {
@@ -80,7 +80,7 @@ impl Found {
     }
 }
 
-/// The JSON fields for a key or value. UTF-8 text goes into the field `name`; other bytes go into the field `name_base64`, as Base64.
+/// The JSON fields for a key or value. UTF-8 text goes into the field `{name}`; other bytes go into the field `{name}_base64`, as Base64.
 fn field(name: &str, part: Option<&Part>) -> Vec<(String, Value)> {
     let text = part.and_then(Part::utf8);
     let bytes = part.filter(|_| text.is_none()).map(|part| base64::encode(&part.bytes).into());

@@ -19,7 +19,7 @@ use crate::visit::Visit;
 /// The time between two [`Event::Tick`]s.
 const TICK: Duration = Duration::from_millis(250);
 
-/// The limit on the partitions that are read at one time. Each partition has up to a megabyte in memory.
+/// The maximum number of partitions that are read at the same time. Each of these partitions takes up to a megabyte of memory.
 pub(super) const PARTITIONS_MAX: usize = 16;
 
 /// An event that a reader reports to its listener.
@@ -49,7 +49,7 @@ type Positions = Vec<(TopicPartition, Offset)>;
 pub(crate) struct Reader<'a> {
     visit: &'a Visit,
     topic: TopicName,
-    /// The consumer; `None` only while the reader is dropped.
+    /// The consumer; `None` only while the reader is being dropped.
     consumer: Option<Consumer>,
     decoder: Option<Decoder>,
     /// The formats that the user has chosen for keys and for values.
@@ -68,7 +68,7 @@ pub(crate) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Creates a reader of the visit's topic. `wait` is the consumer's `fetch.max.wait.ms`.
+    /// Creates a reader for the topic that the URL names. `wait` is the consumer's `fetch.max.wait.ms`.
     pub(crate) fn new(
         visit: &'a Visit,
         isolation_level: IsolationLevel,
@@ -113,7 +113,7 @@ impl<'a> Reader<'a> {
         Self::new(visit, isolation_level, Duration::from_millis(2))
     }
 
-    /// Switches the decoding off, so that all records keep their bytes.
+    /// Switches decoding off, so that the reader returns the original bytes of all records.
     pub(crate) fn undecoded(mut self) -> Self {
         self.decoder = None;
         self.forms = [None; 2];
@@ -156,7 +156,7 @@ impl<'a> Reader<'a> {
         Ok(true)
     }
 
-    /// Reads from these offsets on, until the listener stops the reading.
+    /// Reads from the given offsets onward, until the listener stops the reading.
     pub(crate) fn follow(
         &mut self,
         from: &BTreeMap<i32, i64>,
@@ -210,10 +210,11 @@ impl<'a> Reader<'a> {
         Ok(true)
     }
 
-    /// Polls the consumer, at most until the next tick. Returns the records, and the positions that have moved.
+    /// Polls the consumer, at most until the next `Event::Tick` is due. Returns the records, and the consumer's new position in each
+    /// partition where it has moved.
     fn poll(&self, left: &Ranges) -> Result<(Option<PartitionRecords>, Positions), Failure> {
-        // A range may end with transaction markers, which `poll` does not return. The consumer's position then shows
-        // that the range is read.
+        // A range may end with transaction markers, which the consumer's `poll` does not return. Only the consumer's position then shows
+        // that the range has been read to its end.
         let is_read = |partition: &TopicPartition, end: Offset| {
             left.get(&partition.partition.0).is_some_and(|range| end.0 >= range.end)
         };

@@ -74,8 +74,8 @@ impl SearchRequest {
         positions.map(|(partition, offset)| format!("{partition}.{offset}")).collect::<Vec<_>>().join("_")
     }
 
-    /// The value of the URL parameter `next` that continues after the results of `search`; empty after the last page. The partitions in
-    /// `offline` keep their position, because these partitions may get a leader again.
+    /// The value of the URL parameter `next` for the page that follows the results of `search`; empty after the last page. The leaderless
+    /// partitions in `offline` keep their position, because they may get a leader again.
     pub(crate) fn next_after(&self, search: &Search, offline: &[i32]) -> String {
         let position =
             |range: std::ops::Range<i64>| if self.order == Order::Oldest { range.start } else { range.end };
@@ -84,8 +84,8 @@ impl SearchRequest {
         Self::next_of(search.rest().into_iter().map(|(index, range)| (index, position(range))).chain(offline))
     }
 
-    /// Limits the reader to the requested partitions, and returns the offset ranges that can contain matching records. The time
-    /// `until` does not shorten a range, because timestamps need not rise with the offsets.
+    /// Limits the reader to the requested partitions, and returns the offset ranges that can contain matching records. The end time (URL
+    /// parameter `until`) does not shorten a range, because timestamps need not rise with the offsets.
     pub(crate) fn ranges(&self, reader: &mut Reader<'_>) -> Result<Ranges, Failure> {
         let is_missing = |index: &&i32| !reader.online.contains(index) && !reader.offline.contains(index);
         if let Some(index) = self.partitions.iter().find(is_missing) {

@@ -13,8 +13,8 @@ use types::{ColdCollect, ColdSort};
 use super::reader::PARTITIONS_MAX;
 use super::{Found, Ranges, length};
 
-/// The target size of a window, in bytes. If a window has fewer bytes, the next window covers more offsets. If a window has at least four
-/// times as many bytes, the next window covers fewer offsets.
+/// The target size in bytes of a window (the range of offsets that is read in one step). If a window has fewer bytes, the next window
+/// covers more offsets. If a window has at least four times as many bytes, the next window covers fewer offsets.
 const WINDOW_BYTES: u64 = 16 << 20;
 
 /// Which records come first.
@@ -24,7 +24,7 @@ pub(crate) enum Order {
     Newest,
 }
 
-/// The search for one page.
+/// The state of the search that fills one page of records.
 #[derive(Debug)]
 pub(crate) struct Search {
     order: Order,
@@ -50,8 +50,8 @@ struct PartitionSearch {
     is_closed: bool,
     /// The number of offsets in the partition's next window.
     width: i64,
-    /// The sort key of the partition's last matching record: its timestamp, negated if the newest records come first. The rank
-    /// never falls, even if timestamps are out of order.
+    /// The sort key of the partition's last matching record: the record's timestamp, negated if the newest records come first. This key
+    /// never decreases, even if timestamps are out of order.
     rank: i64,
     /// The last matching records of the current window, in offset order. At most `limit + 1` records are kept: `limit` records fill the
     /// page, and one more record ends the search in this partition.
@@ -77,7 +77,7 @@ impl Search {
         Self { order, limit, partitions, best: BTreeMap::new(), offsets, read: (0, 0) }
     }
 
-    /// The windows to read next; empty if the page is complete. The partitions with the narrowest windows are read first.
+    /// The offset ranges (windows) to read next; empty if the page is complete. The partitions with the narrowest windows are read first.
     pub(super) fn windows(&self) -> Ranges {
         let mut open: Vec<_> = self.partitions.iter().filter(|(_, state)| state.is_open()).collect();
         open.cold_sort_by_key(|(_, state)| state.width);
@@ -110,7 +110,8 @@ impl Search {
         true
     }
 
-    /// Records that this partition's window is read to its end. The window's matching records then compete for a place on the page.
+    /// Completes the current window (range of offsets) of `partition`, once the reader has reached the window's end. The window's matching
+    /// records then compete for a place on the page.
     pub(super) fn finish(&mut self, partition: i32) {
         let Some(state) = self.partitions.get_mut(&partition).filter(|state| !state.is_closed) else {
             return;
@@ -186,7 +187,7 @@ mod tests {
 
     use super::*;
 
-    /// A test topic, indexed by partition and offset. A matching record has its timestamp, and any other record is `None`.
+    /// A test topic, indexed by partition and offset. An entry is `Some(timestamp)` for a matching record, and `None` for any other record.
     type Topic = Vec<Vec<Option<i64>>>;
 
     /// All pages of a search. The search for each page stops after `windows_max` windows.

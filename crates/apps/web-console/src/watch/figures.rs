@@ -167,14 +167,14 @@ fn lag_of(snapshot: &Snapshot, group: &str) -> Option<i128> {
     known.map(|(partition, committed)| Some(i128::from(partition.end?) - i128::from(*committed))).sum()
 }
 
-/// How far a group's committed offset in a partition has advanced since `earlier`. A first commit counts as 0, because a group may start at
-/// any offset. A reset to an earlier offset also counts as 0.
+/// How far a group's committed offset in `partition` has advanced. `earlier` holds the group's offsets in the previous snapshot. A first
+/// commit counts as 0, because a group may start at any offset. A reset to a lower offset also counts as 0.
 fn progress(earlier: &BTreeMap<TopicPartition, i64>, partition: &TopicPartition, committed: i64) -> f64 {
     earlier.get(partition).map_or(0, |earlier| committed.saturating_sub(*earlier).max(0)) as f64
 }
 
-/// The rates and the size of a partition. `before` is `Some(None)` if the earlier snapshot lacks the partition. Such a partition may be
-/// new, or may only have become visible.
+/// The rates and the size of a partition. `before` is `None` if there is no earlier snapshot, and `Some(None)` if that snapshot lacks the
+/// partition. Such a partition may be new, or may only just have become visible.
 fn flow(before: Option<Option<&PartitionSnapshot>>, after: &PartitionSnapshot, seconds: f64) -> Flow {
     let growth = |of: fn(&PartitionSnapshot) -> Option<i64>| Some(of(after)?.saturating_sub(of(before??)?));
     // The growth is negative if the topic was deleted and created again, because the new topic's offsets begin at 0.

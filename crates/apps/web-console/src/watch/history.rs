@@ -32,13 +32,13 @@ pub(crate) enum Measure {
 #[derive(Debug, Default)]
 pub(crate) struct History(BTreeMap<Subject, [Series; 4]>);
 
-/// The mean of one measure for each of a run of consecutive minutes. A minute without a sample has NaN.
+/// The per-minute means of one measure, for consecutive minutes. The mean of a minute without a sample is NaN.
 #[derive(Debug, Default)]
 struct Series {
     means: VecDeque<f32>,
-    /// The minute of the last mean, in minutes since 1970.
+    /// The minute that the newest entry of `means` covers, counted in minutes since 1970.
     minute: i64,
-    /// The number of samples in the last mean.
+    /// The number of samples that are averaged in the newest entry of `means`.
     samples: f32,
 }
 
@@ -70,8 +70,8 @@ impl History {
         minutes.filter(|(_, mean)| !mean.is_nan()).map(|(minute, mean)| (minute, f64::from(*mean))).collect()
     }
 
-    /// Adds `flows` to the histories of one kind of subject, such as topics. At most `max` subjects of this kind keep a history: the
-    /// subjects with the highest sum of `measure`.
+    /// Adds `flows` to the histories of one kind of subject, such as topics. At most `max` subjects of this kind keep a history: those with
+    /// the highest sum of `measure` over their history and this sample.
     fn keep(
         &mut self,
         max: usize,

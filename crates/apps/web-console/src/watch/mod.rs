@@ -40,12 +40,12 @@ const INTERVAL_IDLE: Duration = Duration::from_secs(50);
 /// The time between samples while a user views a page.
 const INTERVAL_LOOKING: Duration = Duration::from_secs(4);
 
-/// A user's sampler pauses when no page has read its samples for this long. Without the pause, each user who has ever
-/// logged in would keep a sampler busy.
+/// A user's sampler thread pauses when no page has read its samples for this long. Without the pause, each user who has ever logged in
+/// would keep a sampler busy.
 const UNSEEN_MAX: Duration = Duration::from_secs(3600);
 
-/// A login ends when the cluster has refused the login this many times in a row. One refusal is not enough, because that refusal may come
-/// from a broker with stale metadata.
+/// A login ends when the cluster has refused it this many times in a row. One refusal is not enough, because it may come from a broker with
+/// stale metadata.
 const REFUSALS_MAX: u8 = 2;
 
 /// The time between the first and the second sample. Rates need the second sample, so this time is short.
@@ -58,24 +58,24 @@ const REST_MAX: Duration = Duration::from_secs(16);
 /// How long a page waits for a new sample that the page has triggered. After this time, the page shows the previous sample.
 const FRESH_SAMPLE_TIMEOUT: Duration = Duration::from_millis(15);
 
-/// How long a page waits for a new sample after the user has made a change. For the first sample, a page waits this long plus the request
-/// timeout.
+/// How long a page waits for a new sample after the user has made a change. If there is no sample yet, a page waits this long plus the
+/// request timeout.
 const NEW_SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The figures and the findings of a cluster at one moment.
 pub(crate) struct Sample {
     pub(crate) begun_at: Instant,
     pub(crate) figures: Result<Arc<Figures>, Failure>,
-    /// The findings of `milena doctor`. In an outage, the findings take longer than the figures. Until the new findings arrive, the sample
-    /// has the findings of the previous sample.
+    /// The findings of `milena doctor`. In an outage, the findings take longer to collect than the figures. Until the new findings arrive,
+    /// this field holds those of the previous sample.
     pub(crate) findings: Option<Arc<[Finding]>>,
     /// The round-trip time of a DescribeCluster request, in milliseconds.
     pub(crate) latency_ms: Option<f64>,
     pub(crate) node: Option<NodeFigures>,
 }
 
-/// The samples of a cluster, taken with one user's permissions. In a cluster without users, all sessions share one watch. Dropping the
-/// watch ends its sampler thread.
+/// The samples of a cluster, taken with one user's permissions. In a cluster without user logins, all sessions share one `Watch`. Dropping
+/// a `Watch` ends its sampler thread.
 pub(crate) struct Watch(Arc<Shared>);
 
 struct Shared {
@@ -83,7 +83,7 @@ struct Shared {
     changed: Condvar,
     history: Arc<Mutex<History>>,
     timeout: Duration,
-    /// The password of the watch's user; `None` in a cluster without users.
+    /// The password of the user as whom the samples are taken; `None` in a cluster without user logins.
     password: Option<Secret>,
 }
 
@@ -233,12 +233,12 @@ impl Sampler<'_> {
                     .spawn_scoped(threads, sample)
                     .is_ok_and(|thread| thread.join().is_ok())
             });
-            // The sample has panicked, or its thread could not start. The next sample begins without a snapshot.
+            // If sampling has panicked, or its thread could not start, the next sample begins without an earlier snapshot.
             if !sampled {
                 self.snapshot = None;
             }
-            // The pause is not extended if the sample has waited for a silent broker: waiting puts no load on the cluster, and an
-            // outage needs frequent samples.
+            // The pause normally grows with the sample's duration, but not if the sample has waited for a broker that did not answer:
+            // waiting puts no load on the cluster, and an outage needs frequent samples.
             let is_whole =
                 self.snapshot.as_ref().is_some_and(|it| it.silent.is_empty() && it.problem.is_none());
             let rest = if is_whole { begun_at.elapsed() * REST_FACTOR } else { Duration::ZERO };
