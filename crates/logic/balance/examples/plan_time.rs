@@ -1,4 +1,5 @@
-//! How long plans take for 10,000 partitions on 100 brokers: `cargo run --release --features measuring -p balance --example plan_time`.
+//! Measures the planning time for 10,000 partitions on 100 brokers:
+//! `cargo run --release --features measuring -p balance --example plan_time`.
 
 #![allow(clippy::disallowed_methods, reason = "it measures time")]
 
@@ -11,8 +12,8 @@ use types::{NodeId, TopicPartition};
 const BROKERS: u64 = 100;
 const PARTITIONS: u64 = 10_000;
 
-/// A cluster with three racks, in which each partition has three replicas among the first `used` brokers. Some partitions are 100 times as
-/// large, or as busy, as a typical partition.
+/// A cluster with three racks. `used` is the number of brokers that hold replicas: each partition has three replicas among the first `used`
+/// brokers. Some partitions are 100 times as large, or as busy, as a typical partition.
 fn cluster(used: u64) -> ClusterLoad {
     let mut state = 1_u64;
     let mut below = |bound: u64| {

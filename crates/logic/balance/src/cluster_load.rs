@@ -22,7 +22,7 @@ pub struct Broker {
     pub id: NodeId,
     pub rack: Option<String>,
     pub availability: Availability,
-    /// The bytes that a plan may move to the broker.
+    /// The maximum number of bytes that a plan may move to the broker.
     pub room: u64,
 }
 
@@ -75,7 +75,7 @@ impl Partition {
 }
 
 impl Health {
-    /// The health of a partition that has `replicas` replicas, of which `in_sync` are in sync.
+    /// The health of a partition. `replicas` is the number of all replicas, and `in_sync` is the number of in-sync replicas.
     pub fn of(has_leader: bool, is_reassigning: bool, replicas: usize, in_sync: usize) -> Self {
         match (has_leader, is_reassigning) {
             (false, _) => Self::Offline,

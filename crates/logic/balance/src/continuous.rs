@@ -25,10 +25,10 @@ use crate::{ClusterLoad, Health, Move, Plan, even_out, has_own_rates};
 const COPIES_MAX: usize = 5;
 /// The maximum number of partitions that move at a time.
 const MOVES_MAX: usize = 1_000;
-/// For how many balancing intervals a moved partition is not moved again. The pause ends early if the set of brokers that can get replicas
-/// changes.
+/// The number of balancing intervals for which a partition stays in place after a move. This pause ends early when there is a change in
+/// which brokers can get replicas.
 const REST_INTERVALS: u32 = 10;
-/// The delay before a new broker gets its share of the load. If the balancing interval is shorter, the interval applies.
+/// The delay before a new broker gets its share of the load. If the balancing interval is shorter, the delay is one interval.
 const NEW_BROKER_DELAY: Duration = Duration::from_secs(30);
 /// How long a move may wait for a destination broker that is down. After this time, the move is cancelled.
 const STALL_TIMEOUT: Duration = Duration::from_secs(300);
@@ -36,7 +36,7 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(300);
 /// The state of continuous balancing on the active controller. All times are monotonic.
 #[derive(Clone, Debug, Default)]
 pub struct Balancer {
-    /// The moves of the plan that have not begun.
+    /// The planned moves that have not begun yet.
     queue: Vec<Move>,
     /// The moves that have begun.
     begun: Vec<Move>,
@@ -50,7 +50,7 @@ pub struct Balancer {
     moved_at: BTreeMap<TopicPartition, Duration>,
 }
 
-/// What the driver does next.
+/// The next action for the balancer's driver, the code that does the IO on the active controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// The driver does nothing.
@@ -135,8 +135,8 @@ impl Balancer {
         if self.begun.iter().any(|it| under_way(it).is_some()) {
             return Step::Wait;
         }
-        // If a partition has not reached its target, then the move was cancelled or the cluster has changed. The queued moves may be
-        // outdated in that case, so the balancer drops them.
+        // If a partition does not have the planned replicas, then its move was cancelled or the cluster has changed. The queued moves may
+        // be outdated in that case, so the balancer drops them.
         let has_arrived = |it: &Move| partition(image, &it.partition).is_none_or(|now| now.replicas == it.to);
         if !config.is_enabled || !self.begun.iter().all(has_arrived) {
             self.queue.clear();

@@ -2,7 +2,7 @@
 
 use types::load::DirectoryLoad;
 
-/// The directories of one broker that get replicas.
+/// The data directories of one broker that can get new replicas.
 #[derive(Clone, Debug)]
 pub struct Disks<'a>(Vec<Disk<'a>>);
 

@@ -8,7 +8,8 @@ use types::{ColdCollect, NodeId};
 use crate::measures::{Baseline, Load, Measure};
 use crate::{Availability, ClusterLoad};
 
-/// The cost of changing a preferred leader, as a share of the cost of copying a replica.
+/// The size of a move that only changes the preferred leader, relative to the size of a move that copies a replica. A move's gain is
+/// divided by the move's size.
 const ELECTION_PRICE: f64 = 0.2;
 
 /// The assignment of replicas to brokers. Each planning step changes this assignment.
@@ -35,8 +36,8 @@ pub(crate) struct BrokerState {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Candidate {
     pub(crate) broker: usize,
-    /// The number of the partition's other replicas in the candidate's rack, minus their number in the current broker's rack. A negative
-    /// value means that the move spreads the partition more evenly over the racks.
+    /// How many of the partition's other replicas are in the candidate's rack, minus how many are in the rack that the replica would leave.
+    /// A negative value means that the move spreads the partition more evenly over the racks.
     pub(crate) crowding: isize,
     /// How much the move lowers the cost of the cluster, divided by the size of the move. The size is the average of two ratios:
     /// `1 / mean replicas per broker` and `bytes of the replica / mean bytes per broker`.
@@ -80,8 +81,9 @@ impl<'a> Layout<'a> {
         Self { cluster, baseline, brokers, replicas }
     }
 
-    /// The best destination for the replica at `position`; `None` if no eligible broker has enough free space. The racks with the fewest
-    /// other replicas of the partition are preferred. Within those racks, the broker with the highest gain is chosen.
+    /// The best destination for the replica at index `position` of the partition's replica list; `None` if no eligible broker has enough
+    /// free space. The racks with the fewest other replicas of the partition are preferred. Within those racks, the broker with the highest
+    /// gain is chosen.
     pub(crate) fn best_broker(&self, partition: usize, position: usize) -> Option<Candidate> {
         let replicas = &self.replicas[partition];
         let weight = weight(self.cluster, partition, position);
@@ -112,7 +114,8 @@ impl<'a> Layout<'a> {
         best
     }
 
-    /// Finds the follower whose promotion to preferred leader has the highest gain. Returns the follower's position and the gain.
+    /// Finds the follower whose promotion to preferred leader has the highest gain. Returns the follower's index in the partition's replica
+    /// list, and the gain.
     pub(crate) fn best_leader(&self, partition: usize) -> Option<(usize, f64)> {
         let weight = Load::of_leadership(&self.cluster.partitions[partition]);
         let from = &self.brokers[self.replicas[partition][0]?];
@@ -125,14 +128,15 @@ impl<'a> Layout<'a> {
         gains.max_by(|a, b| a.1.total_cmp(&b.1))
     }
 
-    /// Moves a replica to the broker `to`. The old broker's `room` does not grow, because the disk space is freed only after the move.
+    /// Moves a replica to the broker `to`. The old broker's free space (`room`) does not grow, because the disk space is freed only after
+    /// the move has finished.
     pub(crate) fn relocate(&mut self, partition: usize, position: usize, to: usize) {
         let from = self.replicas[partition][position].replace(to);
         self.shift(weight(self.cluster, partition, position), from, Some(to));
         self.brokers[to].room -= self.cluster.partitions[partition].bytes;
     }
 
-    /// Makes the replica at `position` the preferred leader.
+    /// Makes the replica at index `position` of the partition's replica list the preferred leader.
     pub(crate) fn promote(&mut self, partition: usize, position: usize) {
         let replicas = &mut self.replicas[partition];
         let from = replicas[0];

@@ -1,4 +1,4 @@
-//! Plans which replicas and preferred leaders to move, in order to even out the load of the brokers or to drain brokers.
+//! Decides which replicas and preferred leaders to move, in order to even out the load of the brokers or to drain brokers.
 //!
 //! | file | content |
 //! |---|---|
@@ -14,9 +14,9 @@
 //! The controller, `milena balance`, `milena node drain` and `kafka-reassign-partitions` make their plans here. The crate
 //! `controller` turns a plan into records.
 //!
-//! *Invariants:* a plan keeps the number of replicas of each partition. [`even_out`] never puts more replicas of a partition into one rack.
-//! Each step of [`even_out`] lowers the cost of the whole cluster, so planning always terminates. Running [`even_out`] again on the
-//! balanced cluster gives an empty plan.
+//! *Invariants:* a plan keeps the number of replicas of each partition. [`even_out`] never raises the largest number of replicas that a
+//! partition has in one rack. Each step of [`even_out`] either spreads a partition more evenly over the racks or lowers the cost of the
+//! whole cluster, so planning always terminates. Running [`even_out`] again on the balanced cluster gives an empty plan.
 
 mod cluster_load;
 mod continuous;

@@ -10,7 +10,7 @@ pub(crate) const TOLERANCE: f64 = 0.05;
 /// How far a broker's load may exceed the mean before the cost rises steeply, as a share of the mean. If the load of the largest partition
 /// is more than 20 % of the mean, that partition's load is the limit instead.
 const LIMIT: f64 = 0.2;
-/// The penalty for a broker whose load exceeds [`LIMIT`]: the first number, plus the second number times the square of the excess.
+/// The penalty for a broker whose load exceeds [`LIMIT`], as `(base, factor)`: the penalty is `base + factor * excess²`.
 const LIMIT_COST: (f64, f64) = (10.0, 100.0);
 
 /// A quantity that should be about the same on all brokers.
@@ -20,18 +20,18 @@ pub enum Measure {
     Replicas,
     /// The bytes of all replicas.
     Size,
-    /// The bytes a second that producers and replication write to the replicas.
+    /// The bytes per second that producers and replication write to the replicas.
     BytesIn,
     /// The number of partitions whose preferred leader is the broker.
     Leaders,
-    /// The bytes a second that the broker sends as a leader, to consumers and followers.
+    /// The bytes per second that the broker sends as a leader, to consumers and followers.
     BytesOut,
     /// The CPU usage, in CPU seconds per second.
     Cpu,
 }
 
 impl Measure {
-    /// All measures, in the order of [`Load`].
+    /// All measures, in the order in which a [`Load`] stores their amounts.
     pub const ALL: [Self; 6] =
         [Self::Replicas, Self::Size, Self::BytesIn, Self::Leaders, Self::BytesOut, Self::Cpu];
 
@@ -92,7 +92,7 @@ impl Sub for Load {
     }
 }
 
-/// The mean load and the limits with which the load of a broker is compared.
+/// The reference values for judging a broker's load: the mean load, and how far a load may differ from the mean.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Baseline {
     mean: Load,
@@ -105,7 +105,7 @@ pub(crate) struct Baseline {
 }
 
 impl Baseline {
-    /// The baseline for `brokers` brokers that share the load `total`.
+    /// Computes the baseline. `total` is the load to distribute, and `brokers` is the number of brokers that share this load.
     pub(crate) fn new(total: Load, brokers: usize, partitions: &[Partition], tolerance: f64) -> Self {
         let mean = Load(total.0.map(|total| total / brokers.max(1) as f64));
         let noise = Load(Measure::ALL.map(Measure::noise));
@@ -131,8 +131,9 @@ impl Baseline {
         load.with(self.scale, |amount, scale| amount * scale)
     }
 
-    /// The cost of a broker with this load, summed over all measures. Each measure costs the square of its distance beyond the tolerance,
-    /// plus a penalty above the limit. Because of the squares, a plan corrects the most unbalanced brokers first.
+    /// The cost of a broker with this load, summed over all measures. In each measure, the part of the distance from the mean that exceeds
+    /// the tolerance is squared. A load above the limit adds a penalty. Because of the squares, a plan corrects the most unbalanced brokers
+    /// first.
     pub(crate) fn cost(&self, load: Load) -> f64 {
         let cost = |distance: f64, limit: f64| {
             let outside = (distance.abs() - self.tolerance).max(0.0);

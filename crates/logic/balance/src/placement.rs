@@ -63,14 +63,14 @@ pub fn place(
     Ok((0..partitions).map(|_| racks.next_partition(count, random)).collect())
 }
 
-/// A list of brokers that are returned in rotation. Here an *epoch* is the sequence number of the partition that is being placed, not a
+/// A list of brokers that are returned in rotation. In this type, `epoch` is the sequence number of the partition being placed, not a
 /// leader epoch.
 #[derive(Default)]
 struct RoundRobin {
     brokers: Vec<NodeId>,
-    /// The index of the first broker for the current partition.
+    /// The index in `brokers` of the first broker to return for the partition being placed.
     offset: usize,
-    /// How many brokers were returned for the current partition.
+    /// How many brokers were already returned for the partition being placed.
     handed_out: usize,
     epoch: usize,
     /// The brokers that were chosen as leaders. The list is cleared when every unfenced broker of the cluster has been chosen.
@@ -83,8 +83,8 @@ impl RoundRobin {
         self.offset = below(random, self.brokers.len());
     }
 
-    /// Chooses the leader of the partition with the number `epoch`: the next broker that is not in `have_led`. `None` if all
-    /// brokers are in `have_led`.
+    /// Chooses a partition's leader: the next broker that has not been a leader yet (`have_led`). Returns `None` if every broker in the
+    /// list has been a leader. `epoch` is the sequence number of the partition being placed, not a leader epoch.
     fn lead(&mut self, epoch: usize) -> Option<NodeId> {
         if self.have_all_led() {
             return None;
@@ -102,7 +102,8 @@ impl RoundRobin {
         self.have_led.len() == self.brokers.len()
     }
 
-    /// The next broker for the partition with the number `epoch`; `None` if all brokers were already returned for this partition.
+    /// Chooses the broker for a partition's next replica. Returns `None` if every broker in the list was already chosen for this partition.
+    /// `epoch` is the sequence number of the partition being placed, not a leader epoch.
     fn next(&mut self, epoch: usize) -> Option<NodeId> {
         if self.brokers.is_empty() {
             return None;
@@ -132,7 +133,7 @@ struct Racks {
     unfenced: usize,
     /// The number of partitions that were placed since the last shuffle.
     epoch: usize,
-    /// The rack where the next partition starts.
+    /// The index of the first rack to try for the next partition.
     offset: usize,
 }
 
@@ -158,7 +159,7 @@ impl Racks {
         if self.racks.iter().all(|rack| rack.unfenced.have_all_led()) {
             self.racks.iter_mut().for_each(|rack| rack.unfenced.have_led.clear());
         }
-        // A single unfenced broker leads every partition, so the shuffle is skipped.
+        // If only one broker is unfenced, that broker leads every partition, so the shuffle is skipped.
         if self.epoch == self.unfenced && self.unfenced > 1 {
             self.shuffle(random);
             self.epoch = 0;

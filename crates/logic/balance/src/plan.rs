@@ -1,4 +1,4 @@
-//! Plans: the moves that make the load even, or that empty brokers.
+//! Computes plans: lists of moves that even out the load or drain brokers.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,9 @@ use crate::measures::{Load, Measure, TOLERANCE};
 use crate::{Availability, ClusterLoad, Health};
 
 /// For each round of planning, the minimum gain that a move needs (see `Candidate::gain`). The minimum falls from round to round, so the
-/// moves with the highest gain for their size come first. A move below the last minimum, 0.02, is made only if racks or a drain require the
-/// move. A gain of 0.02 corresponds to taking load off a broker that is about 1 % outside the tolerance.
+/// moves with the highest gain for their size come first. A move with a gain below the last minimum, 0.02, is made only to spread a
+/// partition over the racks or to drain a broker. A gain of 0.02 corresponds to taking load off a broker that is about 1 % outside the
+/// tolerance.
 const GAINS: [f64; 6] = [2.0, 1.0, 0.5, 0.2, 0.07, 0.02];
 
 /// The smallest improvement that makes a plan worthwhile: a broker's distance from the mean load has to shrink by 5 % of the mean.
@@ -25,8 +26,8 @@ pub struct Plan {
     pub loads: BTreeMap<NodeId, (Load, Load)>,
     /// Whether the plan spreads a partition over more racks.
     mends_racks: bool,
-    /// The largest distance of a broker's load from the mean before the moves, as a share of the mean. A distance counts only if the plan
-    /// reduces that distance by at least [`IMPROVEMENT_MIN`].
+    /// The largest imbalance that the plan improves. An imbalance is the distance of a broker's load from the mean before the moves, as a
+    /// share of the mean. An imbalance counts only if the plan reduces it by at least [`IMPROVEMENT_MIN`].
     mended_distance: f64,
 }
 
@@ -48,7 +49,7 @@ pub enum Obstacle {
     TooFewBrokers(usize),
     /// The partition has no leader from which a broker could copy the records.
     Offline,
-    /// The partition is being reassigned, and keeps its replica on the broker.
+    /// The partition is being reassigned, and its target replicas include the broker that is to be drained.
     Moving,
     /// The partition has another replica on the broker with this id, which is cordoned or not registered. A new assignment must not include
     /// such a broker.
@@ -94,7 +95,7 @@ impl Plan {
     }
 }
 
-/// Spreads the replicas of each partition over the racks, and brings the serving brokers within 5 % of their mean in every
+/// Spreads the replicas of each partition over the racks, and brings the load of each serving broker within 5 % of the mean load in every
 /// [`Measure`], as far as that is possible. A partition moves only if all its replicas are in sync and on serving brokers.
 pub fn even_out(cluster: &ClusterLoad) -> Plan {
     let mut layout = Layout::new(cluster, &[], TOLERANCE);
@@ -104,7 +105,8 @@ pub fn even_out(cluster: &ClusterLoad) -> Plan {
         cluster.partitions[*at].health == Health::InSync && layout.replicas[*at].iter().all(is_serving)
     };
     let mut movable: Vec<usize> = (0..cluster.partitions.len()).filter(may_move).collect();
-    // Sorting by partition index first gives a new broker some partitions of every topic, instead of all partitions of a few topics.
+    // The partitions are sorted by partition index and then by topic. This order gives a new broker some partitions of every topic, instead
+    // of all partitions of a few topics.
     movable.sort_by_key(|at| (cluster.partitions[*at].name.partition, &cluster.partitions[*at].name.topic));
     let mut mends_racks = false;
     for (round, gain_min) in GAINS.into_iter().enumerate() {

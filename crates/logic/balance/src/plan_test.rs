@@ -16,7 +16,8 @@ fn numbers(seed: u64) -> impl FnMut(usize) -> usize {
     }
 }
 
-/// A cluster of `brokers` brokers, numbered from 0 and spread over `racks` racks. The partitions have the given replicas and no load.
+/// A cluster whose brokers are numbered from 0 and spread over the racks. `brokers` and `racks` are counts. `partitions` lists the replicas
+/// of each partition. The partitions have no load.
 fn cluster(brokers: i32, racks: i32, partitions: &[&[i32]]) -> ClusterLoad {
     let broker = |id| Broker {
         id: NodeId(id),

@@ -12,7 +12,7 @@ use crate::timers::MemberId;
 
 /// The result of validating a heartbeat successfully.
 pub(super) struct Admitted {
-    /// The old member id of a static member that has left temporarily, and that rejoins with this heartbeat.
+    /// If this heartbeat is from a static member that rejoins after leaving temporarily, that member's old member id.
     pub(super) replaces: Option<MemberId>,
     pub(super) topology: Arc<Topology>,
     pub(super) layout: Arc<Layout>,
@@ -51,7 +51,8 @@ impl StreamsGroup {
         Ok(Admitted { replaces, topology, layout })
     }
 
-    /// Finds the member that has sent a heartbeat with an epoch other than 0.
+    /// Finds the member that has sent a heartbeat. Only for heartbeats that do not join the group, that is, with a member epoch other than
+    /// 0.
     pub(super) fn sender(&self, request: &StreamsHeartbeat) -> Result<&MemberId, GroupError> {
         let found = match &request.instance_id {
             Some(instance_id) => self.static_member(instance_id, &request.member_id),
@@ -78,8 +79,8 @@ impl StreamsGroup {
         }
     }
 
-    /// Checks the member epoch of a heartbeat. The member's previous epoch is also accepted if all reported tasks are still assigned to the
-    /// member. In that case the member has only missed a response.
+    /// Checks the member epoch of a heartbeat. Besides the member's current epoch, the previous epoch is accepted if all tasks that the
+    /// heartbeat reports are still assigned to the member. In that case the member has only missed a response.
     fn validate_epoch(&self, id: &str, request: &StreamsHeartbeat) -> Result<(), GroupError> {
         let current = self.assignment_of(id);
         let owned = request.owned.as_ref();

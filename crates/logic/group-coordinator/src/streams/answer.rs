@@ -16,10 +16,10 @@ use super::{
 use crate::classic::EventContext;
 use crate::timers::MemberId;
 
-/// A group asks the controller to create its internal topics at most once in this interval, however many members the group has.
+/// The minimum time between two requests of a group to the controller to create internal topics, however many members the group has.
 const CREATION_INTERVAL_MS: i32 = 1_000;
 
-/// A heartbeat whose changes to the member and the group are applied, and which is not answered yet.
+/// A heartbeat that has already updated the member and the group, but is not answered yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct AppliedHeartbeat {
     pub(super) token: Token,
@@ -39,8 +39,8 @@ impl StreamsGroup {
         let AppliedHeartbeat { id, member, layout, request, .. } = heartbeat;
         let settings = context.streams_settings(&self.id);
         let known = self.assignment_of(id);
-        // The response lists the member's tasks, even if unchanged, when the member joins or may have missed an earlier response. Otherwise
-        // the member would never start or revoke these tasks.
+        // If the member joins or may have missed an earlier response, this response lists the member's tasks even if they are unchanged.
+        // Otherwise the member might never learn which tasks to start or to revoke.
         let may_not_know = request.member_epoch == 0
             || request.member_epoch != known.epoch
             || request.owned.as_ref().is_some_and(|owned| !owned.iter().eq(known.assigned.keys()));

@@ -1,4 +1,4 @@
-//! The implementation of the trait `Group`, through which a shard handles streams groups like groups of other kinds.
+//! The implementation of the trait `Group`, which lets a coordinator shard treat streams groups the same way as other kinds of groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,8 +43,8 @@ impl Group for StreamsGroup {
     }
 
     fn loaded(&mut self, context: &mut EventContext<'_>) {
-        // Members may still have an endpoints epoch from the previous coordinator, for a different list of endpoints. The new epoch is
-        // derived from the wall clock, so that the two epochs are unlikely to be equal.
+        // `endpoints_epoch` is the version of the list of endpoints. Members may still have a version number from the previous coordinator,
+        // for a different list. The new number is derived from the wall clock, so that the two numbers are unlikely to be equal.
         self.endpoints_epoch = context.now.clock_ms.rem_euclid(1 << 30) as i32;
         self.restore_alarms(context);
     }
@@ -138,7 +138,7 @@ impl Group for StreamsGroup {
 
 impl StreamsGroup {
     /// Checks the member epoch of an offset commit. A commit with an outdated epoch is accepted if each of its partitions belongs to an
-    /// active task that the member has held since that epoch or longer (KIP-1251).
+    /// active task that the member received in that epoch or earlier, and still holds (KIP-1251).
     fn validate_offsets(
         &self,
         id: &str,

@@ -10,7 +10,7 @@ use super::{StreamsGroup, StreamsMember, TaskOffsets, Tasks, Topology};
 use crate::cluster::ClusterView;
 use crate::group::Group;
 
-/// StreamsGroupDescribe, for the group with this id.
+/// A StreamsGroupDescribe request for one group. The field is the group id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DescribeStreamsGroup(pub String);
 

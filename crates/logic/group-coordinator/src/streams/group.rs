@@ -19,7 +19,7 @@ use crate::records::StreamsRecord;
 use crate::timers::{GroupId, MemberId};
 use crate::uncommitted::Previous;
 
-/// The group epoch, and the inputs of the assignment in that epoch. A change of an input raises the epoch.
+/// The group epoch, and the inputs from which that epoch's target assignment is computed. A change of any input raises the epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct StreamsEpoch {
     pub(crate) epoch: i32,
@@ -27,8 +27,8 @@ pub(crate) struct StreamsEpoch {
     /// The topology epoch if all topics of the topology exist with the right partition counts; otherwise −1.
     pub(crate) validated_topology_epoch: i32,
     pub(crate) assignment_configs: BTreeMap<String, String>,
-    /// Two topology epochs from Kafka's plug-in for topology descriptions: the epoch of the stored description, and the epoch of the
-    /// refused description. Milena preserves both numbers, but does not use them.
+    /// Two topology epochs from Kafka's plug-in for topology descriptions: the epoch whose description the plug-in has stored, and the
+    /// epoch whose description the plug-in has refused. Milena preserves both numbers, but does not use them.
     pub(crate) description_epochs: (i32, i32),
 }
 
@@ -58,7 +58,7 @@ pub struct StreamsGroup {
     pub(super) assignments: BTreeMap<MemberId, Arc<TaskAssignment>>,
     /// For each task, the members that hold the task, including members that are revoking the task. Derived from `assignments`.
     holders: BTreeMap<Task, Vec<(Role, MemberId)>>,
-    // The fields below are not in the log. Times are `uptime_ms`.
+    // The fields below are not stored in the log. Their times are on the monotonic clock (`Now::uptime_ms`).
     pub(super) sessions: BTreeMap<MemberId, Session>,
     /// The cached layout; cleared when a topic of the topology changes.
     pub(super) layout: Option<Arc<Layout>>,
@@ -68,7 +68,7 @@ pub struct StreamsGroup {
     pub(super) not_created: BTreeMap<TopicName, String>,
     /// The end of the initial rebalance delay, during which a group that was empty waits for more members.
     pub(super) delayed_until_ms: i64,
-    /// The token of the heartbeat that waits for the running assignment job, and the time at which the job began.
+    /// While an assignment job runs: the token of the heartbeat that waits for the job, and the time at which the job began.
     pub(super) assigning: Option<(Token, i64)>,
     pub(super) moves: Moves,
     /// The version of the list of endpoints. The version rises when a member's endpoint changes, or when the tasks of a member with an
@@ -104,7 +104,8 @@ impl StreamsGroup {
         }
     }
 
-    /// Applies a record, and returns the record that undoes the change. After the group's tombstone, the caller removes the group.
+    /// Applies a record, and returns the record that undoes the change. If the record is the group's tombstone, the caller then removes the
+    /// group.
     pub(crate) fn apply(&mut self, record: StreamsRecord) -> StreamsRecord {
         use StreamsRecord::{Current, Group, Member, Target, Topology};
         self.moves.is_current &= !matches!(record, Member(..) | Target(..));

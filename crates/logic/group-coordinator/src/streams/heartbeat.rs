@@ -1,5 +1,5 @@
-//! The first half of handling a heartbeat: updates the member, the topology and the group epoch. The second half, in `answer`, uses the
-//! target assignment.
+//! The first half of handling a heartbeat: updates the member, the topology and the group epoch. The second half, in the module `answer`,
+//! moves the member towards its target assignment and builds the response.
 
 use std::sync::Arc;
 
@@ -115,7 +115,8 @@ fn updated(before: Option<&StreamsMember>, request: &StreamsHeartbeat) -> Stream
     }
 }
 
-/// Whether a change of a static member needs a rebalance. For example, a new client address needs no rebalance.
+/// Whether the change of a static member's metadata from `before` to `after` needs a rebalance. For example, a new client address needs no
+/// rebalance.
 fn matters_to_assignor(before: &StreamsMember, after: &StreamsMember) -> bool {
     before.topology_epoch != after.topology_epoch
         || before.rack_id != after.rack_id

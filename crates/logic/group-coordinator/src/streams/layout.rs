@@ -34,8 +34,7 @@ pub(super) struct Layout {
     pub(super) partitions: BTreeMap<TopicName, i32>,
     /// The internal topics to create.
     pub(super) missing: Vec<InternalTopic>,
-    /// The reason why no tasks can be assigned, and the affected topics. Each topic has a detail for the status message, which may be
-    /// empty.
+    /// The reason why no tasks can be assigned, and the affected topics. Each topic maps to a possibly empty text for the status message.
     pub(super) fault: Option<(TopicsFault, BTreeMap<TopicName, String>)>,
 }
 
@@ -79,7 +78,7 @@ impl Layout {
         self.parts.get(&task.subtopology).filter(|part| (0..part.tasks).contains(&task.partition))
     }
 
-    /// The input topics that have a partition with the task's index.
+    /// The topics that the task reads: those inputs of its subtopology that have a partition with the task's partition index.
     pub(super) fn inputs_of(&self, task: &Task) -> impl Iterator<Item = &TopicName> {
         let inputs = self.subtopology_of(task).into_iter().flat_map(|part| &part.inputs);
         inputs.filter(|(_, partitions)| task.partition < **partitions).map(|(topic, _)| topic)
@@ -134,8 +133,8 @@ impl PartitionCounts<'_> {
         Ok(Layout { parts, partitions, missing: missing.into_values().collect(), fault })
     }
 
-    /// Step 1: decides the partition counts of repartition topics. Subtopologies are visited in rounds. The sink topics of a subtopology
-    /// get their counts in the first round in which the count of one of the subtopology's inputs is known.
+    /// Decides the partition counts of repartition topics (step 1 in the module's documentation). Subtopologies are visited in rounds. A
+    /// subtopology's sink topics get their counts in the first round in which at least one input of the subtopology has a known count.
     fn size_repartition_topics(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let mut readers = BTreeMap::<_, Vec<_>>::new();
         for (at, subtopology) in all.iter().enumerate() {
@@ -171,9 +170,9 @@ impl PartitionCounts<'_> {
         }
     }
 
-    /// Step 2: gives joined topics equal partition counts. A copartition group that contains only repartition topics is a special case, as
-    /// in Kafka. If the application has set a count for any repartition topic of the topology, even outside the group, the group takes that
-    /// count.
+    /// Gives joined topics equal partition counts (step 2 in the module's documentation). As in Kafka, a copartition group that contains
+    /// only repartition topics is a special case: if the application has set a count for any repartition topic of the topology, even for a
+    /// topic outside that copartition group, the copartition group takes that count.
     fn copartition(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let internal = || all.iter().flat_map(|it| &it.repartition_source_topics);
         let repartitions: BTreeSet<_> = internal().map(|it| &it.name).cold_collect();

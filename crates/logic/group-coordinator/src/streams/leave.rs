@@ -25,8 +25,8 @@ impl StreamsGroup {
         let id = self.sender(request)?.clone();
         if request.member_epoch == LEAVE_STATIC_EPOCH {
             let before = self.assignment_of(&id);
-            // Each task's assignment epoch is reset to 0. The member that rejoins with this instance id can then commit offsets for these
-            // tasks from its first member epoch on.
+            // The member epoch in which each task was assigned is reset to 0. The member that rejoins with this instance id can then commit
+            // offsets for these tasks starting with its first member epoch.
             let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).cold_collect();
             let away =
                 TaskAssignment { epoch: LEAVE_STATIC_EPOCH, assigned, revoking: HeldTasks::new(), ..*before };
@@ -44,7 +44,8 @@ impl StreamsGroup {
         self.remove(id, context);
         self.write(StreamsRecord::Group(Some(self.epoch.clone().raised())), context);
         if self.members.is_empty() {
-            // An empty group needs no assignment. With `made_at_ms: 0`, the next member does not wait for the assignment interval.
+            // An empty group needs no assignment. `made_at_ms: 0` makes the target look old, so the next member to join does not wait for
+            // the assignment interval.
             let target = TargetEpoch { epoch: self.epoch.epoch, made_at_ms: 0 };
             self.write(StreamsRecord::TargetEpoch(Some(target)), context);
         }

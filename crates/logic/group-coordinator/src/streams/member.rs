@@ -40,7 +40,7 @@ pub struct Endpoint {
     pub port: u16,
 }
 
-/// The tasks of a member. The value is the member epoch in which an active task was assigned, and 0 for standby and warm-up tasks.
+/// The tasks of a member. Each active task maps to the member epoch in which the task was assigned. Standby and warm-up tasks map to 0.
 pub(crate) type HeldTasks = BTreeMap<(Role, Task), i32>;
 
 /// How far a member has come towards its target assignment. The numeric values of the variants are stored in the log.
@@ -90,7 +90,7 @@ impl TaskAssignment {
     }
 }
 
-/// The state of a member that is kept only in memory, not in the log.
+/// The part of a member's state that is kept only in memory, not in the log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Session {
     /// Expires if the member sends no heartbeat within the session timeout.
@@ -106,8 +106,8 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// How many changelog records the member's copy of the task's state lacks; `None` unless the member has reported both the offset sum
-    /// and the end offset sum of the task.
+    /// The number of changelog records by which the member's copy of the task's state lags behind; `None` unless the member has reported
+    /// both the offset sum and the end offset sum of the task.
     pub(super) fn lag(&self, task: &Task) -> Option<i64> {
         let known = |offsets: &TaskOffsets| offsets.get(task).copied().filter(|sum| *sum != i64::MAX);
         Some(known(&self.end_offsets)?.saturating_sub(known(&self.offsets)?))

@@ -1,10 +1,10 @@
 //! Moves a member one step towards its *goal*: the member's target assignment, without the task moves that still wait for a warm-up (see
 //! `warm_ups`).
 //!
-//! A member first revokes the tasks that are not in its goal, and stays in its epoch until the member has confirmed the revocation. Then
-//! the member gets the tasks of its goal that are free. A task is free if assigning the task breaks neither of two rules: at most one
-//! member runs a task as active, and at most one member of each process has a task in any role. A task that only changes its role is never
-//! revoked, so that the task's state stores stay open.
+//! A member first revokes the tasks that are not in its goal. The member's epoch stays the same until the member has confirmed the
+//! revocation. Then the member gets the tasks of its goal that are free. A task is free if the member can get it without breaking two
+//! rules: at most one member runs the task as active, and at most one member of each process has the task in any role. A task that only
+//! changes its role is never revoked, so that the task's state stores stay open.
 
 use std::sync::Arc;
 
@@ -81,8 +81,8 @@ impl StreamsGroup {
         TaskAssignment { epoch: target_epoch, previous_epoch, state, assigned, revoking: HeldTasks::new() }
     }
 
-    /// The member that prevents the member `id` from getting the task in this role. The blocker may be `id` itself, while `id` revokes the
-    /// task.
+    /// Finds a member that holds the task and thereby prevents the member `id` from getting the task in `role`. The result may be `id`
+    /// itself, if that member is still revoking the task.
     pub(super) fn blocker(&self, id: &MemberId, role: Role, task: &Task) -> Option<&MemberId> {
         let blocks = |held: Role, holder: &MemberId| {
             let changes_role = holder == id && self.assignment_of(id).has(held, task);
@@ -93,7 +93,8 @@ impl StreamsGroup {
     }
 }
 
-/// Whether the member may still run any of `tasks`. If the heartbeat does not list the member's tasks, the answer is always `true`.
+/// Whether the member may still be running any of `tasks`. `owned` holds the tasks that the member's heartbeat reports. If the heartbeat
+/// reports no list of tasks (`None`), the answer is `true`.
 fn may_run_any(owned: Option<&Tasks>, tasks: &HeldTasks) -> bool {
     owned.is_none_or(|owned| tasks.keys().any(|it| owned.contains(it)))
 }

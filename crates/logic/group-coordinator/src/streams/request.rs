@@ -64,7 +64,7 @@ pub struct StreamsHeartbeatAnswer {
     /// The lag threshold for warm-up tasks, in records. When the lag of a warm-up task falls to this threshold, the member reports its task
     /// offsets at once. `None` for a member that has left.
     pub acceptable_recovery_lag: Option<i64>,
-    /// Conditions of the group to report to the application, such as missing source topics.
+    /// The conditions of the group that the application should know about, such as missing source topics.
     pub statuses: Vec<Status>,
     /// The tasks that the member has to run; `None` if the member already knows these tasks.
     pub tasks: Option<Tasks>,
@@ -79,7 +79,7 @@ pub struct StreamsHeartbeatAnswer {
     pub create: Vec<InternalTopic>,
 }
 
-/// The input partitions whose state can be queried at a member.
+/// A member's endpoint for interactive queries, and the input partitions whose state can be queried there.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EndpointPartitions {
     /// The member's endpoint.
@@ -93,7 +93,7 @@ pub struct EndpointPartitions {
 /// A condition of the group, such as missing source topics, that is reported in the answer to a successful heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// The kind of condition, for programs.
+    /// The kind of condition, as a machine-readable code.
     pub code: StatusCode,
     /// A text for the log of the application.
     pub detail: String,
@@ -118,7 +118,7 @@ pub enum StatusCode {
     MissingClientTags = 6,
 }
 
-/// The internal topics of [`StreamsHeartbeatAnswer::create`] that were refused.
+/// The internal topics in [`StreamsHeartbeatAnswer::create`] that the caller could not create.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicsNotCreated {
     /// The group.
@@ -130,7 +130,7 @@ pub struct TopicsNotCreated {
 /// Why a request to a streams group is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// The error, for programs.
+    /// The machine-readable error.
     pub error: GroupError,
     /// A text for the log of the application.
     pub reason: String,

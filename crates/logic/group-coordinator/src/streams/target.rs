@@ -94,9 +94,9 @@ impl StreamsGroup {
         }
     }
 
-    /// Applies the result of a job unless a newer job has started, and answers the heartbeat that waits for the job. If members have joined
-    /// or left during the job, the group epoch has risen, so another job follows. A static member that has rejoined during the job gets the
-    /// target that was computed for its former member id.
+    /// Applies the result of an assignment job, unless a newer job has started. Then answers the heartbeat that waits for the job. If
+    /// members have joined or left during the job, the group epoch has risen, so another job follows. A static member that has rejoined
+    /// during the job gets the target that was computed for its former member id.
     ///
     /// # Errors
     /// `NotFinished` if the member has sent another heartbeat or has left, so that the waiting heartbeat is outdated.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// A Kafka Streams task: processes the partition with the same index in each input topic of a subtopology.
+/// A Kafka Streams task. A task processes one partition of each input topic of a subtopology. All these partitions have the same index.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Task {
     /// The id of the subtopology.
@@ -24,7 +24,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// All roles, in the order of their lists in requests and records.
+    /// All roles, in the order in which requests and log records list the tasks of each role.
     pub const ALL: [Self; 3] = [Self::Active, Self::Standby, Self::Warmup];
 }
 

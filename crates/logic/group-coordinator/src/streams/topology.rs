@@ -36,7 +36,7 @@ pub struct Subtopology {
 pub struct InternalTopic {
     /// The topic name.
     pub name: TopicName,
-    /// The partition count; 0 if the coordinator decides.
+    /// The partition count; 0 if the coordinator is to choose the count.
     pub partitions: i32,
     /// The replication factor; 0 or −1 for the default of the cluster.
     pub replication_factor: i16,
@@ -44,7 +44,7 @@ pub struct InternalTopic {
     pub configs: Vec<(String, String)>,
 }
 
-/// Topics that need equal partition counts. Each field holds indexes into the field of the same name in the [`Subtopology`].
+/// A set of topics that need equal partition counts. Each field holds indexes into the field of the same name in the [`Subtopology`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopartitionGroup {
     /// The user's topics, as indexes into the subtopology's `source_topics`.

@@ -10,7 +10,7 @@ use crate::GroupError;
 
 /// The maximum size of one description.
 const BYTES_MAX: usize = 1 << 20;
-/// The maximum size of all descriptions of a shard together.
+/// The maximum total size of the descriptions of all groups in one coordinator shard.
 const SHARD_BYTES_MAX: usize = 4 << 20;
 const PAUSE_MS_MIN: i64 = 30_000;
 const PAUSE_MS_MAX: i64 = 3_600_000;
@@ -36,7 +36,8 @@ pub(super) struct TopologyDescription {
 }
 
 impl TopologyDescription {
-    /// Whether to ask a member for the description now. Each request doubles the pause before the next request.
+    /// Whether to ask a member for the description now. Each time the answer is `true`, the pause before asking again doubles, up to
+    /// `PAUSE_MS_MAX`.
     pub(super) fn ask(&mut self, now_ms: i64) -> bool {
         let asks = self.stored.is_none() && now_ms >= self.ask_at_ms;
         if asks {

@@ -69,7 +69,7 @@ impl Groups {
         self.streams_group(&request.group_id, now, step)?.0.store_description(request, others_bytes)
     }
 
-    /// StreamsGroupDescribe for one group. The caller passes either the committed or the latest state of the group.
+    /// Handles StreamsGroupDescribe for one group. The caller chooses whether `group` is the committed or the latest state of the group.
     pub(crate) fn streams_describe(
         &self,
         group: Option<&AnyGroup>,
@@ -80,8 +80,8 @@ impl Groups {
         }
     }
 
-    /// Creates the group for a member that joins, if the group id is unused or belongs to an empty classic group. The offsets of the
-    /// classic group stay. Returns the result of validating the heartbeat (`admit`), or `None` if no group was created.
+    /// Creates the group for a member that joins, if the group id is unused or belongs to an empty classic group. The classic group's
+    /// committed offsets are kept. Returns the result of validating the heartbeat (`admit`), or `None` if no group was created.
     fn create_streams_group(
         &mut self,
         request: &StreamsHeartbeat,

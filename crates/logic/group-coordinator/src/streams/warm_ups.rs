@@ -37,7 +37,7 @@ pub(super) struct Move {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// The move waits, because `streams.num.warmup.replicas` other tasks are warming up.
+    /// The move waits, because the maximum number of tasks (`streams.num.warmup.replicas`) is already warming up.
     Queued,
     WarmingUp {
         since_ms: i64,
@@ -47,7 +47,7 @@ pub(super) enum Phase {
 }
 
 impl StreamsGroup {
-    /// Advances the warm-ups, and returns the goal of a member.
+    /// Advances the warm-ups, and returns the member's *goal*: the tasks that the member should have now.
     pub(super) fn next_goal(
         &mut self,
         id: &MemberId,
@@ -104,7 +104,7 @@ impl StreamsGroup {
             {
                 return None;
             }
-            // If the new process already has a copy of the state, the warm-up skips the queue.
+            // If the process that is to get the task already has a copy of the state, the warm-up starts at once, without being queued.
             let has_copy = self.holders_of(task).any(|(_, holder)| self.share_a_process(holder, to));
             let first = if has_copy { Phase::WarmingUp { since_ms: now_ms } } else { Phase::Queued };
             let phase = self

@@ -1,8 +1,8 @@
-//! Dead letters (KIP-1191). When a record is rejected or reaches the delivery limit, the broker writes a record about the failure, the dead
-//! letter, to the group's dead-letter topic.
+//! Dead letters (KIP-1191). A *dead letter* is a record that describes a failed delivery. When a record is rejected or reaches the delivery
+//! limit, the broker writes a dead letter to the group's dead-letter topic.
 //!
-//! The broker first makes the record's state "archiving" durable, then writes the dead letter, and then archives the record. So a crash may
-//! duplicate a dead letter, but never loses a dead letter.
+//! The broker takes three steps: it durably marks the failed record as "archiving", writes the dead letter, and archives the failed record.
+//! So a crash may duplicate a dead letter, but never loses one.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -65,7 +65,7 @@ impl ShareGroups {
                 let _ = written.changed().await;
                 continue;
             };
-            // Cannot fail: `written` gets an error only after the task that runs this loop has ended.
+            // Cannot fail: `durable` returns an error only after the driver task has ended, and this loop runs in the driver task.
             let _ = share_partition.durable(ticket).await;
             let end = match self.send(share_partition, &letters).await {
                 Ok(end) => end,
@@ -164,7 +164,7 @@ impl ShareGroups {
         Ok((TopicIdPartition { topic_id: topic.id, partition }, bytes_max.unsigned_abs() as usize))
     }
 
-    /// Whether share groups may write dead letters to a topic.
+    /// Whether the settings of `topic` allow share groups to write dead letters to that topic.
     pub(crate) fn takes_letters(image: &MetadataImage, topic: &str) -> bool {
         image
             .configs
@@ -260,7 +260,7 @@ impl ShareGroups {
 }
 
 /// Decodes the keys and values for [`ShareGroups::originals`]. A record that cannot be decoded is left out, so its dead letter has no key
-/// and no value. Such a record is not an error here, because the damage may be the reason why consumers have failed on the record.
+/// and no value. A damaged record causes no error here, because the damage may be the very reason why the record needs a dead letter.
 fn decoded(batches: Bytes, first: i64, end: i64, bytes_max: usize) -> (Originals, i64) {
     let mut originals = Originals::new();
     let mut bytes = 0;

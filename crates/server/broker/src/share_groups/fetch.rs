@@ -21,14 +21,14 @@ use crate::partition::{
     Isolation, Partition, PartitionRead, PartitionReadError, ReadError, ReadFrom, ReadRequest, Source,
 };
 
-/// The records that a ShareFetch request asks for.
+/// The parameters of a ShareFetch request: which partitions to read, how much to read, and how long to wait.
 #[derive(Clone, Debug)]
 pub struct ShareFetch {
     /// The member that has sent the request.
     pub member: ShareMember,
     /// The partitions, in the order in which they are read.
     pub partitions: Vec<Arc<Partition>>,
-    /// The limit on the records of all partitions together.
+    /// The limit on the number of records, for all partitions together.
     pub acquire: AcquireRequest,
     /// The limit on the bytes of all partitions together. The last batch may exceed the limit.
     pub max_bytes: usize,
@@ -38,12 +38,12 @@ pub struct ShareFetch {
     pub max_wait: Duration,
 }
 
-/// Records of one partition that are locked for the member.
+/// The records that a ShareFetch has read from one partition and has locked for the member.
 #[derive(Debug)]
 pub struct ShareRead {
     /// The batches of the log from the first acquired record to the last acquired record.
     pub records: FileRegion,
-    /// The records in these batches that are locked for the member.
+    /// The offset ranges within `records` that are locked for the member.
     pub acquired: Vec<AcquiredRecords>,
     source: Source,
     partition: Arc<Partition>,
@@ -114,9 +114,9 @@ impl ShareGroups {
             return results;
         }
         loop {
-            // The wait is registered in the purgatory before the attempt to acquire records, so that no change of a partition is missed.
-            // The purgatory also calls the closure at the first poll, when nothing has changed. `is_first` makes the closure ignore that
-            // call.
+            // The fetch registers in the purgatory before it tries to acquire records, so that it misses no change of a partition. The
+            // purgatory calls the closure after each change, but also at the first poll, when nothing has changed. `is_first` makes the
+            // closure ignore that first call.
             let keys = pending.request.partitions.iter().map(|partition| partition.id());
             let mut is_first = true;
             let mut changed = pin!(
@@ -149,7 +149,8 @@ impl ShareGroups {
 }
 
 impl PendingFetch {
-    /// Tries to acquire records. Returns `None` if the fetch has to wait longer. If `is_last` is true, the result is never `None`.
+    /// Tries to acquire records. Returns `None` if the fetch has to wait longer. `is_last` marks the final attempt, which never returns
+    /// `None`.
     async fn attempt(self: &Arc<Self>, is_last: bool) -> Option<Results> {
         let mut results = self.read_all(is_last, IoMode::NonBlocking);
         if !results.iter().any(|(_, result)| result.is_ok())
@@ -196,7 +197,7 @@ impl PendingFetch {
             let may_acquire = has_enough && acquire.records_max > 0 && bytes_left > 0;
             let result = match (partition.check_readable(None, ReadFrom::Leader), share_partition) {
                 (Err(error), _) => {
-                    // Wakes the share partition's task, which ends if this broker no longer leads the partition.
+                    // Wakes the share partition's driver task, which ends if this broker no longer leads the partition.
                     share_partition.iter().for_each(|share_partition| share_partition.changed.notify_one());
                     Err(PartitionReadError::from(error).into())
                 }

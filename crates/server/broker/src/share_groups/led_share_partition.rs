@@ -8,7 +8,7 @@ use share_coordinator::partition::{Checks, SharePartition, Ticket};
 use tokio::sync::{Notify, watch};
 use types::{ErrorCode, LeaderEpoch, Mutex};
 
-/// The state of a share partition. Requests share this state with the partition's driver task (`partition_driver`).
+/// The state of a share partition. Both the request handlers and the partition's driver task (`partition_driver`) use this state.
 #[derive(Debug)]
 pub(super) struct LedSharePartition {
     pub(super) key: SharePartitionKey,
@@ -16,14 +16,15 @@ pub(super) struct LedSharePartition {
     pub(super) leader_epoch: LeaderEpoch,
     /// The latest leader epoch up to which this broker is known to have led the partition without interruption.
     led_until: AtomicI32,
-    /// The locks and delivery counts; `None` while the state is being loaded, and after the driver task has ended.
+    /// The record locks and delivery counts; `None` while the state is being loaded, and after the driver task has ended.
     state: Mutex<Option<SharePartition>>,
     /// Tracks the comparisons of `state` with the share coordinator's state. A comparison detects whether the group's state was reset after
     /// this broker loaded the state.
     checks: Mutex<Checks>,
     /// The [`Ticket`] (sequence number) of the last durable change, or the error with which the driver task has ended.
     pub(super) written: watch::Sender<Result<Ticket, ErrorCode>>,
-    /// Wakes the driver task: there may be changes to write or a check to make, or the share partition may no longer be needed.
+    /// Wakes the driver task, for one of three reasons: there may be changes to write, a comparison with the share coordinator's state may
+    /// be due, or the share partition may no longer be needed.
     pub(super) changed: Notify,
     /// Wakes the loop that expires locks, after records were locked.
     pub(super) locked: Notify,
@@ -68,8 +69,8 @@ impl LedSharePartition {
         self.changed.notify_one();
     }
 
-    /// Calls `change` on the state. Returns the result of `change`, with a ticket if `change` has left new changes to write. Returns `None`
-    /// if the state is not loaded.
+    /// Runs the closure `change` on the state, and returns the closure's result. If the closure has made changes that need to be written,
+    /// also returns their ticket (sequence number). Returns `None` if the state is not loaded.
     pub(super) fn change<T>(
         &self,
         change: impl FnOnce(&mut SharePartition) -> T,

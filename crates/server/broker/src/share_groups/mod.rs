@@ -68,7 +68,7 @@ pub struct ShareGroups {
     parts: ShareParts,
     registry: Mutex<Registry>,
     jobs: mpsc::UnboundedSender<Job>,
-    /// The receiver of `jobs`, until [`Self::run`] takes the receiver.
+    /// The receiving end of the channel `jobs`; `None` after [`Self::run`] has taken it.
     waiting_jobs: Mutex<Option<mpsc::UnboundedReceiver<Job>>>,
 }
 

@@ -1,5 +1,5 @@
-//! Requests that need both the group coordinator and the share coordinator. A change of a group's offsets continues even if the client
-//! disconnects.
+//! The requests that need both the group coordinator and the share coordinator. Once begun, a change of a group's offsets continues even if
+//! the client disconnects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -42,7 +42,7 @@ pub enum ShareOffsetsError {
 /// The progress of a share group in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShareOffset {
-    /// All records before this offset are acknowledged or archived; −1 if the group has not read the partition.
+    /// The offset below which all records are acknowledged or archived; −1 if the group has not read the partition.
     pub start_offset: Offset,
     /// The leader epoch of the partition leader that has most recently read the share partition's state.
     pub leader_epoch: LeaderEpoch,
@@ -51,8 +51,8 @@ pub struct ShareOffset {
 }
 
 impl ShareGroups {
-    /// ShareGroupHeartbeat. The state of new partitions is initialized in the background, and the response does not wait for the
-    /// initialization. A later heartbeat assigns the new partitions.
+    /// Handles ShareGroupHeartbeat. The state of new share partitions is initialized in the background, and the response does not wait for
+    /// the initialization. A later heartbeat assigns the new partitions.
     pub fn heartbeat(
         self: &Arc<Self>,
         request: ShareHeartbeat,
@@ -124,7 +124,7 @@ impl ShareGroups {
         }))
     }
 
-    /// DeleteGroups, for a group of any kind. The offsets of a share group are deleted before the group.
+    /// Handles DeleteGroups for a group of any kind. For a share group, deletes the offsets first and then the group.
     ///
     /// # Errors
     /// See [`ShareOffsetsError`].
@@ -147,7 +147,7 @@ impl ShareGroups {
         }
     }
 
-    /// DescribeShareGroupOffsets, for partitions that exist.
+    /// Handles DescribeShareGroupOffsets. The caller passes only partitions that exist.
     #[io::boxed]
     pub async fn describe_offsets(&self, group_id: &str, partitions: Partitions) -> Results<ShareOffset> {
         let states = match self.parts.leaders.partitions.metadata().image().topics.by_name(SHARE_STATE_TOPIC)

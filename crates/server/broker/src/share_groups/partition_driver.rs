@@ -57,9 +57,9 @@ impl ShareGroups {
         }
     }
 
-    /// Reads the state from the share coordinator. If the state has no start offset yet, `share.auto.offset.reset` chooses the offset. The
-    /// chosen offset is written to the share coordinator before any record is delivered. Without that write, the next leader would choose
-    /// again, and might skip records.
+    /// Reads the state from the share coordinator. If the state has no start offset yet, chooses one according to
+    /// `share.auto.offset.reset`. The chosen offset is written to the share coordinator before any record is delivered. Without that write,
+    /// the next leader would choose again, and might skip records.
     async fn load(&self, share_partition: &LedSharePartition) -> Result<ShareState, ErrorCode> {
         let state =
             self.persist_while_needed(share_partition, ReadState(share_partition.leader_epoch)).await?;
@@ -142,8 +142,8 @@ impl ShareGroups {
         }
     }
 
-    /// If a check is due, compares `stored` with the share coordinator's state epoch and start offset. Comparing only the state epoch is
-    /// not enough, because state epochs start over when a group is deleted and created again.
+    /// If a check is due, verifies that the share coordinator still has the state epoch and the start offset in `stored`. Comparing only
+    /// the state epoch is not enough, because state epochs start over when a group is deleted and created again.
     async fn check(
         &self,
         share_partition: &LedSharePartition,

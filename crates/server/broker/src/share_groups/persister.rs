@@ -1,5 +1,5 @@
-//! Calls to the share coordinator, on this broker or on another broker. The calls fail with Kafka's error codes, because most errors arrive
-//! as codes in a response from another broker.
+//! This broker's calls to the share coordinator, which may run on this broker or on another broker. The calls fail with Kafka's error
+//! codes, because most errors arrive as codes in a response from another broker.
 
 use std::time::Duration;
 
@@ -22,8 +22,8 @@ use crate::CoordinatorTopic;
 use crate::coordinators::share::ShareCoordinator;
 use crate::coordinators::{Asked, Unavailable};
 
-/// How long a call to the share coordinator is retried. The timeout is below the default of `group.share.initialize.retry.interval.ms` (30
-/// s).
+/// How long a call to the share coordinator is retried. The timeout is shorter than 30 s, the default of
+/// `group.share.initialize.retry.interval.ms`.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The first pause between two attempts. The pause doubles with each attempt.
@@ -55,7 +55,8 @@ pub(super) trait StateCall: Sync {
     fn answer(response: <Self::Message as Request>::Response) -> Option<(i16, Self::Answer)>;
 }
 
-/// Implements [`StateCall`] for one request. The messages of all these requests differ only in the fields of their partitions.
+/// Implements [`StateCall`] for one request type. One macro fits all request types, because their messages differ only in the per-partition
+/// fields.
 macro_rules! state_call {
     ($call:ty => $answer:ty, $module:ident::$message:ident, $topic:ident, |$this:pat_param| { $($fields:tt)* }, |$result:ident| $read:expr) => {
         impl StateCall for $call {

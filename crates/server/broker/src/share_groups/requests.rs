@@ -1,4 +1,4 @@
-//! The order of the steps of ShareAcknowledge and ShareFetch, after the request was checked against its share session.
+//! The steps of ShareAcknowledge and ShareFetch, in order. They begin after the request was checked against its share session.
 //!
 //! 1. The acknowledgements are applied, before the call returns.
 //! 2. If the request closes the session, the records that the member still holds are released, also before the call returns.
@@ -36,7 +36,7 @@ pub struct ShareAcknowledge {
 /// For each partition of a [`ShareAcknowledge`], whether the partition's acknowledgements are durable.
 pub type AcknowledgeResults = Vec<(TopicIdPartition, Result<(), AcknowledgeFailure>)>;
 
-/// Charges the fetched bytes to the client's quota, and decides whether the records are sent.
+/// A callback that charges the number of fetched bytes to the client's quota, and decides whether the records are sent.
 pub type ChargeQuota = Box<dyn FnOnce(usize) -> FetchDecision + Send>;
 
 /// The result of a ShareFetch request.

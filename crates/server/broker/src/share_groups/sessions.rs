@@ -1,4 +1,4 @@
-//! Share sessions, and the share partitions that are kept in memory for these sessions.
+//! The share sessions, and the share partitions that are kept in memory for these sessions.
 //!
 //! A share partition stays in memory while a member of the group has a session on this broker, and until all changes are written.
 
@@ -77,8 +77,8 @@ pub enum AcknowledgeFailure {
 }
 
 impl ShareGroups {
-    /// Opens or continues the session of a ShareFetch, and returns the partitions to read. A session ends when the connection that has
-    /// opened the session closes.
+    /// Opens or continues the session of a ShareFetch, and returns the partitions to read. Closing the connection on which a session was
+    /// opened ends the session.
     ///
     /// # Errors
     /// See [`SessionError`].

@@ -15,7 +15,7 @@ use super::ledger_topic::Shard;
 use super::{Counted, TieredStorage};
 use crate::partition::{Partition, TierError};
 
-/// The bytes of a segment that are still to be read.
+/// A reader of a local segment's batches. The region shrinks to the bytes that are not read yet.
 struct Batches(FileRegion);
 
 impl Read for Batches {
@@ -115,8 +115,8 @@ impl TieredStorage {
             NewSegment { batches: Box::new(Batches(batches)), is_compressed, indexes: by_kind(indexes) };
         let copied = self.segments.copy(&segment, new, &partition.tier().meter, admit).await;
         // If this broker may no longer copy the partition (`may_copy`), the copy is not marked as finished. The next leader may already
-        // have copied the same records in a segment with different start and end offsets. Apache Kafka's brokers read only the copy that
-        // has finished last, so finishing this copy would hide the next leader's copy from those brokers.
+        // have copied the same records in a segment with different start and end offsets. Of overlapping copies, Apache Kafka's brokers
+        // read only the one that has finished last. So finishing this copy would hide the next leader's copy from those brokers.
         let (state, custom_metadata) =
             match copied.clone().and_then(|custom| check_may_copy().map(|()| custom)) {
                 Ok(custom) => (

@@ -14,7 +14,7 @@ use super::{Counted, TieredStorage};
 use crate::leaders::{checked, only};
 use crate::partition::{Partition, TierError};
 
-/// The special timestamps of ListOffsets, each with the first version of the request that supports the timestamp.
+/// The special timestamps of ListOffsets, as `(timestamp, first ListOffsets version that supports the timestamp)`.
 const EARLIEST: (i64, i16) = (-2, 4);
 const EARLIEST_LOCAL: (i64, i16) = (-4, 8);
 const EARLIEST_PENDING_UPLOAD: (i64, i16) = (-6, 11);
@@ -45,8 +45,8 @@ impl TieredStorage {
         let ask = |query| self.ledger.leaders.list_offset(leader, partition.name(), query, follower);
         let mut fetch_start = ask(EARLIEST_LOCAL).await.map_err(TierError::Leader)?;
         if self.config().follows_from_tiers_end && partition.log().is_empty() {
-            // An error is ignored: the leader's version may not support this query, or the leader may not have read the ledger yet. The
-            // follower then starts at an earlier offset, and merely fetches more records.
+            // If this query fails, the error is ignored: the leader's version may not support the query, or the leader may not have read
+            // the ledger yet. The follower then starts at an earlier offset, and merely fetches more records.
             fetch_start = fetch_start.max(ask(EARLIEST_PENDING_UPLOAD).await.unwrap_or_default());
         }
         let log_start = ask(EARLIEST).await.map_err(TierError::Leader)?;

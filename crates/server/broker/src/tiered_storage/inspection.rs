@@ -21,7 +21,7 @@ pub(super) struct DueWork {
     pub(super) copies: bool,
     /// The segments to delete.
     pub(super) removals: Vec<Arc<RemoteSegment>>,
-    /// Whether the segments are deleted because remote storage was switched off for the topic.
+    /// Whether the segments in `removals` are deleted because remote storage was switched off for the topic.
     pub(super) is_switched_off: bool,
     /// Whether the log start has moved. The new log start is checkpointed before any segment is deleted.
     pub(super) has_new_start: bool,
@@ -46,8 +46,9 @@ pub(super) fn is_due(log: &Log, segment: &ClosedSegment, now_ms: i64) -> bool {
 }
 
 impl TieredStorage {
-    /// Applies retention, updates the partition's status, and returns the work that is due. May block on disk IO. The caller must have read
-    /// `shard` to its end after this broker became the leader in `epoch`.
+    /// Applies retention, updates the partition's status, and returns the work that is due. May block on disk IO. `shard` is the ledger
+    /// partition that lists the segments of `partition`. The caller must have read `shard` to its end after this broker became the leader
+    /// in `epoch`.
     pub(super) fn inspect(
         &self,
         partition: &Partition,

@@ -62,7 +62,7 @@ impl Shard {
         TierError::Ledger(format!("partition {}: {reason}", self.id.partition))
     }
 
-    /// Applies the events of all complete batches. An incomplete batch at the end is ignored.
+    /// Applies the ledger events in all complete batches of `batches`. An incomplete batch at the end is ignored.
     fn apply(&self, batches: Bytes) -> Result<(), String> {
         for batch in Batches::new(batches).map_while(Result::ok) {
             batch.verify_crc().map_err(|error| error.to_string())?;
@@ -120,7 +120,8 @@ impl LedgerTopic {
             ("min.insync.replicas", min_isr.to_string()),
             ("remote.storage.enable", "false".to_owned()),
             ("retention.ms", retention_ms.to_string()),
-            // Kafka leaves the next two settings to the brokers' defaults. With those defaults, the topic might lose records.
+            // Kafka leaves the next two settings to the brokers' defaults. Milena sets both, because with those defaults the topic might
+            // lose records.
             ("retention.bytes", "-1".to_owned()),
             ("unclean.leader.election.enable", "false".to_owned()),
         ];
@@ -144,7 +145,8 @@ impl LedgerTopic {
         }
     }
 
-    /// The shards of all partitions of `__remote_log_metadata`. If the topic was created again, new empty shards replace the old shards.
+    /// One shard for each partition of `__remote_log_metadata`. If the topic was deleted and created again, new empty shards replace the
+    /// old shards.
     pub(super) fn shards(&self) -> Result<Arc<[Arc<Shard>]>, TierError> {
         let mut shards = self.shards.lock();
         let image = self.partitions().metadata().image();
@@ -153,8 +155,8 @@ impl LedgerTopic {
         let found = topic.partitions.len();
         let expected = self.config.num_partitions;
         if usize::try_from(expected) != Ok(found) {
-            // The partition count determines which shard holds a partition's events. With a different count, the broker would look in the
-            // wrong shards.
+            // The partition count of the ledger topic determines which shard holds the events of a data partition. If the actual count
+            // differed from the configured count, the broker would look in the wrong shards.
             let reason = format!(
                 "it has {found} partitions, and rlmm.config.remote.log.metadata.topic.num.partitions is {expected}"
             );
@@ -170,7 +172,7 @@ impl LedgerTopic {
         Ok(shards.clone())
     }
 
-    /// The shard that holds the ledger events for the data partition `of`.
+    /// The shard that holds the ledger events for the given data partition.
     pub(super) fn shard(&self, of: TopicIdPartition) -> Result<Arc<Shard>, TierError> {
         let shards = self.shards()?;
         Ok(shards[ledger_partition(of, shards.len()).0 as usize].clone())

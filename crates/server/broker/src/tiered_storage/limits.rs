@@ -9,10 +9,10 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::partition::TierError;
 
-/// The limit on the memory of all transfers of one kind together. A single transfer may exceed the limit.
+/// The memory limit that all transfers of one kind (copies, deletions or reads) share. A transfer that runs alone may exceed the limit.
 const MEMORY_BYTES: u64 = 128 << 20;
 const PERMITS: u32 = 1 << 20;
-/// A throttled transfer reads the rate limit again after this time, in case the limit has changed.
+/// How often a throttled transfer reads the rate limit again while waiting, in case the limit has changed.
 const RATE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -46,7 +46,7 @@ impl Limits {
         self.permits.acquire_many((PERMITS / count_max).max(of_memory)).await.expect("it is never closed")
     }
 
-    /// Waits until the debt of earlier transfers is paid off at `rate` bytes per second. Then adds `bytes` to the debt.
+    /// Waits until the bytes of earlier transfers (the *debt*) are paid off at `rate` bytes per second. Then adds `bytes` to the debt.
     pub(super) async fn throttle(&self, bytes: u64, rate: impl Fn() -> u64) {
         let mut debt = self.debt.lock().await;
         loop {
@@ -63,8 +63,8 @@ impl Limits {
         }
     }
 
-    /// Waits until the caller may try the store. While the store fails, one attempt is allowed after each backoff, and the backoff doubles
-    /// up to `backoff_max`.
+    /// Waits until the caller may send a request to the store. While the store fails, one attempt is allowed after each backoff, and the
+    /// backoff doubles up to `backoff_max`.
     pub(super) async fn wait_for_backoff(&self, backoff_max: Duration) {
         let _next = self.next_attempt.lock().await;
         let mut backoff = self.backoff.subscribe();

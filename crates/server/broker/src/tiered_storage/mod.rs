@@ -54,8 +54,8 @@ pub struct TieredStorage {
     ledger: LedgerTopic,
     partitions: Arc<Partitions>,
     controller: ControllerChannel,
-    /// The settings from the configuration file, and a receiver of the effective settings, which include dynamic changes. The file's
-    /// settings apply until the effective settings are known.
+    /// Two sources of settings: the configuration file, and a channel with the effective settings, which include dynamic changes. The
+    /// file's settings apply until the channel has a value.
     config: (TieringConfig, watch::Receiver<Option<Arc<NodeConfig>>>),
     copies: Limits,
     removals: Limits,
@@ -98,7 +98,7 @@ impl TieredStorage {
         &self.counts
     }
 
-    /// Records the outcome of one kind of work in the partition's status. Logs the first failure, and the first success after a failure.
+    /// Stores the outcome of one kind of work in the partition's status. Logs the first failure, and the first success after a failure.
     fn report<T>(partition: &Partition, work: TierWork, outcome: &Result<T, TierError>) {
         if partition.tier().note(work, outcome.as_ref().err()) {
             let partition = partition.name();

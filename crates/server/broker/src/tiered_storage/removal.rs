@@ -11,7 +11,7 @@ use super::ledger_topic::Shard;
 use super::{Counted, TieredStorage};
 use crate::partition::{Partition, TierError};
 
-/// The number of segments that are deleted together. The objects of this many segments fit into one request to S3.
+/// The number of segments that are deleted together. One delete request to S3 can name the objects of this many segments.
 const SEGMENTS_AT_ONCE: usize = 200;
 
 impl TieredStorage {
@@ -22,8 +22,8 @@ impl TieredStorage {
         segments: &[Arc<RemoteSegment>],
         meter: &Meter,
     ) -> Result<(), TierError> {
-        // All segments are marked as `DeleteStarted` before any object is deleted. The store may be slow, so the decision to delete could
-        // be outdated if later segments were marked only after waiting for the store.
+        // All segments are marked as `DeleteStarted` before any object is deleted. If marking and deleting alternated, a slow store would
+        // delay the marking of the later segments, and by then the decision to delete them could be outdated.
         for some in segments.chunks(SEGMENTS_AT_ONCE) {
             self.mark(shard, some, SegmentState::DeleteStarted).await?;
         }
@@ -136,7 +136,7 @@ impl TieredStorage {
         self.ledger.write(shard, segments.iter().filter_map(event).collect()).await
     }
 
-    /// A change of a segment's state, with this broker's id and the current time.
+    /// Builds the ledger update that changes a segment's state to `state`, with this broker's id and the current time.
     pub(super) fn change(&self, segment: &RemoteSegment, state: SegmentState) -> Change {
         let broker = self.partitions.metadata().node_id();
         let at_ms = self.ports.clock.now_ms();

@@ -21,8 +21,9 @@ use crate::partition::{Partition, TierError};
 /// The shortest time between two rounds, unless the configured interval is shorter. A round that could not read the whole ledger is
 /// repeated after this time.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The disk space that each replica of `__remote_log_metadata` reserves. Copying segments frees space on a full disk, but a copy can begin
-/// only after a write to that topic. The reserve is large enough for the events of one day of failed copies.
+/// The disk space that each replica of `__remote_log_metadata` reserves. On a full disk, copying segments to remote storage frees space,
+/// but a copy can begin only after a write to `__remote_log_metadata`. The reserve is large enough for the ledger events of one day of
+/// failed copies.
 const LEDGER_RESERVE_BYTES: u64 = 1 << 20;
 
 type Shards = Result<Vec<Result<Arc<Shard>, TierError>>, TierError>;
@@ -137,8 +138,8 @@ impl Rounds {
             (TierWork::Sweep, sweeps),
         ] {
             if !is_due {
-                // The work is not due, so the work has either succeeded meanwhile or is no longer needed. Any earlier failure is therefore
-                // cleared from the partition's status.
+                // This kind of work is not due, so it has either succeeded meanwhile or is no longer needed. An earlier failure of this
+                // work is therefore cleared from the partition's status.
                 if work != TierWork::Sweep {
                     partition.tier().note(work, None);
                 }
@@ -163,8 +164,8 @@ impl Rounds {
         }
     }
 
-    /// Deletes the remote segments of deleted topics. A partition's last leader begins immediately. The other brokers take over in case
-    /// that leader fails: they begin in the order of their ids, one `remote.log.manager.task.interval.ms` apart.
+    /// Deletes the remote segments of deleted topics. The broker that last led a partition begins to delete immediately. In case that
+    /// broker fails, the other brokers also begin, but later: in the order of their ids, one `remote.log.manager.task.interval.ms` apart.
     fn remove_due_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
         let metadata = self.tier.partitions.metadata().clone();
         let now = Instant::now();

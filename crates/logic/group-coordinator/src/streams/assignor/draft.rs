@@ -23,8 +23,8 @@ pub(super) struct Process {
     queue: Option<Queue>,
 }
 
-/// The number of tasks that a member may keep: `tasks / members`, rounded up. When a member reaches the quota, that member and its tasks
-/// are subtracted from the two counts. For example, 7 tasks give 3 members quotas of 3, 2 and 2.
+/// The number of tasks that a member may keep: `tasks / members`, rounded up. When a member reaches the quota, `members` falls by one and
+/// `tasks` falls by that member's tasks. For example, with 7 tasks and 3 members, the quotas are 3, 2 and 2.
 struct Quota {
     tasks: usize,
     members: usize,
@@ -88,7 +88,7 @@ impl Draft {
         Queue::of(processes.map(|process| (self.load(process), process)))
     }
 
-    /// Gives the task to the least loaded of `processes` that does not have the task yet.
+    /// Gives the task to the process with the lowest load, among the `processes` that do not have the task yet.
     pub(super) fn give_to_least_loaded(
         &mut self,
         processes: &mut Queue,

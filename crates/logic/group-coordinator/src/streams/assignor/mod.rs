@@ -33,15 +33,15 @@ pub(super) struct Candidate {
     pub(super) offsets: Arc<TaskOffsets>,
 }
 
-/// A task, with the members that have the task's state and the processes to which the task is newly assigned. Members and processes are
-/// given as indexes.
+/// The assignor's data about one task: which members have the task's state, and which processes have received the task in the new
+/// assignment. Members and processes are given as indexes.
 struct TaskPlacement {
     task: Task,
     is_stateful: bool,
     /// The member that currently runs the task as an active task.
     owner: Option<usize>,
     /// The members with a copy of the task's state, best copy first. Members that hold the task as a standby or warm-up task come before
-    /// other members. Within both sets, a higher offset sum comes first.
+    /// other members. Within each of these two sets, the member with the higher sum of changelog offsets comes first.
     copies: Vec<(Reverse<(bool, i64)>, usize)>,
     /// The processes that have received the task so far, in any role.
     placed: Vec<usize>,
@@ -57,7 +57,8 @@ pub(super) fn assign(members: &[Candidate], layout: &Layout, settings: &StreamsG
     let mut placements = placements(members, &order, layout);
     let standbys = placements.iter().filter(|it| it.is_stateful).count() * settings.standby_replicas;
     let mut draft = Draft::new(members, &order, placements.len(), standbys);
-    // Tasks are visited by partition, not by subtopology, so that a member keeps some tasks of each subtopology.
+    // Tasks are visited in the order of their partition indexes, not grouped by subtopology, so that a member keeps some tasks of each
+    // subtopology.
     let mut by_partition: Vec<_> = (0..placements.len()).collect();
     by_partition.sort_by_key(|at| placements[*at].task.partition);
     place_active(&mut draft, &mut placements, &by_partition);
@@ -65,7 +66,7 @@ pub(super) fn assign(members: &[Candidate], layout: &Layout, settings: &StreamsG
     draft.targets
 }
 
-/// A placement for each task of the layout, sorted by subtopology and partition.
+/// Creates a `TaskPlacement` for each task of the layout. The result is sorted by subtopology and partition.
 fn placements(members: &[Candidate], order: &[usize], layout: &Layout) -> Vec<TaskPlacement> {
     let mut placements = Vec::new();
     let mut firsts = BTreeMap::new();

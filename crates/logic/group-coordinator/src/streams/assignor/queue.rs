@@ -1,7 +1,7 @@
 //! A binary min-heap of loads that breaks ties in the same way as Java's `PriorityQueue`. Most loads are equal, so the tie-breaking decides
 //! where most tasks go.
 
-/// Indexes of members or of processes, each with its load.
+/// A min-heap of `(load, index)` pairs. Each index identifies a member or a process.
 #[derive(Debug, Default)]
 pub(super) struct Queue(Vec<(f64, usize)>);
 
@@ -25,7 +25,7 @@ impl Queue {
         }
     }
 
-    /// Removes an index with the lowest load.
+    /// Removes the entry with the lowest load, and returns the entry's member or process index.
     pub(super) fn pop(&mut self) -> Option<usize> {
         let heap = &mut self.0;
         let (_, lowest) = (!heap.is_empty()).then(|| heap.swap_remove(0))?;

@@ -10,8 +10,8 @@ use super::draft::Draft;
 use super::{Candidate, TaskPlacement};
 use crate::streams::{Role, StreamsGroupSettings};
 
-/// Places all standby tasks. Tasks are visited in reverse order, so the active tasks that members had to give up come first. Each such task
-/// can then stay with its previous member as a standby.
+/// Places all standby tasks. Tasks are visited in the reverse of the order used for active tasks, so the tasks that members had to give up
+/// come first. Each such task can then stay with its previous member as a standby.
 pub(super) fn place(
     draft: &mut Draft,
     placements: &mut [TaskPlacement],
@@ -91,7 +91,7 @@ impl Racks {
         }
     }
 
-    /// The racks with a process that does not have the task.
+    /// The racks in which at least one process does not have the task yet.
     fn open_to(&self, placement: &TaskPlacement) -> impl Iterator<Item = usize> {
         (0..self.all.len()).filter(|rack| {
             self.all[*rack].processes.iter().any(|process| !placement.placed.contains(process))

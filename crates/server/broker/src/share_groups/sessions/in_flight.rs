@@ -1,4 +1,5 @@
-//! Reports for `milena why` and the metrics: which records of the loaded share partitions are in flight, and why deliveries wait.
+//! Builds the reports for `milena why` and the metrics: which records of the loaded share partitions are in flight, and why deliveries
+//! wait.
 
 use std::sync::Arc;
 
@@ -15,16 +16,16 @@ const LISTED_MAX: usize = 5_000;
 #[derive(Debug)]
 pub(crate) struct Deliveries {
     pub(crate) partition: TopicPartition,
-    /// Three record counts, in this order: locked, released for another delivery, and waiting for a dead letter.
+    /// How many records are in each of three states, in this order: locked, released for another delivery, and waiting for a dead letter.
     pub(crate) records: [i64; 3],
-    /// The first ranges of records in flight, up to the limit of the report.
+    /// The first offset ranges of records in flight, up to this partition's part of the report's limit on ranges.
     listed: Vec<RecordsInFlight>,
     pub(crate) waits: Vec<QueueWait>,
 }
 
 impl ShareGroups {
-    /// Reports on a group's share partitions that this broker leads, for the topics that the client may see. The report is empty while the
-    /// group has no share partition in memory.
+    /// Builds a report on the share partitions of a group that this broker leads. The report covers only the topics that `may_see` accepts
+    /// for the client. The report is empty while the group has no share partition in memory.
     pub fn why(&self, group_id: &str, may_see: impl Fn(&str) -> bool) -> QueueReport {
         let mut report = QueueReport::default();
         let mut waits = Vec::new();

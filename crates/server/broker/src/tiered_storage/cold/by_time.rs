@@ -14,9 +14,9 @@ use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
-    /// For each partition, finds the first remote record whose timestamp is at least the given timestamp. Only offsets below the local log
-    /// start offset are searched. The caller has to search the local log first, because that offset may advance at any time. If `timeout`
-    /// is `None`, `remote.list.offsets.request.timeout.ms` applies.
+    /// For each pair of a partition and a time in `searches`, finds the first remote record with a timestamp at or after that time. Only
+    /// offsets below the local log start offset are searched. The caller has to search the local log first, because the local log start
+    /// offset may advance at any time. If `timeout` is `None`, `remote.list.offsets.request.timeout.ms` applies.
     #[io::boxed]
     pub async fn find_by_time(
         &self,
@@ -24,7 +24,7 @@ impl TieredStorage {
         timeout: Option<Duration>,
     ) -> Vec<Result<Option<FoundOffset>, TierError>> {
         let config = self.config();
-        // The cap keeps the deadline from overflowing.
+        // The timeout is capped, so that computing the deadline cannot overflow.
         let timeout =
             timeout.unwrap_or(config.list_offsets_timeout).min(Duration::from_secs(u32::MAX.into()));
         let deadline = Instant::now() + timeout;

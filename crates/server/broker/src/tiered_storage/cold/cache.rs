@@ -1,4 +1,5 @@
-//! The cache of remote reads: downloaded windows, the manifests and indexes of their segments, and the requested downloads.
+//! The cache of remote reads: the downloaded parts of segments (*windows*), the manifests and indexes of these segments, and the requested
+//! downloads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -36,7 +37,7 @@ pub(super) struct LoadedWindow {
     pub(super) offsets: Range<Offset>,
     /// The byte position in the segment at which the window's file ends.
     pub(super) next_position: u64,
-    /// The number of bytes that the download has requested.
+    /// The window size in bytes that was chosen for the download. The next sequential window is up to twice this size.
     pub(super) window_bytes: u64,
     /// Whether the window was downloaded as read-ahead for a reader of the previous window.
     pub(super) is_sequential: bool,
@@ -77,7 +78,7 @@ pub(super) struct Cache {
     windows: BTreeMap<(Uuid, Offset), CacheEntry>,
     segments: BTreeMap<Uuid, (SegmentInfo, Instant)>,
     loading: BTreeSet<DownloadKey>,
-    /// The downloads in `loading` that have no task yet.
+    /// The requested downloads that no task has started yet. Each of them also has an entry in `loading`.
     queued: Vec<DownloadRequest>,
     failures: BTreeMap<DownloadKey, (TierError, Instant)>,
 }
@@ -100,7 +101,8 @@ impl Cache {
         Some(entry.loaded.clone())
     }
 
-    /// Notes that a reader has reached the byte position `end` of a window. Returns whether to download the next window now.
+    /// Updates a window's cache entry after a reader has reached the byte position `end` in the window. Returns whether to download the
+    /// next window now.
     pub(super) fn note_read(&mut self, loaded: &LoadedWindow, end: u64) -> bool {
         let Some(entry) = self.windows.get_mut(&(loaded.segment, loaded.offsets.end)) else { return false };
         if end >= loaded.window.whole_bytes() {
@@ -175,7 +177,7 @@ impl Cache {
         is_new
     }
 
-    /// Why the last download at an offset has failed.
+    /// The error of the last download at `offset`, if that download has recently failed.
     pub(super) fn failure(&self, partition: &Partition, offset: Offset) -> Option<TierError> {
         self.failures.get(&(partition.id(), offset)).map(|(error, _)| error.clone())
     }

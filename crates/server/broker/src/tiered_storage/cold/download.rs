@@ -1,5 +1,5 @@
-//! Downloads windows and indexes. Data with a wrong checksum is downloaded again, and data without a checksum is confirmed by a second
-//! download.
+//! Downloads parts of segments (*windows*) and indexes. Data with a wrong checksum is downloaded again, and data without a checksum is
+//! confirmed by a second download.
 
 use std::sync::Arc;
 
@@ -31,8 +31,8 @@ fn is_damage(error: &TierError) -> bool {
 }
 
 impl TieredStorage {
-    /// Downloads a window that contains `offset` into the cache. `after` is the reader's previous window, if there is any. The new window
-    /// is then up to twice as large as `after`, and begins with the incomplete batch at the end of `after`.
+    /// Downloads a window that contains `offset`, and adds the window to the cache. `after` is the reader's previous window, if any. If
+    /// `after` is given, the new window is up to twice as large as `after`, and begins with the incomplete batch at the end of `after`.
     pub(super) async fn download(
         &self,
         partition: &Arc<Partition>,
@@ -141,8 +141,8 @@ impl TieredStorage {
             let open = self.open(partition, segment).await?;
             let meter = &partition.tier().meter;
             let content = self.segments.index(&open, index, meter).await?;
-            // An index is verified by comparing two downloads, with two exceptions. The producer snapshot has a checksum. A wrong position
-            // in the offset index is noticed when the window is verified.
+            // An index is verified by comparing two downloads. Two kinds of index need no second download: the producer snapshot has a
+            // checksum, and a wrong position in the offset index is noticed when the downloaded window is verified.
             let is_verified_later = matches!(index, Index::Producers | Index::Offsets);
             let is_sound = is_verified_later || content == self.segments.index(&open, index, meter).await?;
             decode(&content)

@@ -38,8 +38,8 @@ impl TieredStorage {
         self.counts.add(&partition.name().topic, Counted::SentBytes, bytes as u64);
     }
 
-    /// Fills `read` from a cached window, or requests the window's download. If compaction has left no record in the rest of the window,
-    /// returns the offset at which to continue.
+    /// Puts the records of a cached window into `read`, or requests the window's download. If compaction has left no record between the
+    /// fetch offset and the end of the window, returns the offset at which to continue.
     fn read_window(
         &self,
         partition: &Arc<Partition>,
@@ -52,7 +52,8 @@ impl TieredStorage {
         let span = span_of(partition, &*self.ledger.shard(partition.id())?, offset);
         let visible_end = if needs_aborted { read.last_stable_offset } else { read.high_watermark };
         // A read_committed fetch waits until the last stable offset has reached `span.end`. Until then, the replica may not know which of
-        // the segment's transactions were aborted. This happens when the replica's local log has just been started after this segment.
+        // the segment's transactions were aborted. The last stable offset can be that low when the replica has just started a new local log
+        // at the end of this segment.
         if needs_aborted && span.as_ref().is_some_and(|span| span.end > visible_end) {
             return Ok(None);
         }

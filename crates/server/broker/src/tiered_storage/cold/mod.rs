@@ -31,7 +31,7 @@ use super::{Counted, TieredStorage};
 use crate::partition::{Partition, TierError};
 use cache::{Cache, DownloadRequest};
 
-/// The longest backoff of reads, so that consumers notice soon when a failed store works again.
+/// The longest backoff after a failed read. The backoff is capped so that consumers resume soon after the store has recovered.
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 const TIDY_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -74,7 +74,8 @@ pub async fn run(tier: Arc<TieredStorage>) {
     }
 }
 
-/// The remote segment from which this replica reads `offset`; `None` if there is no such segment, or if the shard is not loaded yet.
+/// The remote segment from which this replica reads `offset`; `None` if there is no such segment, or if `shard` (the ledger partition that
+/// lists the segments of `partition`) is not loaded yet.
 fn span_of(partition: &Partition, shard: &Shard, offset: Offset) -> Option<Span> {
     let log_end = partition.log().log_end_offset();
     let epochs = partition.log().leader_epochs();
@@ -128,7 +129,8 @@ impl TieredStorage {
         }
     }
 
-    /// Waits for the backoff if the store has been failing, and then runs `read`. The outcome of `read` starts or ends the backoff.
+    /// Waits for the backoff if the store has been failing, and then runs `read`. If the store fails during `read`, a backoff starts. If
+    /// the store answers, the backoff ends.
     pub(super) async fn read_with_backoff<T>(
         &self,
         read: impl Future<Output = Result<T, TierError>>,
