@@ -46,8 +46,7 @@ pub struct ClusterSettings {
 /// A cluster that the console shows.
 pub(crate) struct Cluster {
     pub(crate) settings: ClusterSettings,
-    /// The client settings and the samples that all sessions share if the cluster has no user logins. Sampling begins when the console
-    /// starts.
+    /// If the cluster has no user logins, all sessions share these client settings and samples. Sampling begins when the console starts.
     shared: OnceLock<(ClientConfig, Arc<Watch>)>,
     /// The users who have logged in, each with a history of samples. The user with the latest login comes last.
     users: Mutex<VecDeque<User>>,

@@ -25,8 +25,8 @@ use crate::{ClusterLoad, Health, Move, Plan, even_out, has_own_rates};
 const COPIES_MAX: usize = 5;
 /// The maximum number of partitions that move at a time.
 const MOVES_MAX: usize = 1_000;
-/// The number of balancing intervals for which a partition stays in place after a move. This pause ends early when there is a change in
-/// which brokers can get replicas.
+/// After a move, a partition stays in place for this many balancing intervals. The pause ends early if a broker becomes able or unable to
+/// get replicas.
 const REST_INTERVALS: u32 = 10;
 /// The delay before a new broker gets its share of the load. If the balancing interval is shorter, the delay is one interval.
 const NEW_BROKER_DELAY: Duration = Duration::from_secs(30);

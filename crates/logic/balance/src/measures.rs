@@ -131,9 +131,9 @@ impl Baseline {
         load.with(self.scale, |amount, scale| amount * scale)
     }
 
-    /// The cost of a broker with this load, summed over all measures. In each measure, the part of the distance from the mean that exceeds
-    /// the tolerance is squared. A load above the limit adds a penalty. Because of the squares, a plan corrects the most unbalanced brokers
-    /// first.
+    /// The cost of a broker with this load, summed over all measures. In each measure, the cost is
+    /// `max(0, |distance from the mean| - tolerance)²`. A load above the limit adds a penalty. Because of the squares, a plan corrects the
+    /// most unbalanced brokers first.
     pub(crate) fn cost(&self, load: Load) -> f64 {
         let cost = |distance: f64, limit: f64| {
             let outside = (distance.abs() - self.tolerance).max(0.0);

@@ -26,8 +26,8 @@ pub struct Plan {
     pub loads: BTreeMap<NodeId, (Load, Load)>,
     /// Whether the plan spreads a partition over more racks.
     mends_racks: bool,
-    /// The largest imbalance that the plan improves. An imbalance is the distance of a broker's load from the mean before the moves, as a
-    /// share of the mean. An imbalance counts only if the plan reduces it by at least [`IMPROVEMENT_MIN`].
+    /// The largest imbalance that the plan improves, measured before the moves. An imbalance is the difference between a broker's load and
+    /// the mean, divided by the mean. An imbalance counts only if the plan reduces it by at least [`IMPROVEMENT_MIN`].
     mended_distance: f64,
 }
 

@@ -49,7 +49,7 @@ pub(crate) struct Field {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Kind {
-    /// A value that comes from the link to the form, and cannot be edited.
+    /// A value that the user cannot edit. The value comes from the form's URL.
     Fixed,
     Text,
     Number,

@@ -60,7 +60,7 @@ fn additions(visit: &Visit, topic: &str) -> Vec<Link> {
         .collect()
 }
 
-/// Adds to the page the ACLs that the command `list` finds, and the form "May a user do this?" with its answer.
+/// Adds two parts to the page: the ACLs that the command `list` finds, and the form "May a user do this?" with its answer.
 fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: &Query) {
     let mut listed = visit.run(list);
     let is_open = |failure: &Failure| {

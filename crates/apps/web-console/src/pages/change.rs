@@ -16,7 +16,7 @@ use crate::query::Query;
 use crate::response;
 use crate::visit::{Visit, topic_path};
 
-/// The size limit, in bytes, for a record value that is copied into the send form so that the user can send the record again.
+/// To send a record again, the console copies the record into the send form. This is the size limit for the copied value, in bytes.
 const SENT_AGAIN_MAX: usize = 1 << 20;
 
 pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {

@@ -116,8 +116,8 @@ pub(super) fn item(name: &str, group: &GroupFigures) -> Value {
     ])
 }
 
-/// Returns an empty page for the group that the URL parameter `name` names, and the group's description. The page has the tabs for the
-/// group's type.
+/// Returns an empty page for a group, together with the group's description. The URL parameter `name` selects the group. The page has the
+/// tabs for the group's type.
 fn page(visit: &Visit) -> Result<(Page, Value), Failure> {
     let name = visit.query.text("name");
     let described = visit.run(&Command::new("group describe").argument(name)).found()?;

@@ -117,8 +117,8 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     Ok(page)
 }
 
-/// A copy of a data directory's item with only the fields that the table shows. The list of replicas is left out,
-/// because that list may be very long.
+/// Copies the item that describes a data directory, keeping only the fields that the table shows. The list of replicas is left out, because
+/// that list may be very long.
 fn without_partitions(directory: &Value) -> Value {
     let fields = DIRECTORIES
         .iter()

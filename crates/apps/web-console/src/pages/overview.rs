@@ -64,7 +64,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     }
     if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node)
         // The node's figures come from this process, so no ACL protects them. The page shows them only to a user who may describe the
-        // cluster. The broker's size is the test for that permission: without the permission, the sample lacks the size.
+        // cluster. The sample includes the broker's size only if the user has that permission, so the code checks for the size.
         && sample.figures.as_ref().is_ok_and(|it| it.nodes.get(id).is_some_and(|(_, flow)| flow.size.is_some()))
     {
         page.heading(&format!("Node {id}, in which this console runs"));

@@ -1,4 +1,4 @@
-//! The pages about a topic's partitions, settings, producers and remote storage, and the tabs of all pages of a topic.
+//! The pages that show a topic's partitions, settings, producers and remote storage. Also builds the tabs that all topic pages share.
 
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};

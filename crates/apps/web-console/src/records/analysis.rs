@@ -27,8 +27,8 @@ struct Parts {
     bytes: i64,
     largest: usize,
     sizes: Histogram<u64>,
-    /// The registers of HyperLogLog (Flajolet and others, 2007). Each register holds the longest run of leading zeros, plus 1, among the
-    /// hashes that belong to the register.
+    /// The registers of HyperLogLog (Flajolet and others, 2007). Each hash belongs to one register. A register holds 1 plus the longest run
+    /// of leading zeros among its hashes.
     registers: Vec<u8>,
 }
 

@@ -1,4 +1,4 @@
-//! The copy of a record that a page keeps.
+//! A record, copied so that a page can keep it.
 
 use record::RecordView;
 use terminal::output::Value;

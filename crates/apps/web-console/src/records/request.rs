@@ -74,8 +74,8 @@ impl SearchRequest {
         positions.map(|(partition, offset)| format!("{partition}.{offset}")).collect::<Vec<_>>().join("_")
     }
 
-    /// The value of the URL parameter `next` for the page that follows the results of `search`; empty after the last page. The leaderless
-    /// partitions in `offline` keep their position, because they may get a leader again.
+    /// The URL parameter `next`, which tells the next page where to continue `search`; empty after the last page. The leaderless partitions
+    /// in `offline` keep their position, because they may get a leader again.
     pub(crate) fn next_after(&self, search: &Search, offline: &[i32]) -> String {
         let position =
             |range: std::ops::Range<i64>| if self.order == Order::Oldest { range.start } else { range.end };

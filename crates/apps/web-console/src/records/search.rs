@@ -48,7 +48,7 @@ struct PartitionSearch {
     end: i64,
     /// Whether the search has stopped reading this partition, because the partition's next matching record did not fit on the page.
     is_closed: bool,
-    /// The number of offsets in the partition's next window.
+    /// How many offsets the search reads from this partition in its next step (the next window).
     width: i64,
     /// The sort key of the partition's last matching record: the record's timestamp, negated if the newest records come first. This key
     /// never decreases, even if timestamps are out of order.

@@ -1,5 +1,5 @@
-//! Requests the figures that the lists of topics and groups show, but that a snapshot lacks: record counts, cleanup policies and member
-//! counts. A figure stays unknown if its request fails.
+//! Requests the figures that a snapshot lacks: record counts, cleanup policies and member counts. The topic list and the group list show
+//! these figures. A figure stays unknown if its request fails.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

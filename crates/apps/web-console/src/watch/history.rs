@@ -70,8 +70,8 @@ impl History {
         minutes.filter(|(_, mean)| !mean.is_nan()).map(|(minute, mean)| (minute, f64::from(*mean))).collect()
     }
 
-    /// Adds `flows` to the histories of one kind of subject, such as topics. At most `max` subjects of this kind keep a history: those with
-    /// the highest sum of `measure` over their history and this sample.
+    /// Adds `flows` to the histories of one kind of subject, such as topics. Only the top `max` subjects of this kind keep a history. A
+    /// subject's rank depends on its `measure`, summed over its history and this sample.
     fn keep(
         &mut self,
         max: usize,

@@ -83,7 +83,7 @@ struct Shared {
     changed: Condvar,
     history: Arc<Mutex<History>>,
     timeout: Duration,
-    /// The password of the user as whom the samples are taken; `None` in a cluster without user logins.
+    /// The password with which the sampler logs in; `None` in a cluster without user logins.
     password: Option<Secret>,
 }
 
@@ -222,8 +222,8 @@ impl Sampler<'_> {
                 state.is_looked_at = false;
                 state.is_requested = false;
             });
-            // Each sample runs on a new thread. The allocator keeps a thread's freed memory until the thread works again or ends, so a
-            // sleeping sampler would hold that memory.
+            // Each sample runs on a new thread. The allocator keeps a thread's freed memory until the thread works again or ends. If the
+            // sampler thread did the work itself, it would hold that memory while it sleeps.
             let sampled = std::thread::scope(|threads| {
                 let sample = || {
                     let _context = self.runtime.enter();
@@ -237,7 +237,7 @@ impl Sampler<'_> {
             if !sampled {
                 self.snapshot = None;
             }
-            // The pause normally grows with the sample's duration, but not if the sample has waited for a broker that did not answer:
+            // The pause normally grows with the sample's duration. A sample that has waited for an unresponsive broker is an exception:
             // waiting puts no load on the cluster, and an outage needs frequent samples.
             let is_whole =
                 self.snapshot.as_ref().is_some_and(|it| it.silent.is_empty() && it.problem.is_none());

@@ -12,7 +12,7 @@ use crate::timers::MemberId;
 
 /// The result of validating a heartbeat successfully.
 pub(super) struct Admitted {
-    /// If this heartbeat is from a static member that rejoins after leaving temporarily, that member's old member id.
+    /// The sender's old member id, if the sender is a static member that rejoins after leaving temporarily.
     pub(super) replaces: Option<MemberId>,
     pub(super) topology: Arc<Topology>,
     pub(super) layout: Arc<Layout>,

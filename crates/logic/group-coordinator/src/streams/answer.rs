@@ -16,7 +16,7 @@ use super::{
 use crate::classic::EventContext;
 use crate::timers::MemberId;
 
-/// The minimum time between two requests of a group to the controller to create internal topics, however many members the group has.
+/// A group asks the controller to create internal topics at most once in this interval, however many members the group has.
 const CREATION_INTERVAL_MS: i32 = 1_000;
 
 /// A heartbeat that has already updated the member and the group, but is not answered yet.

@@ -138,7 +138,7 @@ impl Group for StreamsGroup {
 
 impl StreamsGroup {
     /// Checks the member epoch of an offset commit. A commit with an outdated epoch is accepted if each of its partitions belongs to an
-    /// active task that the member received in that epoch or earlier, and still holds (KIP-1251).
+    /// active task that the member still holds. The member must have received that task in the commit's epoch or earlier (KIP-1251).
     fn validate_offsets(
         &self,
         id: &str,

@@ -26,7 +26,7 @@ pub struct StreamsGroupDescription {
     /// The topology. Once all topics exist with the right partition counts, this copy of the topology shows the actual counts of the
     /// internal topics.
     pub topology: Option<Topology>,
-    /// The description of the topology that a member has sent to this coordinator (KIP-1331).
+    /// The topology description (KIP-1331), as a member has sent it to this coordinator.
     pub topology_description: Option<Bytes>,
     /// The members, sorted by id.
     pub members: Vec<StreamsMemberDescription>,

@@ -78,7 +78,7 @@ impl Layout {
         self.parts.get(&task.subtopology).filter(|part| (0..part.tasks).contains(&task.partition))
     }
 
-    /// The topics that the task reads: those inputs of its subtopology that have a partition with the task's partition index.
+    /// The topics that the task reads: the inputs of its subtopology, except topics with too few partitions for the task's index.
     pub(super) fn inputs_of(&self, task: &Task) -> impl Iterator<Item = &TopicName> {
         let inputs = self.subtopology_of(task).into_iter().flat_map(|part| &part.inputs);
         inputs.filter(|(_, partitions)| task.partition < **partitions).map(|(topic, _)| topic)

@@ -25,8 +25,8 @@ impl StreamsGroup {
         let id = self.sender(request)?.clone();
         if request.member_epoch == LEAVE_STATIC_EPOCH {
             let before = self.assignment_of(&id);
-            // The member epoch in which each task was assigned is reset to 0. The member that rejoins with this instance id can then commit
-            // offsets for these tasks starting with its first member epoch.
+            // Each task records the member epoch in which it was assigned, and an offset commit with an older epoch is refused. These
+            // epochs are reset to 0, so that the static member can commit offsets for its tasks as soon as it has rejoined.
             let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).cold_collect();
             let away =
                 TaskAssignment { epoch: LEAVE_STATIC_EPOCH, assigned, revoking: HeldTasks::new(), ..*before };
@@ -81,8 +81,8 @@ impl StreamsGroup {
         }
     }
 
-    /// Starts any missing session and rebalance timeouts after the group was loaded from the log, or after an append has failed. Running
-    /// timeouts keep their deadlines.
+    /// Starts each session timeout and each rebalance timeout that is missing. Called after the group was loaded from the log, and after an
+    /// append has failed. Running timeouts keep their deadlines.
     pub(super) fn restore_alarms(&mut self, context: &mut EventContext<'_>) {
         self.sessions.retain(|id, _| self.members.contains_key(id));
         for id in self.members.keys().cloned().collect::<Vec<_>>() {

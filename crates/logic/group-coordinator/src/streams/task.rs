@@ -24,7 +24,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// All roles, in the order in which requests and log records list the tasks of each role.
+    /// All roles. Requests and log records list tasks by role, in this order.
     pub const ALL: [Self; 3] = [Self::Active, Self::Standby, Self::Warmup];
 }
 

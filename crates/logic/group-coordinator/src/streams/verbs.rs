@@ -1,4 +1,4 @@
-//! Entry points of the requests to streams groups, for all groups of a shard.
+//! The entry points for streams group requests. They are methods of `Groups`, which holds all groups of a coordinator shard.
 
 use coordinator::{Now, Token};
 

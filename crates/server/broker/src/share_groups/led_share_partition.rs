@@ -14,7 +14,7 @@ pub(super) struct LedSharePartition {
     pub(super) key: SharePartitionKey,
     /// The leader epoch that this broker sends to the share coordinator with each read and write of the state.
     pub(super) leader_epoch: LeaderEpoch,
-    /// The latest leader epoch up to which this broker is known to have led the partition without interruption.
+    /// As far as this broker knows, it has led the partition without interruption up to this leader epoch.
     led_until: AtomicI32,
     /// The record locks and delivery counts; `None` while the state is being loaded, and after the driver task has ended.
     state: Mutex<Option<SharePartition>>,

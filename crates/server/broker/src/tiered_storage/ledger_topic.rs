@@ -1,5 +1,5 @@
 //! This broker's in-memory copy of the ledger, the list of remote segments in `__remote_log_metadata`. A *shard* is one partition of that
-//! topic. No task consumes the topic continuously, so a caller that needs current data first reads the shard to its end.
+//! topic. No task consumes the topic continuously. To get current data, a caller must first read the shard to its end.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, RwLockReadGuard, RwLockWriteGuard};

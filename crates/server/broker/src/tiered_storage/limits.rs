@@ -52,7 +52,8 @@ impl Limits {
         loop {
             let rate = rate() as f64;
             let now = Instant::now();
-            // A debt that would be paid within a millisecond counts as paid, because timers have a resolution of one millisecond.
+            // `debt` counts the bytes of earlier transfers that the rate limit has not covered yet. A remaining wait of at most one
+            // millisecond is skipped, because timers have a resolution of one millisecond.
             let left = debt.0 - rate * (now - debt.1 + Duration::from_millis(1)).as_secs_f64();
             if left <= 0.0 {
                 *debt = (bytes as f64, now);

@@ -1,5 +1,8 @@
-//! The periodic task of tiered storage. Each *round* reads the ledger, inspects every partition, and starts the work that is due. Copying,
-//! deleting and sweeping run in separate tasks. A partition has at most one running task for each of these three kinds of work.
+//! The periodic task of tiered storage. Each run, called a *round*, reads the *ledger*: the list of remote segments in
+//! `__remote_log_metadata`. The round then inspects every partition, and starts the work that is due.
+//!
+//! There are three kinds of work: copying segments, deleting segments, and *sweeping*, which compares the store's objects with the ledger.
+//! The work runs in separate tasks. A partition has at most one running task of each kind.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,8 +21,8 @@ use super::ledger_topic::Shard;
 use crate::TopicCreation;
 use crate::partition::{Partition, TierError};
 
-/// The shortest time between two rounds, unless the configured interval is shorter. A round that could not read the whole ledger is
-/// repeated after this time.
+/// The shortest time between two rounds (runs of the periodic task), unless the configured interval is shorter. If a round could not read
+/// all of `__remote_log_metadata`, the round is repeated after this time.
 const PAUSE: Duration = Duration::from_secs(1);
 /// The disk space that each replica of `__remote_log_metadata` reserves. On a full disk, copying segments to remote storage frees space,
 /// but a copy can begin only after a write to `__remote_log_metadata`. The reserve is large enough for the ledger events of one day of
@@ -80,7 +83,8 @@ fn shard_in(shards: &Shards, of: TopicIdPartition) -> Result<Arc<Shard>, TierErr
 }
 
 impl Rounds {
-    /// Runs one round, and returns whether the whole ledger could be read.
+    /// Runs one round: reads the ledger (`__remote_log_metadata`), inspects the partitions, and starts the work that is due. Returns
+    /// whether the whole ledger could be read.
     async fn round(&mut self, creation: &TopicCreation) -> bool {
         let tier = self.tier.clone();
         let hosted: Vec<Hosted> =
@@ -164,8 +168,9 @@ impl Rounds {
         }
     }
 
-    /// Deletes the remote segments of deleted topics. The broker that last led a partition begins to delete immediately. In case that
-    /// broker fails, the other brokers also begin, but later: in the order of their ids, one `remote.log.manager.task.interval.ms` apart.
+    /// Deletes the remote segments of deleted topics. The broker that last led a partition begins to delete immediately. Because that
+    /// broker may fail, the other brokers also begin, but later: in the order of their ids, one `remote.log.manager.task.interval.ms`
+    /// apart.
     fn remove_due_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
         let metadata = self.tier.partitions.metadata().clone();
         let now = Instant::now();

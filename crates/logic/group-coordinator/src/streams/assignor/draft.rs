@@ -1,4 +1,4 @@
-//! An assignment in progress: the tasks that each member has so far, and how many more tasks each member may keep.
+//! An assignment in progress: the tasks that each member has received so far, and the quotas that limit the number of tasks per member.
 
 use std::collections::BTreeMap;
 

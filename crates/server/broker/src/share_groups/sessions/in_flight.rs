@@ -18,14 +18,14 @@ pub(crate) struct Deliveries {
     pub(crate) partition: TopicPartition,
     /// How many records are in each of three states, in this order: locked, released for another delivery, and waiting for a dead letter.
     pub(crate) records: [i64; 3],
-    /// The first offset ranges of records in flight, up to this partition's part of the report's limit on ranges.
+    /// The first offset ranges of records in flight. A report lists a limited number of ranges, and each partition gets an equal share.
     listed: Vec<RecordsInFlight>,
     pub(crate) waits: Vec<QueueWait>,
 }
 
 impl ShareGroups {
-    /// Builds a report on the share partitions of a group that this broker leads. The report covers only the topics that `may_see` accepts
-    /// for the client. The report is empty while the group has no share partition in memory.
+    /// Builds a report on a group's share partitions, for the partitions that this broker leads. The report covers only the topics that the
+    /// client may see (`may_see`). The report is empty while the group has no share partition in memory.
     pub fn why(&self, group_id: &str, may_see: impl Fn(&str) -> bool) -> QueueReport {
         let mut report = QueueReport::default();
         let mut waits = Vec::new();

@@ -13,8 +13,8 @@ use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
-    /// Finds and caches the aborted transactions that have records in `first`, the part of a remote segment that matches this replica's
-    /// log. Does nothing while the last stable offset is below `first.end`.
+    /// Finds and caches the aborted transactions that have records in the span `first`. A span is the part of a remote segment that matches
+    /// this replica's log. Does nothing while the last stable offset is below `first.end`.
     pub(super) async fn load_aborted(
         &self,
         partition: &Arc<Partition>,

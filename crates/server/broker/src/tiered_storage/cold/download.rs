@@ -16,8 +16,8 @@ use crate::tiered_storage::TieredStorage;
 /// The size of a reader's first window, 1 MiB. While the reader reads sequentially, the size doubles with each window, up to 32 MiB.
 const WINDOW_BYTES_MIN: u64 = 1 << 20;
 const WINDOW_BYTES_MAX: u64 = 32 << 20;
-/// The maximum number of attempts to download a window. The four attempts allow for one failed attempt to continue the previous window, one
-/// damaged download, and two downloads that are compared with each other.
+/// The maximum number of attempts to download a window (a part of a segment). Four attempts cover this case: the first fails to continue
+/// where the previous window ended, the second returns damaged data, and the last two are compared with each other.
 const ATTEMPTS: usize = 4;
 
 fn damaged(segment: &RemoteSegment, reason: impl std::fmt::Display) -> TierError {
