@@ -50,7 +50,8 @@ pub struct Partition {
     /// The bytes per second that are written to the partition and read from it. `bytes_in` is the highest rate among the replicas, and
     /// `bytes_out` is the sum over the replicas.
     pub rates: Rates,
-    /// The partition's share of its preferred leader's CPU time, in CPU seconds per second.
+    /// The CPU time that is attributed to the partition, in CPU seconds per second. It is an estimate: a broker's CPU time is divided among
+    /// the partitions whose preferred leader it is.
     pub cpu: f64,
 }
 

@@ -25,8 +25,8 @@ use crate::{ClusterLoad, Health, Move, Plan, even_out, has_own_rates};
 const COPIES_MAX: usize = 5;
 /// The maximum number of partitions that move at a time.
 const MOVES_MAX: usize = 1_000;
-/// After a move, a partition stays in place for this many balancing intervals. The pause ends early if a broker becomes able or unable to
-/// get replicas.
+/// After a move, a partition stays in place for this many balancing intervals. The pause ends early if the set of brokers that can get
+/// replicas changes, for example because a broker is added or cordoned.
 const REST_INTERVALS: u32 = 10;
 /// The delay before a new broker gets its share of the load. If the balancing interval is shorter, the delay is one interval.
 const NEW_BROKER_DELAY: Duration = Duration::from_secs(30);
@@ -135,8 +135,8 @@ impl Balancer {
         if self.begun.iter().any(|it| under_way(it).is_some()) {
             return Step::Wait;
         }
-        // If a partition does not have the planned replicas, then its move was cancelled or the cluster has changed. The queued moves may
-        // be outdated in that case, so the balancer drops them.
+        // All moves that had begun are over. If a partition has not ended up with the planned replicas, then its move was cancelled or the
+        // cluster has changed. The rest of the plan may then be outdated, so the balancer drops the queued moves.
         let has_arrived = |it: &Move| partition(image, &it.partition).is_none_or(|now| now.replicas == it.to);
         if !config.is_enabled || !self.begun.iter().all(has_arrived) {
             self.queue.clear();

@@ -8,8 +8,8 @@ use types::{ColdCollect, NodeId};
 use crate::measures::{Baseline, Load, Measure};
 use crate::{Availability, ClusterLoad};
 
-/// The size of a move that only changes the preferred leader, relative to the size of a move that copies a replica. A move's gain is
-/// divided by the move's size.
+/// The size of a move that only changes the preferred leader, relative to the size of a move that copies a replica. A move's gain is the
+/// cost that it saves divided by its size, so this small size makes plans prefer leader changes to copies.
 const ELECTION_PRICE: f64 = 0.2;
 
 /// The assignment of replicas to brokers. Each planning step changes this assignment.
@@ -36,11 +36,13 @@ pub(crate) struct BrokerState {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Candidate {
     pub(crate) broker: usize,
-    /// How many of the partition's other replicas are in the candidate's rack, minus how many are in the rack that the replica would leave.
-    /// A negative value means that the move spreads the partition more evenly over the racks.
+    /// How the move changes the number of replicas with which the moved replica shares its rack. Only replicas of the same partition count.
+    /// For example, the value is −1 if the replica leaves a rack that holds one other replica, and goes to a rack that holds none. A
+    /// negative value thus means that the move spreads the partition more evenly over the racks.
     pub(crate) crowding: isize,
-    /// How much the move lowers the cost of the cluster, divided by the size of the move. The size is the average of two ratios:
-    /// `1 / mean replicas per broker` and `bytes of the replica / mean bytes per broker`.
+    /// How much the move lowers the cost of the cluster, divided by the size of the move. The size says how large a part of an average
+    /// broker is moved. It is the average of that part by count (`1 / mean replicas per broker`) and by bytes
+    /// (`bytes of the replica / mean bytes per broker`).
     pub(crate) gain: f64,
 }
 
@@ -81,9 +83,9 @@ impl<'a> Layout<'a> {
         Self { cluster, baseline, brokers, replicas }
     }
 
-    /// The best destination for the replica at index `position` of the partition's replica list; `None` if no eligible broker has enough
-    /// free space. The racks with the fewest other replicas of the partition are preferred. Within those racks, the broker with the highest
-    /// gain is chosen.
+    /// Chooses a new broker for the replica at index `position` of the partition's replica list. The choice has two steps: first the racks
+    /// that hold the fewest of the partition's other replicas, then the broker in those racks for which the move has the highest gain.
+    /// Returns `None` if no eligible broker has enough free space.
     pub(crate) fn best_broker(&self, partition: usize, position: usize) -> Option<Candidate> {
         let replicas = &self.replicas[partition];
         let weight = weight(self.cluster, partition, position);

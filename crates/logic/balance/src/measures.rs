@@ -7,8 +7,8 @@ use crate::Partition;
 
 /// How far a broker's load may differ from the mean load without any cost, as a share of the mean.
 pub(crate) const TOLERANCE: f64 = 0.05;
-/// How far a broker's load may exceed the mean before the cost rises steeply, as a share of the mean. If the load of the largest partition
-/// is more than 20 % of the mean, that partition's load is the limit instead.
+/// How far a broker's load may exceed the mean before the cost rises steeply, as a share of the mean. A large partition raises this limit:
+/// if the largest partition alone has a load of 35 % of the mean, for example, a broker may exceed the mean by 35 %.
 const LIMIT: f64 = 0.2;
 /// The penalty for a broker whose load exceeds [`LIMIT`], as `(base, factor)`: the penalty is `base + factor * excess²`.
 const LIMIT_COST: (f64, f64) = (10.0, 100.0);
@@ -35,8 +35,8 @@ impl Measure {
     pub const ALL: [Self; 6] =
         [Self::Replicas, Self::Size, Self::BytesIn, Self::Leaders, Self::BytesOut, Self::Cpu];
 
-    /// The noise level, in the unit of the measure. A broker within this distance of the mean counts as balanced, even if the
-    /// mean is near zero.
+    /// The largest difference from the mean that counts as noise, in the unit of the measure. A broker that is this close to the mean
+    /// counts as balanced. This matters when the mean is near zero, because a tiny difference is then a large share of the mean.
     const fn noise(self) -> f64 {
         match self {
             Self::Replicas | Self::Leaders => 0.01,
@@ -96,8 +96,8 @@ impl Sub for Load {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Baseline {
     mean: Load,
-    /// The factor that turns an amount into a share of the mean: `1 / max(mean, noise / TOLERANCE)`. The lower bound on the divisor keeps
-    /// noise within the tolerance when the mean is small.
+    /// The factor that turns an amount into a share of the mean. The factor is normally `1 / mean`. With a very small mean, however, mere
+    /// noise (`Measure::noise`) would then exceed the tolerance. The factor is therefore `1 / max(mean, noise / TOLERANCE)`.
     scale: Load,
     /// The distance above the mean from which the cost rises steeply, as a share of the mean.
     limit: Load,
@@ -131,9 +131,10 @@ impl Baseline {
         load.with(self.scale, |amount, scale| amount * scale)
     }
 
-    /// The cost of a broker with this load, summed over all measures. In each measure, the cost is
-    /// `max(0, |distance from the mean| - tolerance)²`. A load above the limit adds a penalty. Because of the squares, a plan corrects the
-    /// most unbalanced brokers first.
+    /// The cost of a broker with this load, summed over all measures. In each measure, the cost has two parts:
+    ///
+    /// - `max(0, |distance from the mean| - tolerance)²`. The square makes a plan correct the most unbalanced brokers first.
+    /// - The penalty `LIMIT_COST`, if the load exceeds the mean by more than `limit`.
     pub(crate) fn cost(&self, load: Load) -> f64 {
         let cost = |distance: f64, limit: f64| {
             let outside = (distance.abs() - self.tolerance).max(0.0);

@@ -1,13 +1,14 @@
 //! Striped placement: the replicas of a partition are spread round-robin over the racks, and the leaders round-robin over the brokers.
 //!
-//! - Racks are taken in the order of their names, and a rack's brokers in the order of their ids. Both orders start at a random
-//!   position. Each partition starts one rack further than the previous partition, and one broker further within each rack.
-//! - Every unfenced broker leads once before any broker leads again: the choice of a leader skips brokers that have led, and
-//!   racks whose brokers have all led. In Kafka, only 3 brokers become leaders if there are 3 racks of 3 brokers.
-//! - The first replica becomes the leader, and is therefore on an unfenced broker. For the other replicas, a rack's unfenced
-//!   brokers are used before its fenced brokers.
-//! - After as many partitions as there are unfenced brokers, racks and brokers are shuffled, so that the same brokers do not
-//!   always share partitions.
+//! - Racks are taken in the order of their names, and a rack's brokers in the order of their ids. Both orders start at a random position.
+//!   Each partition starts one rack further than the previous partition, and one broker further within each rack.
+//! - The first replica becomes the leader, and is therefore on an unfenced broker. For the other replicas, a rack's unfenced brokers are
+//!   used before its fenced brokers.
+//! - Racks and brokers are shuffled after every `n` partitions, where `n` is the number of unfenced brokers. Otherwise the same brokers
+//!   would always share partitions.
+//! - Every unfenced broker gets one partition to lead before any broker gets a second one. To ensure this, the search for a leader skips
+//!   brokers that already lead a partition, and racks in which all unfenced brokers do. Kafka differs: it skips nothing, so with 3 racks of
+//!   3 brokers, the same 3 brokers lead all 9 partitions between two shuffles.
 
 use std::collections::BTreeMap;
 
@@ -68,12 +69,14 @@ pub fn place(
 #[derive(Default)]
 struct RoundRobin {
     brokers: Vec<NodeId>,
-    /// The index in `brokers` of the first broker to return for the partition being placed.
+    /// Where the rotation starts for the partition being placed, as an index into `brokers`. For example, with the brokers `[a, b, c]` and
+    /// offset 1, the partition is offered `b`, then `c`, then `a`.
     offset: usize,
     /// How many brokers were already returned for the partition being placed.
     handed_out: usize,
     epoch: usize,
-    /// The brokers that were chosen as leaders. The list is cleared when every unfenced broker of the cluster has been chosen.
+    /// The brokers in `brokers` that were already chosen to lead a partition. Once every unfenced broker of the cluster has been chosen,
+    /// `Racks` clears this list in all racks, and each broker can be chosen again.
     have_led: Vec<NodeId>,
 }
 

@@ -8,10 +8,11 @@ use crate::layout::Layout;
 use crate::measures::{Load, Measure, TOLERANCE};
 use crate::{Availability, ClusterLoad, Health};
 
-/// For each round of planning, the minimum gain that a move needs (see `Candidate::gain`). The minimum falls from round to round, so the
-/// moves with the highest gain for their size come first. A move with a gain below the last minimum, 0.02, is made only to spread a
-/// partition over the racks or to drain a broker. A gain of 0.02 corresponds to taking load off a broker that is about 1 % outside the
-/// tolerance.
+/// The minimum gain that a move needs in each round of planning. The gain is how much a move lowers the cost, divided by the size of the
+/// move (see `Candidate::gain`). The minimum falls from round to round, so the moves with the highest gain are planned first.
+///
+/// The last minimum, 0.02, is roughly the gain of taking load off a broker that exceeds the tolerance by 1 % of the mean load. A move with
+/// a lower gain is planned only to spread a partition over the racks, or to drain a broker.
 const GAINS: [f64; 6] = [2.0, 1.0, 0.5, 0.2, 0.07, 0.02];
 
 /// The smallest improvement that makes a plan worthwhile: a broker's distance from the mean load has to shrink by 5 % of the mean.
@@ -26,8 +27,9 @@ pub struct Plan {
     pub loads: BTreeMap<NodeId, (Load, Load)>,
     /// Whether the plan spreads a partition over more racks.
     mends_racks: bool,
-    /// The largest imbalance that the plan improves, measured before the moves. An imbalance is the difference between a broker's load and
-    /// the mean, divided by the mean. An imbalance counts only if the plan reduces it by at least [`IMPROVEMENT_MIN`].
+    /// The largest imbalance that the plan corrects, as it was before the moves. An imbalance is the difference between a broker's load and
+    /// the mean, divided by the mean. It counts as corrected if the plan reduces it by at least [`IMPROVEMENT_MIN`]. For example, if the
+    /// plan takes one broker from 40 % to 38 % above the mean, and another from 30 % to 10 %, the value is 0.3.
     mended_distance: f64,
 }
 
@@ -51,8 +53,8 @@ pub enum Obstacle {
     Offline,
     /// The partition is being reassigned, and its target replicas include the broker that is to be drained.
     Moving,
-    /// The partition has another replica on the broker with this id, which is cordoned or not registered. A new assignment must not include
-    /// such a broker.
+    /// Besides the replica that has to move, the partition has a replica on a broker that is cordoned or not registered. The value is that
+    /// broker's id. The new assignment would still include that broker, which is not allowed.
     Unassignable(NodeId),
     /// No eligible broker has enough free disk space for the replica.
     NoRoom,
@@ -66,8 +68,11 @@ impl Move {
 }
 
 impl Plan {
-    /// Whether the plan spreads a partition over more racks, or brings an outlier closer to the mean load by at least 5 % of the mean. An
-    /// outlier is a broker whose load differs from the mean by more than `threshold` in some measure. `threshold` is a share of the mean.
+    /// Whether the plan is worth carrying out. It is if it does at least one of two things:
+    ///
+    /// - It spreads a partition over more racks.
+    /// - It brings an outlier closer to the mean load, by at least 5 % of the mean. An outlier is a broker whose load differs from the mean
+    ///   by more than `threshold` in some measure. For example, a `threshold` of 0.1 means 10 % of the mean.
     pub fn is_worthwhile(&self, threshold: f64) -> bool {
         self.mends_racks || self.mended_distance > threshold
     }

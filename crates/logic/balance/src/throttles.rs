@@ -52,7 +52,8 @@ pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTre
     lists.0.into_iter().map(|(topic, lists)| (topic, lists.map(value))).cold_collect()
 }
 
-/// Whether the cluster-wide defaults of both [`THROTTLED_RATES`] equal `rate`. Continuous balancing sets these defaults.
+/// Whether the throttle rates in the cluster look like the ones that continuous balancing sets. They do if the cluster-wide defaults of
+/// both [`THROTTLED_RATES`] equal `rate`, the rate that is configured for continuous balancing.
 pub fn has_own_rates(image: &MetadataImage, rate: u64) -> bool {
     let settings = image.configs.of(&ConfigResource::broker_defaults());
     THROTTLED_RATES.iter().all(|key| settings.get(*key) == Some(&rate.to_string()))

@@ -51,8 +51,7 @@ impl StreamsGroup {
         Ok(Admitted { replaces, topology, layout })
     }
 
-    /// Finds the member that has sent a heartbeat. Only for heartbeats that do not join the group, that is, with a member epoch other than
-    /// 0.
+    /// Finds the member that has sent a heartbeat. Must not be called for a joining heartbeat (member epoch 0).
     pub(super) fn sender(&self, request: &StreamsHeartbeat) -> Result<&MemberId, GroupError> {
         let found = match &request.instance_id {
             Some(instance_id) => self.static_member(instance_id, &request.member_id),
@@ -79,8 +78,9 @@ impl StreamsGroup {
         }
     }
 
-    /// Checks the member epoch of a heartbeat. Besides the member's current epoch, the previous epoch is accepted if all tasks that the
-    /// heartbeat reports are still assigned to the member. In that case the member has only missed a response.
+    /// Checks the member epoch of a heartbeat. Normally the heartbeat has to carry the member's current epoch. However, a member that has
+    /// missed a response still sends its previous epoch. That epoch is therefore accepted too, provided that all tasks that the heartbeat
+    /// reports are still assigned to the member.
     fn validate_epoch(&self, id: &str, request: &StreamsHeartbeat) -> Result<(), GroupError> {
         let current = self.assignment_of(id);
         let owned = request.owned.as_ref();
@@ -114,8 +114,8 @@ impl StreamsGroup {
                 Ok(sent.clone())
             }
             (None, Some(_)) => Err(GroupError::TooLarge.into()),
-            // The topology record is missing from the log. The error makes the member rejoin, and a joining heartbeat contains the
-            // topology.
+            // Neither the group nor the heartbeat has a topology, which means that the group's topology record is missing from the log. The
+            // error makes the member rejoin, and its joining heartbeat then supplies the topology.
             (None, None) => Err(GroupError::FencedMemberEpoch.into()),
         }
     }

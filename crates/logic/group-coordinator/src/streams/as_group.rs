@@ -43,8 +43,9 @@ impl Group for StreamsGroup {
     }
 
     fn loaded(&mut self, context: &mut EventContext<'_>) {
-        // `endpoints_epoch` is the version of the list of endpoints. Members may still have a version number from the previous coordinator,
-        // for a different list. The new number is derived from the wall clock, so that the two numbers are unlikely to be equal.
+        // A member gets the list of endpoints only if its version of the list differs from `endpoints_epoch`. Members may still have a
+        // version from the previous coordinator, and if that number were reused here, they would keep an outdated list. The numbering
+        // therefore starts from the wall clock, which makes a collision unlikely.
         self.endpoints_epoch = context.now.clock_ms.rem_euclid(1 << 30) as i32;
         self.restore_alarms(context);
     }
@@ -137,8 +138,11 @@ impl Group for StreamsGroup {
 }
 
 impl StreamsGroup {
-    /// Checks the member epoch of an offset commit. A commit with an outdated epoch is accepted if each of its partitions belongs to an
-    /// active task that the member still holds. The member must have received that task in the commit's epoch or earlier (KIP-1251).
+    /// Checks the member epoch of an offset commit. A commit with an outdated epoch is still accepted (KIP-1251) if both conditions hold
+    /// for each of its partitions:
+    ///
+    /// - The partition belongs to an active task that the member still holds.
+    /// - The member has received that task in the commit's epoch or earlier.
     fn validate_offsets(
         &self,
         id: &str,

@@ -27,8 +27,8 @@ pub(crate) struct StreamsEpoch {
     /// The topology epoch if all topics of the topology exist with the right partition counts; otherwise −1.
     pub(crate) validated_topology_epoch: i32,
     pub(crate) assignment_configs: BTreeMap<String, String>,
-    /// Two topology epochs from Kafka's plug-in for topology descriptions: the epoch whose description the plug-in has stored, and the
-    /// epoch whose description the plug-in has refused. Milena preserves both numbers, but does not use them.
+    /// Kafka stores topology descriptions through a plug-in, and records two topology epochs about it: the epoch whose description the
+    /// plug-in has stored, and the epoch whose description it has refused. Milena preserves both numbers, but does not use them.
     pub(crate) description_epochs: (i32, i32),
 }
 
@@ -71,8 +71,9 @@ pub struct StreamsGroup {
     /// While an assignment job runs: the token of the heartbeat that waits for the job, and the time at which the job began.
     pub(super) assigning: Option<(Token, i64)>,
     pub(super) moves: Moves,
-    /// The version of the list of endpoints. The version rises when a member's endpoint changes, or when the tasks of a member with an
-    /// endpoint change.
+    /// The version of the endpoint list, which tells members where to send interactive queries. The version rises when a member's endpoint
+    /// changes. The list also names the partitions at each endpoint, so the version rises too when a member that has an endpoint gains or
+    /// loses tasks.
     pub(super) endpoints_epoch: i32,
     /// The member that has asked the whole application to stop. The request stays in force until the group is empty.
     pub(super) shut_down_by: Option<String>,
@@ -133,8 +134,8 @@ impl StreamsGroup {
         }
     }
 
-    /// Applies a record, and adds the record to `context.step`, which collects the records that the current event appends to the log. If
-    /// these records do not fit into one batch, the append fails and all their changes are undone.
+    /// Applies a record to the group at once, and queues the record for the log. The queue is `context.step`, which collects all records of
+    /// the current event. If they do not fit into one batch, the append fails and all their changes are undone.
     pub(super) fn write(&mut self, record: StreamsRecord, context: &mut EventContext<'_>) {
         context.step.records.push(record.encode(&self.id));
         let before = self.apply(record);
@@ -158,8 +159,8 @@ impl StreamsGroup {
         process(one) == process(other)
     }
 
-    /// Finds the member with this `group.instance.id`. The member with the id `claimant` is checked first, which usually avoids a scan of
-    /// all members.
+    /// Finds the member with this `group.instance.id`. `claimant` is the member id that the caller expects to find. That member is checked
+    /// first, which usually avoids a scan of all members.
     pub(super) fn static_member(&self, instance_id: &str, claimant: &str) -> Option<&MemberId> {
         let mut members = self.members.get_key_value(claimant).into_iter().chain(&self.members);
         members.find(|(_, member)| member.instance_id.as_deref() == Some(instance_id)).map(|(id, _)| id)

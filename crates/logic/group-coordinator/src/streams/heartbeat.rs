@@ -115,8 +115,8 @@ fn updated(before: Option<&StreamsMember>, request: &StreamsHeartbeat) -> Stream
     }
 }
 
-/// Whether the change of a static member's metadata from `before` to `after` needs a rebalance. For example, a new client address needs no
-/// rebalance.
+/// Whether a static member's metadata has changed in a way that needs a rebalance. Not every change does: for example, a new client address
+/// does not affect the assignment.
 fn matters_to_assignor(before: &StreamsMember, after: &StreamsMember) -> bool {
     before.topology_epoch != after.topology_epoch
         || before.rack_id != after.rack_id

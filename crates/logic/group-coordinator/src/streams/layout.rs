@@ -1,13 +1,14 @@
 //! The layout of a topology in a cluster: how many partitions each internal topic needs, and how many tasks each subtopology has.
 //!
-//! 1. A repartition topic has the partition count that the application sets, or else the largest count among the inputs of the subtopology
-//!    that writes the topic.
-//! 2. Topics that are joined get equal partition counts. The user's topics cannot be changed, so a joined repartition topic takes the
-//!    count of the user's topics.
+//! 1. A repartition topic has the partition count that the application sets. If the application sets none, the subtopology that writes the
+//!    topic decides: the topic gets as many partitions as that subtopology's largest input.
+//! 2. Topics that are joined get equal partition counts. The user's topics cannot be changed, so a joined repartition topic takes the count
+//!    of the user's topics.
 //! 3. A subtopology has a task for each partition of its largest input topic. Each changelog topic has a partition for each task.
 //!
-//! The result depends on the order in which subtopologies are visited. Milena has to use the same order as Kafka, so that both compute the
-//! same partition counts. A coordinator assigns no tasks if existing internal topics differ from the counts that the coordinator computes.
+//! The counts depend on the order in which subtopologies are visited, and Milena has to use the same order as Kafka. The reason is that a
+//! coordinator assigns no tasks if an existing internal topic differs from the count that it computes. With another order, Milena could
+//! reject the internal topics that Kafka has created, and vice versa.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -34,7 +35,8 @@ pub(super) struct Layout {
     pub(super) partitions: BTreeMap<TopicName, i32>,
     /// The internal topics to create.
     pub(super) missing: Vec<InternalTopic>,
-    /// The reason why no tasks can be assigned, and the affected topics. Each topic maps to a possibly empty text for the status message.
+    /// The reason why no tasks can be assigned, and the affected topics. Each topic comes with a remark for the status message, such as
+    /// `partitions: 3, needed: 4`. The remark may be empty.
     pub(super) fault: Option<(TopicsFault, BTreeMap<TopicName, String>)>,
 }
 
@@ -78,7 +80,8 @@ impl Layout {
         self.parts.get(&task.subtopology).filter(|part| (0..part.tasks).contains(&task.partition))
     }
 
-    /// The topics that the task reads: the inputs of its subtopology, except topics with too few partitions for the task's index.
+    /// The topics that the task reads. The task with index `n` reads partition `n` of each input topic of its subtopology, so an input
+    /// topic that has no partition `n` is left out.
     pub(super) fn inputs_of(&self, task: &Task) -> impl Iterator<Item = &TopicName> {
         let inputs = self.subtopology_of(task).into_iter().flat_map(|part| &part.inputs);
         inputs.filter(|(_, partitions)| task.partition < **partitions).map(|(topic, _)| topic)
@@ -133,8 +136,13 @@ impl PartitionCounts<'_> {
         Ok(Layout { parts, partitions, missing: missing.into_values().collect(), fault })
     }
 
-    /// Decides the partition counts of repartition topics (step 1 in the module's documentation). Subtopologies are visited in rounds. A
-    /// subtopology's sink topics get their counts in the first round in which at least one input of the subtopology has a known count.
+    /// Decides the partition counts of repartition topics (step 1 in the module's documentation).
+    ///
+    /// A subtopology passes the largest count among its inputs on to the repartition topics that it writes, unless they already have a
+    /// count. An input may itself be a repartition topic whose count is not known yet, so the subtopologies are visited in rounds:
+    ///
+    /// - If no input has a known count, the subtopology waits for a later round.
+    /// - Otherwise the subtopology passes on the largest known count. This is final, even if another input later gets a larger count.
     fn size_repartition_topics(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let mut readers = BTreeMap::<_, Vec<_>>::new();
         for (at, subtopology) in all.iter().enumerate() {
@@ -170,9 +178,11 @@ impl PartitionCounts<'_> {
         }
     }
 
-    /// Gives joined topics equal partition counts (step 2 in the module's documentation). As in Kafka, a copartition group that contains
-    /// only repartition topics is a special case: if the application has set a count for any repartition topic of the topology, even for a
-    /// topic outside that copartition group, the copartition group takes that count.
+    /// Gives joined topics equal partition counts (step 2 in the module's documentation).
+    ///
+    /// A copartition group that contains only repartition topics is a special case. If the application has set a count for any repartition
+    /// topic of the topology, the copartition group takes that count, even if that topic is not in the group. That is intended, because
+    /// Kafka does the same.
     fn copartition(&mut self, all: &[&Subtopology]) -> Result<(), Undecided> {
         let internal = || all.iter().flat_map(|it| &it.repartition_source_topics);
         let repartitions: BTreeSet<_> = internal().map(|it| &it.name).cold_collect();

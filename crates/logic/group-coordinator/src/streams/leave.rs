@@ -14,8 +14,8 @@ use crate::timers::{MemberId, TimerKey};
 
 impl StreamsGroup {
     /// # Errors
-    /// `UnknownMemberId`, `FencedInstanceId`. If the heartbeat asks to shut down the application, the shutdown is recorded despite these
-    /// errors.
+    /// `UnknownMemberId`, `FencedInstanceId`. A heartbeat that fails with one of these errors can still have an effect: if it asks to shut
+    /// down the application, that request is recorded.
     pub(super) fn apply_leave(
         &mut self,
         request: &StreamsHeartbeat,
@@ -25,8 +25,9 @@ impl StreamsGroup {
         let id = self.sender(request)?.clone();
         if request.member_epoch == LEAVE_STATIC_EPOCH {
             let before = self.assignment_of(&id);
-            // Each task records the member epoch in which it was assigned, and an offset commit with an older epoch is refused. These
-            // epochs are reset to 0, so that the static member can commit offsets for its tasks as soon as it has rejoined.
+            // Each active task records the member epoch in which it was assigned, and an offset commit with an older epoch is refused. A
+            // static member starts again from epoch 0 when it rejoins. The tasks' epochs are therefore reset to 0 too, so that the member
+            // can commit offsets for its tasks as soon as it has rejoined.
             let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).cold_collect();
             let away =
                 TaskAssignment { epoch: LEAVE_STATIC_EPOCH, assigned, revoking: HeldTasks::new(), ..*before };
@@ -44,8 +45,8 @@ impl StreamsGroup {
         self.remove(id, context);
         self.write(StreamsRecord::Group(Some(self.epoch.clone().raised())), context);
         if self.members.is_empty() {
-            // An empty group needs no assignment. `made_at_ms: 0` makes the target look old, so the next member to join does not wait for
-            // the assignment interval.
+            // An empty group needs no assignment, so the target is marked as up to date. Its time (`made_at_ms`) is set to 0 so that the
+            // assignment interval has already passed when the next member joins.
             let target = TargetEpoch { epoch: self.epoch.epoch, made_at_ms: 0 };
             self.write(StreamsRecord::TargetEpoch(Some(target)), context);
         }

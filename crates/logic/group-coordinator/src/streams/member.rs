@@ -51,7 +51,7 @@ pub(crate) enum TaskState {
     Unrevoked = 2,
     /// The member waits for tasks that their previous holders have not released yet.
     Unreleased = 3,
-    /// A state that a newer broker version has written to the log, and that this version does not know.
+    /// A state that a newer broker has written to the log, and that this release of Milena does not know.
     Unknown = 127,
 }
 
@@ -106,8 +106,8 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// The number of changelog records by which the member's copy of the task's state lags behind; `None` unless the member has reported
-    /// both the offset sum and the end offset sum of the task.
+    /// How many changelog records the member's copy of the task's state is behind. The lag is the task's entry in `end_offsets` minus its
+    /// entry in `offsets`. Returns `None` unless the member has reported both.
     pub(super) fn lag(&self, task: &Task) -> Option<i64> {
         let known = |offsets: &TaskOffsets| offsets.get(task).copied().filter(|sum| *sum != i64::MAX);
         Some(known(&self.end_offsets)?.saturating_sub(known(&self.offsets)?))

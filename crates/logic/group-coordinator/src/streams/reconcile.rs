@@ -1,10 +1,15 @@
-//! Moves a member one step towards its *goal*: the member's target assignment, without the task moves that still wait for a warm-up (see
-//! `warm_ups`).
+//! Moves a member one step towards its *goal*. The goal is the member's target assignment, except that a task stays with its old owner
+//! until the task's warm-up has ended (see `warm_ups`).
 //!
-//! A member first revokes the tasks that are not in its goal. The member's epoch stays the same until the member has confirmed the
-//! revocation. Then the member gets the tasks of its goal that are free. A task is free if the member can get it without breaking two
-//! rules: at most one member runs the task as active, and at most one member of each process has the task in any role. A task that only
-//! changes its role is never revoked, so that the task's state stores stay open.
+//! 1. The member revokes the tasks that are not in its goal. Its epoch stays the same until it has confirmed the revocation.
+//! 2. The member gets those tasks of its goal that are free.
+//!
+//! A task is free if the member can get it without breaking either of these rules:
+//!
+//! - At most one member runs the task as active.
+//! - At most one member of each process has the task, in any role.
+//!
+//! A task that only changes its role is never revoked, so that the task's state stores stay open.
 
 use std::sync::Arc;
 
@@ -81,8 +86,8 @@ impl StreamsGroup {
         TaskAssignment { epoch: target_epoch, previous_epoch, state, assigned, revoking: HeldTasks::new() }
     }
 
-    /// Finds a member that holds the task and thereby prevents the member `id` from getting the task in `role`. The result may be `id`
-    /// itself, if that member is still revoking the task.
+    /// Finds a member that prevents the member `id` from getting the task in `role`, because it still holds the task. A member can block
+    /// itself: while it is revoking a task, it cannot get that task back.
     pub(super) fn blocker(&self, id: &MemberId, role: Role, task: &Task) -> Option<&MemberId> {
         let blocks = |held: Role, holder: &MemberId| {
             let changes_role = holder == id && self.assignment_of(id).has(held, task);

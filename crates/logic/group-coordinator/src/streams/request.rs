@@ -20,7 +20,7 @@ pub struct StreamsHeartbeat {
     /// The member epoch. A member sends 0 to join the group, and −1 to leave. A static member sends −2 to leave temporarily and keep its
     /// tasks.
     pub member_epoch: i32,
-    /// The version of the endpoint list that the member has last received.
+    /// The version of the endpoint list that the member has last received. The list tells members where to send interactive queries.
     pub endpoints_epoch: i32,
     /// The member's `group.instance.id`.
     pub instance_id: Option<String>,
@@ -48,7 +48,7 @@ pub struct StreamsHeartbeat {
     pub end_offsets: Option<Arc<TaskOffsets>>,
     /// Whether the member asks all members to stop.
     pub shuts_down: bool,
-    /// Whether the request version supports topology descriptions and [`StatusCode::MissingClientTags`] (v1+).
+    /// Whether the request has version 1 or later. Only those versions support topology descriptions and [`StatusCode::MissingClientTags`].
     pub knows_descriptions: bool,
 }
 
@@ -70,9 +70,10 @@ pub struct StreamsHeartbeatAnswer {
     pub tasks: Option<Tasks>,
     /// Whether the member should send the description of the topology (KIP-1331).
     pub wants_description: bool,
-    /// The version of the list of endpoints.
+    /// The current version of the group's endpoint list, which tells members where to send interactive queries.
     pub endpoints_epoch: i32,
-    /// The list of endpoints; `None` if the member already has this version.
+    /// The members' endpoints for interactive queries, each with the partitions that can be queried there. `None` if the heartbeat's
+    /// `endpoints_epoch` shows that the member already has the current list.
     pub endpoints: Option<Vec<EndpointPartitions>>,
     /// Missing internal topics. The caller creates these topics with the member's permissions, and reports failures with
     /// [`TopicsNotCreated`].
@@ -114,7 +115,7 @@ pub enum StatusCode {
     ShutdownApplication = 4,
     /// The next target assignment is not computed yet.
     AssignmentDelayed = 5,
-    /// The member has not set all client tags that the rack-aware placement of standby tasks uses.
+    /// The member lacks a `client.tag.*` setting for a tag in `streams.rack.aware.assignment.tags`. Standby tasks are placed by these tags.
     MissingClientTags = 6,
 }
 

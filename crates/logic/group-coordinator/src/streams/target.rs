@@ -72,8 +72,9 @@ impl StreamsGroup {
         heartbeat: AppliedHeartbeat,
         context: &mut EventContext<'_>,
     ) -> TaskJob {
-        // A new member gets an empty assignment record now, because the coordinator may stop before the job ends. A Kafka coordinator that
-        // loads this log cannot serve a member without an assignment.
+        // A new member normally gets its assignment record after the job has ended. If this coordinator stopped before that, the log would
+        // hold a member without an assignment, and a Kafka coordinator that loads the log could not serve that member. So the member gets
+        // an empty assignment record now.
         if !self.assignments.contains_key(&heartbeat.id) {
             let empty = Arc::new(self.assignment_of(&heartbeat.id).clone());
             self.write(StreamsRecord::Current(heartbeat.id.clone(), Some(empty)), context);
@@ -94,12 +95,15 @@ impl StreamsGroup {
         }
     }
 
-    /// Applies the result of an assignment job, unless a newer job has started. Then answers the heartbeat that waits for the job. If
-    /// members have joined or left during the job, the group epoch has risen, so another job follows. A static member that has rejoined
-    /// during the job gets the target that was computed for its former member id.
+    /// Applies the result of an assignment job, unless a newer job has started. Then answers the heartbeat that waits for the job.
+    ///
+    /// The members may have changed while the job ran:
+    ///
+    /// - If members have joined or left, the result is applied anyway. The group epoch has risen, so another job follows.
+    /// - If a static member has rejoined under a new member id, it gets the target that was computed for its former id.
     ///
     /// # Errors
-    /// `NotFinished` if the member has sent another heartbeat or has left, so that the waiting heartbeat is outdated.
+    /// `NotFinished` if the waiting heartbeat is outdated, because its sender has since sent another heartbeat or has left.
     pub(super) fn end_job(
         &mut self,
         assigned: TasksAssigned,

@@ -49,7 +49,8 @@ impl TopologyDescription {
 }
 
 impl StreamsGroup {
-    /// Stores the description of the topology. `others_bytes` is the size of the descriptions of all other groups of the shard.
+    /// Stores the description of the topology. All groups of a coordinator shard share one size limit for their descriptions, so the caller
+    /// passes `others_bytes`: the bytes that the other groups already use.
     ///
     /// # Errors
     /// `UnknownMemberId`, `InvalidRequest`, `DescriptionNotStored`.

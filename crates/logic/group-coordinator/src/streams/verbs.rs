@@ -80,8 +80,9 @@ impl Groups {
         }
     }
 
-    /// Creates the group for a member that joins, if the group id is unused or belongs to an empty classic group. The classic group's
-    /// committed offsets are kept. Returns the result of validating the heartbeat (`admit`), or `None` if no group was created.
+    /// Creates the group when its first member joins. The group id has to be unused, or belong to an empty classic group, whose committed
+    /// offsets are then kept. Returns `None` if no group was created. Otherwise returns the result of `admit`: the heartbeat is validated
+    /// here already, so that a refused heartbeat creates no group.
     fn create_streams_group(
         &mut self,
         request: &StreamsHeartbeat,

@@ -3,9 +3,11 @@
 //! The target assignment names the final owner of each task. A member's *goal* is the set of tasks that the member should have now: the
 //! member's target, except that a task stays with its old owner until the task's warm-up has ended.
 //!
-//! Task moves are not stored in the log. A new coordinator finds the moves by comparing the target with the current assignments. If the
-//! goal of a stable member changes, the coordinator raises the group epoch and the assignment epoch without computing a new target. The new
-//! epoch makes all members reconcile again.
+//! A goal can therefore change while the target stays the same, for example when a warm-up ends. But a stable member reconciles again only
+//! when the assignment epoch rises. So if the goal of a stable member changes, the coordinator raises the group epoch and the assignment
+//! epoch, without computing a new target. All members then reconcile again.
+//!
+//! Task moves are not stored in the log. A new coordinator finds the moves by comparing the target with the current assignments.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -126,8 +128,9 @@ impl StreamsGroup {
         Moves { by_task, is_current: true }
     }
 
-    /// Ends the warm-ups that have caught up, and starts queued warm-ups in their place. Clients before Kafka 4.4 report no task offsets,
-    /// so their lag is unknown. A warm-up with an unknown lag ends after twice `streams.task.offset.interval.ms`.
+    /// Ends the warm-ups that have caught up, and starts queued warm-ups in their place. A warm-up has caught up when its lag is at most
+    /// `streams.acceptable.recovery.lag`. The lag can be unknown, because clients before Kafka 4.4 report no task offsets. In that case the
+    /// warm-up ends after a fixed time: twice `streams.task.offset.interval.ms`.
     fn advance_moves(&mut self, settings: &StreamsGroupSettings, now_ms: i64) {
         let mut places = settings.warmup_replicas;
         for (task, it) in &mut self.moves.by_task {

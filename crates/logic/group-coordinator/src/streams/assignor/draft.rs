@@ -23,8 +23,9 @@ pub(super) struct Process {
     queue: Option<Queue>,
 }
 
-/// The number of tasks that a member may keep: `tasks / members`, rounded up. When a member reaches the quota, `members` falls by one and
-/// `tasks` falls by that member's tasks. For example, with 7 tasks and 3 members, the quotas are 3, 2 and 2.
+/// The number of tasks that a member may keep: `tasks / members`, rounded up. When a member reaches the quota, that member and its tasks
+/// are subtracted, which gives the quota for the remaining members. For example, with 7 tasks and 3 members, the quota is 3 at first. Once
+/// a member has 3 tasks, 4 tasks remain for 2 members, so the quota falls to 2.
 struct Quota {
     tasks: usize,
     members: usize,
@@ -58,8 +59,9 @@ impl Draft {
         self.targets[member].len() < if role == Role::Active { self.active.each() } else { self.total.each() }
     }
 
-    /// Among the members that `is_allowed` accepts, finds the member with the best copy of the task's state. A member with a worse copy is
-    /// chosen instead if that member has fewer tasks and also runs in a process with a lower load.
+    /// Chooses a member that has a copy of the task's state, among the members that `is_allowed` accepts. The members are visited from the
+    /// best copy to the worst (see `TaskPlacement::copies`), and the first one is the initial choice. A later member replaces the choice
+    /// only if it is less busy in both respects: it has fewer tasks, and its process has a lower load.
     pub(super) fn best_copy(
         &self,
         placement: &TaskPlacement,
@@ -122,8 +124,9 @@ impl Draft {
     }
 }
 
-/// The processes and their members, in the iteration order of Kafka's hash maps. Two details of Kafka's map of processes affect that order:
-/// the map is resized before an insertion, and the newest key of a bucket comes first.
+/// Groups the members by process. Kafka's assignor keeps processes and members in Java hash maps, whose iteration order decides ties. To
+/// get the same assignment, this function returns both in that order. For the map of processes, it has to imitate two details: the map is
+/// resized before an insertion rather than after it, and within a bucket the newest key comes first.
 fn processes(members: &[Candidate], order: &[usize]) -> Vec<Process> {
     let mut table = HashOrder::with_capacity(members.len());
     let mut by_id = BTreeMap::new();

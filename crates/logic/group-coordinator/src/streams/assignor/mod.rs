@@ -40,8 +40,9 @@ struct TaskPlacement {
     is_stateful: bool,
     /// The member that currently runs the task as an active task.
     owner: Option<usize>,
-    /// The members with a copy of the task's state, best copy first. Members that hold the task as a standby or warm-up task come before
-    /// other members. Within each of these two sets, the member with the higher sum of changelog offsets comes first.
+    /// The members with a copy of the task's state, best copy first. A member that holds the task as a standby or warm-up task ranks above
+    /// a member that only reports offsets for the task. Among members of the same kind, a higher sum of changelog offsets ranks higher.
+    /// Each entry is `(Reverse((is standby or warm-up, offset sum)), member)`.
     copies: Vec<(Reverse<(bool, i64)>, usize)>,
     /// The processes that have received the task so far, in any role.
     placed: Vec<usize>,
@@ -57,8 +58,8 @@ pub(super) fn assign(members: &[Candidate], layout: &Layout, settings: &StreamsG
     let mut placements = placements(members, &order, layout);
     let standbys = placements.iter().filter(|it| it.is_stateful).count() * settings.standby_replicas;
     let mut draft = Draft::new(members, &order, placements.len(), standbys);
-    // Tasks are visited in the order of their partition indexes, not grouped by subtopology, so that a member keeps some tasks of each
-    // subtopology.
+    // A member keeps its tasks in the order in which they are visited, until its quota is full. Tasks are therefore visited by partition
+    // index, not by subtopology: a member that has to give up tasks then still keeps some of each subtopology.
     let mut by_partition: Vec<_> = (0..placements.len()).collect();
     by_partition.sort_by_key(|at| placements[*at].task.partition);
     place_active(&mut draft, &mut placements, &by_partition);

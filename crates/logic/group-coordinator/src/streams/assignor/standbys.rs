@@ -1,8 +1,8 @@
-//! Places standby tasks. Each standby goes to a process that does not have the task yet. The assignor prefers the rack that shares the
-//! fewest tag values with the processes that already have the task.
+//! Places standby tasks. Each standby goes to a process that does not have the task yet.
 //!
-//! A *rack* is the set of processes with the same values of `streams.rack.aware.assignment.tags`. Without tags, all processes form a single
-//! rack.
+//! A *rack* is a set of processes that have the same value for every tag in `streams.rack.aware.assignment.tags`. Without tags, all
+//! processes form a single rack. The assignor prefers the rack that shares the fewest tag values with the processes that already have the
+//! task. For example, with the tags `zone` and `cluster`, a standby preferably goes to both another zone and another cluster.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,9 @@ use super::draft::Draft;
 use super::{Candidate, TaskPlacement};
 use crate::streams::{Role, StreamsGroupSettings};
 
-/// Places all standby tasks. Tasks are visited in the reverse of the order used for active tasks, so the tasks that members had to give up
-/// come first. Each such task can then stay with its previous member as a standby.
+/// Places all standby tasks. Tasks are visited in the reverse of the order used for active tasks. The reason: a member keeps its active
+/// tasks until its quota is full, so the tasks that it had to give up are the last in that order. In reverse order they come first, while
+/// the member may still have room to keep them as standbys.
 pub(super) fn place(
     draft: &mut Draft,
     placements: &mut [TaskPlacement],
@@ -44,7 +45,8 @@ pub(super) fn place(
     }
 }
 
-/// A member that already has the state of the task, and that may keep the task as a standby.
+/// Finds a member that already has the task's state and may get the task as a standby. The member that has run the task as active so far is
+/// tried first, then the members with a copy of the state.
 fn previous_holder(draft: &Draft, racks: &Racks, placement: &TaskPlacement) -> Option<usize> {
     let is_allowed = |member: &usize| {
         let process = draft.process_of[*member];
@@ -67,7 +69,8 @@ struct Racks {
 }
 
 struct Rack {
-    /// For each tag, a number that identifies the rack's value of that tag. A missing tag counts as a value like any other.
+    /// The rack's tag values, one for each tag in `streams.rack.aware.assignment.tags`. The values are replaced by numbers: for example,
+    /// all racks with `zone=a` have the same number at the position of `zone`. All racks that lack a tag also share a number for it.
     values: Vec<usize>,
     processes: Vec<usize>,
 }
@@ -98,7 +101,8 @@ impl Racks {
         })
     }
 
-    /// How many tag values the rack shares with the processes that have the task.
+    /// How similar the rack is to the places where the task already is. For each process that has the task, every tag in which that process
+    /// and the rack have the same value counts as 1.
     fn overlap(&self, rack: usize, placement: &TaskPlacement) -> usize {
         let pairs = placement.placed.iter().flat_map(|process| {
             self.all[self.of_process[*process]].values.iter().zip(&self.all[rack].values)
