@@ -14,7 +14,8 @@ const HEADERS: [(HeaderName, &str); 5] = [
     ),
     (header::CACHE_CONTROL, "no-store"),
     (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-    // With the policy `no-referrer`, browsers would not send the console's origin when they submit a form.
+    // The policy is not the stricter `no-referrer`, because browsers would then not send the console's origin when they submit a form. The
+    // console refuses a POST without that origin.
     (header::REFERRER_POLICY, "same-origin"),
     // Without this header, nginx would buffer streams.
     (HeaderName::from_static("x-accel-buffering"), "no"),

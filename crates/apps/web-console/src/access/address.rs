@@ -80,8 +80,9 @@ impl ConsoleAddress {
         format!("{}={id}; Path={}/; HttpOnly; SameSite=Lax{secure}{end}", self.cookie_name(), self.base())
     }
 
-    /// The name of the session cookie. Each console needs its own name: browsers share cookies between the ports of a host, and tunnels can
-    /// put the consoles of many machines on one host.
+    /// The name of the session cookie. Each console needs its own name, because browsers share cookies between the ports of a host. For
+    /// example, tunnels can put the consoles of many machines on different ports of `localhost`. With one name, these consoles would
+    /// overwrite each other's cookies.
     pub(crate) fn cookie_name(&self) -> String {
         let mut hasher = DefaultHasher::new();
         (&self.addresses, &self.names).hash(&mut hasher);

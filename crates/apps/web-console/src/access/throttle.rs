@@ -14,11 +14,12 @@ const WINDOW: Duration = Duration::from_secs(60);
 /// The limit on failed attempts for one user from one address.
 const OF_USER_THERE_MAX: usize = 5;
 
-/// The limit on failed attempts for one user from all addresses. The limit is higher than the limit for one address, so that one address
-/// alone cannot lock a user out.
+/// The limit on failed attempts for one user from all addresses together. The limit is higher than `OF_USER_THERE_MAX`, the limit for one
+/// user from one address, so that one address alone cannot lock a user out.
 const OF_USER_MAX: usize = 20;
 
-/// The limit on failed attempts from one address. Behind a proxy, all users have the same address.
+/// The limit on failed attempts from one address, for all users together. Behind a proxy, all users have the same address, and therefore
+/// share this limit.
 const OF_ADDRESS_MAX: usize = 30;
 
 /// The limit on all failed attempts together. This limit bounds the memory of the console, and the work of the brokers.

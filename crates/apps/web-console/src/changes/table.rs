@@ -96,8 +96,9 @@ pub(crate) const CHANGES: &[Change] = &[
         loss: "All its records, and the offsets of groups in it, are deleted. This cannot be undone.",
         fields: &[TOPIC, PARTITIONS, REPLICAS, SETTINGS],
         work: Commands(|values| {
-            // The topic still exists during the preview, so a dry run of its creation checks only the permission to create the topic. A
-            // second dry run, with an unused name, checks the partitions, replicas and settings.
+            // The preview needs two dry runs of the creation. The first uses the topic's own name. The topic still exists at that time, so
+            // this run checks only the permission to create the topic. The second uses an unused name, and therefore also checks the
+            // partitions, replicas and settings.
             let unused =
                 values.clone().with("topic", format!("{:.230}-milena-preview", values.text("topic")));
             let checks =

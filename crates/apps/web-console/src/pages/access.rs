@@ -85,8 +85,8 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
             .with("resource", text(row, "resource_type").to_lowercase().replace('_', "-"))
             .with("name", text(row, "name"))
             .with("prefix", if text(row, "pattern") == "PREFIXED" { "on" } else { "" });
-        // A row gets the link "Delete" only if the deletion form offers the row's operation and resource type. Otherwise the form would
-        // show a different ACL.
+        // A row gets the link "Delete" only if the deletion form offers the row's operation and resource type as choices. The form cannot
+        // preselect a value that it does not offer, so it would otherwise propose to delete a different ACL.
         let is_possible =
             OPERATION.allows(given.text("operation")) && RESOURCE.allows(given.text("resource"));
         visit.change("Delete", "delete-acl", &given).into_iter().filter(|_| is_possible).collect()

@@ -34,7 +34,8 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
         visit.session.notice.lock().get_or_insert(notice);
         return Ok(response::redirect(&visit.href((change.then)(&values))));
     }
-    // The preview runs again on confirmation, so that the change's first command does not run if a later command is known to fail.
+    // The preview's dry runs are repeated when the user confirms. If they show that one of the change's commands would fail, no command
+    // runs, so the change is not left half done by a foreseeable failure.
     let preview = match check(change, &values).and_then(|()| preview(visit, change, &values)) {
         Ok(preview) => preview,
         Err(failure) => return Ok(frame.page(ask(visit, change, &values, Some(&failure)))),
@@ -73,8 +74,11 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     Ok(frame.page(done))
 }
 
-/// Collects the values of a change's fields, except passwords. Browsers rewrite line ends in form fields, so a value that must stay
-/// unchanged is taken from the URL's parameters (`address`), or from the hidden form field `previewed`.
+/// Collects the values of a change's fields, except passwords. Browsers rewrite line ends in form fields, so values that must stay
+/// unchanged do not come from their own fields in `form`:
+///
+/// - After the preview, all values come from the hidden field `previewed`, which holds them URL-encoded.
+/// - Before the preview, a value that the user cannot edit comes from the URL's parameters (`address`).
 fn values(change: &Change, address: &Query, form: &Query) -> Query {
     let previewed = form.get("previewed").map(|encoded| Query::parse(encoded.as_bytes()));
     let asked = change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password));
@@ -105,7 +109,8 @@ fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
     let mut values = visit.query.clone();
     if let Some(like) = visit.query.get("like") {
         let described = topic::describe(visit, like)?;
-        // Fails if the user may not see the settings of the topic being copied. Otherwise the new topic would silently lack these settings.
+        // The `?` below fails the request if the user may not see the settings of the topic being copied. That is intended, because the new
+        // topic would otherwise silently lack these settings.
         described.failure.clone().map_or(Ok(()), Err)?;
         let [topic] = described.items() else { return Ok(values) };
         let Some(Value::Object(settings)) = topic.at("configs") else { return Ok(values) };

@@ -74,8 +74,8 @@ fn export(
         let text = format!("partition {partition} has no leader, so its records would be missing");
         return Err(Failure::runtime("partition", text));
     }
-    // This trial read stops at the first record. Only a Fetch reveals that the user may not read the topic, and that failure has to be
-    // reported before the download begins.
+    // A trial read, which stops at the first record, checks that the user may read the topic. Only a Fetch reveals a missing permission,
+    // and the failure has to be reported before the download begins.
     reader
         .read(&ranges, &mut |event| Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop }))?;
     let send = move |visit: &Visit, sink: &Sink| {

@@ -43,7 +43,7 @@ const OFFSETS: &[Column] = &[
     column("host", "host"),
 ];
 
-/// The columns for the offsets of a share group, whose partitions belong to no single member.
+/// The columns for the offsets of a share group. There is no column for the member, because members of a share group share partitions.
 const START_OFFSETS: &[Column] = &[
     column("topic", "topic"),
     column("partition", "partition"),

@@ -73,8 +73,10 @@ pub(crate) fn ask(
     frame.page(page)
 }
 
-/// Logs in with the token or password in `form`, and begins a new session. The new session keeps the logins of the browser's current
-/// session. `ids` are the session ids that the browser has sent; a successful login ends these sessions.
+/// Logs in with the token or password in `form`. A successful login replaces the browser's session with a new one, under a new id. The new
+/// session also keeps the logins of the old one (`frame.session`), so the user stays logged in at other clusters.
+///
+/// `ids` are the session ids in the request's cookies. After a successful login, none of these ids is valid any more.
 pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr) -> Response {
     let console = frame.console;
     let token = form.get("token").map(str::trim);

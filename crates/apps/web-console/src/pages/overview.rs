@@ -63,8 +63,9 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         lists(&mut page, visit, figures);
     }
     if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node)
-        // The node's figures come from this process, so no ACL protects them. The page shows them only to a user who may describe the
-        // cluster. The sample includes the broker's size only if the user has that permission, so the code checks for the size.
+        // The node's figures come from this process, so no ACL protects them. The page must therefore check for itself that the user may
+        // describe the cluster. The broker's size serves as the proof: a user's sample includes the size only if the user has that
+        // permission.
         && sample.figures.as_ref().is_ok_and(|it| it.nodes.get(id).is_some_and(|(_, flow)| flow.size.is_some()))
     {
         page.heading(&format!("Node {id}, in which this console runs"));
@@ -125,7 +126,7 @@ fn findings(page: &mut Page, sample: &Sample) {
 
 fn lists(page: &mut Page, visit: &Visit, figures: &Figures) {
     let mut busiest: Vec<_> = figures.topics.iter().filter(|(name, _)| !Figures::is_internal(name)).collect();
-    // The bits of positive floating-point numbers sort like the numbers.
+    // `f64` is not `Ord`, so the sort key uses the rate's bits, which for positive numbers sort like the numbers.
     busiest.cold_sort_by_key(|(_, it)| std::cmp::Reverse((it.flow.records.map(f64::to_bits), it.flow.size)));
     let busiest: Vec<_> = busiest.iter().take(TOP).map(|(name, topic)| topics::item(name, topic)).collect();
     page.heading("Busiest topics");

@@ -42,8 +42,9 @@ pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
     let empty = "No record is in flight. Delivery counts are known only while the group has members.";
     let actions = |row: &Value| Vec::from_iter(record(visit, "First record", row));
     page.result(visit, &result, Table::new("totals", Named::Nothing, empty).with(&actions));
-    // Brokers of Apache Kafka close the connection whenever they are asked for the records in flight. The command then returns an empty
-    // result and no failure. The page does not reload itself after such a result.
+    // Brokers of Apache Kafka close the connection whenever they are asked for the records in flight, so the page should not keep asking
+    // them. If only such brokers were asked, `result` has no items, and its failure was removed above. In that case the page does not
+    // reload itself.
     Ok(if result.items().is_empty() && result.failure.is_none() { page } else { page.live() })
 }
 

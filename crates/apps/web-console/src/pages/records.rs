@@ -188,8 +188,8 @@ pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
         };
         let begun_at = Instant::now();
         let ended = request.run(&mut reader, &mut search, &mut |search| match begun_at.elapsed() {
-            // The page already shows the results of a search that ran for `PAGE_TIME`. The search for this event stream starts over, and
-            // therefore sends nothing during its first `PAGE_TIME`.
+            // The page already shows the results of a search that ran for `PAGE_TIME`. The search for this event stream starts over, so at
+            // first it has found less than the page shows. It therefore sends nothing until it has also run for `PAGE_TIME`.
             elapsed if elapsed < PAGE_TIME => !sink.is_closed(),
             elapsed => tell(search) && elapsed < BOUND.0 && search.read.1 < BOUND.1,
         });

@@ -27,8 +27,9 @@ struct Parts {
     bytes: i64,
     largest: usize,
     sizes: Histogram<u64>,
-    /// The registers of HyperLogLog (Flajolet and others, 2007). Each hash belongs to one register. A register holds 1 plus the longest run
-    /// of leading zeros among its hashes.
+    /// The registers of HyperLogLog (Flajolet and others, 2007), which estimates the number of distinct items. The first `BITS` bits of an
+    /// item's hash choose a register, and the leading zeros of the remaining bits are counted. The register holds the highest count so far
+    /// plus 1, or 0 if no hash has chosen the register yet.
     registers: Vec<u8>,
 }
 

@@ -40,8 +40,9 @@ impl Serialize for Json<'_> {
             Value::Bytes(bytes) => json.serialize_str(&base64::encode(bytes)),
             Value::Tag(_, tagged) => Json(tagged).serialize(json),
             Value::Array(items) => json.collect_seq(items.iter().map(Json)),
-            // Serialization fails if a map key is a list or a map. Such a key would have to become a JSON string, and each level of nested
-            // keys would double the escaping of the quotes.
+            // Serialization fails if a map key is a list or a map, so the document is not decoded. That is intended: such a key would have
+            // to become a JSON string, with its quotes escaped. Each level of keys within keys would double the escaping, so a small
+            // document could produce a huge text.
             Value::Map(entries) => json.collect_map(entries.iter().map(|(key, it)| (Json(key), Json(it)))),
             plain => plain.serialize(json),
         }

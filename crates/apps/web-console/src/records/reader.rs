@@ -85,7 +85,7 @@ impl<'a> Reader<'a> {
         };
         let config = ConsumerConfig {
             isolation_level,
-            // Retention may delete records while they are read.
+            // Retention may delete records while they are read. The consumer then continues at the new log start offset.
             offset_reset: OffsetReset::Earliest,
             allow_auto_create_topics: false,
             fetch_max_wait: wait,

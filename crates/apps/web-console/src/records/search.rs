@@ -1,9 +1,11 @@
 //! Decides which offset ranges to read next, and which records go on a page. This module does no IO.
 //!
 //! For the order "oldest first", the search reads a partition forward from its beginning. For "newest first", the search steps backward
-//! from the partition's end, in growing ranges of offsets called windows. The records of all partitions are merged by timestamp, but the
-//! records of one partition always keep their offset order. The search therefore stops reading a partition as soon as a matching record of
-//! that partition does not fit on the page. The next page continues with that record, so no record is missed or repeated.
+//! from the partition's end, in growing ranges of offsets called windows.
+//!
+//! The records of all partitions are merged by timestamp, but the records of one partition always keep their offset order. So once a
+//! matching record does not fit on the page, no further record of its partition can be on the page, and the search stops reading that
+//! partition. The next page continues with the record that did not fit, so no record is missed or repeated.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -30,8 +32,8 @@ pub(crate) struct Search {
     order: Order,
     limit: usize,
     partitions: BTreeMap<i32, PartitionSearch>,
-    /// The records of the page so far. The map's key consists of [`PartitionSearch::rank`], the partition, and the offset. The offset is
-    /// negated if the newest records come first.
+    /// The records of the page so far, in the order in which the page shows them. The map's key is `(rank, partition, offset)`, where the
+    /// rank ([`PartitionSearch::rank`]) comes from the timestamp. The offset is negated if the newest records come first.
     best: BTreeMap<(i64, i32, i64), Found>,
     /// The number of offsets in all ranges when the search began.
     offsets: u64,
@@ -50,11 +52,13 @@ struct PartitionSearch {
     is_closed: bool,
     /// How many offsets the search reads from this partition in its next step (the next window).
     width: i64,
-    /// The sort key of the partition's last matching record: the record's timestamp, negated if the newest records come first. This key
-    /// never decreases, even if timestamps are out of order.
+    /// The sort key of the partition's last matching record: the record's timestamp, negated if the newest records come first. If
+    /// timestamps are out of order, the key stays at its highest value so far, so that the partition's records keep their offset order. For
+    /// example, with the oldest records first, the timestamps 10, 30, 20 get the keys 10, 30, 30.
     rank: i64,
-    /// The last matching records of the current window, in offset order. At most `limit + 1` records are kept: `limit` records fill the
-    /// page, and one more record ends the search in this partition.
+    /// The matching records of the current window, in offset order; used only if the newest records come first. Only the last `limit + 1`
+    /// matches are kept. `limit` records are enough to fill the page. The extra record then does not fit, which ends the search in this
+    /// partition.
     matched: VecDeque<Found>,
     window_bytes: u64,
 }

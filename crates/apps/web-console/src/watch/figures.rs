@@ -173,8 +173,9 @@ fn progress(earlier: &BTreeMap<TopicPartition, i64>, partition: &TopicPartition,
     earlier.get(partition).map_or(0, |earlier| committed.saturating_sub(*earlier).max(0)) as f64
 }
 
-/// The rates and the size of a partition. `before` is `None` if there is no earlier snapshot, and `Some(None)` if that snapshot lacks the
-/// partition. Such a partition may be new, or may only just have become visible.
+/// The rates and the size of a partition. `before` is the partition in the earlier snapshot: `None` if there is no earlier snapshot, and
+/// `Some(None)` if that snapshot lacks the partition. In both cases the rates are unknown. A partition that the snapshot lacks is not
+/// assumed to have grown from zero: it may be new, but it may also only just have become visible.
 fn flow(before: Option<Option<&PartitionSnapshot>>, after: &PartitionSnapshot, seconds: f64) -> Flow {
     let growth = |of: fn(&PartitionSnapshot) -> Option<i64>| Some(of(after)?.saturating_sub(of(before??)?));
     // The growth is negative if the topic was deleted and created again, because the new topic's offsets begin at 0.

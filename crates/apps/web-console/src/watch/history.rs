@@ -70,8 +70,9 @@ impl History {
         minutes.filter(|(_, mean)| !mean.is_nan()).map(|(minute, mean)| (minute, f64::from(*mean))).collect()
     }
 
-    /// Adds `flows` to the histories of one kind of subject, such as topics. Only the top `max` subjects of this kind keep a history. A
-    /// subject's rank depends on its `measure`, summed over its history and this sample.
+    /// Adds a sample's `flows` to the histories of one kind of subject, such as topics. Only the `max` subjects of this kind with the
+    /// highest weight keep a history. A subject's weight is the sum of its values for `measure`: all values in its history, plus the value
+    /// in this sample.
     fn keep(
         &mut self,
         max: usize,
@@ -83,8 +84,8 @@ impl History {
         let weight = |(subject, flow): &(Subject, Flow)| {
             let earlier = self.0.get(subject).map(|all| all[measure as usize].sum());
             let weight = earlier.unwrap_or(0.0) + value(flow, measure).unwrap_or(0.0);
-            // The bits of positive floating-point numbers sort like the numbers. Among equal weights, a subject that
-            // already has a history comes first.
+            // `f64` is not `Ord`, so the sort key uses the weight's bits, which for positive numbers sort like the numbers. Among equal
+            // weights, a subject that already has a history comes first.
             std::cmp::Reverse((weight.to_bits(), earlier.is_some()))
         };
         flows.sort_by_cached_key(weight);

@@ -222,8 +222,8 @@ impl Sampler<'_> {
                 state.is_looked_at = false;
                 state.is_requested = false;
             });
-            // Each sample runs on a new thread. The allocator keeps a thread's freed memory until the thread works again or ends. If the
-            // sampler thread did the work itself, it would hold that memory while it sleeps.
+            // Each sample runs on a new, short-lived thread, to save memory. The allocator keeps a thread's freed memory until the thread
+            // works again or ends. If the long-lived sampler thread did the work itself, it would hold that memory while it sleeps.
             let sampled = std::thread::scope(|threads| {
                 let sample = || {
                     let _context = self.runtime.enter();
@@ -237,8 +237,8 @@ impl Sampler<'_> {
             if !sampled {
                 self.snapshot = None;
             }
-            // The pause normally grows with the sample's duration. A sample that has waited for an unresponsive broker is an exception:
-            // waiting puts no load on the cluster, and an outage needs frequent samples.
+            // The pause normally grows with the sample's duration, to limit the load on a large cluster. It does not grow if the sample was
+            // slow because a broker did not respond: waiting puts no load on the cluster, and an outage needs frequent samples.
             let is_whole =
                 self.snapshot.as_ref().is_some_and(|it| it.silent.is_empty() && it.problem.is_none());
             let rest = if is_whole { begun_at.elapsed() * REST_FACTOR } else { Duration::ZERO };
@@ -294,7 +294,8 @@ impl Sampler<'_> {
 
 /// Measures the latency of a DescribeCluster request, and takes a snapshot. Returns the latency in milliseconds, and the snapshot.
 async fn measure(admin: &Admin) -> Result<(f64, Snapshot), ClientError> {
-    // Only a new connection shows whether the cluster still accepts the login.
+    // An open connection stays authenticated after a password change, so only a new connection shows whether the cluster still accepts the
+    // login. The first request opens that connection; only the second request is timed.
     let new = Admin::new(NetworkClient::new(admin.client().config().clone()));
     new.describe_cluster(FencedBrokers::Excluded).await?;
     let asked_at = Instant::now();

@@ -69,8 +69,8 @@ struct PendingFetch {
     request: ShareFetch,
     /// The share partition for each partition of the request; `None` if this broker does not lead the partition.
     share_partitions: Vec<Option<Arc<LedSharePartition>>>,
-    /// For each partition of the request, a check that the state in memory still matches the share coordinator's state. Records are
-    /// delivered only after the check has passed.
+    /// For each partition of the request, the check that must pass before this fetch delivers records. In a check, the driver task verifies
+    /// that the state in memory still matches the share coordinator's state.
     checks: Vec<Check>,
     limits: Limits,
     isolation: Isolation,
@@ -114,9 +114,12 @@ impl ShareGroups {
             return results;
         }
         loop {
-            // The fetch registers in the purgatory before it tries to acquire records, so that it misses no change of a partition. The
-            // purgatory calls the closure after each change, but also at the first poll, when nothing has changed. `is_first` makes the
-            // closure ignore that first call.
+            // The fetch first registers in the purgatory (`wait`), and only then tries to acquire records. In this order it misses no
+            // change of a partition.
+            //
+            // The purgatory calls the closure after each change, and the wait ends when the closure returns `Some`. But the purgatory also
+            // calls the closure at the first poll (`now_or_never` below), when nothing has changed. `is_first` makes the closure return
+            // `None` for that call.
             let keys = pending.request.partitions.iter().map(|partition| partition.id());
             let mut is_first = true;
             let mut changed = pin!(
@@ -328,8 +331,8 @@ fn is_aborted(batch: &BatchPlace, read: &PartitionRead) -> bool {
     })
 }
 
-/// The part of `region` from the batch of the first acquired record to the batch of the last acquired record; `None` if no record is
-/// acquired.
+/// Trims `region` to the batches that contain the acquired records. The result begins with the batch of the first acquired record, and ends
+/// with the batch of the last. Returns `None` if no record is acquired.
 fn containing(
     region: &FileRegion,
     places: &[BatchPlace],

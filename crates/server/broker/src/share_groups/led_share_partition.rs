@@ -44,9 +44,11 @@ impl LedSharePartition {
         }
     }
 
-    /// Whether the state in memory is still valid, given that this broker now leads the partition in `epoch` (`None`: not the leader). The
-    /// state is valid if `epoch` is at most `led_until + 1`. Another broker cannot have led in between, because moving the leadership away
-    /// and back raises the epoch by at least two.
+    /// Whether the state in memory is still valid. `epoch` is the leader epoch in which this broker now leads the partition; `None` if this
+    /// broker is not the leader. The state is valid if no other broker can have led since the state was loaded.
+    ///
+    /// Moving the leadership away and back raises the epoch by at least two, so an `epoch` up to `led_until + 1` is safe. For example, with
+    /// `led_until` at 5, the state is valid in epoch 6 (and `led_until` advances to 6), but not in epoch 7.
     pub(super) fn is_current(&self, epoch: Option<LeaderEpoch>) -> bool {
         let follows = |LeaderEpoch(epoch)| {
             let next = |until: i32| (epoch <= until.saturating_add(1)).then_some(until.max(epoch));

@@ -142,8 +142,9 @@ impl ShareGroups {
         }
     }
 
-    /// If a check is due, verifies that the share coordinator still has the state epoch and the start offset in `stored`. Comparing only
-    /// the state epoch is not enough, because state epochs start over when a group is deleted and created again.
+    /// If a check is due, verifies that the group's state was not reset: the share coordinator must still have the state epoch and the
+    /// start offset in `stored`. Comparing only the state epoch is not enough. State epochs start over when a group is deleted and created
+    /// again, so the new group may have the same state epoch as the old one.
     async fn check(
         &self,
         share_partition: &LedSharePartition,

@@ -22,8 +22,8 @@ use crate::CoordinatorTopic;
 use crate::coordinators::share::ShareCoordinator;
 use crate::coordinators::{Asked, Unavailable};
 
-/// How long a call to the share coordinator is retried. The timeout is shorter than 30 s, the default of
-/// `group.share.initialize.retry.interval.ms`.
+/// How long a call to the share coordinator is retried. The retries should end before the group coordinator starts the initialization of a
+/// share partition again, which by default happens after 30 s (`group.share.initialize.retry.interval.ms`).
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The first pause between two attempts. The pause doubles with each attempt.

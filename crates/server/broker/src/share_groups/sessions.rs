@@ -156,8 +156,9 @@ impl ShareGroups {
             .cloned()
             .filter(|share_partition| self.is_current(share_partition));
         let acknowledge = |partition: &mut SharePartition| {
-            // The response waits for all changes so far, including the changes of earlier requests. For example, an acknowledgement below
-            // the start offset changes nothing, but must not be confirmed before that start offset is durable.
+            // The response waits until all changes so far are durable, including the changes of earlier requests, because this
+            // acknowledgement may rely on them. For example, an earlier request has advanced the start offset, and this request
+            // acknowledges a record below it. That changes nothing, but must not be confirmed before the new start offset is durable.
             partition
                 .acknowledge(&member.member_id, acknowledgements, &limits, now_ms)
                 .map(|()| partition.ticket())

@@ -114,9 +114,10 @@ impl TieredStorage {
         let new =
             NewSegment { batches: Box::new(Batches(batches)), is_compressed, indexes: by_kind(indexes) };
         let copied = self.segments.copy(&segment, new, &partition.tier().meter, admit).await;
-        // If this broker may no longer copy the partition (`may_copy`), the copy is not marked as finished. The next leader may already
-        // have copied the same records in a segment with different start and end offsets. Of overlapping copies, Apache Kafka's brokers
-        // read only the one that has finished last. So finishing this copy would hide the next leader's copy from those brokers.
+        // If this broker may no longer copy the partition (`may_copy`), even a successful upload is marked for deletion, not as finished.
+        // The reason is a change of leader: the next leader may already have copied the same records, in a segment with different start and
+        // end offsets. When two copies overlap, Apache Kafka's brokers read only the one that has finished last. So finishing this copy
+        // would hide the next leader's copy from those brokers.
         let (state, custom_metadata) =
             match copied.clone().and_then(|custom| check_may_copy().map(|()| custom)) {
                 Ok(custom) => (
@@ -129,7 +130,8 @@ impl TieredStorage {
         let written = self.ledger.write(shard, vec![Event::Changed(change)]).await;
         let is_known = shard.state().ledger.tier(&partition.id()).entry(segment.id.id).is_some();
         if !is_known {
-            // The segment was deleted from the ledger while its objects were being written.
+            // The segment was deleted from the ledger during the upload. That deletion has missed any objects that were written after it,
+            // so the objects are deleted here.
             self.segments.delete(std::slice::from_ref(&segment)).await?;
         }
         copied?;

@@ -20,9 +20,9 @@ const EARLIEST_LOCAL: (i64, i16) = (-4, 8);
 const EARLIEST_PENDING_UPLOAD: (i64, i16) = (-6, 11);
 
 impl TieredStorage {
-    /// Finds the follower's new local log start offset, with the leader epochs and the producer state at that offset. The offset is the end
-    /// of a remote segment, and the leader has all later records on its disk. Returns `None` if the follower can continue at its own log
-    /// end offset, or at the leader's log start offset.
+    /// Finds the offset at which a follower starts a new local log, and the leader epochs and the producer state at that offset. The offset
+    /// is the end of a remote segment. The leader has all later records on its disk, so the follower can fetch from there. Returns `None`
+    /// if the follower needs nothing from remote storage: it can continue at its own log end offset, or at the leader's log start offset.
     pub(crate) async fn find_start(
         &self,
         partition: &Arc<Partition>,
@@ -45,7 +45,8 @@ impl TieredStorage {
         let ask = |query| self.ledger.leaders.list_offset(leader, partition.name(), query, follower);
         let mut fetch_start = ask(EARLIEST_LOCAL).await.map_err(TierError::Leader)?;
         if self.config().follows_from_tiers_end && partition.log().is_empty() {
-            // If this query fails, the error is ignored: the leader's version may not support the query, or the leader may not have read
+            // KIP-1023: an empty follower skips the records that are already in remote storage. If the query for the first offset that is
+            // not uploaded yet fails, the error is ignored: the leader's version may not support the query, or the leader may not have read
             // the ledger yet. The follower then starts at an earlier offset, and merely fetches more records.
             fetch_start = fetch_start.max(ask(EARLIEST_PENDING_UPLOAD).await.unwrap_or_default());
         }

@@ -104,9 +104,9 @@ impl TieredStorage {
         Ok(DueWork { copies, removals: segments, is_switched_off: false, has_new_start })
     }
 
-    /// Explains why closed segments are not copied yet. `first` is the oldest of these segments. Warnings about retention and disk space
-    /// are added only if `first` was already due at the previous inspection, because every closed segment normally waits until the next
-    /// inspection.
+    /// Explains why closed segments are not copied yet. `first` is the oldest of these segments. It is normal for a closed segment to wait
+    /// until the next inspection. Warnings about retention and disk space are therefore added only if the wait is longer: if `first` was
+    /// already due for copying at the previous inspection.
     fn waits(
         &self,
         partition: &Partition,

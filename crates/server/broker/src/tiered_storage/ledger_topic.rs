@@ -199,8 +199,8 @@ impl LedgerTopic {
                     Some(error) => Err(error),
                     None => self.read_to_end(&shard).await,
                 };
-                // If a read fails after more than 400 ms, the shard's leader counts as unreachable. The remaining shards of that leader
-                // then fail with the same error, without a request.
+                // A read that takes more than 400 ms and then fails is taken to mean that the shard's leader is unreachable. To avoid the
+                // same wait for each remaining shard of that leader, those shards fail with the same error, without a request.
                 lost = lost.or(outcome.clone().err().filter(|_| began.elapsed().as_millis() > 400));
                 outcomes.push((shard.id.partition, outcome.map(|()| shard)));
             }

@@ -52,8 +52,8 @@ impl Limits {
         loop {
             let rate = rate() as f64;
             let now = Instant::now();
-            // `debt` counts the bytes of earlier transfers that the rate limit has not covered yet. A remaining wait of at most one
-            // millisecond is skipped, because timers have a resolution of one millisecond.
+            // `left` is the debt that will remain one millisecond from now: the bytes of earlier transfers that the rate limit has not
+            // covered by then. Looking ahead skips any wait of at most one millisecond, which is the resolution of timers.
             let left = debt.0 - rate * (now - debt.1 + Duration::from_millis(1)).as_secs_f64();
             if left <= 0.0 {
                 *debt = (bytes as f64, now);

@@ -24,9 +24,9 @@ use crate::partition::{Partition, TierError};
 /// The shortest time between two rounds (runs of the periodic task), unless the configured interval is shorter. If a round could not read
 /// all of `__remote_log_metadata`, the round is repeated after this time.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The disk space that each replica of `__remote_log_metadata` reserves. On a full disk, copying segments to remote storage frees space,
-/// but a copy can begin only after a write to `__remote_log_metadata`. The reserve is large enough for the ledger events of one day of
-/// failed copies.
+/// The disk space that each replica of `__remote_log_metadata` reserves, so that a broker can recover from a full disk. Copying segments to
+/// remote storage frees space, but each copy must begin with a write to `__remote_log_metadata`, which itself needs space. A failed copy
+/// also writes to that topic; the reserve is large enough for one day of failed copies.
 const LEDGER_RESERVE_BYTES: u64 = 1 << 20;
 
 type Shards = Result<Vec<Result<Arc<Shard>, TierError>>, TierError>;
@@ -169,8 +169,8 @@ impl Rounds {
     }
 
     /// Deletes the remote segments of deleted topics. The broker that last led a partition begins to delete immediately. Because that
-    /// broker may fail, the other brokers also begin, but later: in the order of their ids, one `remote.log.manager.task.interval.ms`
-    /// apart.
+    /// broker may fail, the other brokers also begin, but later and one by one. The broker with the lowest id waits for one
+    /// `remote.log.manager.task.interval.ms`, the broker with the next id waits for two intervals, and so on.
     fn remove_due_orphans(&mut self, shards: &[Arc<Shard>], sweeps: bool) {
         let metadata = self.tier.partitions.metadata().clone();
         let now = Instant::now();
@@ -259,8 +259,8 @@ impl TieredStorage {
         all
     }
 
-    /// Finds the remote segments of a partition whose remote storage is switched off, and returns them as due for deletion. Segments with a
-    /// leader epoch later than `epoch` are left out.
+    /// Finds the remote segments of a partition whose remote storage is switched off, and returns them as due for deletion. `epoch` is the
+    /// leader epoch in which this broker leads. Segments with a later epoch are left out, because a later leader has copied them.
     fn inspect_switched_off(partition: &Partition, epoch: LeaderEpoch, shard: &Shard) -> Option<DueWork> {
         let state = shard.state();
         let removals: Vec<_> =

@@ -33,8 +33,8 @@ impl TieredStorage {
         self.removals.note(&listed, config.backoff);
         drop(permit);
         let mut listed = listed?;
-        // The ledger is read again now that the store's objects have been listed. A segment is added to the ledger before its objects are
-        // uploaded, so this read includes every segment that was copied before the listing.
+        // The ledger must be read after the listing, or a segment that has just been copied would be reported as unknown. A segment is
+        // added to the ledger before its objects are uploaded, so this read includes every segment that was copied before the listing.
         let shard = self.ledger.current(id).await?;
         let (abandoned, found) = {
             let state = shard.state();
@@ -58,8 +58,9 @@ impl TieredStorage {
             let incomplete = named(missing.iter());
             tracing::warn!(code = "remote-storage", partition = %partition.name(), unknown, incomplete, "the segments in remote storage are not those of __remote_log_metadata");
         }
-        // An abandoned segment is a segment that was deleted before its copy had finished. The sweep deletes each abandoned segment again,
-        // even if the store's listing shows no object of the segment, because listings do not show unfinished uploads.
+        // An abandoned segment is a segment that was deleted before its copy had finished. The copying broker may have gone on uploading
+        // after the deletion, so the sweep deletes each abandoned segment again. It does so even if the store's listing shows no object of
+        // the segment, because listings do not show unfinished uploads.
         self.delete_objects(&abandoned, &abandoned, &status.meter).await
     }
 }

@@ -43,8 +43,9 @@ impl TieredStorage {
             let is_open = |producer: &ProducerEntry| {
                 producer.current_transaction_first_offset.is_some_and(|it| it < end)
             };
-            // The producer snapshot is used only if the whole segment matches this replica's log. If the segment diverges from the log, the
-            // snapshot reflects records that this replica does not have.
+            // The search ends if the segment's producer snapshot shows that no transaction from before `end` is still open. The snapshot
+            // describes the end of the segment, so it is used only if the whole segment matches this replica's log. If the segment diverges
+            // from the log, the snapshot reflects records that this replica does not have.
             if from == span.segment.end
                 && !self
                     .index(partition, &span.segment, Index::Producers, decode_producer_snapshot)

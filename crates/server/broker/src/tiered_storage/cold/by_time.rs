@@ -14,9 +14,11 @@ use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
-    /// For each pair of a partition and a time in `searches`, finds the first remote record with a timestamp at or after that time. Only
-    /// offsets below the local log start offset are searched. The caller has to search the local log first, because the local log start
-    /// offset may advance at any time. If `timeout` is `None`, `remote.list.offsets.request.timeout.ms` applies.
+    /// For each pair of a partition and a time in `searches`, finds the first remote record with a timestamp at or after that time. If
+    /// `timeout` is `None`, `remote.list.offsets.request.timeout.ms` applies.
+    ///
+    /// Only offsets below the local log start offset are searched, and that offset may advance at any time. The caller therefore has to
+    /// search the local log first. In the opposite order, both searches would miss a segment that leaves the local disk between them.
     #[io::boxed]
     pub async fn find_by_time(
         &self,

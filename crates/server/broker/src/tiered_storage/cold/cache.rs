@@ -58,8 +58,8 @@ pub(super) struct DownloadRequest {
 pub(super) struct SegmentInfo {
     pub(super) open: Option<OpenSegment>,
     pub(super) index: Option<Arc<SparseIndex>>,
-    /// The aborted transactions for reads of this segment, as `(end, transactions)`. Each transaction began before the offset `end`, and
-    /// was aborted in this segment or later.
+    /// The aborted transactions that a read_committed fetch from this segment needs, as `(end, transactions)`. The list is valid for reads
+    /// below the offset `end`: it holds the transactions that began before `end`, and were aborted in this segment or later.
     pub(super) aborted: Option<(Offset, Arc<[AbortedTransaction]>)>,
 }
 
@@ -126,7 +126,8 @@ impl Cache {
         evicted.into_iter().map(|entry| entry.loaded).collect()
     }
 
-    /// The maximum size of one window in bytes, chosen so that the cache has room for four windows of each segment that is being read.
+    /// The maximum size of one window in bytes. The cache's size limit `bytes_max` is divided equally among the segments that are being
+    /// read, with room for four windows of each segment. For example, 1 GiB and 8 segments give windows of at most 32 MiB.
     pub(super) fn fair_window_bytes(&self, bytes_max: u64) -> u64 {
         let fresh = Instant::now() + IDLE_TIMEOUT_WHEN_READ;
         let read =

@@ -16,8 +16,12 @@ use crate::tiered_storage::TieredStorage;
 /// The size of a reader's first window, 1 MiB. While the reader reads sequentially, the size doubles with each window, up to 32 MiB.
 const WINDOW_BYTES_MIN: u64 = 1 << 20;
 const WINDOW_BYTES_MAX: u64 = 32 << 20;
-/// The maximum number of attempts to download a window (a part of a segment). Four attempts cover this case: the first fails to continue
-/// where the previous window ended, the second returns damaged data, and the last two are compared with each other.
+/// The maximum number of attempts to download a window (a part of a segment). Four attempts are enough for this sequence:
+///
+/// 1. The download tries to continue where the previous window ended, and fails.
+/// 2. The download returns damaged data.
+/// 3. The download has unexpected offsets or leader epochs. No checksum covers these fields, so the data needs confirmation.
+/// 4. The download has the same offsets and epochs as the third, and is accepted.
 const ATTEMPTS: usize = 4;
 
 fn damaged(segment: &RemoteSegment, reason: impl std::fmt::Display) -> TierError {
@@ -31,8 +35,9 @@ fn is_damage(error: &TierError) -> bool {
 }
 
 impl TieredStorage {
-    /// Downloads a window that contains `offset`, and adds the window to the cache. `after` is the reader's previous window, if any. If
-    /// `after` is given, the new window is up to twice as large as `after`, and begins with the incomplete batch at the end of `after`.
+    /// Downloads a window that contains `offset`, and adds the window to the cache. `after` is the reader's previous window, if any. In
+    /// that case the new window is up to twice as large as the previous one. The previous window may end in the middle of a batch; the new
+    /// window then begins with a copy of that incomplete batch.
     pub(super) async fn download(
         &self,
         partition: &Arc<Partition>,
@@ -81,7 +86,8 @@ impl TieredStorage {
         let meter = &partition.tier().meter;
         let (mut position, anchor) = match &after {
             Some(after) => (after.next_position, offset),
-            // Reading from the beginning of the segment is cheaper here than downloading the offset index.
+            // If `offset` is the segment's first offset, or the segment is small, the download begins at byte 0. That is cheaper than
+            // downloading the offset index to find the position of `offset`.
             None if offset == segment.start || segment.bytes <= WINDOW_BYTES_MIN => (0, segment.start),
             None => self.sparse_index(partition, segment).await?.before(offset),
         };
@@ -141,8 +147,9 @@ impl TieredStorage {
             let open = self.open(partition, segment).await?;
             let meter = &partition.tier().meter;
             let content = self.segments.index(&open, index, meter).await?;
-            // An index is verified by comparing two downloads. Two kinds of index need no second download: the producer snapshot has a
-            // checksum, and a wrong position in the offset index is noticed when the downloaded window is verified.
+            // An index without a checksum is verified by downloading it twice and comparing the results. The producer snapshot has a
+            // checksum, so one download is enough. The offset index also needs only one download: if it gives a wrong position, the window
+            // that is downloaded from that position fails its own verification.
             let is_verified_later = matches!(index, Index::Producers | Index::Offsets);
             let is_sound = is_verified_later || content == self.segments.index(&open, index, meter).await?;
             decode(&content)

@@ -51,9 +51,10 @@ impl TieredStorage {
         let needs_aborted = request.isolation == Isolation::ReadCommitted;
         let span = span_of(partition, &*self.ledger.shard(partition.id())?, offset);
         let visible_end = if needs_aborted { read.last_stable_offset } else { read.high_watermark };
-        // A read_committed fetch waits until the last stable offset has reached `span.end`. Until then, the replica may not know which of
-        // the segment's transactions were aborted. The last stable offset can be that low when the replica has just started a new local log
-        // at the end of this segment.
+        // `span` is the part of the remote segment that matches this replica's log. A read_committed fetch waits until the last stable
+        // offset has reached `span.end`, because until then the replica may not know which of the segment's transactions were aborted. The
+        // wait is needed when the replica has just started a new local log at the end of this segment: its last stable offset can then
+        // still be inside the segment.
         if needs_aborted && span.as_ref().is_some_and(|span| span.end > visible_end) {
             return Ok(None);
         }
