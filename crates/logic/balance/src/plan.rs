@@ -100,8 +100,9 @@ impl Plan {
     }
 }
 
-/// Spreads the replicas of each partition over the racks, and brings the load of each serving broker within 5 % of the mean load in every
-/// [`Measure`], as far as that is possible. A partition moves only if all its replicas are in sync and on serving brokers.
+/// Spreads the replicas of each partition over the racks, and evens out the load of the serving brokers (active and not cordoned). As far
+/// as possible, each of these brokers ends within 5 % of the mean load in every [`Measure`]. A partition moves only if all its replicas are
+/// in sync and on serving brokers.
 pub fn even_out(cluster: &ClusterLoad) -> Plan {
     let mut layout = Layout::new(cluster, &[], TOLERANCE);
     let before: Vec<Load> = layout.brokers.iter().map(|place| place.load).collect();

@@ -56,9 +56,9 @@ struct PartitionSearch {
     /// timestamps are out of order, the key stays at its highest value so far, so that the partition's records keep their offset order. For
     /// example, with the oldest records first, the timestamps 10, 30, 20 get the keys 10, 30, 30.
     rank: i64,
-    /// The matching records of the current window, in offset order; used only if the newest records come first. Only the last `limit + 1`
-    /// matches are kept. `limit` records are enough to fill the page. The extra record then does not fit, which ends the search in this
-    /// partition.
+    /// The matching records of the current window, in offset order; used only if the newest records come first. A page holds at most
+    /// `limit` records, so only the last `limit + 1` matches are kept. The extra match does not fit on the page, and thereby stops the
+    /// search in this partition.
     matched: VecDeque<Found>,
     window_bytes: u64,
 }

@@ -6,9 +6,9 @@
 //!    of the user's topics.
 //! 3. A subtopology has a task for each partition of its largest input topic. Each changelog topic has a partition for each task.
 //!
-//! The counts depend on the order in which subtopologies are visited, and Milena has to use the same order as Kafka. The reason is that a
-//! coordinator assigns no tasks if an existing internal topic differs from the count that it computes. With another order, Milena could
-//! reject the internal topics that Kafka has created, and vice versa.
+//! The counts depend on the order in which subtopologies are visited, so Milena has to use the same order as Kafka. A coordinator assigns
+//! no tasks if an existing internal topic does not have the computed number of partitions. With another order, Milena could reject the
+//! internal topics that Kafka has created, and vice versa.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

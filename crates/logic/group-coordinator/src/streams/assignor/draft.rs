@@ -125,8 +125,9 @@ impl Draft {
 }
 
 /// Groups the members by process. Kafka's assignor keeps processes and members in Java hash maps, whose iteration order decides ties. To
-/// get the same assignment, this function returns both in that order. For the map of processes, it has to imitate two details: the map is
-/// resized before an insertion rather than after it, and within a bucket the newest key comes first.
+/// get the same assignment, this function sorts the processes, and the members of each process, as Java would iterate over them. The
+/// function imitates two details of Java's map of processes: the map is resized before an insertion rather than after it, and within a
+/// bucket the newest key comes first.
 fn processes(members: &[Candidate], order: &[usize]) -> Vec<Process> {
     let mut table = HashOrder::with_capacity(members.len());
     let mut by_id = BTreeMap::new();
