@@ -28,22 +28,28 @@ pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathB
     // With paths of this machine in panic messages, the program would differ between machines.
     let cargo_home = std::env::var("CARGO_HOME")
         .or_else(|_| std::env::var("HOME").map(|home| format!("{home}/.cargo")))?;
-    let built = std::path::absolute(target_directory())?;
+    // In `target` itself, cargo would keep the build scripts of the profile `dist` in `target/dist`, which each release replaces.
+    let built = std::path::absolute(target_directory())?.join("dist-build");
     // If several prefixes match a path, the last one is replaced.
-    let prefixes = [(root(), "."), (PathBuf::from(cargo_home), "cargo"), (built, "target")];
-    let prefixes = prefixes.map(|(from, to)| format!("--remap-path-prefix={}={to}", from.display()));
+    let prefixes = [(root(), "."), (PathBuf::from(cargo_home), "cargo"), (built.clone(), "target")];
+    let remapped = |option: &str| {
+        prefixes.each_ref().map(|(from, to)| format!("{option}={}={to}", from.display())).join(" ")
+    };
     // The linker of cargo-zigbuild has other options.
     let linking = if is_native { small_linking()? } else { String::new() };
     // The compiler's own threshold, 225, makes hot crates larger. `-inline-threshold` would also raise that of crates built for size.
     let inlined = "-Cllvm-args=-inlinedefault-threshold=125";
-    let flags = format!("{} -Ctarget-feature=+crt-static {inlined} {linking}", prefixes.join(" "));
+    let flags =
+        format!("{} -Ctarget-feature=+crt-static {inlined} {linking}", remapped("--remap-path-prefix"));
     let build = if is_native { "build" } else { "zigbuild" };
     let arguments = [build, "--locked", "--package", "milena", "--target", target, "--profile", profile];
     let flags =
         format!("CARGO_TARGET_{}_RUSTFLAGS={}", target.to_uppercase().replace('-', "_"), flags.trim());
-    run("env", [flags.as_str(), cargo.as_str()].into_iter().chain(arguments))?;
+    let c_flags = format!("TARGET_CFLAGS={}", remapped("-ffile-prefix-map"));
+    let target_dir = format!("CARGO_TARGET_DIR={}", built.display());
+    run("env", [&flags, &c_flags, &target_dir, &cargo].map(String::as_str).into_iter().chain(arguments))?;
     let directory = if profile == "dev" { "debug" } else { profile };
-    Ok(target_directory().join(target).join(directory).join("milena"))
+    Ok(built.join(target).join(directory).join("milena"))
 }
 
 /// Flags for the linker that comes with Rust: it packs relocations, and keeps one of several functions with identical code.
