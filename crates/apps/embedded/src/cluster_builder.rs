@@ -1,6 +1,6 @@
 //! The options of a cluster's nodes: settings, data directories, and ports that stay reserved while they are stopped.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::Path;
 
 use tokio::net::TcpSocket;
@@ -117,7 +117,7 @@ impl ClusterBuilder {
         if let Some(key) = set_for_all.or_else(|| set_for_one().copied()) {
             return Err(ClusterError::Decided { key });
         }
-        let (controller_port, controller) = reserve(0)?;
+        let (controller_port, controller) = net::reserve_port(0)?;
         let mut controller_port = Some(controller_port);
         (1..=count).map(|id| self.spec(id, controller, controller_port.take())).collect()
     }
@@ -134,7 +134,7 @@ impl ClusterBuilder {
             Some(first) => u16::try_from(i32::from(first) + id - 1)
                 .map_err(|_| ClusterError::Count { count: self.count })?,
         };
-        let (reserved, address) = reserve(port)?;
+        let (reserved, address) = net::reserve_port(port)?;
         let mut builder = self.base.clone().port(address.port());
         let (own, mut disk) = (format!("node-{id}"), None);
         builder = match self.base.data() {
@@ -176,14 +176,4 @@ impl ClusterBuilder {
         let reserved = controller_port.into_iter().chain([reserved]).collect();
         Ok(NodeSpec { id, builder, address, disk, _reserved: reserved })
     }
-}
-
-/// Reserves a port of the loopback interface; 0: any.
-fn reserve(port: u16) -> Result<(TcpSocket, SocketAddr), ClusterError> {
-    let socket = TcpSocket::new_v4()?;
-    // Listeners may share the port with this socket, which never listens.
-    socket.set_reuseaddr(true)?;
-    socket.bind((Ipv4Addr::LOCALHOST, port).into())?;
-    let address = socket.local_addr()?;
-    Ok((socket, address))
 }

@@ -19,6 +19,7 @@ mod frame;
 #[cfg(test)]
 mod frame_test;
 mod jaas_file;
+mod reserved_port;
 pub mod server;
 mod service;
 pub mod tls;
@@ -32,4 +33,5 @@ pub use connection_context::{ClientSoftware, ConnectionContext};
 pub use foreign_protocol::ForeignProtocol;
 pub use frame::{FrameBuffer, FrameError};
 pub use jaas_file::NamedJaasFile;
+pub use reserved_port::reserve_port;
 pub use service::{Answer, Chunk, Request, Response, Service, Waiting};
