@@ -24,7 +24,7 @@ pub fn use_small_pages() {
 /// Unmaps the unchanged pages of the program; each is mapped again when it is next used. For the end of a start, which reads
 /// relocation tables and runs megabytes of code only once.
 ///
-/// The pages stay in the page cache, where the system takes them first if it needs memory. The call takes about a millisecond.
+/// The pages stay in the page cache, where the system takes them first if it needs memory.
 pub fn release_program_pages() {
     system::release_program_pages();
 }
