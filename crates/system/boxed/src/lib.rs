@@ -7,7 +7,7 @@ use proc_macro2::{Span, TokenStream};
 use quote::{format_ident, quote};
 use syn::visit_mut::{self, VisitMut};
 use syn::{
-    FnArg, ItemFn, Lifetime, ParenthesizedGenericArguments, ReceiverKind, ReturnType, Type, TypeFnPtr,
+    FnArg, Ident, ItemFn, Lifetime, ParenthesizedGenericArguments, ReceiverKind, ReturnType, Type, TypeFnPtr,
     TypeReference, Visibility, parse_quote,
 };
 
@@ -15,24 +15,27 @@ use syn::{
 ///
 /// The function behaves as before: nothing runs until the future is polled, and the future owns all arguments. The documentation shows
 /// the function as it is written. The future must be `Send`, and the function must have no generic parameters.
+///
+/// With `#[boxed(Sync)]` the future is also `Sync`. A released library needs this form wherever the compiler accepts the bound.
 #[proc_macro_attribute]
-pub fn boxed(_options: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
-    syn::parse(item).and_then(expand).unwrap_or_else(syn::Error::into_compile_error).into()
+pub fn boxed(bound: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
+    let expanded = syn::parse(item).and_then(|written| expand(written, syn::parse(bound)?));
+    expanded.unwrap_or_else(syn::Error::into_compile_error).into()
 }
 
-fn expand(written: ItemFn) -> syn::Result<TokenStream> {
+fn expand(written: ItemFn, bound: Option<Ident>) -> syn::Result<TokenStream> {
     if written.sig.asyncness.is_none() || !written.sig.generics.params.is_empty() {
         let reason = "#[boxed] needs an async fn without generic parameters";
         return Err(syn::Error::new_spanned(&written.sig, reason));
     }
-    let boxed = with_boxed_future(written.clone());
+    let boxed = with_boxed_future(written.clone(), bound);
     Ok(match written.vis {
         Visibility::Public(_) => quote!(#[cfg(doc)] #written #[cfg(not(doc))] #boxed),
         _ => quote!(#boxed),
     })
 }
 
-fn with_boxed_future(mut function: ItemFn) -> ItemFn {
+fn with_boxed_future(mut function: ItemFn, bound: Option<Ident>) -> ItemFn {
     let signature = &mut function.sig;
     let written_result: Type = match &signature.output {
         ReturnType::Default => parse_quote!(()),
@@ -48,8 +51,9 @@ fn with_boxed_future(mut function: ItemFn) -> ItemFn {
         signature.generics = parse_quote!(<#lifetime>);
     }
     signature.asyncness = None;
+    let bound = bound.iter();
     signature.output = parse_quote! {
-        -> ::core::pin::Pin<Box<dyn ::core::future::Future<Output = #result> + Send + #lifetime>>
+        -> ::core::pin::Pin<Box<dyn ::core::future::Future<Output = #result> + Send #(+ #bound)* + #lifetime>>
     };
 
     let bindings: Vec<_> = signature.inputs.iter_mut().enumerate().map(move_into_future).collect();
@@ -129,7 +133,7 @@ mod tests {
 
     fn check(written: ItemFn, expected: TokenStream) {
         let plain = |tokens: TokenStream| tokens.to_string().replace(' ', "");
-        let signature = plain(with_boxed_future(written).sig.to_token_stream());
+        let signature = plain(with_boxed_future(written, None).sig.to_token_stream());
         let signature = signature.replace("::core::pin::", "").replace("::core::future::", "");
         assert_eq!(signature, plain(expected));
     }
@@ -158,15 +162,21 @@ mod tests {
     #[test]
     fn generic_and_synchronous_functions_are_refused() {
         assert!(
-            expand(parse_quote!(
-                async fn f<T>(value: T) {}
-            ))
+            expand(
+                parse_quote!(
+                    async fn f<T>(value: T) {}
+                ),
+                None
+            )
             .is_err()
         );
         assert!(
-            expand(parse_quote!(
-                fn f() {}
-            ))
+            expand(
+                parse_quote!(
+                    fn f() {}
+                ),
+                None
+            )
             .is_err()
         );
     }

@@ -52,7 +52,7 @@ impl Consumer {
     /// `CommitFailed` if the group has rebalanced or is rebalancing: another member may own the partitions,
     /// so call `poll` before the next commit. `NoGroup` if `group.id` is not set. `CallTimeout`. Errors of
     /// the group coordinator.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn commit_sync(&self, offsets: Offsets) -> Result<(), ClientError> {
         self.commit_sync_until(offsets, Instant::now() + self.config.default_api_timeout).await
     }
@@ -94,7 +94,7 @@ impl Consumer {
     /// # Errors
     /// `NoGroup` if `group.id` is not set; `CallTimeout` after `default.api.timeout.ms`; errors of the group
     /// coordinator.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn committed(&self, partitions: &[TopicPartition]) -> Result<Offsets, ClientError> {
         let until = Instant::now() + self.config.default_api_timeout;
         let partitions = partitions.to_vec();

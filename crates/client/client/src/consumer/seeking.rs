@@ -91,7 +91,7 @@ impl Consumer {
     /// # Errors
     /// `NotAssigned` if the partition is not assigned to this consumer; `CallTimeout` after
     /// `default.api.timeout.ms`.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn position(&self, partition: &TopicPartition) -> Result<Offset, ClientError> {
         let after = self.config.default_api_timeout;
         let mut changes = self.shared.for_application.subscribe();

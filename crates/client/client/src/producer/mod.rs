@@ -246,13 +246,13 @@ impl Producer {
 
     /// Sends all records without waiting for `linger.ms`, and waits until each is acknowledged or has failed.
     /// Records that are sent after the call begins are not waited for.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn flush(&self) {
         self.accumulator.flush().await;
     }
 
     /// Sends the remaining records, waits for their results, and closes the producer.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn close(mut self) {
         self.accumulator.close();
         if let Err(error) = (&mut self.sender).await {

@@ -139,7 +139,7 @@ impl ShareConsumer {
     ///
     /// # Errors
     /// `NotSubscribed`; `CorruptRecords`; refusals such as missing rights or GROUP_MAX_SIZE_REACHED. Later polls try again.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn poll(&mut self) -> Result<Vec<ShareRecord>, ClientError> {
         if self.subscription.borrow().is_empty() {
             return Err(ClientError::NotSubscribed);
@@ -181,7 +181,7 @@ impl ShareConsumer {
 
     /// Sends the acknowledgements so far, and waits until the brokers have stored them. Returns the result for each partition with
     /// acknowledgements since the last commit; after an error, their records may be delivered again.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn commit(&mut self) -> Outcomes<TopicPartition, ()> {
         self.accept_implied();
         self.brokers.values_mut().for_each(|broker| broker.send(Next::Nothing));
@@ -194,7 +194,7 @@ impl ShareConsumer {
     ///
     /// # Errors
     /// The first error of an acknowledgement since the last commit, or `CallTimeout`. The consumer is closed nevertheless.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn close(mut self) -> Result<(), ClientError> {
         let after = self.member.client.config().metadata_timeout;
         self.brokers.values_mut().for_each(|broker| broker.send(Next::Close));

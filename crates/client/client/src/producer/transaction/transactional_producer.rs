@@ -98,7 +98,7 @@ impl Producer {
     /// `Fatal`: `transactional.id` is not set (`NoTransactionalId`), or the cluster rejects it permanently.
     /// `Abortable`, such as CLUSTER_AUTHORIZATION_FAILED, and `Unfinished`: the call can be repeated with the
     /// producer in the error.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn init_transactions(self) -> Result<TransactionalProducer, InitTransactionsError> {
         let Some(transactions) = self.accumulator.transactions().cloned() else {
             let error = TransactionError::Fatal(ClientError::NoTransactionalId);
@@ -120,7 +120,7 @@ impl TransactionalProducer {
     /// # Errors
     /// `Abortable`: the last commit was `Unfinished` and has failed since. That transaction is aborted; call
     /// `begin` again. `Fatal`. `Unfinished`: the last transaction has not ended in time.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn begin(&mut self) -> Result<Transaction<'_>, TransactionError> {
         let ended = self.ends("the end of the last transaction").await;
         if ended.is_err() {
@@ -136,7 +136,7 @@ impl TransactionalProducer {
 
     /// Closes the producer. If a transaction is still being committed or aborted, waits for at most
     /// `max.block.ms`.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn close(self) {
         self.producer.close().await;
     }
@@ -210,7 +210,7 @@ impl Transaction<'_> {
     /// # Errors
     /// `Abortable`: among others `CommitFailed`, if the consumer is no longer a member of its group
     /// (KIP-447). `Fatal`. `Unfinished`.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn send_offsets(
         &self,
         offsets: Offsets,
@@ -228,7 +228,7 @@ impl Transaction<'_> {
     }
 
     /// Sends all records without waiting for `linger.ms`, and waits until each is acknowledged or has failed.
-    #[io::boxed]
+    #[io::boxed(Sync)]
     pub async fn flush(&self) {
         self.producer.producer.flush().await;
     }
