@@ -14,11 +14,11 @@ use group_coordinator::streams::{
     TaskOffsets, Tasks, Topology, by_subtopology,
 };
 use net::Request;
+use protocol::Writer;
 use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
 use protocol::messages::streams_group_describe_response::{
     self as wire, DescribedGroup, StreamsGroupDescribeResponse,
 };
-use protocol::{Message, Writer};
 use types::{ColdSort, ErrorCode, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
