@@ -17,6 +17,19 @@ pub fn write_before_file(socket: BorrowedFd<'_>, slices: &[IoSlice<'_>]) -> io::
     system::write_before_file(socket, slices)
 }
 
+/// Asks the system to report a socket as readable only when it has this many unread bytes, is full, or is closed. The default is 1.
+///
+/// # Errors
+/// As the system reports them.
+pub fn set_low_watermark(socket: BorrowedFd<'_>, bytes: usize) -> io::Result<()> {
+    system::set_low_watermark(socket, bytes)
+}
+
+/// Whether a socket has received bytes that are not read yet.
+pub fn has_unread(socket: BorrowedFd<'_>) -> bool {
+    rustix::io::ioctl_fionread(socket).is_ok_and(|bytes| bytes > 0)
+}
+
 /// Returns when the peer has closed its side of the connection, or it is broken, even if there are unread bytes. Nobody may read from
 /// this handle.
 pub async fn closed_by_peer(stream: &TcpStream) {

@@ -141,6 +141,11 @@ impl FrameBuffer {
         announced(self.received())
     }
 
+    /// The bytes that the frame at the front still lacks; 0 while its length is unknown.
+    pub(crate) fn missing(&self) -> usize {
+        self.announced().map_or(0, |length| length.saturating_add(LENGTH_BYTES).saturating_sub(self.len()))
+    }
+
     fn received(&self) -> &[u8] {
         self.large.as_deref().unwrap_or(&self.bytes)
     }
@@ -159,8 +164,7 @@ impl FrameBuffer {
         stream: &mut S,
         context: &mut Context<'_>,
     ) -> Poll<std::io::Result<usize>> {
-        let total = self.announced().map_or(0, |length| length.saturating_add(LENGTH_BYTES));
-        let missing = total.saturating_sub(self.len());
+        let missing = self.missing();
         if missing == 0 {
             let mut array = [const { MaybeUninit::<u8>::uninit() }; STACK_READ];
             let mut buffer = ReadBuf::uninit(&mut array);
@@ -168,6 +172,7 @@ impl FrameBuffer {
             self.extend(buffer.filled());
             return Poll::Ready(Ok(buffer.filled().len()));
         }
+        let total = self.len() + missing;
         if total > self.proven_max {
             return self.poll_read_large(total, stream, context);
         }

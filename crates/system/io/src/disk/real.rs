@@ -160,17 +160,18 @@ impl RealFile {
     }
 
     pub(super) fn fill(&self, position: u64, length: usize) -> io::Result<()> {
-        self.read_through(position, length)?;
-        let is_within = self.len()? >= position + length as u64;
-        if is_within && !system::holds(self.file(), position, length) {
+        // Reading also works without a free descriptor and on other systems, and reports an error of the disk again.
+        system::load(self.file(), position, length).or_else(|_| self.read_through(position, length))?;
+        // If memory is short, the beginning of the range may be evicted already. Its last byte was read a moment ago.
+        let end = self.len()?.min(position + length as u64);
+        if end > position && !system::holds(self.file(), end - 1, 1) {
             self.file.uses_page_cache.store(false, Ordering::Relaxed);
         }
         Ok(())
     }
 
-    /// Reads a range as far as the file goes: all of it is requested at once, then it comes in steps.
+    /// Reads a range as far as the file goes, and discards the bytes.
     fn read_through(&self, position: u64, length: usize) -> io::Result<()> {
-        system::will_need(self.file(), position, length);
         let mut scratch = vec![0; length.min(READ_STEP)];
         let mut done = 0;
         while done < length {

@@ -100,8 +100,14 @@ pub(crate) fn read_held(file: &File, buffer: &mut [u8], position: u64) -> io::Re
     }
 }
 
-/// Only a hint, which not every system takes.
-pub(crate) fn will_need(_: &File, _: u64, _: usize) {}
+pub(crate) fn load(_: &File, _: u64, _: usize) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
+/// Has no effect: other systems have `SO_RCVLOWAT`, too, but do not promise to wake a reader whose mark is lowered.
+pub(crate) fn set_low_watermark(_: BorrowedFd<'_>, _: usize) -> io::Result<()> {
+    Ok(())
+}
 
 pub(crate) fn send_file(_: BorrowedFd<'_>, _: &File, _: u64, _: usize) -> io::Result<usize> {
     Err(io::ErrorKind::Unsupported.into())

@@ -185,7 +185,13 @@ impl<T: Transport> Connection<T> {
                 }
             }
             let partial = || (self.frames.announced().unwrap_or(0), self.frames.len());
-            return self.timer.poll_timeout(partial, context).map(Err);
+            let late = ready!(self.timer.poll_timeout(partial, context));
+            if !(self.may_start() && self.transport.holds_back()) {
+                return Poll::Ready(Err(late));
+            }
+            // A slow peer is judged by all that it has sent. The socket wakes this task to read the rest.
+            self.transport.expect(0)?;
+            return Poll::Pending;
         }
     }
 
@@ -389,6 +395,7 @@ impl<T: Transport> Connection<T> {
 
     fn poll_read(&mut self, context: &mut Context<'_>) -> Result<Poll<()>, CloseReason> {
         let Poll::Ready(read) = self.frames.poll_read(&mut self.transport, context) else {
+            self.transport.expect(self.frames.missing())?;
             return Ok(Poll::Pending);
         };
         let read = read.map_err(closed_or_failed)?;

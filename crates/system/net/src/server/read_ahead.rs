@@ -10,6 +10,9 @@ use tokio::sync::Semaphore;
 /// The number of ranges that are read at the same time, over all connections. The others wait.
 const AT_ONCE: usize = 4;
 
+/// A read takes this many times the requested length: consumers go on where they stopped, and each read costs two changes of thread.
+const LENGTHS_AHEAD: usize = 8;
+
 /// Reads ranges that are not in memory. Clones share the limit.
 #[derive(Clone, Debug)]
 pub(super) struct ReadAhead {
@@ -25,18 +28,13 @@ impl ReadAhead {
         Self { turns: Arc::new(Semaphore::new(AT_ONCE)), blocking }
     }
 
-    /// Whether anything is being read now.
-    pub(super) fn is_busy(&self) -> bool {
-        self.turns.available_permits() < AT_ONCE
-    }
-
-    /// Reads a range into memory. It should not be longer than one step of writing.
+    /// Reads a range into memory, and the bytes that follow it. The range should not be longer than one step of writing.
     pub(super) fn begin(&self, region: FileRegion) -> Reading {
         let Self { turns, blocking } = self.clone();
         Box::pin(async move {
             let turn = turns.acquire_owned().await.expect("the semaphore is never closed");
             let read = move || {
-                let result = region.file.fill(region.position, region.length);
+                let result = region.file.fill(region.position, region.length * LENGTHS_AHEAD);
                 drop(turn);
                 result
             };

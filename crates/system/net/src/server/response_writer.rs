@@ -1,7 +1,6 @@
 //! Writes responses. Pieces in memory are combined into one system call; ranges of files are sent without copying.
 //!
-//! *Invariant:* this code never waits for a disk. [`ReadAhead`] first reads ranges that are not in memory, in steps no longer
-//! than one system call sends.
+//! *Invariant:* this code never waits for a disk. [`ReadAhead`] first reads ranges that are not in memory.
 
 use std::collections::VecDeque;
 use std::io::{self, IoSlice};
@@ -22,8 +21,7 @@ const SENDFILE_MIN: usize = 16 * 1024;
 /// A stream that cannot send files gets them in pieces of this size.
 const COPY_STEP: usize = 256 * 1024;
 
-/// One `sendfile` takes no more than this, so that a fast reader does not hold up the other connections; and no more
-/// is brought into memory at once.
+/// One `sendfile` takes no more than this, so that a fast reader does not hold up the other connections.
 const SEND_STEP: usize = 512 * 1024;
 
 /// Pieces gathered into one call.
@@ -35,8 +33,6 @@ pub(super) struct ResponseWriter {
     read_ahead: ReadAhead,
     /// Reads the beginning of the first range into memory.
     reading: Option<Reading>,
-    /// The last range was not in memory. The next one may be incomplete there, because the system reads ahead, too.
-    follows_cold: bool,
     unwritten: usize,
     written: u64,
     /// The transport may still hold bytes that it has taken, as TLS does.
@@ -65,7 +61,6 @@ impl ResponseWriter {
             pieces: VecDeque::new(),
             read_ahead,
             reading: None,
-            follows_cold: false,
             unwritten: 0,
             written: 0,
             needs_flush: false,
@@ -141,13 +136,9 @@ impl ResponseWriter {
             return Poll::Ready(Ok(()));
         }
         let step = range.region.length.min(SEND_STEP);
-        if self.reading.is_none() {
-            let is_held = range.is_held(step, self.follows_cold || self.read_ahead.is_busy())?;
-            self.follows_cold = !is_held;
-            if !is_held {
-                let beginning = FileRegion { length: step, ..range.region.clone() };
-                self.reading = Some(self.read_ahead.begin(beginning));
-            }
+        if self.reading.is_none() && !range.is_held(step)? {
+            let beginning = FileRegion { length: step, ..range.region.clone() };
+            self.reading = Some(self.read_ahead.begin(beginning));
         }
         if let Some(reading) = &mut self.reading {
             let read = ready!(reading.as_mut().poll(context));
@@ -284,12 +275,12 @@ impl FileRange {
         T::SENDS_FILES && self.region.length >= SENDFILE_MIN && self.region.file.sends_itself()
     }
 
-    /// Whether so many bytes at the range's beginning are in memory. Pages that are on their way there count as held;
-    /// where there may be such, the last byte tells whether they have come.
-    fn is_held(&self, length: usize, may_be_on_its_way: bool) -> io::Result<bool> {
+    /// Whether so many bytes at the range's beginning are in memory. The page cache also counts pages that the disk is still
+    /// reading, so the last byte is tried, too.
+    fn is_held(&self, length: usize) -> io::Result<bool> {
         let FileRegion { file, position, .. } = &self.region;
         let last = position + (length as u64).saturating_sub(1);
-        Ok(file.holds(*position, length) && (!may_be_on_its_way || file.read_held(&mut [0], last)?))
+        Ok(file.holds(*position, length) && file.read_held(&mut [0], last)?)
     }
 }
 

@@ -16,6 +16,9 @@ use crate::{CloseReason, ConnectionContext, ForeignProtocol};
 /// The type of the first record that a client of TLS sends.
 const HANDSHAKE_RECORD: u8 = 22;
 
+/// The most content in one record of TLS.
+const RECORD_BYTES_MAX: usize = 16 * 1024;
+
 pub(super) struct TlsTransport {
     state: State,
     tls: ServerTls,
@@ -39,6 +42,15 @@ impl TlsTransport {
         match &mut self.state {
             State::Open(stream) => Ok(Pin::new(stream)),
             _ => Err(io::ErrorKind::NotConnected.into()),
+        }
+    }
+
+    /// `None` during the handshake, and after a failed one.
+    fn socket(&mut self) -> Option<&mut Socket> {
+        match &mut self.state {
+            State::Silent(socket) => Some(socket),
+            State::Open(stream) => Some(stream.get_mut().0.inner_mut()),
+            State::Handshake(_) | State::Failed => None,
         }
     }
 
@@ -101,6 +113,15 @@ impl Transport for TlsTransport {
         matches!(self.state, State::Silent(_))
     }
 
+    fn expect(&mut self, bytes: usize) -> io::Result<()> {
+        // rustls may have read nearly all of a record, whose content it cannot return yet.
+        self.socket().map_or(Ok(()), |socket| socket.expect(bytes.saturating_sub(RECORD_BYTES_MAX)))
+    }
+
+    fn holds_back(&mut self) -> bool {
+        self.socket().is_some_and(Socket::holds_back)
+    }
+
     fn poll_send_file(&mut self, _: &FileRegion, _: usize, _: &mut Context<'_>) -> Poll<io::Result<usize>> {
         Poll::Ready(Err(io::ErrorKind::Unsupported.into()))
     }
@@ -114,16 +135,12 @@ impl Transport for TlsTransport {
     }
 
     fn poll_peer_closed(&mut self, context: &mut Context<'_>) -> Poll<()> {
-        match &mut self.state {
-            State::Silent(socket) => socket.poll_peer_closed(context),
-            State::Open(stream) => stream.get_mut().0.inner_mut().poll_peer_closed(context),
-            State::Handshake(_) | State::Failed => Poll::Pending,
-        }
+        self.socket().map_or(Poll::Pending, |socket| socket.poll_peer_closed(context))
     }
 
     fn forget_peer_closed(&mut self) {
-        if let State::Open(stream) = &mut self.state {
-            stream.get_mut().0.inner_mut().forget_peer_closed();
+        if let Some(socket) = self.socket() {
+            socket.forget_peer_closed();
         }
     }
 }

@@ -13,6 +13,12 @@ use tokio::net::TcpStream;
 
 use crate::{CloseReason, ConnectionContext};
 
+/// The most bytes that the system collects before it wakes a connection. More would no longer fit into a processor's cache.
+const LOW_WATERMARK_MAX: usize = 256 * 1024;
+
+/// For fewer bytes, setting and resetting the mark costs more than the wake-ups that it saves.
+const LOW_WATERMARK_MIN: usize = 32 * 1024;
+
 /// A stream of bytes, with operations that only some streams support.
 pub(super) trait Transport: AsyncRead + AsyncWrite + Unpin + Send {
     /// Whether [`Transport::poll_send_file`] is supported.
@@ -30,6 +36,16 @@ pub(super) trait Transport: AsyncRead + AsyncWrite + Unpin + Send {
 
     /// Whether the peer has sent no byte of its handshake.
     fn is_silent(&self) -> bool {
+        false
+    }
+
+    /// Says that the reader can do nothing until this many more bytes have arrived, so that it is not woken for each packet.
+    fn expect(&mut self, _bytes: usize) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Whether bytes have arrived without waking the reader, because they are fewer than it [expects](Self::expect).
+    fn holds_back(&mut self) -> bool {
         false
     }
 
@@ -85,11 +101,13 @@ pub(super) struct Socket {
     /// Ready when the peer closes its side while we do not read. It has its own handle, which is created when it is first needed.
     watch: Option<Pin<Box<dyn Future<Output = ()> + Send>>>,
     is_peer_closed: bool,
+    /// The unread bytes at which the system wakes the reader.
+    low_watermark: usize,
 }
 
 impl Socket {
     pub(super) fn new(stream: TcpStream) -> Self {
-        Self { stream, watch: None, is_peer_closed: false }
+        Self { stream, watch: None, is_peer_closed: false, low_watermark: 1 }
     }
 
     /// The first bytes that wait to be read, which stay there; none if the peer has closed its side.
@@ -119,6 +137,19 @@ impl Socket {
 
 impl Transport for Socket {
     const SENDS_FILES: bool = true;
+
+    fn expect(&mut self, bytes: usize) -> io::Result<()> {
+        let mark = if bytes < LOW_WATERMARK_MIN { 1 } else { bytes.min(LOW_WATERMARK_MAX) };
+        if mark != self.low_watermark {
+            sockets::set_low_watermark(self.stream.as_fd(), mark)?;
+            self.low_watermark = mark;
+        }
+        Ok(())
+    }
+
+    fn holds_back(&mut self) -> bool {
+        self.low_watermark > 1 && sockets::has_unread(self.stream.as_fd())
+    }
 
     fn poll_send_file(
         &mut self,

@@ -5,7 +5,7 @@ mod program_pages;
 
 use std::fs::{self, File};
 use std::io::{self, IoSlice};
-use std::os::fd::{BorrowedFd, OwnedFd};
+use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd};
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::SocketAddr;
 use std::path::Path;
@@ -21,7 +21,7 @@ use tokio::net::TcpStream;
 pub(crate) use self::program_pages::release_program_pages;
 use crate::disk::VolumeSpace;
 
-pub(crate) use page_cache::{holds, read_held, will_need};
+pub(crate) use page_cache::{holds, load, read_held};
 
 /// Whether [`send_file`] is supported.
 pub(crate) const SENDS_FILES: bool = true;
@@ -94,6 +94,19 @@ pub(crate) fn send_file(
 pub(crate) fn write_before_file(socket: BorrowedFd<'_>, slices: &[IoSlice<'_>]) -> io::Result<usize> {
     let flags = SendFlags::MORE | SendFlags::NOSIGNAL;
     Ok(sendmsg(socket, slices, &mut SendAncillaryBuffer::default(), flags)?)
+}
+
+/// Sets `SO_RCVLOWAT`. Linux ignores the mark when the receive buffer is full, and checks a new mark against the unread bytes at once.
+#[allow(unsafe_code, reason = "an option that no library wraps")]
+pub(crate) fn set_low_watermark(socket: BorrowedFd<'_>, bytes: usize) -> io::Result<()> {
+    let bytes = libc::c_int::try_from(bytes).unwrap_or(libc::c_int::MAX);
+    let value = (&raw const bytes).cast();
+    let size = size_of_val(&bytes) as libc::socklen_t;
+    // SAFETY: the option's value is an int, which lives until the call returns. The descriptor is open while it is borrowed.
+    match unsafe { libc::setsockopt(socket.as_raw_fd(), libc::SOL_SOCKET, libc::SO_RCVLOWAT, value, size) } {
+        0 => Ok(()),
+        _ => Err(io::Error::last_os_error()),
+    }
 }
 
 /// Returns when the peer has closed its side of the connection.

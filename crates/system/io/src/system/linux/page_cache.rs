@@ -1,4 +1,4 @@
-//! Whether a range of a file is in memory.
+//! Whether a range of a file is in memory, and how it gets there.
 //!
 //! Code on a thread that serves the network must not wait for a disk. It checks this first: `cachestat` (Linux 6.5)
 //! counts the pages of a range in the page cache; if the system does not support it, the range is considered cached
@@ -9,11 +9,10 @@
 
 use std::fs::File;
 use std::io;
-use std::num::NonZeroU64;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::FileExt;
 
-use rustix::fs::{Advice, fadvise};
+use rustix::fs::{Advice, fadvise, sendfile};
 use rustix::io::{Errno, ReadWriteFlags, preadv2};
 
 /// The number of the system call, the same on every architecture of Linux.
@@ -78,10 +77,22 @@ pub(crate) fn read_held(file: &File, buffer: &mut [u8], position: u64) -> io::Re
     }
 }
 
-/// Requests all of a range at once from the disk, for a reader that comes in steps.
-pub(crate) fn will_need(file: &File, position: u64, length: usize) {
-    // Only a hint: if it fails, the reads work without it.
-    let _ = fadvise(file, position, NonZeroU64::new(length as u64), Advice::WillNeed);
+/// Loads a range into the page cache, as far as the file goes, and waits for it. The bytes are not copied.
+///
+/// Sending the range to `/dev/null` uses the kernel's own read-ahead, which allocates large folios. `POSIX_FADV_WILLNEED` allocates single
+/// pages, which take several times as much CPU time to load and to send.
+pub(crate) fn load(file: &File, mut position: u64, length: usize) -> io::Result<()> {
+    let null = File::options().write(true).open("/dev/null")?;
+    // A hint that doubles the read-ahead. If it fails, the reads work without it.
+    let _ = fadvise(file, 0, None, Advice::Sequential);
+    let mut missing = length;
+    while missing > 0 {
+        match sendfile(&null, file, Some(&mut position), missing)? {
+            0 => break,
+            sent => missing -= sent,
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -111,6 +122,17 @@ mod tests {
         assert!(!holds(&file, 0, 100_000));
         assert!(!read_held(&file, &mut [0; 10], 4_995).expect("read"));
     }
+
+    #[test]
+    fn a_dropped_range_is_loaded_up_to_the_end_of_the_file() {
+        let mut file = tempfile::tempfile().expect("a temporary file can be made");
+        file.write_all(&vec![7; LENGTH]).expect("written");
+        file.sync_all().expect("synced");
+        fadvise(&file, 0, None, Advice::DontNeed).expect("taken");
+        load(&file, 5_000, 2 * LENGTH).expect("loaded");
+        assert!(read_held(&file, &mut vec![0; LENGTH - 5_000], 5_000).expect("read"));
+    }
+
     #[test]
     fn both_answers_agree_on_what_was_dropped() {
         let mut file = tempfile::tempfile().expect("a temporary file can be made");

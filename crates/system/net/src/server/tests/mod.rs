@@ -5,6 +5,7 @@ mod files;
 mod lifecycle;
 mod limits;
 mod log;
+mod low_watermark;
 mod order;
 mod pieces;
 mod tls;
