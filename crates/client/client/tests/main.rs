@@ -4,4 +4,5 @@ mod broker;
 mod connections;
 mod consumer;
 mod producer;
+mod released_futures;
 mod transactions;
