@@ -32,35 +32,41 @@ pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathB
     let built = std::path::absolute(target_directory())?.join("dist-build");
     // If several prefixes match a path, the last one is replaced.
     let prefixes = [(root(), "."), (PathBuf::from(cargo_home), "cargo"), (built.clone(), "target")];
-    let remapped = |option: &str| {
-        prefixes.each_ref().map(|(from, to)| format!("{option}={}={to}", from.display())).join(" ")
-    };
-    // The linker of cargo-zigbuild has other options.
-    let linking = if is_native { small_linking()? } else { String::new() };
+    let remapped =
+        |option: &str| prefixes.each_ref().map(|(from, to)| format!("{option}={}={to}", from.display()));
+    let mut flags = remapped("--remap-path-prefix").to_vec();
+    flags.push("-Ctarget-feature=+crt-static".to_owned());
     // The compiler's own threshold, 225, makes hot crates larger. `-inline-threshold` would also raise that of crates built for size.
-    let inlined = "-Cllvm-args=-inlinedefault-threshold=125";
-    let flags =
-        format!("{} -Ctarget-feature=+crt-static {inlined} {linking}", remapped("--remap-path-prefix"));
+    flags.push("-Cllvm-args=-inlinedefault-threshold=125".to_owned());
+    // The linker of cargo-zigbuild has other options.
+    if is_native {
+        flags.extend(small_linking()?);
+    }
+    let own_c_flags = std::env::var("TARGET_CFLAGS").unwrap_or_default();
+    let c_flags = remapped("-ffile-prefix-map").map(|flag| format!("'{}'", flag.replace('\'', r"'\''")));
+    let variables = [
+        format!("TARGET_CFLAGS={own_c_flags} {}", c_flags.join(" ")),
+        "CC_SHELL_ESCAPED_FLAGS=1".to_owned(),
+        format!("CARGO_TARGET_DIR={}", built.display()),
+    ];
+    // Cargo splits the flags of a variable at spaces, which paths may contain. It does not split those of a list.
+    let flags = format!("--config=target.{target}.rustflags={}", serde_json::to_string(&flags)?);
     let build = if is_native { "build" } else { "zigbuild" };
-    let arguments = [build, "--locked", "--package", "milena", "--target", target, "--profile", profile];
-    let flags =
-        format!("CARGO_TARGET_{}_RUSTFLAGS={}", target.to_uppercase().replace('-', "_"), flags.trim());
-    let c_flags = format!("TARGET_CFLAGS={}", remapped("-ffile-prefix-map"));
-    let target_dir = format!("CARGO_TARGET_DIR={}", built.display());
-    run("env", [&flags, &c_flags, &target_dir, &cargo].map(String::as_str).into_iter().chain(arguments))?;
+    let arguments = ["--locked", "--package", "milena", "--target", target, "--profile", profile];
+    run("env", variables.iter().map(String::as_str).chain([&cargo, build, &flags]).chain(arguments))?;
     let directory = if profile == "dev" { "debug" } else { profile };
     Ok(built.join(target).join(directory).join("milena"))
 }
 
 /// Flags for the linker that comes with Rust: it packs relocations, and keeps one of several functions with identical code.
-fn small_linking() -> anyhow::Result<String> {
+fn small_linking() -> anyhow::Result<[String; 3]> {
     let asked = Command::new("rustc").args(["--print", "target-libdir"]).current_dir(root()).output()?;
     let libraries = PathBuf::from(String::from_utf8(asked.stdout)?.trim());
     let linkers = libraries.with_file_name("bin").join("gcc-ld");
     ensure!(linkers.is_dir(), "this Rust has no linker in {}: install Rust with rustup", linkers.display());
     let arguments =
         [&format!("-B{}", linkers.display()), "-fuse-ld=lld", "-Wl,--icf=all,-z,pack-relative-relocs"];
-    Ok(arguments.map(|argument| format!("-Clink-arg={argument}")).join(" "))
+    Ok(arguments.map(|argument| format!("-Clink-arg={argument}")))
 }
 
 /// The modification time of every file.
