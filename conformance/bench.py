@@ -15,10 +15,16 @@ tls         the same as `cpu` through TLS; and for a new connection with a whole
             in rounds of 2,000
 produce, produce-lz4, produce-tls, consume, consume-lz4, consume-tls
             one figure of these three alone
+librdkafka  CPU-seconds for a gigabyte that kcat produces through TLS: records of 1 KB, acks=1, librdkafka's defaults otherwise
+cold        CPU-seconds and rate for N megabytes that kcat consumes after they were evicted from the page cache, with one
+            partition and with eight
+crowded     the 99th percentile of a producer's latency, alone and while 200 connections send single records to another partition
+scaling     what Milena's memory, CPU and times grow by with partitions, connections, groups, nodes and bytes, at a usual size and
+            at ten times that size (harness/costs/slopes.py)
 start       exec to the first answered Metadata request on a fresh directory, on disk and in memory (/dev/shm: without
             the time of fsync); resident memory when idle; size of the program
 partitions  exec to a topic of 1,000 partitions all served, after a clean stop and after kill -9
-groups      10,000 groups of one member, each with a heartbeat every 3 s: share of one core, resident memory
+groups      10,000 groups of one member on 2,500 connections, each with a heartbeat every 3 s: share of one core, resident memory
 commits     CPU-seconds for a million commits of one offset by members of 8 groups, in rounds of 40,000
 rebalance   one more member joins a group of 2,000: from its JoinGroup to the last answered SyncGroup
 transactions  CPU of the broker process for a transaction of Java's producer that writes 10 records to 2 partitions, one after
@@ -27,8 +33,9 @@ list        guest instructions of a command that lists the names of 100 topics, 
             of its own broker, counted by valgrind's lackey; and its user and system time without valgrind
 describe    the same for kafka-topics --describe: Milena's command beside Kafka's
 cluster     three nodes of each, the first with the controller: CPU-seconds of all for a gigabyte produced with three replicas and
-            acks=all, in rounds of N megabytes; CPU-seconds of a broker that was killed and copies a gigabyte that it missed,
-            its start included; CPU and memory with 3,000 partitions of three replicas that nobody uses
+            acks=all, in rounds of N megabytes; CPU-seconds of a broker that was paused and copies a gigabyte that it missed,
+            in rounds
+idle        the same three nodes: CPU and memory with 3,000 partitions of three replicas that nobody uses
 many        three nodes of each, all brokers and controllers: the time until 10,000 partitions of three replicas are served
             after the request that creates them, and after each node in turn was killed (kill -9); CPU and memory while nobody
             uses them
@@ -75,7 +82,9 @@ from harness.clients import kcat, wire
 from harness.costs import (
     client_load,
     cluster_costs,
+    cold_reads,
     console_costs,
+    crowded_partition,
     failovers,
     group_load,
     many_partitions,
@@ -84,6 +93,7 @@ from harness.costs import (
     queue_costs,
     rounds,
     security_costs,
+    slopes,
     throughput,
     tier_costs,
 )
@@ -91,13 +101,15 @@ from harness.nodes import brokers, kafka
 
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
-    *("cluster", "many", "moves", "tiers", "queues"),
+    *("cluster", "idle", "many", "moves", "tiers", "queues", "librdkafka", "cold", "crowded", "scaling"),
     *("failover", "synced", "acls", "silent", "quota", "metrics", "console", "clients"),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
 SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb in throughput.VERBS for kind in throughput.KINDS}
 PARTITIONS = 1000
 GROUPS = 10_000
+# A node that may open 20,000 files accepts about 3,700 connections of clients.
+GROUP_CONNECTIONS = 2_500
 HEARTBEAT_SECONDS = 3
 MEMBERS = 2_000
 TRANSACTIONS = 5_000
@@ -126,6 +138,27 @@ def tls(kind, megabytes):
     """What encryption costs."""
     yield from throughput.measured(kind, "tls", throughput.VERBS, megabytes)
     yield from security_costs.handshakes(kind)
+
+
+def librdkafka(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.Figure]:
+    """What encryption costs with the large requests of librdkafka."""
+    yield from throughput.of_librdkafka(kind, megabytes)
+
+
+def cold(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.Figure]:
+    """What records cost that come from the disk."""
+    yield from cold_reads.measured(kind, megabytes)
+
+
+def crowded(kind: type[brokers.Node], _: int) -> Iterator[throughput.Figure]:
+    """What a crowded partition costs the others."""
+    yield from crowded_partition.measured(kind)
+
+
+def scaling(kind: type[brokers.Node], _: int) -> Iterator[throughput.Figure]:
+    """What grows with the size of a cluster."""
+    if kind is brokers.Milena:
+        yield from slopes.measured()
 
 
 def produce(cluster, topic, records):
@@ -164,6 +197,11 @@ def cluster(kind, megabytes):
     """What replication costs."""
     records = megabytes * 1_000_000 // throughput.RECORD_BYTES
     yield from cluster_costs.measured(kind_name(kind), records, records * throughput.RECORD_BYTES / 1e9, produce)
+
+
+def idle(kind: type[brokers.Node], _: int) -> Iterator[cluster_costs.Figure]:
+    """What replicas cost that nobody uses."""
+    yield from cluster_costs.idle(kind_name(kind))
 
 
 def moves(kind, megabytes):
@@ -261,9 +299,7 @@ def groups(kind, _):
 
 
 async def heartbeats(node):
-    members = await group_load.connected(node.port, [f"group-{number}" for number in range(GROUPS)])
-    await group_load.coordinator_ready(members[0])
-    await group_load.stable(members)
+    members = await group_load.sharing(node.port, GROUPS, GROUP_CONNECTIONS)
     group_load.beat(members, HEARTBEAT_SECONDS, rounds=2)
     before = processes.cpu_seconds(node.pid)
     rounds = 10

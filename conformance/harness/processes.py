@@ -109,9 +109,8 @@ def answers(port):
 
 def cpu_seconds(pid):
     """User and system time of a process so far."""
-    with open(f"/proc/{pid}/stat") as file:
-        fields = file.read().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    # Linux's id of the CPU clock of a process, as clock_getcpuclockid returns it. /proc has only hundredths of a second.
+    return time.clock_gettime(~pid << 3 | 2)
 
 
 def cpu_spent(pid, work):
@@ -121,10 +120,10 @@ def cpu_spent(pid, work):
     return cpu_seconds(pid) - before
 
 
-def resident_megabytes(pid):
-    """Memory of a process that is in RAM now."""
+def resident_megabytes(pid: int, field: str = "VmRSS") -> float:
+    """Memory of a process that is in RAM now; with `RssAnon`, without the pages of files."""
     with open(f"/proc/{pid}/status") as file:
-        line = next(line for line in file if line.startswith("VmRSS:"))
+        line = next(line for line in file if line.startswith(f"{field}:"))
     return int(line.split()[1]) / 1024
 
 

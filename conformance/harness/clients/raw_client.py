@@ -48,5 +48,9 @@ class RawClient:
     def exchange(self, request: bytes) -> bytes:
         """The answer to the bytes of a request."""
         self.socket.sendall(request)
+        return self.answer()
+
+    def answer(self) -> bytes:
+        """The next answer, without its header."""
         (length,) = struct.unpack(">i", wire.exactly(self.socket, 4))
         return wire.exactly(self.socket, length)[4:]

@@ -27,21 +27,37 @@ WARM_UP_SECONDS = 10
 SECONDS_BETWEEN_SYNCS = 0.005
 Figure = tuple[str, float, str]
 # Writes so many records to a topic: of a cluster as of a node.
-Produce = Callable[[Cluster, str, int], None]
+Produce = Callable[[Cluster | Member, str, int], None]
 
 
 def measured(kind: str, records: int, gigabytes: float, produce: Produce) -> Iterator[Figure]:
-    """CPU-seconds of all nodes for what is produced, and those of a broker that catches up; then those of `idle`."""
-    with made(kind) as cluster:
+    """CPU-seconds of all nodes for what is produced, and those of a broker that catches up."""
+    with made(kind, {"log.segment.delete.delay.ms": 0}) as cluster:
         title = "CPU time of three nodes per GB produced with three replicas"
         yield title, produced(title, cluster, records, gigabytes, produce), "s"
-        cluster.create_topic("missed", spread(PARTITIONS, REPLICAS))
-        follower = cluster.brokers[-1]
-        with cluster.down(follower):
-            produce(cluster, "missed", records)
-        cluster.await_replicas(300)
-        yield "CPU time of a broker that starts and copies what it missed, per GB", used_by(follower) / gigabytes, "s"
-    yield from idle(kind)
+        title = "CPU time of a broker that copies what it missed, per GB"
+        cost = lambda number: caught_up(cluster, f"missed-{number}", records, produce) / gigabytes
+        yield title, rounds.cheapest(f"{kind}: {title}", cost), "s"
+
+
+def caught_up(cluster: Cluster, topic: str, records: int, produce: Produce) -> float:
+    """CPU-seconds of the third broker for records that it missed. The broker is paused: a restart would make a JVM cold."""
+    follower = cluster.broker(3)
+    cluster.create_topic(topic, [[1, 2, 3], [2, 1, 3]])
+    follower.pause()
+    cluster.await_partitions(topic, lambda each: len(each.in_sync) == 2, 60, "without the paused broker")
+    produce(cluster.broker(1), topic, records)
+    before = used_by(follower)
+    follower.resume()
+    cluster.await_replicas(300)
+    seconds = used_by(follower) - before
+    delete(cluster, topic)
+    return seconds
+
+
+def delete(cluster: Cluster, topic: str) -> None:
+    """Deletes the topic of a round: all rounds of three replicas together may not fit onto the disk."""
+    kafka.tool("kafka-topics", "--bootstrap-server", cluster.bootstrap, "--delete", "--topic", topic)
 
 
 def produced(what: str, cluster: Cluster, records: int, gigabytes: float, produce: Produce) -> float:
@@ -53,8 +69,7 @@ def produced(what: str, cluster: Cluster, records: int, gigabytes: float, produc
         produce(cluster, f"round-{number}", records)
         cluster.await_replicas()
         seconds = spent(cluster) - before
-        # All rounds of three replicas together may not fit onto the disk.
-        kafka.tool("kafka-topics", "--bootstrap-server", cluster.bootstrap, "--delete", "--topic", f"round-{number}")
+        delete(cluster, f"round-{number}")
         return seconds / gigabytes
 
     return rounds.cheapest(f"{cluster.nodes[0].kind}: {what}", cost)

@@ -5,6 +5,7 @@ use JoinGroup v3, SyncGroup v2, Heartbeat v2 and OffsetCommit v7, the last versi
 """
 
 import asyncio
+import copy
 import functools
 import os
 import resource
@@ -191,6 +192,19 @@ async def stable(members):
     """Every member joins its group and syncs."""
     await asyncio.gather(*(member.join() for member in members))
     await asyncio.gather(*(member.sync() for member in members))
+
+
+async def sharing(port: int, groups: int, connections: int) -> list[Member]:
+    """One stable member in each of so many groups, on fewer connections. These members can only `beat` and `close`."""
+    carriers = await connected(port, ["group-0"] * connections)
+    await coordinator_ready(carriers[0])
+    members: list[Member] = []
+    while joining := carriers[: groups - len(members)]:
+        for number, carrier in enumerate(joining, len(members)):
+            carrier.group, carrier.id = f"group-{number}", ""
+        await stable(joining)
+        members.extend(map(copy.copy, joining))
+    return members
 
 
 def close(members):

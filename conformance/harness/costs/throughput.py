@@ -1,5 +1,6 @@
 """CPU of a broker for records that clients produce and consume: as they are, compressed by the producer, or through TLS."""
 
+import itertools
 import pathlib
 import random
 from collections.abc import Iterator
@@ -48,6 +49,20 @@ def measured(broker: type[Node], kind: str, verbs: tuple[str, ...], megabytes: i
             yield f"memory after producing and consuming{KINDS[kind]}", processes.resident_megabytes(node.pid), "MB"
 
 
+def of_librdkafka(broker: type[Node], megabytes: int) -> Iterator[Figure]:
+    """CPU-seconds for a gigabyte that librdkafka produces through TLS."""
+    records = megabytes * 1_000_000 // RECORD_BYTES
+    with made(broker, "tls") as node:
+        load = Load(node, "tls")
+
+        def produce(number: int) -> float:
+            wire.create_topic(node.port, f"round-{number}", 1, {})
+            return processes.cpu_spent(node.pid, lambda: load.fill(f"round-{number}", 0, records)) * 1000 / megabytes
+
+        title = "CPU time per GB produced with TLS by librdkafka"
+        yield title, rounds.cheapest(f"{node.name}: {title}", produce), "s"
+
+
 def made(broker: type[Node], kind: str) -> Node:
     """A node for a kind of load, which has not started."""
     node = broker(overrides={"log.segment.bytes": 1 << 30})
@@ -81,6 +96,15 @@ class Load:
         load = ("--topic", topic, "--num-records", records, *self.records, "--throughput", -1)
         arguments = ("--bootstrap-server", self.server, *load, "--command-property", *self.settings)
         processes.run(kafka.java(kafka.TOOLS["kafka-producer-perf-test"], *arguments, jvm=["-Xmx512M"]), seconds=600)
+
+    def fill(self, topic: str, partition: int, records: int) -> None:
+        """Writes so many records to one partition with kcat: acks=1, and librdkafka's defaults otherwise."""
+        lines = self.node.scratch / f"lines-{records}"
+        if not lines.exists():
+            with lines.open("wb") as file:
+                file.writelines(itertools.repeat(b"x" * RECORD_BYTES + b"\n", records))
+        target = ("-t", topic, "-p", str(partition))
+        processes.run(["kcat", "-b", self.server, *self.options, "-P", *target, "-X", "acks=1", "-l", lines], seconds=600)
 
     def consume(self, topic: str, records: int) -> None:
         """Reads a topic to its end with kcat."""
