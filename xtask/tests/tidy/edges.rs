@@ -39,7 +39,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("web", 3, &["types", "io", "security", "net"]),
     ("oauth", 3, &["types", "security", "io", "net", "web"]),
     ("remote-storage", 3, &["types", "protocol", "config", "security", "tiering", "io", "net", "web"]),
-    ("cloud-storage", 3, &["io", "net", "web", "remote-storage"]),
+    ("cloud-storage", 3, &["types", "io", "net", "web", "remote-storage"]),
     ("storage", 3, &["types", "record", "config", "replication", "io"]),
     ("quorum", 4, &["types", "record", "protocol", "config", "raft", "metadata", "io", "net", "storage"]),
     ("controller-channel", 4, &["types", "protocol", "io", "net", "quorum"]),
@@ -143,7 +143,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ),
     ("terminal", 7, &["types", "config", "io", "client"]),
     ("internal-records", 7, &["types", "protocol"]),
-    ("connection", 7, &["types", "config", "io", "client", "terminal"]),
+    ("connection", 7, &["types", "config", "io", "net", "client", "terminal"]),
     (
         "record-formats",
         7,

@@ -5,8 +5,6 @@ use std::time::Duration;
 use config::NodeConfig;
 use io::Disk;
 use storage::checkpoint::MetaProperties;
-use tokio::net::TcpStream;
-use tokio::time::timeout;
 
 /// How long the other one may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -31,10 +29,9 @@ pub(crate) async fn warn(config: &NodeConfig) {
 /// The first address of this node, if somebody accepts connections there.
 async fn answered(config: &NodeConfig) -> Option<String> {
     let endpoint = config.advertised_listeners.iter().find(|endpoint| endpoint.port != 0)?;
-    let connected =
-        timeout(CONNECT_TIMEOUT, TcpStream::connect((endpoint.host.as_str(), endpoint.port))).await;
-    connected.ok()?.ok()?;
-    Some(format!("{}:{}", endpoint.host, endpoint.port))
+    let address = format!("{}:{}", endpoint.host, endpoint.port);
+    connection::connect_tcp(&address, CONNECT_TIMEOUT).await.ok()?;
+    Some(address)
 }
 
 #[cfg(test)]

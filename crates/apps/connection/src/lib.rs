@@ -20,5 +20,6 @@ pub mod librdkafka;
 mod randomness;
 mod runtime;
 
+pub use net::client::connect_tcp;
 pub use randomness::{entropy, secret};
 pub use runtime::{block_in, block_on, no_threads, runtime};

@@ -1,6 +1,7 @@
 //! The facts about a cluster that a new broker needs. Any broker can provide them.
 
 use std::collections::BTreeSet;
+use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
@@ -10,10 +11,8 @@ use client::admin::{
 };
 use client::{ClientConfig, NetworkClient};
 use config::Properties;
-use connection::broker_address;
+use connection::{broker_address, connect_tcp};
 use terminal::failure::Failure;
-use tokio::net::TcpStream;
-use tokio::time::timeout;
 use types::{ColdCollect, NodeId, Uuid};
 
 use super::refusal::refused;
@@ -117,11 +116,11 @@ async fn expect_same_listener(
 async fn expect_reachable(controllers: &[ControllerDescription]) -> Result<(), Failure> {
     let mut tried = Vec::new();
     for listener in controllers.iter().flat_map(|controller| controller.listeners.first()) {
-        let address = (listener.host.as_str(), listener.port);
-        match timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
-            Ok(Ok(_)) => return Ok(()),
-            Ok(Err(error)) => tried.push(format!("{}:{}: {error}", listener.host, listener.port)),
-            Err(_) => tried.push(format!("{}:{}: no answer", listener.host, listener.port)),
+        let address = format!("{}:{}", listener.host, listener.port);
+        match connect_tcp(&address, CONNECT_TIMEOUT).await {
+            Ok(_) => return Ok(()),
+            Err(error) if error.kind() == ErrorKind::TimedOut => tried.push(format!("{address}: no answer")),
+            Err(error) => tried.push(format!("{address}: {error}")),
         }
     }
     Err(match tried.is_empty() {
@@ -140,8 +139,7 @@ async fn expect_reachable(controllers: &[ControllerDescription]) -> Result<(), F
 
 /// The local address of the connection to the cluster. The other nodes can reach this machine there.
 async fn own_address(address: &str) -> IpAddr {
-    let connected = timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await;
-    let local = connected.ok().and_then(Result::ok).and_then(|stream| stream.local_addr().ok());
+    let local = connect_tcp(address, CONNECT_TIMEOUT).await.and_then(|stream| stream.local_addr());
     local.map_or(IpAddr::V4(Ipv4Addr::LOCALHOST), |local| local.ip())
 }
 

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use clap::Args;
 use client::admin::Admin;
+use connection::connect_tcp;
 use io::Blocking;
 use terminal::failure::Failure;
 use terminal::log_output;
 use terminal::output::{Report, Value, View};
 use tokio::io::AsyncReadExt;
-use tokio::net::TcpStream;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 use types::NodeId;
 
 use super::can_restart::{refusal, summary};
@@ -123,8 +123,7 @@ async fn restart_one(
 ) -> Result<(), Failure> {
     await_moment(admin, arguments, node).await?;
     // The end of this connection shows that the old process has ended, whatever the command waits for.
-    let connecting = TcpStream::connect((address.host.as_str(), address.port));
-    let connection = timeout(CONNECT_TIMEOUT, connecting).await.ok().and_then(Result::ok);
+    let connection = connect_tcp(&format!("{}:{}", address.host, address.port), CONNECT_TIMEOUT).await.ok();
     log_output::print(format_args!("node {node}: {command}"));
     run(command).await?;
     let deadline = Instant::now() + arguments.patience;

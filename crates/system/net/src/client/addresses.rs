@@ -1,5 +1,7 @@
 //! Connects to one of the addresses of a name (`client.dns.lookup=use_all_dns_ips`). An address that does not answer does not delay
 //! the others: the next is tried at the same time.
+//!
+//! *Invariant:* every outgoing connection of the program is opened here (`xtask/tests/tidy/connections.rs`).
 
 use std::io;
 use std::net::SocketAddr;
@@ -15,10 +17,36 @@ const HEAD_START: Duration = Duration::from_millis(250);
 /// Connects to `address`, host:port: to the first of its addresses that accepts, in the order of the resolver.
 ///
 /// # Errors
-/// Of the last address, if all have failed.
-pub(super) async fn connect(address: &str, receive_buffer_bytes: Option<usize>) -> io::Result<TcpStream> {
+/// `TimedOut` after `time_limit`, which includes the resolution of the name. Otherwise the error of the resolver, or of the last address.
+#[::io::boxed]
+pub async fn connect_tcp(address: &str, time_limit: Duration) -> io::Result<TcpStream> {
+    let connected = timeout(time_limit, connect(address, time_limit, None)).await;
+    connected.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+}
+
+/// Resolves `address`, host:port, and calls [`connect_to_any`]. The error is that of the last address.
+pub(super) async fn connect(
+    address: &str,
+    time_limit: Duration,
+    receive_buffer_bytes: Option<usize>,
+) -> io::Result<TcpStream> {
     let addresses: Vec<SocketAddr> = lookup_host(address).await?.collect();
-    first_of(&addresses, move |address| open(address, receive_buffer_bytes)).await
+    let connected = connect_to_any(&addresses, time_limit, receive_buffer_bytes).await;
+    connected.map_err(|mut errors| errors.pop().unwrap_or_else(|| io::ErrorKind::NotFound.into()))
+}
+
+/// Connects to the first of `addresses` that accepts. The attempts start early enough that each address has at least an equal share of
+/// `time_limit`. The caller enforces the limit, because the limit also covers the resolution of the name and any handshake.
+///
+/// # Errors
+/// One for each address, in the order in which the attempts have failed.
+#[::io::boxed]
+pub async fn connect_to_any(
+    addresses: &[SocketAddr],
+    time_limit: Duration,
+    receive_buffer_bytes: Option<usize>,
+) -> Result<TcpStream, Vec<io::Error>> {
+    first_of(addresses, time_limit, move |address| open(address, receive_buffer_bytes)).await
 }
 
 async fn open(address: SocketAddr, receive_buffer_bytes: Option<usize>) -> io::Result<TcpStream> {
@@ -29,12 +57,17 @@ async fn open(address: SocketAddr, receive_buffer_bytes: Option<usize>) -> io::R
     socket.connect(address).await
 }
 
-async fn first_of<T, F>(addresses: &[SocketAddr], open: impl Fn(SocketAddr) -> F) -> io::Result<T>
+async fn first_of<T, F>(
+    addresses: &[SocketAddr],
+    time_limit: Duration,
+    open: impl Fn(SocketAddr) -> F,
+) -> Result<T, Vec<io::Error>>
 where
     T: Send + 'static,
     F: Future<Output = io::Result<T>> + Send + 'static,
 {
-    let mut refusal = io::ErrorKind::NotFound.into();
+    let head_start = HEAD_START.min(time_limit / addresses.len().max(1) as u32);
+    let mut errors = Vec::new();
     // Attempts that are not needed any more end with the set.
     let mut attempts = TaskSet::new();
     let mut waiting = addresses.iter();
@@ -44,16 +77,16 @@ where
         }
         let ended = match waiting.len() {
             0 => attempts.join_next().await,
-            _ => match timeout(HEAD_START, attempts.join_next()).await {
+            _ => match timeout(head_start, attempts.join_next()).await {
                 Ok(ended) => ended,
                 Err(_) => continue,
             },
         };
         match ended {
-            None => return Err(refusal),
+            None => return Err(errors),
             Some(Ok(Ok(stream))) => return Ok(stream),
-            Some(Ok(Err(error))) => refusal = error,
-            Some(Err(error)) => refusal = io::Error::other(error),
+            Some(Ok(Err(error))) => errors.push(error),
+            Some(Err(error)) => errors.push(io::Error::other(error)),
         }
     }
 }
@@ -79,13 +112,18 @@ mod tests {
             let addresses: Vec<_> =
                 ports.iter().map(|port| SocketAddr::from(([127, 0, 0, 1], *port))).collect();
             let begun = Instant::now();
-            let opened = first_of(&addresses, open).await.map_err(|error| error.kind());
+            let opened = first_of(&addresses, 4 * HEAD_START, open).await.map_err(|errors| errors.len());
             (opened, begun.elapsed())
         };
         assert_eq!(first(&[2, 7, 8]).await, (Ok(7), Duration::ZERO));
         assert_eq!(first(&[1, 7]).await, (Ok(7), HEAD_START));
         assert_eq!(first(&[1, 2, 1, 7]).await, (Ok(7), 2 * HEAD_START));
-        assert_eq!(first(&[2, 2]).await.0, Err(io::ErrorKind::ConnectionRefused));
-        assert_eq!(first(&[]).await.0, Err(io::ErrorKind::NotFound));
+        assert_eq!(
+            first(&[1, 1, 1, 1, 7]).await,
+            (Ok(7), Duration::from_millis(800)),
+            "each has a fifth of a second"
+        );
+        assert_eq!(first(&[2, 2]).await.0, Err(2));
+        assert_eq!(first(&[]).await.0, Err(0));
     }
 }

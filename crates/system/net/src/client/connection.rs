@@ -73,8 +73,8 @@ pub struct PendingResponse {
 }
 
 /// Connects to the first address of a host that answers.
-pub(super) async fn open_stream(address: &str, receive_buffer_bytes: Option<usize>) -> io::Result<TcpStream> {
-    let stream = addresses::connect(address, receive_buffer_bytes).await?;
+pub(super) async fn open_stream(address: &str, settings: &ConnectionSettings) -> io::Result<TcpStream> {
+    let stream = addresses::connect(address, settings.connect_timeout, settings.receive_buffer_bytes).await?;
     // A firewall may forget a connection that is silent, and a peer that has vanished is noticed.
     SockRef::from(&stream).set_keepalive(true)?;
     Ok(stream)
@@ -113,7 +113,7 @@ impl Connection {
     /// `Connect` and `ConnectTimedOut`.
     pub async fn connect(address: &str, settings: ConnectionSettings) -> Result<Self, ConnectionError> {
         let failed = |error| ConnectionError::Connect { address: address.to_owned(), error: Arc::new(error) };
-        let stream = timeout(settings.connect_timeout, open_stream(address, settings.receive_buffer_bytes))
+        let stream = timeout(settings.connect_timeout, open_stream(address, &settings))
             .await
             .map_err(|_| ConnectionError::ConnectTimedOut {
                 address: address.to_owned(),

@@ -126,7 +126,8 @@ async fn a_socket_has_the_receive_buffer_that_was_asked_for() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
     let address = listener.local_addr().expect("it is bound").to_string();
     let buffer_of = async |asked| {
-        let stream = super::connection::open_stream(&address, asked).await.expect("it listens");
+        let settings = ConnectionSettings { receive_buffer_bytes: asked, ..ConnectionSettings::default() };
+        let stream = super::connection::open_stream(&address, &settings).await.expect("it listens");
         socket2::SockRef::from(&stream).recv_buffer_size().expect("it is open")
     };
     let (small, large) = (buffer_of(Some(8_192)).await, buffer_of(Some(65_536)).await);

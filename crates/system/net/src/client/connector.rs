@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use ::io::Entropy;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpStream, lookup_host};
+use tokio::net::lookup_host;
 use tokio::time::timeout;
 
+use super::addresses::connect_to_any;
 use super::backoff_connector::BackoffConnector;
 use super::connection::open_stream;
 use super::{Connection, ConnectionError, ConnectionSettings};
@@ -89,7 +90,7 @@ impl Connector {
             Self::Simulated(_) | Self::Tls(_) => {}
         }
         let after = settings.connect_timeout;
-        match timeout(after, self.open(address, settings.receive_buffer_bytes)).await {
+        match timeout(after, self.open(address, &settings)).await {
             Ok(Ok(stream)) => Ok(Connection::over(stream, settings)),
             Ok(Err(error)) => {
                 Err(ConnectionError::Connect { address: address.to_owned(), error: Arc::new(error) })
@@ -110,7 +111,7 @@ impl Connector {
         let attempt = async {
             match self.innermost() {
                 Self::Simulated(open) => open(address).await.map(drop),
-                _ => knock_each(address).await,
+                _ => knock_each(address, time_limit).await,
             }
         };
         timeout(time_limit, attempt).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
@@ -126,39 +127,29 @@ impl Connector {
     }
 
     /// A stream that can be used.
-    fn open<'a>(&'a self, address: &'a str, receive_buffer_bytes: Option<usize>) -> Opening<'a> {
+    fn open<'a>(&'a self, address: &'a str, settings: &'a ConnectionSettings) -> Opening<'a> {
         match self {
             Self::Simulated(open) => open(address),
-            Self::Backoff(backoff) => backoff.inner().open(address, receive_buffer_bytes),
+            Self::Backoff(backoff) => backoff.inner().open(address, settings),
             Self::Tcp => Box::pin(async move {
-                let stream = open_stream(address, receive_buffer_bytes).await?;
+                let stream = open_stream(address, settings).await?;
                 stream.set_nodelay(true)?;
                 Ok(Box::new(stream) as _)
             }),
             Self::Tls(connector) => Box::pin(async move {
-                let stream = connector.inner.open(address, receive_buffer_bytes).await?;
+                let stream = connector.inner.open(address, settings).await?;
                 Ok(Box::new(connector.tls.connect(address, stream).await?) as _)
             }),
         }
     }
 }
 
-async fn knock_each(address: &str) -> io::Result<()> {
-    let mut failure = io::Error::from(io::ErrorKind::NotFound);
-    let mut is_refused = true;
-    for address in lookup_host(address).await? {
-        match TcpStream::connect(address).await {
-            Ok(_) => return Ok(()),
-            Err(error) => {
-                let refuses = error.kind() == io::ErrorKind::ConnectionRefused;
-                if is_refused {
-                    failure = error;
-                }
-                is_refused &= refuses;
-            }
-        }
-    }
-    Err(failure)
+async fn knock_each(address: &str, time_limit: Duration) -> io::Result<()> {
+    let addresses: Vec<_> = lookup_host(address).await?.collect();
+    let Err(errors) = connect_to_any(&addresses, time_limit, None).await else { return Ok(()) };
+    // Any other error comes before a refusal.
+    let error = errors.into_iter().min_by_key(|error| error.kind() == io::ErrorKind::ConnectionRefused);
+    Err(error.unwrap_or_else(|| io::ErrorKind::NotFound.into()))
 }
 
 impl fmt::Debug for Connector {

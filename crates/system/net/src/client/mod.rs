@@ -10,6 +10,7 @@ mod connector;
 mod error;
 mod sasl;
 
+pub use addresses::{connect_tcp, connect_to_any};
 pub use api_connection::{ApiConnection, ApiConnectionSettings, CallError, ExpectedBroker};
 pub use connection::{Connection, ConnectionSettings, PendingResponse, Traffic};
 pub use connector::{Connector, OpeningStream, Stream, TlsConnector};

@@ -20,7 +20,7 @@ use hyper::body::Body;
 use hyper::client::conn::http1;
 use hyper::{Response, header};
 use hyper_util::rt::TokioIo;
-use net::client::Stream;
+use net::client::{Stream, connect_to_any};
 use net::tls::ClientTls;
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::{Instant, timeout};
@@ -105,7 +105,8 @@ impl Client {
         let host = address.host_field().parse();
         let host = host.map_err(|_| RequestError::Unreachable("its name is not a host name".to_owned()))?;
         let agent = header::HeaderValue::from_static(concat!("milena/", env!("CARGO_PKG_VERSION")));
-        request.headers_mut().extend([(header::HOST, host), (header::USER_AGENT, agent)]);
+        request.headers_mut().insert(header::HOST, host);
+        request.headers_mut().insert(header::USER_AGENT, agent);
         Ok(())
     }
 
@@ -116,8 +117,8 @@ impl Client {
 
     async fn connect(&self, address: &HttpAddress) -> Result<Box<dyn Stream>, RequestError> {
         let stream = match &self.proxy {
-            None => self.reach.open(&address.host, address.port).await?,
-            Some(proxy) => proxy.connect(address, self.reach).await?,
+            None => self.reach.open(&address.host, address.port, self.connect_timeout).await?,
+            Some(proxy) => proxy.connect(address, self.reach, self.connect_timeout).await?,
         };
         stream.set_nodelay(true).map_err(|error| RequestError::Unreachable(error.to_string()))?;
         match &self.tls {
@@ -144,22 +145,17 @@ impl Reach {
     }
 
     /// Connects to the first address of a host that answers.
-    async fn open(self, host: &str, port: u16) -> Result<TcpStream, RequestError> {
+    async fn open(self, host: &str, port: u16, time_limit: Duration) -> Result<TcpStream, RequestError> {
         let unreachable = |error: std::io::Error| RequestError::Unreachable(error.to_string());
         let found = lookup_host((host, port)).await.map_err(unreachable)?;
-        let mut failure = RequestError::Unreachable("its name has no address".to_owned());
-        for socket in found.collect::<Vec<SocketAddr>>() {
-            // The address that is checked is the one that is used: no second look-up can give another.
-            if self.excludes(socket.ip()) {
-                failure = RequestError::Forbidden(socket.ip());
-                continue;
-            }
-            match TcpStream::connect(socket).await {
-                Err(error) => failure = unreachable(error),
-                Ok(stream) => return Ok(stream),
-            }
-        }
-        Err(failure)
+        // The address that is checked is the one that is used: no second look-up can give another.
+        let (excluded, allowed): (Vec<SocketAddr>, _) = found.partition(|socket| self.excludes(socket.ip()));
+        let connected = connect_to_any(&allowed, time_limit, None).await;
+        connected.map_err(|mut errors| match (errors.pop(), excluded.last()) {
+            (Some(error), _) => unreachable(error),
+            (None, Some(socket)) => RequestError::Forbidden(socket.ip()),
+            (None, None) => RequestError::Unreachable("its name has no address".to_owned()),
+        })
     }
 }
 

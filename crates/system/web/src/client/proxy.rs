@@ -1,6 +1,7 @@
 //! The way to a service through a proxy, as the environment of the process says.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
 use hyper::Uri;
 use security::java_options::{self, system_property};
@@ -111,6 +112,7 @@ impl Proxy {
         &self,
         address: &HttpAddress,
         reach: Reach,
+        time_limit: Duration,
     ) -> Result<TcpStream, RequestError> {
         if reach == Reach::Services {
             check(&address.host)?;
@@ -119,7 +121,7 @@ impl Proxy {
             RequestError::Unreachable(format!("the proxy {}:{} {reason}", self.host, self.port))
         };
         let failed = |error: std::io::Error| refused(format!("fails: {error}"));
-        let mut stream = reach.open(&self.host, self.port).await?;
+        let mut stream = reach.open(&self.host, self.port, time_limit).await?;
         let target = address.authority();
         let request = format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n\r\n");
         stream.write_all(request.as_bytes()).await.map_err(failed)?;
