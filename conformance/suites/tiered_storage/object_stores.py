@@ -78,6 +78,12 @@ def works(server: Seaweed) -> None:
             {"storage.aws.checksum.check.enabled": "true", "storage.s3.storage.class": "STANDARD_IA"},
             {},
         ),
+        (
+            "checksums for an old store",
+            {**tls, "storage.aws.checksum.check.enabled": "true", "storage.s3.legacy.md5.plugin.enabled": "true"},
+            {"SSL_CERT_FILE": server.authority.certificate},
+        ),
+        ("a prefix that begins with a slash", {"key.prefix": "/west/"}, {}),
         ("a prefix that has to be escaped", {"key.prefix": "zürich 1+1/a&b=%20-"}, {}),
     ):
         with case(f"{title}: every step works, and nothing is left"):

@@ -10,7 +10,8 @@
 //! | `check` | tries everything that a broker needs of a store |
 //!
 //! *Invariant:* an object is there completely or not at all.
-//! *Boundary:* nothing is repeated here, and nothing depends on conditional writes: callers decide about retries, and use a new key for each.
+//! *Boundary:* nothing depends on conditional writes. A bucket repeats a request after a transient error; callers decide about all other
+//! retries, and use a new key for each.
 
 pub mod check;
 mod directory;

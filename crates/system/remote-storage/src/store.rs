@@ -17,7 +17,7 @@ pub const READ_BYTES_MAX: u64 = 64 << 20;
 /// Bytes as they arrive. It ends with its first error.
 pub type Pieces<'a> = BoxStream<'a, Result<Bytes, StoreError>>;
 
-/// A bucket, or what stands for one. Each method makes one attempt, and fails with a [`StoreError`].
+/// A bucket, or what stands for one. Each method fails with a [`StoreError`], in a bucket after a few quick retries of transient errors.
 #[async_trait]
 pub trait ObjectStore: Send + Sync {
     /// Writes an object with one request.

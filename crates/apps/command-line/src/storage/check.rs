@@ -42,7 +42,7 @@ pub(crate) fn check(arguments: &CheckArguments) -> Result<(), Failure> {
     let findings = connection::block_on(&runtime, check::check(&*store, &settings, &Clock::System, &entropy));
     let item = Value::object([
         ("name", settings.address().into()),
-        ("prefix", Some(settings.prefix.as_str()).filter(|it| !it.is_empty()).into()),
+        ("prefix", Some(settings.written_prefix()).filter(|it| !it.is_empty()).into()),
         ("credentials", settings.origin_of_credentials().into()),
         ("clock_ahead_ms", findings.clock_ahead_ms.into()),
         ("steps", Value::list(Step::ALL.map(|step| row(step, &findings)))),

@@ -1,5 +1,5 @@
 //! The thread on which requests are made. The hash of a part takes tens of milliseconds, for which no client of the node may wait; and the
-//! library panics at some answers of those who issue credentials.
+//! library panics at some unexpected answers.
 
 use std::thread::JoinHandle;
 
@@ -39,7 +39,7 @@ impl Apart {
         match task.join_next().await {
             Some(Ok(outcome)) => outcome.map_err(|error| failed(&error)),
             // Its message might have a secret.
-            _ => Err(Cause::Credentials.because("no request can be made of them")),
+            _ => Err(Cause::Other.because("the client of the store has panicked")),
         }
     }
 }

@@ -1,17 +1,28 @@
-//! The buckets of S3, GCS and Azure. The crate `object_store` writes and signs the requests.
+//! The buckets of S3, GCS and Azure. The crate `object_store` writes the requests, repeats them, and reads the answers.
 //!
 //! | file | content |
 //! |---|---|
 //! | `services` | the library's client for each cloud |
 //! | `transport`, `refusal` | its requests over the program's HTTP, and what their answers mean |
-//! | `apart` | the thread on which they are made |
+//! | `corrections` | what is changed in these requests and answers |
+//! | `credentials`, `issuer` | the latest good credentials, and the requests for new ones |
+//! | `signer` | the signature of each attempt for S3 |
+//! | `deletions` | deletes objects together or one by one |
+//! | `apart` | the thread on which requests are made |
 //! | `uploads` | what the library lacks: the unfinished uploads of S3 |
 
 mod apart;
 #[cfg(test)]
 mod bucket_test;
+mod corrections;
+mod credentials;
+mod deletions;
+#[cfg(test)]
+mod identity_test;
+mod issuer;
 mod refusal;
 mod services;
+mod signer;
 mod transport;
 mod uploads;
 
@@ -33,7 +44,6 @@ use remote_storage::{
 use tokio::sync::Mutex;
 
 use self::apart::Apart;
-use self::refusal::failed;
 use self::services::Service;
 
 /// What is gathered of a download before another thread gets it.
@@ -41,6 +51,8 @@ const PIECE_BYTES: usize = 1 << 20;
 
 pub(crate) struct Bucket {
     service: Service,
+    /// See [`BucketSettings::root`]. The library removes it from the names in a listing.
+    root: &'static str,
     apart: Arc<Apart>,
 }
 
@@ -58,7 +70,7 @@ impl Bucket {
         let service = Service::open(settings, clock)?;
         let apart =
             Apart::new(blocking).map_err(|error| SettingError::new("the thread for the store", error))?;
-        Ok(Self { service, apart: Arc::new(apart) })
+        Ok(Self { service, root: settings.root, apart: Arc::new(apart) })
     }
 }
 
@@ -127,18 +139,7 @@ impl ObjectStore for Bucket {
     }
 
     async fn delete(&self, keys: &[Key]) -> Result<(), StoreError> {
-        let paths: Vec<_> = keys.iter().map(|key| Ok(path(key))).collect();
-        let mut outcomes = self.service.objects.delete_stream(stream::iter(paths).boxed());
-        let delete = async move {
-            while let Some(outcome) = outcomes.next().await {
-                match outcome {
-                    Err(error) if failed(&error).cause != Cause::NotFound => return Err(error),
-                    _ => {}
-                }
-            }
-            Ok(())
-        };
-        self.apart.run(delete).await
+        self.apart.run(self.service.deletions.clone().delete(keys.iter().map(path).collect())).await
     }
 
     async fn abort_uploads(&self, key: &Key) -> Result<(), StoreError> {
@@ -149,7 +150,7 @@ impl ObjectStore for Bucket {
 
     async fn list(&self, prefix: &str, after: Option<String>) -> Result<Page, StoreError> {
         let (pages, prefix) =
-            (self.service.pages.clone(), Some(prefix.to_owned()).filter(|it| !it.is_empty()));
+            (self.service.pages.clone(), Some(format!("{}{prefix}", self.root)).filter(|it| !it.is_empty()));
         let options = PaginatedListOptions { page_token: after, max_keys: Some(1000), ..Default::default() };
         let page =
             self.apart.run(async move { pages.list_paginated(prefix.as_deref(), options).await }).await?;

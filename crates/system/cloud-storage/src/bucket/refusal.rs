@@ -2,7 +2,10 @@
 
 use std::error::Error;
 
+use object_store::HeaderMap;
+use object_store::client::{HttpError, HttpErrorKind};
 use remote_storage::{Cause, StoreError};
+use web::client::RequestError;
 
 const CODES: &[(Cause, &[&str])] = &[
     (Cause::NoBucket, &["NoSuchBucket", "ContainerNotFound"]),
@@ -23,10 +26,19 @@ const CODES: &[(Cause, &[&str])] = &[
         ],
     ),
     (Cause::Clock, &["RequestTimeTooSkewed"]),
-    (Cause::Denied, &["AccessDenied", "AllAccessDisabled"]),
-    (Cause::SlowDown, &["SlowDown", "ServerBusy"]),
+    (Cause::Denied, &["AccessDenied", "AllAccessDisabled", "AuthorizationPermissionMismatch"]),
+    (Cause::SlowDown, &["SlowDown", "ServerBusy", "Throttling", "RequestLimitExceeded"]),
     (Cause::Full, &["QuotaExceeded", "XMinioStorageFull", "XMinioAdminBucketQuotaExceeded"]),
-    (Cause::Away, &["InternalError", "RequestTimeout"]),
+    (
+        Cause::Away,
+        &[
+            "InternalError",
+            "RequestTimeout",
+            "ServiceUnavailable",
+            "OperationTimedOut",
+            "IDPCommunicationError",
+        ],
+    ),
 ];
 
 /// An answer with a status of 300 or more. Only its code and its message are kept: the rest may repeat parts of the request.
@@ -40,7 +52,7 @@ pub(super) fn of_answer(status: u16, body: &[u8], region: Option<&str>) -> Store
         403 => Cause::Denied,
         429 => Cause::SlowDown,
         507 => Cause::Full,
-        500 | 502..=504 => Cause::Away,
+        408 | 500 | 502..=504 => Cause::Away,
         // Also 404 without a code: a proxy may have sent it, and a missing object must be certain.
         _ => Cause::Other,
     };
@@ -51,6 +63,42 @@ pub(super) fn of_answer(status: u16, body: &[u8], region: Option<&str>) -> Store
         .flatten()
         .map(|it| format!(", {}", shown(it)));
     cause.because(format!("status {status}{}", words.collect::<String>()))
+}
+
+/// The first error in an answer with a status of success. An object that is missing when it is deleted is no error.
+pub(super) fn within_success(status: u16, body: &str) -> Option<StoreError> {
+    let mut errors = body.split("<Error").skip(1).map(|error| of_answer(status, error.as_bytes(), None));
+    errors.find(|error| error.cause != Cause::NotFound)
+}
+
+pub(super) fn unanswered(error: RequestError) -> StoreError {
+    match error {
+        RequestError::Forbidden(_) | RequestError::TooLong(_) => Cause::Other.because(error),
+        _ => Cause::Away.because(error),
+    }
+}
+
+/// Whether the same request may succeed a moment later.
+pub(super) fn is_transient(error: &StoreError) -> bool {
+    matches!(error.cause, Cause::SlowDown | Cause::Away)
+}
+
+/// An error after which the library repeats its request, whatever the method. No key is written twice, so that this is harmless.
+pub(super) fn to_repeat(error: StoreError) -> HttpError {
+    HttpError::new(HttpErrorKind::Request, error)
+}
+
+/// An error that the library passes on at once.
+pub(super) fn to_report(error: StoreError) -> HttpError {
+    HttpError::new(HttpErrorKind::Unknown, error)
+}
+
+pub(super) fn for_library(error: impl Error + Send + Sync + 'static) -> object_store::Error {
+    object_store::Error::Generic { store: "store", source: Box::new(error) }
+}
+
+pub(super) fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name)?.to_str().ok()
 }
 
 /// The texts of the elements with this name in XML.
@@ -64,15 +112,9 @@ pub(super) fn failed(error: &object_store::Error) -> StoreError {
     chain.find_map(|it| it.downcast_ref::<StoreError>().cloned()).unwrap_or_else(|| match error {
         // One of several keys that Azure was to delete.
         object_store::Error::NotFound { path, .. } => Cause::NotFound.because(path),
-        _ => of_text(&error.to_string()),
+        // The text may contain the name of a topic, so no word in it is taken for a code.
+        _ => Cause::Other.because(shown(&error.to_string())),
     })
-}
-
-/// An error of the library. Those in answers with status 200, as for one of several keys, have their code only in this text.
-fn of_text(text: &str) -> StoreError {
-    let words = || text.split(|it: char| !it.is_ascii_alphanumeric());
-    let by_code = CODES.iter().find(|(_, codes)| words().any(|word| codes.contains(&word)));
-    by_code.map_or(Cause::Other, |(cause, _)| *cause).because(shown(text))
 }
 
 /// A short line without control characters.

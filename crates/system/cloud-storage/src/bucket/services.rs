@@ -1,24 +1,32 @@
-//! The client of `object_store` for each cloud.
+//! The clients of `object_store` for each cloud. The library gives out its providers of credentials only as parts of clients, so each
+//! cloud has one client that supplies the provider, and another for the bucket.
 
 use std::sync::Arc;
 
 use io::Clock;
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, Checksum};
+use net::tls::ClientTls;
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, AwsCredential, Checksum};
 use object_store::azure::MicrosoftAzureBuilder;
 use object_store::gcp::{GcpCredential, GoogleCloudStorageBuilder};
 use object_store::list::PaginatedListStore;
 use object_store::{Attribute, Attributes, RetryConfig, StaticCredentialProvider};
 use remote_storage::SettingError;
 use remote_storage::settings::{
-    AzureSettings, BucketSettings, Cloud, Credentials, GcsCredentials, GcsSettings, S3Settings,
+    AwsKeys, AzureSettings, BucketSettings, Cloud, Credentials, GcsCredentials, GcsSettings, Issuer,
+    S3Settings,
 };
 
-use super::transport::Transport;
+use super::credentials::{InFile, Kept};
+use super::deletions::Deletions;
+use super::issuer::IssuerTransport;
+use super::signer::Signer;
+use super::transport::{CONNECT_TIMEOUT, Transport};
 use super::uploads::Uploads;
 
 pub(super) struct Service {
     pub(super) objects: Arc<dyn object_store::ObjectStore>,
     pub(super) pages: Arc<dyn PaginatedListStore>,
+    pub(super) deletions: Arc<Deletions>,
     /// Of each new object.
     pub(super) attributes: Attributes,
     /// `None` if they cannot be listed.
@@ -27,101 +35,150 @@ pub(super) struct Service {
 
 impl Service {
     pub(super) fn open(settings: &BucketSettings, clock: &Clock) -> Result<Self, SettingError> {
-        let transport = Transport::new(settings, clock)?;
+        let needs_tls = settings.cloud.address().has_tls || settings.cloud.issuer() == Issuer::Remote;
+        let tls = needs_tls.then(|| ClientTls::new(settings.tls.clone(), clock.clone())).transpose();
+        let tls = tls.map_err(|error| SettingError::new("the trusted certificates", error))?;
+        let transport = Transport::new(settings, tls.clone())?;
+        let issuer = IssuerTransport { tls, proxy: settings.proxy.clone() };
         let (name, opened) = match &settings.cloud {
-            Cloud::S3(settings) => ("S3", s3(settings, transport)),
-            Cloud::Gcs(settings) => ("GCS", gcs(settings, transport)),
-            Cloud::Azure(settings) => ("Azure", azure(settings, transport)),
+            Cloud::S3(settings) => ("S3", s3(settings, transport, issuer, clock)),
+            Cloud::Gcs(settings) => (settings.credentials_setting.as_str(), gcs(settings, transport, issuer)),
+            Cloud::Azure(settings) => ("Azure", azure(settings, transport, issuer)),
         };
         opened.map_err(|error| SettingError::new(name, error))
     }
 
     fn of(client: impl object_store::ObjectStore + PaginatedListStore) -> Self {
         let client = Arc::new(client);
-        Self { objects: client.clone(), pages: client, attributes: Attributes::new(), uploads: None }
+        let deletions = Deletions::new(client.clone(), None);
+        Self {
+            objects: client.clone(),
+            pages: client,
+            deletions,
+            attributes: Attributes::new(),
+            uploads: None,
+        }
     }
 }
 
-fn once() -> RetryConfig {
-    RetryConfig { max_retries: 0, ..RetryConfig::default() }
+/// A silent issuer is asked only once: outside a cloud, the address of the machine's metadata is always silent.
+fn retry_at_issuer(transport: &Transport) -> RetryConfig {
+    RetryConfig { retry_timeout: CONNECT_TIMEOUT, ..transport.retry.clone() }
 }
 
-fn s3(settings: &S3Settings, transport: Transport) -> object_store::Result<Service> {
-    let mut builder = AmazonS3Builder::new()
+fn s3(
+    settings: &S3Settings,
+    mut transport: Transport,
+    issuer: IssuerTransport,
+    clock: &Clock,
+) -> object_store::Result<Service> {
+    let builder = AmazonS3Builder::new().with_bucket_name(&settings.name).with_region(&settings.region);
+    let source = builder.clone().with_http_connector(issuer).with_retry(retry_at_issuer(&transport));
+    let source = with_credentials(source, &settings.credentials);
+    let kept = Kept::new(Box::new(move || Ok(source.clone().build()?.credentials().clone())))?;
+    transport.signer = Some(Arc::new(Signer::new(kept, &settings.region, clock)));
+    let mut builder = builder
         .with_http_connector(transport.clone())
-        .with_bucket_name(&settings.name)
-        .with_region(&settings.region)
+        .with_retry(transport.retry.clone())
+        // The transport replaces the signature. Without any keys, the library would not hash the content.
+        .with_access_key_id("")
+        .with_secret_access_key("")
         // With this, the library adds nothing to the address.
         .with_virtual_hosted_style_request(true)
         .with_endpoint(settings.address.to_string())
-        // TLS protects the content, which then need not be hashed.
-        .with_unsigned_payload(settings.address.has_tls)
-        .with_retry(once());
-    if settings.has_checksums {
+        // TLS protects the content, which then need not be hashed, unless an old store has to verify this hash in place of a checksum.
+        .with_unsigned_payload(settings.address.has_tls && !(settings.has_checksums && settings.is_legacy));
+    if settings.has_checksums && !settings.is_legacy {
         builder = builder.with_checksum_algorithm(Checksum::SHA256);
     }
-    for (key, value) in options_for(&settings.credentials) {
-        builder = value.into_iter().fold(builder, |builder, value| builder.with_config(key, value));
-    }
-    let s3 = builder.build()?;
+    let (s3, one_by_one) =
+        (builder.clone().build()?, Arc::new(builder.with_disable_bulk_delete(true).build()?));
+    let deletions = match transport.root {
+        "" => Deletions::new(Arc::new(s3.clone()), Some(one_by_one)),
+        // DeleteObjects has the keys in its content, where the transport does not add the root.
+        _ => Deletions::new(one_by_one, None),
+    };
     let class = settings.storage_class.iter().map(|class| (Attribute::StorageClass, class.clone()));
-    let uploads = Uploads { s3: s3.clone(), transport, settings: settings.clone() };
-    Ok(Service { attributes: class.collect(), uploads: Some(Arc::new(uploads)), ..Service::of(s3) })
+    let uploads = Some(Arc::new(Uploads { s3: s3.clone(), transport }));
+    Ok(Service { attributes: class.collect(), uploads, deletions, ..Service::of(s3) })
 }
 
-fn options_for(credentials: &Credentials) -> Vec<(AmazonS3ConfigKey, Option<&str>)> {
+fn with_credentials(builder: AmazonS3Builder, credentials: &Credentials) -> AmazonS3Builder {
     use AmazonS3ConfigKey as Name;
-    match credentials {
-        Credentials::Keys { id, secret, token, .. } => vec![
-            (Name::AccessKeyId, Some(id.reveal())),
-            (Name::SecretAccessKey, Some(secret.reveal())),
-            (Name::Token, token.as_ref().map(|it| it.reveal())),
-        ],
-        Credentials::WebIdentity { token_file, role, session } => vec![
+    let options: &[(Name, Option<&str>)] = match credentials {
+        Credentials::Keys { keys, .. } => {
+            return builder.with_credentials(Arc::new(StaticCredentialProvider::new(revealed(keys))));
+        }
+        Credentials::File(path) => {
+            let file = InFile { path: path.clone(), read: |path| Ok(revealed(&AwsKeys::read(path)?)) };
+            return builder.with_credentials(Arc::new(file));
+        }
+        Credentials::WebIdentity { token_file, role, session, sts } => &[
             (Name::WebIdentityTokenFile, Some(token_file)),
             (Name::RoleArn, Some(role)),
             (Name::RoleSessionName, session.as_deref()),
+            (Name::StsEndpoint, Some(sts)),
         ],
-        Credentials::Task { path } => vec![(Name::ContainerCredentialsRelativeUri, Some(path))],
-        Credentials::Pod { url, token_file } => {
-            vec![
-                (Name::ContainerCredentialsFullUri, Some(url)),
-                (Name::ContainerAuthorizationTokenFile, Some(token_file)),
-            ]
-        }
+        Credentials::Task { path } => &[(Name::ContainerCredentialsRelativeUri, Some(path))],
+        Credentials::Pod { url, token_file } => &[
+            (Name::ContainerCredentialsFullUri, Some(url)),
+            (Name::ContainerAuthorizationTokenFile, Some(token_file)),
+        ],
         Credentials::Instance { endpoint } => {
-            vec![(Name::MetadataEndpoint, endpoint.as_deref().map(|it| it.trim_end_matches('/')))]
+            &[(Name::MetadataEndpoint, endpoint.as_deref().map(|it| it.trim_end_matches('/')))]
         }
-    }
+    };
+    let set = options.iter().filter_map(|(name, value)| Some((*name, (*value)?)));
+    set.fold(builder, |builder, (name, value)| builder.with_config(name, value))
 }
 
-fn gcs(settings: &GcsSettings, transport: Transport) -> object_store::Result<Service> {
+fn revealed(AwsKeys { id, secret, token }: &AwsKeys) -> AwsCredential {
+    let token = token.as_ref().map(|token| token.reveal().to_owned());
+    AwsCredential { key_id: id.reveal().to_owned(), secret_key: secret.reveal().to_owned(), token }
+}
+
+fn gcs(
+    settings: &GcsSettings,
+    transport: Transport,
+    issuer: IssuerTransport,
+) -> object_store::Result<Service> {
     let builder = GoogleCloudStorageBuilder::new()
-        .with_http_connector(transport)
         .with_bucket_name(&settings.name)
         .with_base_url(&settings.service.to_string())
-        .with_retry(once());
-    let builder = match &settings.credentials {
-        GcsCredentials::None => {
-            let empty = StaticCredentialProvider::new(GcpCredential { bearer: String::new() });
-            builder.with_credentials(Arc::new(empty)).with_skip_signature(true)
-        }
-        GcsCredentials::Json(key) => builder.with_service_account_key(key.reveal()),
-        GcsCredentials::File(path) => builder.with_application_credentials(path),
-        GcsCredentials::Default => builder,
+        .with_skip_signature(matches!(settings.credentials, GcsCredentials::None));
+    let source = builder.clone().with_http_connector(issuer).with_retry(retry_at_issuer(&transport));
+    let fixed =
+        |token: &str| Arc::new(StaticCredentialProvider::new(GcpCredential { bearer: token.to_owned() }));
+    let source = match &settings.credentials {
+        GcsCredentials::None => source.with_credentials(fixed("")),
+        GcsCredentials::Token(token) => source.with_credentials(fixed(token.reveal())),
+        GcsCredentials::TokenFile(path) => source.with_credentials(Arc::new(InFile {
+            path: path.clone(),
+            read: |path| Ok(GcpCredential { bearer: GcsCredentials::read_token(path)?.reveal().to_owned() }),
+        })),
+        GcsCredentials::Json(key) => source.with_service_account_key(key.reveal()),
+        GcsCredentials::File(path) => source.with_application_credentials(path),
+        GcsCredentials::Default => source,
     };
-    builder.build().map(Service::of)
+    let kept = Kept::new(Box::new(move || Ok(source.clone().build()?.credentials().clone())))?;
+    let builder = builder.with_credentials(Arc::new(kept));
+    builder.with_retry(transport.retry.clone()).with_http_connector(transport).build().map(Service::of)
 }
 
-fn azure(settings: &AzureSettings, transport: Transport) -> object_store::Result<Service> {
-    let mut builder = MicrosoftAzureBuilder::new()
-        .with_http_connector(transport)
+fn azure(
+    settings: &AzureSettings,
+    transport: Transport,
+    issuer: IssuerTransport,
+) -> object_store::Result<Service> {
+    let builder = MicrosoftAzureBuilder::new()
         .with_account(&settings.account)
         .with_container_name(&settings.container)
-        .with_endpoint(settings.service.to_string())
-        .with_retry(once());
+        .with_endpoint(settings.service.to_string());
+    let mut source = builder.clone().with_http_connector(issuer).with_retry(retry_at_issuer(&transport));
     for (name, value) in &settings.credentials {
-        builder = builder.with_config(name.to_lowercase().parse()?, value.reveal());
+        source = source.with_config(name.to_lowercase().parse()?, value.reveal());
     }
-    builder.build().map(Service::of)
+    let kept = Kept::new(Box::new(move || Ok(source.clone().build()?.credentials().clone())))?;
+    let builder = builder.with_credentials(Arc::new(kept));
+    builder.with_retry(transport.retry.clone()).with_http_connector(transport).build().map(Service::of)
 }

@@ -1,116 +1,120 @@
-//! The requests of `object_store` over the HTTP and TLS that the program has.
+//! The requests of `object_store` to a bucket, over the HTTP and TLS that the program has. A refusal becomes an error here, where its
+//! status and its content are known. The kind of the error tells the library whether to repeat the request.
 //!
-//! *Invariant:* with keys, requests go only to the bucket, and never to a link-local address. Other credentials are also asked for at their
-//! service.
+//! *Invariant:* these requests go only to the bucket, and never to a link-local address. No redirect is followed.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use http_body_util::BodyExt;
-use io::Clock;
 use net::tls::ClientTls;
-use object_store::ClientOptions;
 use object_store::client::{
-    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody, HttpResponse,
-    HttpResponseBody, HttpService,
+    HttpClient, HttpConnector, HttpError, HttpRequest, HttpRequestBody, HttpResponse, HttpResponseBody,
+    HttpService,
 };
-use remote_storage::settings::{BucketSettings, Issuer};
-use remote_storage::{Cause, READ_BYTES_MAX, SettingError, StoreError};
-use web::client::{Client, HttpAddress, Pool, ProxySettings, Reach, RequestError};
+use object_store::{BackoffConfig, ClientOptions, RetryConfig};
+use remote_storage::settings::BucketSettings;
+use remote_storage::{READ_BYTES_MAX, SettingError, StoreError};
+use web::client::{Client, HttpAddress, Pool, Reach};
 
-use super::refusal;
+use super::corrections::{correct_answer, correct_request};
+use super::refusal::{self, header, is_transient, to_repeat, to_report, unanswered};
+use super::signer::Signer;
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Of a service that issues credentials.
-const ISSUER_TIMEOUT: Duration = Duration::from_secs(10);
-const ISSUER_BYTES_MAX: usize = 1 << 20;
+pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const RETRIES_MAX: usize = 3;
+/// After so many failed attempts without a success between them, the store is taken to be down, and nothing is repeated until a request
+/// succeeds. Retries then add no load, and the pauses of the broker apply at once.
+pub(super) const FAILURES_IN_A_ROW_MAX: usize = 32;
 
 #[derive(Clone, Debug)]
 pub(super) struct Transport {
-    bucket: Arc<Pool<HttpRequestBody>>,
-    /// The way to the service that issues credentials; `None` with keys.
-    to_issuer: Option<(Option<ClientTls>, ProxySettings)>,
+    pool: Arc<Pool<HttpRequestBody>>,
+    pub(super) address: HttpAddress,
+    /// See [`BucketSettings::root`].
+    pub(super) root: &'static str,
+    /// Only for S3.
+    pub(super) signer: Option<Arc<Signer>>,
+    /// With these rules, the library also continues a download that has broken off.
+    pub(super) retry: RetryConfig,
+    failures_in_a_row: Arc<AtomicUsize>,
 }
 
 impl Transport {
-    pub(super) fn new(settings: &BucketSettings, clock: &Clock) -> Result<Self, SettingError> {
-        let BucketSettings { cloud, proxy, .. } = settings;
-        let (address, issuer) = (&cloud.address(), cloud.issuer());
-        let needs_tls = address.has_tls || issuer == Issuer::Remote;
-        let tls = needs_tls.then(|| ClientTls::new(settings.tls.clone(), clock.clone())).transpose();
-        let tls = tls.map_err(|error| SettingError::new("the trusted certificates", error))?;
+    pub(super) fn new(settings: &BucketSettings, tls: Option<ClientTls>) -> Result<Self, SettingError> {
+        let BucketSettings { cloud, proxy, root, retry_backoff, .. } = settings;
+        let address = cloud.address();
         let client = Client {
-            tls: tls.clone().filter(|_| address.has_tls),
-            proxy: proxy.on_the_way_to(address).map_err(|reason| SettingError::new("https_proxy", reason))?,
+            tls: tls.filter(|_| address.has_tls),
+            proxy: proxy
+                .on_the_way_to(&address)
+                .map_err(|reason| SettingError::new("https_proxy", reason))?,
             reach: Reach::Services,
             connect_timeout: CONNECT_TIMEOUT.min(cloud.timeout()),
             answer_timeout: cloud.timeout(),
         };
-        let to_issuer = (issuer != Issuer::Nobody).then(|| (tls, proxy.clone()));
-        Ok(Self { bucket: Arc::new(Pool::new(client, address.clone(), READ_BYTES_MAX as usize)), to_issuer })
+        let pool = Arc::new(Pool::new(client, address.clone(), READ_BYTES_MAX as usize));
+        // Each pause is random, between the first one and `base` times the one before.
+        let backoff =
+            BackoffConfig { init_backoff: *retry_backoff, max_backoff: 10 * *retry_backoff, base: 4.0 };
+        let retry = RetryConfig { backoff, max_retries: RETRIES_MAX, retry_timeout: cloud.retry_timeout() };
+        Ok(Self { pool, address, root, signer: None, retry, failures_in_a_row: Arc::default() })
     }
 
-    pub(super) async fn ask(&self, mut request: HttpRequest) -> Result<HttpResponse, StoreError> {
-        // Without credentials, the library still sends the header with writes to GCS.
-        if request.headers().get("authorization").is_some_and(|value| value == "Bearer ") {
-            request.headers_mut().remove("authorization");
+    /// Returns the answer, whatever its status, with the refusal that this status means.
+    async fn exchange(&self, request: HttpRequest) -> Result<(HttpResponse, Option<StoreError>), StoreError> {
+        let is_post = request.method() == "POST";
+        let (head, content) = self.pool.send(request).await.map_err(unanswered)?.into_parts();
+        let status = head.status.as_u16();
+        // Only ranges are large.
+        if status == 206 {
+            let content = HttpResponseBody::new(content.map_err(|error| to_report(unanswered(error))));
+            return Ok((HttpResponse::from_parts(head, content), None));
         }
-        let address =
-            HttpAddress::parse(&request.uri().to_string()).map_err(|error| Cause::Other.because(error))?;
-        if self.bucket.serves(&address) {
-            return answer(&self.bucket, request).await;
+        let mut content = content.whole().await.map_err(unanswered)?;
+        let region = header(&head.headers, "x-amz-bucket-region");
+        let refusal = (!head.status.is_success()).then(|| refusal::of_answer(status, &content, region));
+        if is_post && refusal.is_none() {
+            content = correct_answer(status, &content)?;
         }
-        let issued = async { answer(&self.issuer(&address)?, request).await };
-        issued.await.map_err(|error| {
-            Cause::Credentials.because(format!("{address} has not issued any: {}", error.detail))
-        })
+        Ok((HttpResponse::from_parts(head, content.into()), refusal))
     }
 
-    fn issuer(&self, address: &HttpAddress) -> Result<Pool<HttpRequestBody>, StoreError> {
-        let (tls, proxy) =
-            self.to_issuer.as_ref().ok_or_else(|| Cause::Other.because("it is not the store"))?;
-        let tls = address
-            .has_tls
-            .then(|| tls.clone().ok_or_else(|| Cause::Other.because("it is not expected to use TLS")));
-        let client = Client {
-            tls: tls.transpose()?,
-            proxy: proxy.on_the_way_to(address).map_err(|reason| Cause::Other.because(reason))?,
-            reach: Reach::Everywhere,
-            connect_timeout: CONNECT_TIMEOUT,
-            answer_timeout: ISSUER_TIMEOUT,
-        };
-        Ok(Pool::new(client, address.clone(), ISSUER_BYTES_MAX))
-    }
-}
-
-/// A refusal becomes an error here, where its status and its body are known. The library passes it on, and follows no redirect.
-async fn answer(pool: &Pool<HttpRequestBody>, request: HttpRequest) -> Result<HttpResponse, StoreError> {
-    let (head, content) = pool.send(request).await.map_err(unanswered)?.into_parts();
-    // Only ranges are large.
-    if head.status == 206 {
-        let content = content.map_err(|error| HttpError::new(HttpErrorKind::Unknown, unanswered(error)));
-        return Ok(HttpResponse::from_parts(head, HttpResponseBody::new(content)));
-    }
-    let content = content.whole().await.map_err(unanswered)?;
-    if head.status.is_success() {
-        return Ok(HttpResponse::from_parts(head, content.into()));
-    }
-    let region = head.headers.get("x-amz-bucket-region").and_then(|it| it.to_str().ok());
-    Err(refusal::of_answer(head.status.as_u16(), &content, region))
-}
-
-fn unanswered(error: RequestError) -> StoreError {
-    match error {
-        RequestError::Forbidden(_) | RequestError::TooLong(_) => Cause::Other.because(error),
-        _ => Cause::Away.because(error),
+    fn note_failure(&self, error: StoreError) -> HttpError {
+        let repeats = is_transient(&error)
+            && self.failures_in_a_row.fetch_add(1, Ordering::Relaxed) < FAILURES_IN_A_ROW_MAX;
+        if repeats { to_repeat(error) } else { to_report(error) }
     }
 }
 
 #[async_trait]
 impl HttpService for Transport {
-    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        self.ask(request).await.map_err(|error| HttpError::new(HttpErrorKind::Unknown, error))
+    /// Makes one attempt.
+    async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        correct_request(&mut request, &self.address.path, self.root);
+        let signed = match &self.signer {
+            Some(signer) => Some((
+                signer,
+                signer.sign(&mut request, &self.address.host_field()).await.map_err(to_report)?,
+            )),
+            None => None,
+        };
+        let (answer, refusal) = self.exchange(request).await.map_err(|error| self.note_failure(error))?;
+        let Some(refusal) = refusal else {
+            self.failures_in_a_row.store(0, Ordering::Relaxed);
+            return Ok(answer);
+        };
+        if let Some((signer, signed)) = signed
+            && signer
+                .adapt(&signed, refusal.cause, header(answer.headers(), "date"))
+                .await
+                .map_err(to_report)?
+        {
+            return Err(to_repeat(refusal));
+        }
+        Err(self.note_failure(refusal))
     }
 }
 

@@ -211,7 +211,9 @@ impl RemoteSegments {
             let mut value = Writer::new();
             match field {
                 CustomField::RemoteSize => value.varlong(bytes.cast_signed()),
-                CustomField::ObjectPrefix => value.string(prefix, true, "prefix").ok()?,
+                CustomField::ObjectPrefix => {
+                    value.string(&self.settings.written_prefix(), true, "prefix").ok()?
+                }
                 CustomField::ObjectKey => value.string(&stem[prefix.len()..], true, "key").ok()?,
             }
             fields.unsigned_varint(*field as u32);

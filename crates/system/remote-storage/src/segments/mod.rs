@@ -32,7 +32,7 @@ pub use keyring::Keyring;
 pub use meter::Meter;
 pub use read::OpenSegment;
 
-/// The segments in a store. Each method makes one attempt, and fails with a [`StoreError`].
+/// The segments in a store. Each method fails with the first [`StoreError`] of the store.
 #[derive(Debug)]
 pub struct RemoteSegments {
     store: Arc<dyn ObjectStore>,

@@ -24,6 +24,8 @@ const IDENTITY: [&str; 5] = [
     "AZURE_FEDERATED_TOKEN_FILE",
     "AZURE_AUTHORITY_HOST",
 ];
+/// The library does not know this variable, and would use the identity of the machine in its place.
+const CERTIFICATE: &str = "AZURE_CLIENT_CERTIFICATE_PATH";
 const KEY: &str = "AZURE_STORAGE_ACCOUNT_KEY";
 const TOKEN: &str = "AZURE_STORAGE_SAS_TOKEN";
 
@@ -69,7 +71,18 @@ impl AzureSettings {
         let (credentials, origin) = match (key, token) {
             (Some(key), _) => (vec![(KEY, key.into())], "a key in the settings"),
             (None, Some(token)) => (vec![(TOKEN, token.into())], "a token in the settings"),
+            (None, None) if connection.is_some() => {
+                return Err(plug_in.wrong(CONNECTION, "it needs AccountKey or SharedAccessSignature"));
+            }
             (None, None) => {
+                if environment(CERTIFICATE).is_some_and(|path| !path.is_empty())
+                    && environment("AZURE_CLIENT_SECRET").is_none()
+                {
+                    return Err(SettingError::new(
+                        CERTIFICATE,
+                        "logins with a certificate are not supported",
+                    ));
+                }
                 let set =
                     IDENTITY.into_iter().filter_map(|name| Some((name, environment(name)?.trim().into())));
                 (set.collect(), "the identity in AZURE_CLIENT_ID, or that of this machine")

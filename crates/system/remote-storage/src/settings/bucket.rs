@@ -7,12 +7,14 @@ use security::java_options::{self, system_property};
 use web::client::{HttpAddress, ProxySettings};
 
 use super::{
-    AzureSettings, Credentials, Environment, GcsCredentials, GcsSettings, PlugIn, S3Settings, SettingError,
+    AzureSettings, Credentials, Environment, GcsCredentials, GcsSettings, PREFIX, PlugIn, S3Settings,
+    SettingError,
 };
 
 const SOCKS_PROXY: &str = "storage.proxy.host";
 /// A part of 25 MiB needs 210 kB a second.
 const TIMEOUT_MS: u64 = 120_000;
+const RETRY_BACKOFF: Duration = Duration::from_millis(100);
 
 /// A bucket, and how it is reached.
 #[derive(Clone, Debug)]
@@ -21,6 +23,10 @@ pub struct BucketSettings {
     pub cloud: Cloud,
     pub tls: TlsSettings,
     pub proxy: ProxySettings,
+    /// What the name of each object has in front of its [`crate::Key`]: a slash if `key.prefix` begins with one, or nothing.
+    pub root: &'static str,
+    /// The pause before the first retry of a request; more than zero.
+    pub retry_backoff: Duration,
 }
 
 /// The service that has a bucket.
@@ -55,7 +61,10 @@ impl BucketSettings {
             );
         }
         let tls = tls(&environment(java_options::VARIABLE).unwrap_or_default())?;
-        Ok(Self { cloud, tls, proxy: ProxySettings::read(environment) })
+        let has_slash = plug_in.get(PREFIX).is_some_and(|prefix| prefix.starts_with('/'));
+        // The library drops the slash. It cannot be put back into a request to Azure, whose signature covers the path.
+        let root = if has_slash && !matches!(cloud, Cloud::Azure(_)) { "/" } else { "" };
+        Ok(Self { cloud, tls, proxy: ProxySettings::read(environment), root, retry_backoff: RETRY_BACKOFF })
     }
 }
 
@@ -70,9 +79,15 @@ impl Cloud {
         HttpAddress { path: format!("{}/{name}", service.path), ..service.clone() }
     }
 
-    /// Of one request.
+    /// The time limit of one attempt of a request.
     pub fn timeout(&self) -> Duration {
         let set = if let Self::S3(s3) = self { s3.timeout_ms } else { None };
+        Duration::from_millis(set.unwrap_or(TIMEOUT_MS))
+    }
+
+    /// The time from the first attempt of a request after which a failure is final.
+    pub fn retry_timeout(&self) -> Duration {
+        let set = if let Self::S3(s3) = self { s3.call_timeout_ms } else { None };
         Duration::from_millis(set.unwrap_or(TIMEOUT_MS))
     }
 
@@ -80,12 +95,18 @@ impl Cloud {
     pub fn issuer(&self) -> Issuer {
         match self {
             Self::S3(s3) => match &s3.credentials {
-                Credentials::Keys { .. } => Issuer::Nobody,
-                Credentials::WebIdentity { .. } => Issuer::Remote,
-                Credentials::Pod { url, .. } if url.starts_with("https:") => Issuer::Remote,
+                Credentials::Keys { .. } | Credentials::File(_) => Issuer::Nobody,
+                Credentials::WebIdentity { sts: url, .. } | Credentials::Pod { url, .. }
+                    if url.starts_with("https:") =>
+                {
+                    Issuer::Remote
+                }
                 _ => Issuer::Local,
             },
-            Self::Gcs(GcsSettings { credentials: GcsCredentials::None, .. }) => Issuer::Nobody,
+            Self::Gcs(GcsSettings {
+                credentials: GcsCredentials::None | GcsCredentials::Token(_) | GcsCredentials::TokenFile(_),
+                ..
+            }) => Issuer::Nobody,
             Self::Azure(azure) if azure.has_key() => Issuer::Nobody,
             Self::Gcs(_) | Self::Azure(_) => Issuer::Remote,
         }

@@ -1,4 +1,4 @@
-//! Who asks S3: the keys in the settings, or the first source in the order of the SDK for Java.
+//! Who asks S3: the keys in the settings or in their file, or the first source in the order of the SDK for Java.
 
 use std::fmt;
 use std::io::ErrorKind;
@@ -6,10 +6,12 @@ use std::io::ErrorKind;
 use security::Secret;
 use security::java_options::{self, system_property};
 
-use super::{Environment, PlugIn, SettingError};
+use super::{AwsKeys, Environment, PlugIn, SettingError};
 
 const ID: &str = "storage.aws.access.key.id";
 const SECRET: &str = "storage.aws.secret.access.key";
+const TOKEN: &str = "storage.aws.session.token";
+const FILE: &str = "storage.aws.credentials.file";
 const PROVIDER: &str = "storage.aws.credentials.provider.class";
 const PACKAGE: &str = "software.amazon.awssdk.auth.credentials.";
 
@@ -30,16 +32,18 @@ const SOURCES: [(&str, Source); 6] = [
 #[allow(missing_docs, reason = "the names say it")]
 pub enum Credentials {
     Keys {
-        id: Secret,
-        secret: Secret,
-        token: Option<Secret>,
+        keys: AwsKeys,
         origin: String,
     },
+    /// The path of a file with keys, which may change while the node runs.
+    File(String),
     /// A service account of Kubernetes, whose token STS exchanges.
     WebIdentity {
         token_file: String,
         role: String,
         session: Option<String>,
+        /// The URL of STS, which [`super::S3Settings`] sets, because it depends on the region.
+        sts: String,
     },
     /// A task of ECS.
     Task {
@@ -59,8 +63,8 @@ pub enum Credentials {
 impl Credentials {
     pub(super) fn find(plug_in: &PlugIn<'_>, environment: Environment<'_>) -> Result<Self, SettingError> {
         let found = Self::first(plug_in, environment)?;
-        // Both become headers, and the library panics if they cannot.
-        if let Self::Keys { id, token, .. } = &found
+        // The id and the token become headers.
+        if let Self::Keys { keys: AwsKeys { id, token, .. }, .. } = &found
             && !token.iter().chain([id]).all(|it| it.reveal().bytes().all(|byte| byte.is_ascii_graphic()))
         {
             return Err(SettingError::new(
@@ -73,12 +77,21 @@ impl Credentials {
 
     fn first(plug_in: &PlugIn<'_>, environment: Environment<'_>) -> Result<Self, SettingError> {
         let class = plug_in.get(PROVIDER);
+        let mut chosen = [ID, FILE, PROVIDER].into_iter().filter(|key| plug_in.get(key).is_some());
+        if let (Some(first), Some(second)) = (chosen.next(), chosen.next()) {
+            return Err(plug_in.wrong(second, format!("it cannot be set together with {first}")));
+        }
+        let token = plug_in.get(TOKEN).map(Secret::from);
         if plug_in.get(ID).or(plug_in.get(SECRET)).is_some() {
             let (id, secret) = (plug_in.required(ID)?.into(), plug_in.required(SECRET)?.into());
-            return match class {
-                Some(_) => Err(plug_in.wrong(PROVIDER, "it cannot be set together with keys")),
-                None => Ok(Self::Keys { id, secret, token: None, origin: "the settings".to_owned() }),
-            };
+            return Ok(Self::Keys { keys: AwsKeys { id, secret, token }, origin: "the settings".to_owned() });
+        }
+        if token.is_some() {
+            return Err(plug_in.wrong(TOKEN, format!("it needs {ID} and {SECRET}")));
+        }
+        if let Some(path) = plug_in.get(FILE) {
+            AwsKeys::read(path).map_err(|reason| plug_in.wrong(FILE, reason))?;
+            return Ok(Self::File(path.to_owned()));
         }
         let only = class
             .map(|it| it.strip_prefix(PACKAGE).unwrap_or(it))
@@ -104,8 +117,7 @@ impl Credentials {
 
 /// `names` are those of the id, the secret and the token of a session.
 fn keys(get: impl Fn(&str) -> Option<String>, names: [&str; 3], origin: &str) -> Option<Credentials> {
-    let [id, secret, token] = names.map(|name| get(name).map(Secret::from));
-    Some(Credentials::Keys { id: id?, secret: secret?, token, origin: origin.to_owned() })
+    Some(Credentials::Keys { keys: AwsKeys::named(&get, names)?, origin: origin.to_owned() })
 }
 
 fn of_java_options(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
@@ -127,7 +139,12 @@ fn of_web_identity(environment: Environment<'_>) -> Result<Option<Credentials>, 
         environment("AWS_WEB_IDENTITY_TOKEN_FILE").zip(environment("AWS_ROLE_ARN")),
         environment("AWS_ROLE_SESSION_NAME"),
     );
-    Ok(both.map(|(token_file, role)| Credentials::WebIdentity { token_file, role, session }))
+    Ok(both.map(|(token_file, role)| Credentials::WebIdentity {
+        token_file,
+        role,
+        session,
+        sts: String::new(),
+    }))
 }
 
 /// A profile that is asked for but has no keys is an error: the next source would be another identity.
@@ -146,6 +163,12 @@ fn of_profile(environment: Environment<'_>) -> Result<Option<Credentials>, Setti
         let mut pairs = lines.clone().filter_map(|line| line.split_once('='));
         pairs.find(|(key, _)| key.trim() == name).map(|(_, value)| value.trim().to_owned())
     };
+    // The SDK prefers each of these entries to the keys of the same profile.
+    if let Some(name) =
+        ["role_arn", "credential_process", "sso_account_id"].iter().find(|name| value(name).is_some())
+    {
+        return Err(SettingError::new(path, format!("{heading} has {name}, which is not supported")));
+    }
     let found = keys(
         value,
         ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"],
@@ -180,6 +203,7 @@ impl fmt::Display for Credentials {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Keys { origin, .. } => write!(f, "keys in {origin}"),
+            Self::File(path) => write!(f, "keys in {path}"),
             Self::WebIdentity { role, .. } => write!(f, "the role {role}"),
             Self::Task { .. } | Self::Pod { .. } => f.write_str("the role of this container"),
             Self::Instance { .. } => f.write_str("the role of this machine"),

@@ -20,6 +20,8 @@ pub struct GcsSettings {
     pub name: String,
     pub service: HttpAddress,
     pub credentials: GcsCredentials,
+    /// The whole name of the setting that has selected the credentials.
+    pub credentials_setting: String,
 }
 
 /// The credentials for Google Cloud Storage, or where they are fetched.
@@ -31,6 +33,10 @@ pub enum GcsCredentials {
     Json(Secret),
     /// A file with that, or with the login of a user.
     File(String),
+    /// An access token.
+    Token(Secret),
+    /// The path of a file with an access token, which may change while the node runs.
+    TokenFile(String),
     /// The login of `gcloud`, or else the service account of the machine.
     Default,
 }
@@ -40,7 +46,11 @@ impl GcsSettings {
         let name = plug_in.required(BUCKET)?;
         plug_in.check_name(BUCKET, name)?;
         let credentials = match (plug_in.get(JSON), plug_in.get(PATH), plug_in.flag(DEFAULT)?) {
-            (Some(json), None, None) => GcsCredentials::Json(json.into()),
+            (Some(json), None, None) => access_token(json.as_bytes())
+                .map_or_else(|| GcsCredentials::Json(json.into()), GcsCredentials::Token),
+            (None, Some(path), None) if GcsCredentials::read_token(path).is_ok() => {
+                GcsCredentials::TokenFile(path.to_owned())
+            }
             (None, Some(path), None) => GcsCredentials::File(path.to_owned()),
             (None, None, Some(true)) => environment("GOOGLE_APPLICATION_CREDENTIALS")
                 .map_or(GcsCredentials::Default, GcsCredentials::File),
@@ -53,8 +63,31 @@ impl GcsSettings {
         };
         let service =
             plug_in.endpoint(ENDPOINT, plug_in.get(ENDPOINT).unwrap_or("https://storage.googleapis.com"))?;
-        Ok(Self { name: name.to_owned(), service, credentials })
+        let setting = [JSON, PATH].into_iter().find(|key| plug_in.get(key).is_some()).unwrap_or(DEFAULT);
+        Ok(Self {
+            name: name.to_owned(),
+            service,
+            credentials,
+            credentials_setting: plug_in.whole_name(setting),
+        })
     }
+}
+
+impl GcsCredentials {
+    /// Reads a file with `{"access_token": "…"}`.
+    ///
+    /// # Errors
+    /// Why the file cannot be read, or that it has no token. The text contains nothing of the file's content.
+    pub fn read_token(path: &str) -> Result<Secret, String> {
+        let json = std::fs::read(path).map_err(|error| format!("{path}: {error}"))?;
+        access_token(&json).ok_or_else(|| format!("{path} has no access_token"))
+    }
+}
+
+/// `None` for Google's own formats, all of which have a `type`.
+fn access_token(json: &[u8]) -> Option<Secret> {
+    let fields: serde_json::Value = serde_json::from_slice(json).ok()?;
+    fields["access_token"].as_str().filter(|_| fields["type"].is_null()).map(Secret::from)
 }
 
 impl fmt::Display for GcsCredentials {
@@ -62,7 +95,8 @@ impl fmt::Display for GcsCredentials {
         match self {
             Self::None => f.write_str("none"),
             Self::Json(_) => f.write_str("a key in the settings"),
-            Self::File(path) => write!(f, "the file {path}"),
+            Self::Token(_) => f.write_str("a token in the settings"),
+            Self::File(path) | Self::TokenFile(path) => write!(f, "the file {path}"),
             Self::Default => f.write_str("the login of gcloud, or the service account of this machine"),
         }
     }

@@ -1,5 +1,6 @@
 //! Which store a node has, by the settings of the plug-in that it names. No class is loaded: its name selects a format.
 
+mod aws_keys;
 mod azure;
 mod bucket;
 mod credentials;
@@ -18,6 +19,7 @@ use std::path::{Path, PathBuf};
 use config::{AIVEN_PLUG_IN as AIVEN, LOCAL_TIERED_STORAGE as LOCAL, Properties};
 use web::client::HttpAddress;
 
+pub use self::aws_keys::AwsKeys;
 pub use self::azure::AzureSettings;
 pub use self::bucket::{BucketSettings, Cloud, Issuer};
 pub use self::credentials::Credentials;
@@ -29,6 +31,7 @@ use crate::Key;
 
 const MANAGER: &str = "remote.log.storage.manager.class.name";
 
+const PREFIX: &str = "key.prefix";
 const BACKEND: &str = "storage.backend.class";
 const S3: &str = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage";
 const GCS: &str = "io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage";
@@ -51,7 +54,7 @@ pub struct StoreSettings {
     /// Where the objects are.
     pub place: Place,
     pub(crate) format: Format,
-    /// `key.prefix`: the beginning of every key. It may end within a part.
+    /// `key.prefix` without a leading slash, which the bucket adds: the beginning of every key. It may end within a part.
     pub prefix: String,
     /// The size of the parts of an upload.
     pub part_bytes: u64,
@@ -68,6 +71,15 @@ pub enum Place {
     Directory(PathBuf),
     /// In a bucket of a cloud.
     Bucket(Box<BucketSettings>),
+}
+
+impl Place {
+    fn root(&self) -> &'static str {
+        match self {
+            Self::Directory(_) => "",
+            Self::Bucket(bucket) => bucket.root,
+        }
+    }
 }
 
 /// A setting or a variable that cannot be used.
@@ -136,12 +148,12 @@ impl StoreSettings {
                 );
             }
         };
-        let prefix = plug_in.get("key.prefix").unwrap_or_default().to_owned();
+        let prefix = plug_in.get(PREFIX).unwrap_or_default()[place.root().len()..].to_owned();
         if prefix.len() > PREFIX_BYTES_MAX || Key::new(format!("{prefix}topic")).is_none() {
             let rule = format!(
-                "it may have {PREFIX_BYTES_MAX} bytes, no slash at its beginning, and no parts that are empty, . or .."
+                "it may have {PREFIX_BYTES_MAX} bytes, no parts that are empty, . or .., and a slash at its beginning only in S3 and GCS"
             );
-            return Err(plug_in.wrong("key.prefix", rule));
+            return Err(plug_in.wrong(PREFIX, rule));
         }
         Ok(Self {
             place,
@@ -159,6 +171,11 @@ impl StoreSettings {
             Place::Directory(root) => root.display().to_string(),
             Place::Bucket(bucket) => bucket.cloud.address().to_string(),
         }
+    }
+
+    /// `key.prefix` as it is in the settings and in the names of the objects.
+    pub fn written_prefix(&self) -> String {
+        format!("{}{}", self.place.root(), self.prefix)
     }
 
     /// The pairs of keys for encryption; none if segments are not encrypted.
@@ -198,7 +215,7 @@ pub(crate) struct PlugIn<'a> {
 impl<'a> PlugIn<'a> {
     /// An empty value is none.
     fn get(&self, key: &str) -> Option<&'a str> {
-        let key = format!("{}{key}", self.prefix);
+        let key = self.whole_name(key);
         let value = self.properties.get(&key).map(str::trim).filter(|value| !value.is_empty());
         self.asked.borrow_mut().insert(key);
         value
@@ -243,7 +260,11 @@ impl<'a> PlugIn<'a> {
     }
 
     fn wrong(&self, key: &str, reason: impl fmt::Display) -> SettingError {
-        SettingError::new(format!("{}{key}", self.prefix), reason)
+        SettingError::new(self.whole_name(key), reason)
+    }
+
+    fn whole_name(&self, key: &str) -> String {
+        format!("{}{key}", self.prefix)
     }
 
     fn never_asked(&self) -> Vec<String> {

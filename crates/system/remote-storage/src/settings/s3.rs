@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use security::java_options::{self, system_property};
 use web::client::HttpAddress;
 
 use super::{Credentials, Environment, PlugIn, SettingError};
@@ -10,6 +11,15 @@ const BUCKET: &str = "storage.s3.bucket.name";
 const REGION: &str = "storage.s3.region";
 const ENDPOINT: &str = "storage.s3.endpoint.url";
 const CERTIFICATE_CHECK: &str = "storage.aws.certificate.check.enabled";
+/// The partitions of AWS outside `amazonaws.com`: what the names of their regions begin with, and their domains.
+const DOMAINS: [(&str, &str); 6] = [
+    ("cn-", "amazonaws.com.cn"),
+    ("eusc-", "amazonaws.eu"),
+    ("us-iso-", "c2s.ic.gov"),
+    ("us-isob-", "sc2s.sgov.gov"),
+    ("eu-isoe-", "cloud.adc-e.uk"),
+    ("us-isof-", "csp.hci.ic.gov"),
+];
 
 /// A bucket of S3.
 #[derive(Clone, Debug)]
@@ -23,8 +33,12 @@ pub struct S3Settings {
     pub storage_class: Option<String>,
     /// Whether the store verifies a checksum of each write.
     pub has_checksums: bool,
-    /// Of one request.
+    /// Whether the store may be too old for the headers `x-amz-checksum-*`.
+    pub is_legacy: bool,
+    /// The time limit of one attempt of a request.
     pub timeout_ms: Option<u64>,
+    /// The time from the first attempt of a request after which a failure is final.
+    pub call_timeout_ms: Option<u64>,
 }
 
 impl S3Settings {
@@ -46,30 +60,49 @@ impl S3Settings {
                 "certificates are always checked: name the authority of the store in SSL_CERT_FILE",
             ));
         }
-        // The requests are those that old servers understand, too.
-        plug_in.flag("storage.s3.legacy.md5.plugin.enabled")?;
         let milliseconds = |key| plug_in.number(key, 1..=i64::MAX.cast_unsigned());
-        let timeouts = [
-            milliseconds("storage.s3.api.call.attempt.timeout")?,
-            milliseconds("storage.s3.api.call.timeout")?,
-        ];
+        let call_timeout_ms = milliseconds("storage.s3.api.call.timeout")?;
+        let timeouts = [milliseconds("storage.s3.api.call.attempt.timeout")?, call_timeout_ms];
+        let mut credentials = Credentials::find(plug_in, environment)?;
+        if let Credentials::WebIdentity { sts, .. } = &mut credentials {
+            *sts = sts_endpoint(environment, &region)?;
+        }
         Ok(Self {
             address: address(plug_in, &name, &region)?,
-            credentials: Credentials::find(plug_in, environment)?,
+            credentials,
             storage_class: storage_class.map(str::to_owned),
             has_checksums: plug_in.flag("storage.aws.checksum.check.enabled")?.unwrap_or(false),
             timeout_ms: timeouts.into_iter().flatten().min(),
+            call_timeout_ms,
+            is_legacy: plug_in.flag("storage.s3.legacy.md5.plugin.enabled")?.unwrap_or(false),
             name,
             region,
         })
     }
 }
 
+fn default_endpoint(service: &str, region: &str) -> String {
+    let partition = DOMAINS.iter().find(|(beginning, _)| region.starts_with(beginning));
+    format!("https://{service}.{region}.{}", partition.map_or("amazonaws.com", |(_, domain)| domain))
+}
+
+/// The URL of STS, from the option or the variable that the SDK for Java reads.
+fn sts_endpoint(environment: Environment<'_>, region: &str) -> Result<String, SettingError> {
+    const OPTION: &str = "aws.endpointUrlSts";
+    const VARIABLE: &str = "AWS_ENDPOINT_URL_STS";
+    let options = environment(java_options::VARIABLE).unwrap_or_default();
+    let variable = environment(VARIABLE).unwrap_or_default();
+    let (name, url) =
+        system_property(&options, OPTION).map_or((VARIABLE, variable.trim()), |url| (OPTION, url));
+    if url.is_empty() {
+        return Ok(default_endpoint("sts", region));
+    }
+    HttpAddress::parse(url).map(|address| address.to_string()).map_err(|error| SettingError::new(name, error))
+}
+
 /// As with the SDK for Java, the bucket is in the name of the host unless that cannot work.
 fn address(plug_in: &PlugIn<'_>, bucket: &str, region: &str) -> Result<HttpAddress, SettingError> {
-    let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
-    let endpoint =
-        plug_in.get(ENDPOINT).map_or_else(|| format!("https://s3.{region}.{domain}"), str::to_owned);
+    let endpoint = plug_in.get(ENDPOINT).map_or_else(|| default_endpoint("s3", region), str::to_owned);
     let mut address = plug_in.endpoint(ENDPOINT, &endpoint)?;
     // A certificate for *.s3.example.com is not valid for a bucket with dots.
     let fits_host = |it: char| {

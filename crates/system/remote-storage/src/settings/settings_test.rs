@@ -46,6 +46,9 @@ fn what_is_wrong_is_named_by_its_whole_key() {
         "s3.endpoint.url=minio:9000",
         "s3.multipart.upload.part.size=1000",
         "s3.path.style.access.enabled=yes",
+        "aws.session.token=without-keys",
+        "aws.credentials.file=missing",
+        "proxy.host=socks",
         "aws.certificate.check.enabled=false",
         "aws.credentials.provider.class=com.example.Provider",
     ] {
@@ -114,5 +117,79 @@ fn both_plug_ins_can_use_a_directory() {
     };
     assert_eq!(aiven("west/a-").expect("valid").prefix, "west/a-");
     assert_eq!(aiven("../").expect_err("it leads out").key, "rsm.config.key.prefix");
+    assert_eq!(aiven("/west").expect_err("it leads out").key, "rsm.config.key.prefix");
     assert_eq!(read(String::new()).expect_err("no plug-in").key, MANAGER);
+}
+
+#[test]
+fn every_key_of_the_stores_of_aivens_plug_in_is_read() {
+    let s3 = "aws.access.key.id=a aws.secret.access.key=b aws.session.token=c aws.credentials.file= aws.credentials.provider.class=
+        aws.checksum.check.enabled=true aws.certificate.check.enabled=true s3.legacy.md5.plugin.enabled=true s3.storage.class=STANDARD
+        s3.multipart.upload.part.size=5242880 s3.api.call.timeout=2 s3.api.call.attempt.timeout=1 s3.endpoint.url=http://store
+        s3.path.style.access.enabled=true";
+    let gcs = "gcs.bucket.name=a gcs.credentials.default=false gcs.credentials.json= gcs.credentials.path= gcs.endpoint.url=http://store
+        gcs.resumable.upload.chunk.size=262144";
+    let azure = "azure.container.name=a azure.account.name=b azure.account.key=c azure.sas.token= azure.connection.string=
+        azure.endpoint.url=http://store azure.upload.block.size=102400";
+    let of_s3 = &["rsm.config.storage.s3.bucket.name", "rsm.config.storage.s3.region"][..];
+    for (class, lines, unknown) in [
+        (S3, s3, &[][..]),
+        (GCS, gcs, of_s3),
+        (AZURE, azure, of_s3),
+        (FILE_SYSTEM, "root=a overwrite.enabled=true", of_s3),
+    ] {
+        let lines = format!("backend.class={class} {lines}");
+        assert_eq!(read(&Vec::from_iter(lines.split_whitespace()), &[]).expect("valid").unknown, unknown);
+    }
+}
+
+#[test]
+fn no_other_identity_replaces_the_one_that_is_named() {
+    let home = tempfile::tempdir().expect("a temporary directory");
+    let file = home.path().join("keys").display().to_string();
+    let (named, others) = (
+        format!("aws.credentials.file={file}"),
+        [("AWS_ACCESS_KEY_ID", "a"), ("AWS_SECRET_ACCESS_KEY", "b")],
+    );
+    let refused = |key| Err(format!("rsm.config.storage.{key}"));
+    std::fs::write(&file, "aws.access.key.id=a\nrsm.config.storage.aws.secret.access.key=b")
+        .expect("written");
+    assert_eq!(origin(&[&named], &others), Ok(format!("keys in {file}")));
+    assert_eq!(origin(&[&named, "aws.access.key.id=a"], &others), refused("aws.credentials.file"));
+    std::fs::write(&file, "[default]\naws_access_key_id=a\naws_secret_access_key=b\nrole_arn=c")
+        .expect("written");
+    assert_eq!(origin(&[&named], &others), refused("aws.credentials.file"));
+    assert_eq!(origin(&[], &[("AWS_SHARED_CREDENTIALS_FILE", &file)]), Err(file.clone()));
+
+    let azure = |line, variables: &[_]| {
+        origin(&[&format!("backend.class={AZURE}"), "azure.container.name=a", line], variables)
+    };
+    assert_eq!(azure("azure.connection.string=AccountName=a", &[]), refused("azure.connection.string"));
+    let certificate = "AZURE_CLIENT_CERTIFICATE_PATH";
+    assert_eq!(azure("azure.account.name=a", &[(certificate, "a.pem")]), Err(certificate.to_owned()));
+}
+
+#[test]
+fn sts_is_in_the_partition_of_the_region_unless_it_is_set() {
+    let sts = |region: &str, variable| {
+        let variables = [("AWS_ROLE_ARN", "kafka"), ("AWS_WEB_IDENTITY_TOKEN_FILE", "token"), variable];
+        let settings = read(&[&format!("s3.region={region}")], &variables).map_err(|error| error.key)?;
+        let Place::Bucket(bucket) = settings.place else { panic!("a bucket") };
+        let Cloud::S3(S3Settings { credentials: Credentials::WebIdentity { sts, .. }, .. }) = bucket.cloud
+        else {
+            panic!("a role")
+        };
+        Ok::<_, String>(sts)
+    };
+    let name = "AWS_ENDPOINT_URL_STS";
+    for (region, variable, expected) in [
+        ("us-gov-west-1", (name, ""), "https://sts.us-gov-west-1.amazonaws.com"),
+        ("cn-north-1", (name, ""), "https://sts.cn-north-1.amazonaws.com.cn"),
+        ("eusc-de-east-1", (name, ""), "https://sts.eusc-de-east-1.amazonaws.eu"),
+        ("here", (name, "http://minio:9000\n"), "http://minio:9000/"),
+        ("here", ("KAFKA_OPTS", "-Daws.endpointUrlSts=https://sts"), "https://sts:443/"),
+    ] {
+        assert_eq!(sts(region, variable).as_deref(), Ok(expected));
+    }
+    assert_eq!(sts("here", (name, "minio")), Err(name.to_owned()));
 }

@@ -68,7 +68,7 @@ impl HttpAddress {
     }
 
     /// The header `Host`: as most clients write it, and some services expect it, without the default port.
-    pub(crate) fn host_field(&self) -> String {
+    pub fn host_field(&self) -> String {
         let default = if self.has_tls { 443 } else { 80 };
         if self.port == default { Self::bracketed(&self.host) } else { self.authority() }
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use hyper::body::{Body, Incoming};
 use hyper::client::conn::http1::SendRequest;
-use hyper::{Request, Response, Uri, header};
+use hyper::{Request, Response, Uri};
 use tokio::time::{Instant, timeout};
 use types::Mutex;
 
@@ -36,13 +36,6 @@ where
         Self { client, address, body_bytes_max, idle: Mutex::default() }
     }
 
-    /// Whether this is an address of its service.
-    pub fn serves(&self, address: &HttpAddress) -> bool {
-        let own = &self.address;
-        (address.has_tls, address.port) == (own.has_tls, own.port)
-            && address.host.eq_ignore_ascii_case(&own.host)
-    }
-
     /// Sends a request for the path of its URI, and returns the head of the answer, whatever its status. If an earlier connection ends instead of an
     /// answer, it is sent again on a new one, so it must be harmless to repeat.
     ///
@@ -50,10 +43,7 @@ where
     /// If there is no answer in time, or none that can be read.
     pub async fn send(&self, mut request: Request<B>) -> Result<Response<Content>, RequestError> {
         *request.uri_mut() = request.uri().path_and_query().cloned().map_or_else(Uri::default, Uri::from);
-        // One that is there may be signed.
-        let host = request.headers().get(header::HOST).cloned();
         Client::add_headers(&self.address, &mut request)?;
-        request.headers_mut().extend(host.map(|host| (header::HOST, host)));
         let (began, time) = (Instant::now(), self.client.answer_timeout);
         let head =
             timeout(time, self.exchange(request)).await.map_err(|_| RequestError::TimedOut(time))??;
