@@ -37,13 +37,21 @@ pub(super) struct Connection {
     shared: Arc<Shared>,
     peer: IpAddr,
     has_asked: AtomicBool,
+    /// Whether the answer is a stream, whose length the client does not know.
+    is_streamed: AtomicBool,
     /// Told when nothing is left to do but for the client to read.
     answered: Notify,
 }
 
 impl Connection {
     pub(super) fn new(shared: Arc<Shared>, peer: IpAddr) -> Self {
-        Self { shared, peer, has_asked: AtomicBool::new(false), answered: Notify::new() }
+        Self {
+            shared,
+            peer,
+            has_asked: AtomicBool::new(false),
+            is_streamed: AtomicBool::new(false),
+            answered: Notify::new(),
+        }
     }
 
     /// Whether its whole request is there.
@@ -51,9 +59,12 @@ impl Connection {
         self.has_asked.load(Ordering::Relaxed)
     }
 
-    pub(super) async fn serve(self: Arc<Self>, stream: TcpStream) {
+    pub(super) async fn serve(self: Arc<Self>, mut stream: TcpStream) {
         // Without this, a short part of a stream would wait for the next one.
         let _ = stream.set_nodelay(true);
+        // In HTTP/1.0, which proxies often speak, a stream ends with its connection, so only a reset shows that a part is missing. With
+        // this option, every end of the connection is a reset, even the end of the process.
+        let _ = stream.set_zero_linger();
         let service = service_fn(|request| {
             let this = self.clone();
             async move { Ok::<_, Infallible>(this.respond(request).await) }
@@ -63,16 +74,18 @@ impl Connection {
             .header_read_timeout(REQUEST_TIME_MAX)
             .max_buf_size(HEADER_BYTES_MAX)
             .keep_alive(false)
-            .serve_connection(TokioIo::new(stream), service);
+            .serve_connection(TokioIo::new(&mut stream), service);
         let unread = async {
             self.answered.notified().await;
             sleep(READ_TIME_MAX).await;
         };
-        tokio::select! {
-            served = served => if let Err(error) = served {
-                tracing::debug!(%error, "an HTTP connection ended early");
-            },
-            () = unread => {}
+        let is_whole = tokio::select! {
+            served = served => served.inspect_err(|error| tracing::debug!(%error, "an HTTP connection ended early")).is_ok(),
+            () = unread => false,
+        };
+        if is_whole || !self.is_streamed.load(Ordering::Relaxed) {
+            #[expect(deprecated, reason = "only a time above zero makes the closing of a socket block")]
+            let _ = stream.set_linger(None);
         }
     }
 
@@ -88,6 +101,7 @@ impl Connection {
         let Ok(turn) = self.shared.streams.clone().try_acquire_owned() else {
             return refusal(StatusCode::SERVICE_UNAVAILABLE).map(|_| Sending::Whole(None));
         };
+        self.is_streamed.store(true, Ordering::Relaxed);
         let (body, write) = Sending::stream(writer);
         Blocking::Threads.spawn(move || {
             write();

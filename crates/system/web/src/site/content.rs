@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 /// How long a client may take to read the next part of an answer.
 pub(super) const READ_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// Writes a stream. After an error the connection is cut, so that the client does not take a part for the whole.
+/// Writes a stream. After an error the connection is reset, so that the client does not take a part for the whole.
 type Writer = Box<dyn FnOnce(&Sink) -> io::Result<()> + Send>;
 
 /// The body of an answer.

@@ -50,7 +50,7 @@ fn bodies_are_limited_and_a_panic_ends_one_answer() {
 }
 
 #[test]
-fn only_a_whole_stream_has_its_last_chunk() {
+fn only_a_whole_stream_has_its_last_chunk_and_an_orderly_end() {
     let address = site(|request| {
         let fails = request.body() == "fail";
         Content::Stream(Box::new(move |sink| {
@@ -60,6 +60,11 @@ fn only_a_whole_stream_has_its_last_chunk() {
     });
     assert!(ask(address, "").ends_with("part\r\n0\r\n\r\n"));
     assert!(!ask(address, "fail").ends_with("0\r\n\r\n"));
+    for (body, end) in [("fine", None), ("fail", Some(io::ErrorKind::ConnectionReset))] {
+        let mut stream = TcpStream::connect(address).expect("it listens");
+        write!(stream, "POST / HTTP/1.0\r\nContent-Length: 4\r\n\r\n{body}").expect("it reads");
+        assert_eq!(stream.read_to_end(&mut Vec::new()).err().map(|error| error.kind()), end);
+    }
 }
 
 #[test]
