@@ -9,7 +9,7 @@ use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
 use types::{ColdCollect, ErrorCode};
 use web::site::header::{self, HeaderName};
-use web::site::{Method, Pages, Request, Response, StatusCode};
+use web::site::{Method, Pages, Request, Response, StatusCode, client_address};
 
 use crate::access::Session;
 use crate::html::{Frame, Page, assets};
@@ -26,18 +26,21 @@ impl Pages for Console {
         if matches!(self.address.inner(request.uri().path()), "/livez" | "/readyz") {
             return Some(response::whole(StatusCode::OK, TEXT, "ok\n"));
         }
+        if ![Method::GET, Method::HEAD, Method::POST].contains(request.method()) {
+            return Some(wrong_method(self.address.inner(request.uri().path())));
+        }
         admit(self, request).err().map(|(status, reason)| response::whole(status, TEXT, reason))
     }
 
     fn answer(self: Arc<Self>, request: &Request, peer: IpAddr) -> Response {
-        answer(&self, request, peer)
+        answer(&self, request, client_address(request, peer, &self.trusted_proxies))
     }
 }
 
 fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
     let path = console.address.inner(request.uri().path());
-    let ids: Vec<&str> =
-        headers(request, header::COOKIE).flat_map(|it| console.address.sessions_in(it)).collect();
+    let cookies = request.headers().get_all(header::COOKIE).into_iter();
+    let ids: Vec<&str> = cookies.flat_map(|it| console.address.sessions_in(it.as_bytes())).collect();
     let session = ids.iter().find_map(|id| console.sessions.find(id, Instant::now()));
     let session = session.or_else(|| bearer(console, request)).unwrap_or_default();
     let query = Query::parse(request.uri().query().unwrap_or_default().as_bytes());
@@ -60,7 +63,6 @@ fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
 }
 
 /// Refuses a request that another web site could make a browser send: a request with a foreign `Host`, or a POST with a foreign `Origin`.
-/// Also refuses every method except GET, HEAD and POST.
 fn admit(console: &Console, request: &Request) -> Result<(), (StatusCode, &'static str)> {
     let host = headers(request, header::HOST).next().unwrap_or_default();
     let origin = headers(request, header::ORIGIN).next().unwrap_or_default();
@@ -70,14 +72,25 @@ fn admit(console: &Console, request: &Request) -> Result<(), (StatusCode, &'stat
             "The console does not answer to this host name. Set milena.console.url, or --url, to its address.\n",
         )),
         Method::GET | Method::HEAD => Ok(()),
-        Method::POST if console.address.is_own_origin(origin, host) => Ok(()),
-        Method::POST => Err((
+        _ if console.address.is_own_origin(origin, host) => Ok(()),
+        _ => Err((
             StatusCode::FORBIDDEN,
             "A change needs the console's own address in the header Origin. Behind a proxy, set \
              milena.console.url, or --url.\n",
         )),
-        _ => Err((StatusCode::METHOD_NOT_ALLOWED, "Use GET or POST.\n")),
     }
+}
+
+/// The status 405, with the methods that `path` allows (RFC 9110, 15.5.6).
+fn wrong_method(path: &str) -> Response {
+    let allowed = match path.strip_prefix("/api").unwrap_or(path) {
+        "/login" | "/logout" => "POST",
+        path if path.split('/').nth(3) == Some("change") => "GET, HEAD, POST",
+        _ => "GET, HEAD",
+    };
+    let response =
+        response::whole(StatusCode::METHOD_NOT_ALLOWED, TEXT, format!("This address allows {allowed}.\n"));
+    response::with(response, header::ALLOW, allowed)
 }
 
 fn headers(request: &Request, name: HeaderName) -> impl Iterator<Item = &str> {
@@ -86,8 +99,8 @@ fn headers(request: &Request, name: HeaderName) -> impl Iterator<Item = &str> {
 
 /// Creates a session that lasts for this request only, if the `Authorization` header carries the console's token as a bearer token.
 fn bearer(console: &Console, request: &Request) -> Option<Arc<Session>> {
-    let token = headers(request, header::AUTHORIZATION).next()?.strip_prefix("Bearer ")?;
-    (Secret::from(token) == console.token)
+    let (scheme, token) = headers(request, header::AUTHORIZATION).next()?.split_once(' ')?;
+    (scheme.eq_ignore_ascii_case("Bearer") && Secret::from(token.trim_start()) == console.token)
         .then(|| Arc::new(Session::new(login::with_token(console).cold_collect())))
 }
 
@@ -111,8 +124,7 @@ fn of_cluster(
     };
     let console = console.clone();
     let session = session.clone();
-    let path = inner.to_owned();
-    let visit = Visit { console, cluster, session, login, path, parts, query };
+    let visit = Visit { console, cluster, session, login, path: inner.to_owned(), parts, query };
     let frame = Frame { visit: Some(&visit), ..*frame };
     let answered = match (route.show, form) {
         (Show::Page(show), None) => show(&visit).map(|page: Page| frame.page(page)),
@@ -122,7 +134,7 @@ fn of_cluster(
             Err(Failure::new(FailureClass::Denied, code, "this console only reads"))
         }
         (Show::Change, form) => change::answer(&frame, &visit, form),
-        (_, Some(_)) => Ok(response::whole(StatusCode::METHOD_NOT_ALLOWED, TEXT, "Use GET.\n")),
+        (_, Some(_)) => Ok(wrong_method(path)),
     };
     Some(answered.unwrap_or_else(|failure| frame.failure(&failure)))
 }

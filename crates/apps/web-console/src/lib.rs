@@ -43,6 +43,7 @@ use config::ConsoleUrl;
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
 use web::site::Site;
+pub use web::site::TrustedProxy;
 
 use crate::access::{ConsoleAddress, Sessions, Throttle};
 use crate::cluster::Cluster;
@@ -56,6 +57,8 @@ pub struct Settings {
     pub host_names: Vec<String>,
     /// The URL that browsers use, if the console runs behind a proxy.
     pub url: Option<ConsoleUrl>,
+    /// The proxies whose `X-Forwarded-For` header names the client's address, for the limits on failed logins.
+    pub trusted_proxies: Vec<TrustedProxy>,
     /// Whether every change is refused.
     pub is_read_only: bool,
 }
@@ -68,6 +71,7 @@ struct Console {
     token: Secret,
     sessions: Sessions,
     throttle: Throttle,
+    trusted_proxies: Vec<TrustedProxy>,
     is_read_only: bool,
     last_moves: LastMoves,
     runtime: Handle,
@@ -95,6 +99,7 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Fa
         token: token.into(),
         sessions: Sessions::default(),
         throttle: Throttle::default(),
+        trusted_proxies: settings.trusted_proxies,
         is_read_only: settings.is_read_only,
         last_moves: LastMoves::default(),
         runtime: site.runtime().clone(),

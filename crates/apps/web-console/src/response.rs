@@ -30,7 +30,13 @@ fn new(status: StatusCode, content_type: &'static str, content: Content) -> Resp
     for (name, value) in HEADERS.into_iter().chain([(header::CONTENT_TYPE, content_type)]) {
         response.headers_mut().insert(name, HeaderValue::from_static(value));
     }
-    response
+    match status {
+        StatusCode::UNAUTHORIZED => {
+            with(response, header::WWW_AUTHENTICATE, "Bearer realm=\"Milena console\"")
+        }
+        StatusCode::TOO_MANY_REQUESTS => with(response, header::RETRY_AFTER, "60"),
+        _ => response,
+    }
 }
 
 pub(crate) fn whole(status: StatusCode, content_type: &'static str, body: impl Into<Vec<u8>>) -> Response {

@@ -13,6 +13,8 @@ pub struct ConsoleConfig {
     pub url: Option<ConsoleUrl>,
     /// `milena.console.read.only`.
     pub is_read_only: bool,
+    /// `milena.console.trusted.proxies`. The console checks the entries before it listens.
+    pub trusted_proxies: Vec<String>,
 }
 
 /// Where a console listens.
@@ -90,6 +92,7 @@ pub(crate) fn console(values: &NodeValues) -> Result<ConsoleConfig, ConfigError>
         listener: parsed(values, "milena.console.listener", ConsoleListener::parse)?,
         url: parsed(values, "milena.console.url", ConsoleUrl::parse)?,
         is_read_only: values.boolean("milena.console.read.only"),
+        trusted_proxies: values.list("milena.console.trusted.proxies"),
     })
 }
 

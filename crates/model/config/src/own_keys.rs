@@ -24,6 +24,8 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("Where the node serves the console: host:port, or :port for every interface. If not set, there is a console only with milena start --console, at 127.0.0.1:9080 or a free port."),
     implemented("milena.console.read.only", Boolean, Some("false"), Any)
         .meaning("Whether the console refuses every change."),
+    implemented("milena.console.trusted.proxies", List, Some(""), Any)
+        .meaning("The IP addresses of the proxies before the console, or ranges such as 10.0.0.0/8. For their requests, the limits on failed logins take the client's address from the header X-Forwarded-For."),
     implemented("milena.console.url", Text, None, Any)
         .meaning("The address of the console for browsers, if a proxy stands before it, such as https://example.com/kafka."),
     implemented("milena.http.listener", Text, None, Any)

@@ -18,7 +18,7 @@ use config::{ConsoleListener, ConsoleUrl};
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
 use terminal::stop_signals::StopSignals;
-use web_console::{ClusterSettings, Settings};
+use web_console::{ClusterSettings, Settings, TrustedProxy};
 
 pub(crate) use self::of_node::NodeConsole;
 use crate::settings::host_name;
@@ -51,6 +51,10 @@ pub struct ConsoleArguments {
     #[arg(long, value_parser = expecting(ConsoleUrl::parse))]
     url: Option<ConsoleUrl>,
 
+    /// The IP addresses of proxies whose header X-Forwarded-For names the client, or ranges such as 10.0.0.0/8.
+    #[arg(long, value_name = "ADDRESSES", value_delimiter = ',', value_parser = expecting(TrustedProxy::parse))]
+    trusted_proxies: Vec<TrustedProxy>,
+
     /// Refuse every change.
     #[arg(long)]
     read_only: bool,
@@ -72,9 +76,14 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
     let failed = |error| Failure::runtime("threads", format!("cannot wait for signals: {error}"));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
     let mut signals = runtime.block_on(async { StopSignals::listen() }).map_err(failed)?;
-    let (url, is_read_only) = (arguments.url.clone(), arguments.read_only);
-    let link =
-        web_console::serve(sockets, Settings { clusters, host_names: vec![host_name()], url, is_read_only })?;
+    let settings = Settings {
+        clusters,
+        host_names: vec![host_name()],
+        url: arguments.url.clone(),
+        trusted_proxies: arguments.trusted_proxies.clone(),
+        is_read_only: arguments.read_only,
+    };
+    let link = web_console::serve(sockets, settings)?;
     std::io::Write::write_all(&mut std::io::stdout(), format!("{link}\n").as_bytes())
         .map_err(|error| Failure::output(&error))?;
     connection::block_on(&runtime, signals.stop());

@@ -7,7 +7,7 @@ use config::NodeConfig;
 use node::ServedNode;
 use terminal::failure::{Failure, with_help};
 use types::ColdSort;
-use web_console::{ClusterSettings, Settings};
+use web_console::{ClusterSettings, Settings, TrustedProxy};
 
 use super::{OWN_FILE, TIMEOUT, listener};
 use crate::settings::host_name;
@@ -26,13 +26,14 @@ pub(crate) struct NodeConsole {
     sockets: Vec<TcpListener>,
     /// The node's listener to which it connects.
     listener: String,
+    trusted_proxies: Vec<TrustedProxy>,
 }
 
 impl NodeConsole {
     /// The console of a node that has not started yet; `None` unless `is_asked_for`, or the settings name its listener.
     ///
     /// # Errors
-    /// If it could not log in at the node, or cannot listen.
+    /// If it could not log in at the node, cannot listen, or a trusted proxy is no address.
     pub(crate) fn prepare(config: &NodeConfig, is_asked_for: bool) -> Result<Option<Self>, Failure> {
         if !is_asked_for && config.console.listener.is_none() {
             return Ok(None);
@@ -42,8 +43,17 @@ impl NodeConsole {
             Failure::usage("config-conflict", with_help("config-conflict", &reason, help))
         };
         let listener = way_in(config).map_err(conflict)?.to_owned();
+        let proxy = |text: &String| {
+            TrustedProxy::parse(text).map_err(|expected| {
+                Failure::usage(
+                    "config-value",
+                    format!("milena.console.trusted.proxies: expected {expected}, not {text:?}"),
+                )
+            })
+        };
+        let trusted_proxies = config.console.trusted_proxies.iter().map(proxy).collect::<Result<_, _>>()?;
         let sockets = listener::bind(config.console.listener.as_ref(), config.console.url.as_ref())?;
-        Ok(Some(Self { sockets, listener }))
+        Ok(Some(Self { sockets, listener, trusted_proxies }))
     }
 
     /// Serves it until the process ends, and returns its link.
@@ -75,6 +85,7 @@ impl NodeConsole {
                 .chain([host_name()])
                 .collect(),
             url: config.console.url.clone(),
+            trusted_proxies: self.trusted_proxies,
             is_read_only: config.console.is_read_only,
         };
         web_console::serve(self.sockets, settings)

@@ -66,10 +66,12 @@ impl ConsoleAddress {
         }
     }
 
-    /// The ids of sessions in a `Cookie` header.
-    pub(crate) fn sessions_in<'a>(&self, cookies: &'a str) -> impl Iterator<Item = &'a str> + use<'a> {
+    /// The ids of sessions in a `Cookie` header. The header also has the cookies of other applications on this host, in any encoding.
+    pub(crate) fn sessions_in<'a>(&self, cookies: &'a [u8]) -> impl Iterator<Item = &'a str> + use<'a> {
         let name = self.cookie_name();
-        let pairs = cookies.split(';').filter_map(|pair| pair.trim().split_once('='));
+        let pairs = cookies
+            .split(|byte| *byte == b';')
+            .filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='));
         pairs.filter(move |(key, _)| *key == name).map(|(_, id)| id)
     }
 
@@ -141,6 +143,10 @@ mod tests {
         let name = proxied.cookie_name();
         let cookie = format!("{name}=a; Path=/kafka/; HttpOnly; SameSite=Lax; Secure");
         assert_eq!(proxied.cookie(Some("a")), cookie);
-        assert!(proxied.sessions_in(&format!("b=c; {name}=a")).eq(["a"]));
+        assert!(
+            proxied
+                .sessions_in(&[b"b=J\xfcrgen; ", format!("c=Jürgen; {name}=a").as_bytes()].concat())
+                .eq(["a"])
+        );
     }
 }

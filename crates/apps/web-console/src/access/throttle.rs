@@ -18,8 +18,8 @@ const OF_USER_THERE_MAX: usize = 5;
 /// user from one address, so that one address alone cannot lock a user out.
 const OF_USER_MAX: usize = 20;
 
-/// The limit on failed attempts from one address, for all users together. Behind a proxy, all users have the same address, and therefore
-/// share this limit.
+/// The limit on failed attempts from one address, for all users together. Behind a proxy that is not trusted, all users have the same
+/// address, and therefore share this limit.
 const OF_ADDRESS_MAX: usize = 30;
 
 /// The limit on all failed attempts together. This limit bounds the memory of the console, and the work of the brokers.

@@ -4,7 +4,7 @@ use core::net::{IpAddr, Ipv6Addr};
 
 /// The addresses that begin with the same bits. One of IPv4 has no addresses of IPv6, and the other way round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct AddressRange {
+pub struct AddressRange {
     /// Any address in it.
     address: IpAddr,
     /// How many bits they have in common.
@@ -13,7 +13,7 @@ pub(super) struct AddressRange {
 
 impl AddressRange {
     /// The range in a text such as `10.1.0.0/16` or `2001:db8::/32`; `None` if it is not one for Kafka either.
-    pub(super) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (address, prefix) = text.split_once('/')?;
         let (address, prefix_bits) = match address.contains(':') {
             true => (version_6(address)?, prefix.parse().ok().filter(|bits| *bits <= 128)?),
@@ -23,7 +23,7 @@ impl AddressRange {
     }
 
     /// Whether the address is in this range.
-    pub(super) fn contains(&self, address: IpAddr) -> bool {
+    pub fn contains(&self, address: IpAddr) -> bool {
         let common_bits = match (self.address, address) {
             (IpAddr::V4(own), IpAddr::V4(other)) => (own.to_bits() ^ other.to_bits()).leading_zeros(),
             (IpAddr::V6(own), IpAddr::V6(other)) => (own.to_bits() ^ other.to_bits()).leading_zeros(),

@@ -12,6 +12,7 @@ mod golden_test;
 #[cfg(test)]
 mod model_test;
 
+pub use address_range::AddressRange;
 pub use authorizer::{Client, Decision, IfNoAcl, StandardAuthorizer, parse_super_users};
 pub use entry::{Acl, InvalidAcl};
 pub use filter::AclFilter;

@@ -7,9 +7,11 @@
 //! |---|---|
 //! | `content` | the body of an answer: whole, or written while it is sent |
 //! | `connection` | one request and its answer, with their limits |
+//! | `proxies` | the address of a client behind proxies |
 
 mod connection;
 mod content;
+mod proxies;
 
 use std::collections::VecDeque;
 use std::io;
@@ -25,6 +27,7 @@ use tokio::task::AbortHandle;
 
 use self::connection::Connection;
 pub use self::content::{Content, Sink};
+pub use self::proxies::{TrustedProxy, client_address};
 pub use hyper::{Method, StatusCode, header};
 
 /// A request with its whole body.

@@ -3,9 +3,10 @@
 use serde_json::json;
 
 use super::node_with;
-use super::visitor::Visitor;
+use super::visitor::{Visitor, form};
 
-const SECURED: [&str; 7] = [
+const SECURED: [&str; 8] = [
+    "--override=milena.console.trusted.proxies=127.0.0.0/8",
     "--override=listeners=SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
     "--override=inter.broker.listener.name=SASL_PLAINTEXT",
     "--override=sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256",
@@ -22,6 +23,7 @@ fn without_the_token_there_is_only_the_form() {
     let stranger = Visitor::new(&visitor.address, &node.bootstrap);
     let wrong = stranger.send("GET", "/?token=0", &[], "");
     assert!(wrong.status == 401 && !wrong.head.contains("set-cookie"), "{}", wrong.head);
+    assert!(wrong.head.contains("www-authenticate: Bearer "), "{}", wrong.head);
     assert_eq!(stranger.get("/topics").status, 401);
     assert_eq!(stranger.send("GET", &stranger.cluster, &["Authorization: Bearer 0"], "").status, 401);
     assert_ne!(stranger.change("create-topic", &[("topic", "t"), ("confirm", "on")])["errors"], json!([]));
@@ -83,4 +85,11 @@ fn users_see_and_change_what_their_acls_allow_and_may_guess_five_times() {
     assert_eq!(admin.api("/topics/seen/access?user=guest&operation=read")["answer"][0]["answer"], "may not");
     assert_eq!([(); 5].map(|()| log_in("guest", "wrong").status), [401; 5]);
     assert_eq!((log_in("guest", password).status, log_in("admin", "a").status), (429, 303));
+    let elsewhere = [&format!("Origin: http://{}", stranger.address), "X-Forwarded-For: 192.0.2.1"];
+    let fields = form(&[("user", "guest"), ("password", password)]);
+    assert_eq!(
+        stranger.send("POST", "/login", &elsewhere, &fields).status,
+        303,
+        "another client of the proxy"
+    );
 }
