@@ -5,15 +5,16 @@ use crate::errors::{EvaluationError, Outcome, failed};
 use crate::operators;
 use crate::record::{Fields, Record, Texts};
 use crate::syntax::{Expression, Kind, Macro};
+use crate::usage::Usage;
 use crate::values::{Shared, Value, wrong_types};
 
 /// The cost of the message of an error that is absorbed.
 const ERROR_STEPS: usize = 8 * ITEM_STEPS;
 
-pub(crate) fn evaluate(expression: &Expression, record: &Record<'_>) -> Outcome<bool> {
+pub(crate) fn evaluate(expression: &Expression, usages: &[Usage; 2], record: &Record<'_>) -> Outcome<bool> {
     let texts = Texts::default();
     let budget = Budget::for_record(record.size_bytes());
-    Evaluation { fields: Fields::new(record, &texts), variables: Vec::new(), budget }.test(expression)
+    Evaluation { fields: Fields::new(record, &texts, usages), variables: Vec::new(), budget }.test(expression)
 }
 
 struct Evaluation<'a, 'r> {

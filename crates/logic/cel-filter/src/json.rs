@@ -5,17 +5,19 @@
 
 use crate::budget::{Budget, ITEM_STEPS};
 use crate::errors::{EvaluationError, Outcome, failed};
+use crate::usage::{UNUSED, Usage};
 use crate::values::{DEPTH_MAX, Value};
 
-/// The object at the start of `text`, or `None` if there is no valid one. As in kafka-ui, what follows is ignored.
-pub(crate) fn object<'a>(text: &'a str, budget: &mut Budget) -> Outcome<Option<Value<'a>>> {
+/// The object at the start of `text`, or `None` if there is no valid one. As in kafka-ui, what follows is ignored. The object
+/// has only the parts that `usage` names.
+pub(crate) fn object<'a>(text: &'a str, usage: &Usage, budget: &mut Budget) -> Outcome<Option<Value<'a>>> {
     budget.scan(text.len())?;
     let mark = budget.mark();
     let mut reader = Reader { rest: text, budget };
     if !reader.take("{") {
         return Ok(None);
     }
-    match reader.object(1) {
+    match reader.object(1, usage) {
         Ok(object) => Ok(Some(object)),
         Err(EvaluationError::TooCostly) => Err(EvaluationError::TooCostly),
         Err(EvaluationError::Failed(_)) => {
@@ -31,44 +33,55 @@ struct Reader<'a, 'b> {
 }
 
 impl<'a> Reader<'a, '_> {
-    fn value(&mut self, depth: usize) -> Outcome<Value<'a>> {
+    fn value(&mut self, depth: usize, usage: &Usage) -> Outcome<Value<'a>> {
         self.budget.spend(ITEM_STEPS)?;
         if depth > DEPTH_MAX {
             Err(EvaluationError::TooCostly)
         } else if self.take("\"") {
             self.text()
         } else if self.take("{") {
-            self.object(depth + 1)
+            self.object(depth + 1, usage)
         } else if self.take("[") {
-            self.array(depth + 1)
+            self.array(depth + 1, usage)
         } else {
             self.word().ok_or_else(invalid)
         }
     }
 
-    fn object(&mut self, depth: usize) -> Outcome<Value<'a>> {
-        let mut entries = Vec::new();
+    fn object(&mut self, depth: usize, usage: &Usage) -> Outcome<Value<'a>> {
+        let (mut entries, mut is_first) = (Vec::new(), true);
         while !self.take("}") {
-            if !entries.is_empty() {
+            if !std::mem::take(&mut is_first) {
                 self.expect(",")?;
             }
             self.expect("\"")?;
+            let mark = self.budget.mark();
             let key = self.text()?;
             self.expect(":")?;
-            let value = self.value(depth)?;
-            self.budget.push(&mut entries, (key, value))?;
+            self.budget.spend(usage.width())?;
+            let used = if let Value::Text(name) = &key { usage.field(name) } else { None };
+            let value = self.value(depth, used.unwrap_or(&UNUSED))?;
+            match used {
+                Some(_) => self.budget.push(&mut entries, (key, value))?,
+                None => self.budget.release(mark),
+            }
         }
         Value::map(entries, self.budget)
     }
 
-    fn array(&mut self, depth: usize) -> Outcome<Value<'a>> {
-        let mut items = Vec::new();
+    fn array(&mut self, depth: usize, usage: &Usage) -> Outcome<Value<'a>> {
+        let (mut items, mut is_first) = (Vec::new(), true);
         while !self.take("]") {
-            if !items.is_empty() {
+            if !std::mem::take(&mut is_first) {
                 self.expect(",")?;
             }
-            let item = self.value(depth)?;
-            self.budget.push(&mut items, item)?;
+            let mark = self.budget.mark();
+            let is_used = matches!(usage, Usage::Whole);
+            let item = self.value(depth, if is_used { usage } else { &UNUSED })?;
+            match is_used {
+                true => self.budget.push(&mut items, item)?,
+                false => self.budget.release(mark),
+            }
         }
         Value::list(items, self.budget)
     }

@@ -25,6 +25,7 @@ mod strings;
 mod syntax;
 mod time;
 mod tokens;
+mod usage;
 mod values;
 
 pub use errors::{EvaluationError, ParseError};
@@ -34,6 +35,8 @@ pub use record::Record;
 #[derive(Debug)]
 pub struct Filter {
     expression: syntax::Expression,
+    /// What the expression reads of the key, and of the value.
+    usages: [usage::Usage; 2],
 }
 
 impl Filter {
@@ -45,7 +48,7 @@ impl Filter {
     /// 100 levels of nesting or 16 literal patterns. Each link of a chain such as `a + b + c` or `a.b.c` is a level;
     /// a whole chain of `&&` or of `||` is one.
     pub fn parse(text: &str) -> Result<Filter, ParseError> {
-        parser::parse(text).map(|expression| Filter { expression })
+        parser::parse(text).map(|expression| Filter { usages: expression.usages(), expression })
     }
 
     /// Whether the expression is true for `record`.
@@ -60,6 +63,6 @@ impl Filter {
     /// `matches` costs 8 steps for each byte of the text and each character or class of the pattern, with counted
     /// repetitions written out: the pattern of a UUID can search about 60 KB.
     pub fn matches(&self, record: &Record<'_>) -> Result<bool, EvaluationError> {
-        evaluation::evaluate(&self.expression, record)
+        evaluation::evaluate(&self.expression, &self.usages, record)
     }
 }

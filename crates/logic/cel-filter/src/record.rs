@@ -6,6 +6,7 @@ use std::cell::OnceCell;
 use crate::budget::Budget;
 use crate::errors::{EvaluationError, Outcome};
 use crate::json;
+use crate::usage::Usage;
 use crate::values::Value;
 
 /// What a filter sees as `record`. In texts, bytes that are not UTF-8 become U+FFFD.
@@ -69,12 +70,13 @@ pub(crate) struct Texts<'a> {
 pub(crate) struct Fields<'a, 'r> {
     record: &'a Record<'r>,
     texts: &'a Texts<'r>,
+    usages: &'a [Usage; 2],
     converted: [Option<Value<'a>>; FIELDS.len()],
 }
 
 impl<'a, 'r> Fields<'a, 'r> {
-    pub(crate) fn new(record: &'a Record<'r>, texts: &'a Texts<'r>) -> Self {
-        Self { record, texts, converted: Default::default() }
+    pub(crate) fn new(record: &'a Record<'r>, texts: &'a Texts<'r>, usages: &'a [Usage; 2]) -> Self {
+        Self { record, texts, usages, converted: Default::default() }
     }
 
     pub(crate) fn has(&self, field: Field) -> bool {
@@ -117,8 +119,11 @@ impl<'a, 'r> Fields<'a, 'r> {
                 cell.get_or_init(|| text)
             }
         };
-        let object =
-            if matches!(field, Field::Key | Field::Value) { json::object(text, budget)? } else { None };
+        let object = match field {
+            Field::Key => json::object(text, &self.usages[0], budget)?,
+            Field::Value => json::object(text, &self.usages[1], budget)?,
+            _ => None,
+        };
         Ok(object.unwrap_or(Value::borrowed(text)))
     }
 

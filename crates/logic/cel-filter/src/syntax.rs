@@ -4,6 +4,7 @@ use crate::functions::Function;
 use crate::operators::Operator;
 use crate::pattern::Pattern;
 use crate::record::Field;
+use crate::usage::Usage;
 
 #[derive(Debug)]
 pub(crate) struct Expression {
@@ -75,5 +76,27 @@ impl Macro {
             "map" => Some(Self::Map),
             _ => None,
         }
+    }
+}
+
+impl Expression {
+    /// What the expression reads of `record.key`, and of `record.value`.
+    pub(crate) fn usages(&self) -> [Usage; 2] {
+        let mut usages = [Usage::Fields(Vec::new()), Usage::Fields(Vec::new())];
+        collect(self, &[], &mut usages);
+        usages
+    }
+}
+
+/// Adds what `expression` reads. `path` has the fields that are selected from its result, one within the other.
+fn collect(expression: &Expression, path: &[&str], usages: &mut [Usage; 2]) {
+    match (&expression.kind, &expression.operands[..]) {
+        (Kind::Field(Field::Key), _) => usages[0].add(path),
+        (Kind::Field(Field::Value), _) => usages[1].add(path),
+        (Kind::Select(name) | Kind::Has(name), [map])
+        | (Kind::Binary(Operator::Index), [map, Expression { kind: Kind::Text(name), .. }]) => {
+            collect(map, &[&[name.as_str()], path].concat(), usages);
+        }
+        (_, operands) => operands.iter().for_each(|operand| collect(operand, &[], usages)),
     }
 }

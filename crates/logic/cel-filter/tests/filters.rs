@@ -144,6 +144,21 @@ fn a_record_of_a_megabyte_allows_several_passes() {
 }
 
 #[test]
+fn fields_that_the_expression_does_not_read_take_no_memory() {
+    let large = format!(r#"{{"order":{{"lines":[{}],"id":8}}}}"#, vec![r#"{"a":[1]}"#; 50_000].join(","));
+    let large = with_value(&large);
+    assert_eq!(run("record.value['order'].id == 8 && !has(record.value.id)", &large), Ok(true));
+    assert_eq!(run("record.value.order.lines.size() > 0", &large), Err(EvaluationError::TooCostly));
+    all_hold(
+        &with_value(r#"{"a":{"b":1,"c":2},"d":3}"#),
+        "record.value.a.b == 1 && record.value.a.size() == 2
+        'd' in record.value && record.value.a.c == 2
+        (true ? record.value : {}).d == 3",
+    );
+    assert!(run("record.value.a == 1", &with_value(r#"{"a":1,"b":[1 2]}"#)).is_err(), "it is not JSON");
+}
+
+#[test]
 fn json_is_read_only_when_it_is_used() {
     let deep = format!(r#"{{"a":{}"#, "[".repeat(100_000));
     assert_eq!(run("has(record.value) && record.valueAsText != ''", &with_value(&deep)), Ok(true));
