@@ -170,7 +170,13 @@ impl<'a> TopicLayers<'a> {
 
     /// Every effective setting of a topic, by name; internal ones only where the topic sets them.
     pub fn entries(&self, overrides: &TopicOverrides) -> Vec<ConfigEntry> {
-        let listed = TopicKey::all().iter();
+        self.entries_named(&[], overrides)
+    }
+
+    /// Those of [`Self::entries`] that have one of these names; all if `names` is empty.
+    pub fn entries_named(&self, names: &[String], overrides: &TopicOverrides) -> Vec<ConfigEntry> {
+        let is_named = |key: &&TopicKey| names.is_empty() || names.iter().any(|name| name == key.name());
+        let listed = TopicKey::all().iter().filter(is_named);
         let listed = listed.filter(|key| !key.is_internal || overrides.contains_key(key.name()));
         listed.map(|key| self.entry(key, overrides)).collect()
     }

@@ -114,7 +114,7 @@ fn describe(
     }
     let invalid = |message: String| Refusal { error: ErrorCode::InvalidRequest, message: Some(message) };
     let entries = match resource.resource_type {
-        TOPIC => match settings.of_topic(name) {
+        TOPIC => match settings.of_topic(name, resource.configuration_keys.as_deref().unwrap_or_default()) {
             Some(entries) => entries,
             None => {
                 let error = topic_names::unknown_topic_error(name);

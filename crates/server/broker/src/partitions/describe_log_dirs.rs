@@ -1,5 +1,7 @@
 //! What this broker keeps where (KIP-113, KIP-827).
 
+use std::collections::BTreeSet;
+
 use ::io::disk::VolumeSpace;
 use metadata::MetadataImage;
 use types::{ColdSort, TopicIdPartition, TopicPartition};
@@ -33,10 +35,11 @@ pub struct DescribedReplica {
 }
 
 impl Partitions {
-    /// Every data directory, in the order of `log.dirs`. Asks the file system.
-    pub fn describe_log_dirs(&self) -> Vec<DescribedLogDir> {
+    /// Every data directory, in the order of `log.dirs`. Asks the file system. Only the replicas of the `asked` partitions are listed;
+    /// `None` stands for all partitions.
+    pub fn describe_log_dirs(&self, asked: Option<&BTreeSet<TopicPartition>>) -> Vec<DescribedLogDir> {
         let image = self.metadata.image();
-        let described = self.log_dirs.describe().into_iter().map(|directory| {
+        let described = self.log_dirs.describe_with(asked).into_iter().map(|directory| {
             let replicas = directory.logs.into_iter().map(|(partition, log)| DescribedReplica {
                 offset_lag: self.hosts(&image, &partition).then(|| {
                     let offsets = log.offsets();
@@ -46,7 +49,11 @@ impl Partitions {
                 partition,
                 is_future: false,
             });
-            let copies = directory.arriving.iter().map(|moving| DescribedReplica {
+            let arriving = directory
+                .arriving
+                .iter()
+                .filter(|it| asked.is_none_or(|asked| asked.contains(it.partition())));
+            let copies = arriving.map(|moving| DescribedReplica {
                 partition: moving.partition().clone(),
                 size_bytes: moving.progress().bytes,
                 offset_lag: Some(moving.offset_lag()),

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use broker::load_meter::LoadMeter;
-use broker::{DescribedLogDir, DescribedReplica, Partitions};
+use broker::{DescribedLogDir, Partitions};
 use net::Request;
 use protocol::load_tags;
 use protocol::messages::describe_log_dirs_request::{DescribableLogDirTopic, DescribeLogDirsRequest};
@@ -40,8 +40,8 @@ pub(crate) async fn handle(
     let meter = load_tags::is_asked(&body).then_some(meter);
     let asked = body.topics.map(wanted);
     let describing = partitions.clone();
-    let described = partitions.blocking().run(move || describing.describe_log_dirs()).await;
-    let results = described.into_iter().map(|directory| result(directory, asked.as_ref(), meter)).collect();
+    let described = partitions.blocking().run(move || describing.describe_log_dirs(asked.as_ref())).await;
+    let results = described.into_iter().map(|directory| result(directory, meter)).collect();
     let unknown_tagged_fields = meter.map(|meter| load_tags::of_broker(meter.cpu())).unwrap_or_default();
     exchange::answer(
         &request.header,
@@ -57,11 +57,7 @@ fn wanted(topics: Vec<DescribableLogDirTopic>) -> BTreeSet<TopicPartition> {
     topics.into_iter().flat_map(of_topic).cold_collect()
 }
 
-fn result(
-    directory: DescribedLogDir,
-    asked: Option<&BTreeSet<TopicPartition>>,
-    meter: Option<&LoadMeter>,
-) -> DescribeLogDirsResult {
+fn result(directory: DescribedLogDir, meter: Option<&LoadMeter>) -> DescribeLogDirsResult {
     let space = match directory.space {
         Ok(space) => space,
         Err(error) => {
@@ -75,8 +71,7 @@ fn result(
         }
     };
     let mut topics: Vec<DescribeLogDirsTopic> = Vec::new();
-    let is_asked = |replica: &DescribedReplica| asked.is_none_or(|asked| asked.contains(&replica.partition));
-    for replica in directory.replicas.into_iter().filter(is_asked) {
+    for replica in directory.replicas {
         let partition = DescribeLogDirsPartition {
             partition_index: replica.partition.partition.0,
             partition_size: bytes(replica.size_bytes),

@@ -31,15 +31,12 @@ pub(crate) fn handle(
     let is_all = body.topics.is_empty();
     let (first_topic, first_partition) =
         body.cursor.as_ref().map_or(("", 0), |cursor| (cursor.topic_name.as_str(), cursor.partition_index));
-    let names: BTreeSet<&str> = match is_all {
-        true => image.topics.names_from(first_topic).map(AsRef::as_ref).cold_collect(),
-        false => body
-            .topics
-            .iter()
-            .map(|topic| topic.name.as_str())
-            .filter(|name| *name >= first_topic)
-            .cold_collect(),
-    };
+    let names: BTreeSet<&str> = body
+        .topics
+        .iter()
+        .map(|topic| topic.name.as_str())
+        .filter(|name| *name >= first_topic)
+        .cold_collect();
     let is_cursor_astray = body.cursor.is_some() && !is_all && !names.contains(first_topic);
     if is_cursor_astray || first_partition < 0 {
         return exchange::answer(&request.header, &refuse_all(&body));
@@ -53,7 +50,9 @@ pub(crate) fn handle(
     };
     let mut left = body.response_partition_limit.min(partitions_max).max(1) as usize;
     let mut response = DescribeTopicPartitionsResponse::default();
-    for name in names.iter().copied().filter(may_see) {
+    // The names of all topics are not collected, so that the cost of a page does not grow with the cluster.
+    let of_all = image.topics.names_from(first_topic).take_while(|_| is_all).map(|name| &**name);
+    for name in of_all.chain(names.iter().copied()).filter(may_see) {
         if left == 0 {
             response.next_cursor = Some(cursor(name, 0));
             break;

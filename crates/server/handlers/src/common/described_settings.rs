@@ -17,12 +17,12 @@ pub(crate) struct DescribedSettings<'a> {
 }
 
 impl DescribedSettings<'_> {
-    /// Every setting of a topic, by name; `None` for a topic that does not exist.
-    pub(crate) fn of_topic(&self, topic: &str) -> Option<Vec<DescribedConfig>> {
+    /// The settings of a topic with these keys, or all if `keys` is empty; `None` for a topic that does not exist.
+    pub(crate) fn of_topic(&self, topic: &str, keys: &[String]) -> Option<Vec<DescribedConfig>> {
         self.image.topics.by_name(topic)?;
         let BrokerLayers { properties, dynamic_default, dynamic_broker } = self.layers();
         let layers = TopicLayers { properties, dynamic_default, dynamic_broker };
-        let entries = layers.entries(self.image.configs.of(&ConfigResource::topic(topic)));
+        let entries = layers.entries_named(keys, self.image.configs.of(&ConfigResource::topic(topic)));
         Some(entries.into_iter().map(DescribedConfig::from).collect())
     }
 

@@ -81,7 +81,7 @@ async fn a_directory_that_cannot_be_read_keeps_no_other_from_being_served() {
     let why = node.broker().partitions().why_partition("t", index).expect("every broker says it");
     let told = why.waits.iter().map(|wait| Explanation::from(wait).evidence.join("; "));
     assert!(told.collect::<Vec<_>>().join("; ").contains("storage forget /two"), "{:?}", why.waits);
-    let described = node.broker().partitions().describe_log_dirs();
+    let described = node.broker().partitions().describe_log_dirs(None);
     let told: Vec<_> = described.iter().map(|it| (it.path.as_str(), it.space.is_ok())).collect();
     assert_eq!(told, [("/one", true), ("/two", false)]);
     // A topic that is created in the meantime is available.

@@ -1,5 +1,6 @@
 //! The content of each data directory, for requests (DescribeLogDirs, KIP-113, KIP-827).
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -45,9 +46,18 @@ impl LogDirs {
 
     /// Every data directory; those that the start could not use are last. Queries the file system.
     pub fn describe(&self) -> Vec<DescribedDirectory> {
+        self.describe_with(None)
+    }
+
+    /// Like [`Self::describe`], but lists only the logs of the `asked` partitions; `None` stands for all partitions.
+    pub fn describe_with(&self, asked: Option<&BTreeSet<TopicPartition>>) -> Vec<DescribedDirectory> {
         let describe = |(index, directory): (usize, &super::DataDirectory)| {
             let open = self.lock();
-            let logs = open.current.iter().filter(|(_, log)| log.directory == index);
+            let logs: Vec<_> = match asked {
+                Some(asked) => asked.iter().filter_map(|it| open.current.get_key_value(it)).collect(),
+                None => open.current.iter().collect(),
+            };
+            let logs = logs.into_iter().filter(|(_, log)| log.directory == index);
             let logs = logs.map(|(partition, open)| (partition.clone(), open.log.clone())).collect();
             let offline = open.offline.get(&index).cloned();
             let arriving = open.moves.values().filter(|moving| moving.directory == index).cloned().collect();
