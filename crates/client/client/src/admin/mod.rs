@@ -83,7 +83,7 @@ pub use quotas::{QuotaEntity, QuotaFilter, QuotaMatch};
 pub use scram::{ScramAlteration, ScramCredential, ScramMechanism, ScramPassword};
 pub use topics::{
     CreatedTopic, DescribedTopics, NewPartitions, NewTopic, PartitionDescription, TopicDescription,
-    TopicListing,
+    TopicListing, TopicPages,
 };
 pub use transactions::{TransactionDescription, TransactionListing, TransactionsFilter};
 pub use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use protocol::messages::list_offsets_request::ListOffsetsRequest;
-use types::{LeaderEpoch, Offset, TopicPartition};
+use types::{ColdCollect, LeaderEpoch, NodeId, Offset, TopicPartition};
 
+use crate::admin::ask::Target;
+use crate::admin::concurrently::concurrently;
 use crate::admin::{Admin, Outcomes, outcome};
 use crate::consumer::IsolationLevel;
 use crate::error::ClientError;
@@ -61,5 +63,36 @@ impl Admin {
             found.collect()
         })
         .await
+    }
+
+    /// Asks each of these brokers once for the offsets of the partitions that it leads, with `read_uncommitted`. Unlike
+    /// [`Self::list_offsets`], this neither requests nor caches the metadata of the topics.
+    ///
+    /// The result has an error for a broker that does not answer, and omits a partition for which the broker returns no offset.
+    #[io::boxed]
+    pub async fn list_offsets_by_leader(
+        &self,
+        leaders: &BTreeMap<NodeId, Vec<TopicPartition>>,
+        spec: OffsetSpec,
+    ) -> Outcomes<NodeId, Vec<(TopicPartition, Offset)>> {
+        let mut asked = Vec::new();
+        for (leader, partitions) in leaders {
+            let questions = partitions.iter().map(|partition| (partition.clone(), LeaderEpoch::NONE, spec));
+            let request = ListOffsetsRequest {
+                timeout_ms: self.timeout_ms(),
+                ..list_offsets::request(IsolationLevel::ReadUncommitted, questions)
+            };
+            asked.push(async move {
+                let answer =
+                    self.ask_once(Target::Node(*leader), &request, ListOffsetsRequest::MAX_VERSION).await?;
+                let known =
+                    list_offsets::answers(answer).filter(|(_, it)| it.error_code == 0 && it.offset >= 0);
+                Ok::<Vec<_>, ClientError>(
+                    known.map(|(partition, it)| (partition, Offset(it.offset))).collect(),
+                )
+            });
+        }
+        let answers = concurrently(asked).await;
+        leaders.keys().copied().zip(answers).cold_collect()
     }
 }

@@ -192,7 +192,7 @@ impl Admin {
         Ok(DescribedTopics { topics: described, last_known_eligible })
     }
 
-    async fn describe_by_metadata(
+    pub(super) async fn describe_by_metadata(
         &self,
         names: &[String],
     ) -> Result<Outcomes<String, TopicDescription>, ClientError> {
