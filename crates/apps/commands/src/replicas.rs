@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use client::ClientError;
-use client::admin::{Admin, PartitionDescription, TopicDescription};
+use client::admin::{Admin, PartitionDescription, TopicDescription, TopicPages};
 use tokio::time::timeout;
 use types::measures::ReplicaCounts;
 use types::{ColdCollect, NodeId, PartitionIndex, TopicPartition};
@@ -24,6 +24,9 @@ pub(crate) struct TopicReplicas {
     /// The number of replicas that a reassignment adds, by partition; others are omitted.
     adding: BTreeMap<PartitionIndex, usize>,
 }
+
+/// The partitions that one request asks a broker about. A thread of the broker serves no other client while it answers.
+pub(crate) const PAGE_PARTITIONS: i32 = 250;
 
 /// How long the controller may take to list the reassignments.
 const REASSIGNMENTS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -68,25 +71,33 @@ pub(crate) struct Share {
 
 /// All topics, without those that are deleted at the same time.
 pub(crate) async fn of_cluster(admin: &Admin) -> Result<Vec<TopicReplicas>, ClientError> {
-    let names: Vec<String> = admin.list_topics().await?.into_iter().map(|topic| topic.name).collect();
-    if names.is_empty() {
-        return Ok(Vec::new());
+    let mut topics = Vec::new();
+    let mut pages = TopicPages::new(PAGE_PARTITIONS);
+    while let Some(page) = admin.next_topics(&mut pages).await? {
+        if page.is_empty() {
+            continue;
+        }
+        let names: Vec<String> = page.iter().map(|topic| topic.name.clone()).collect();
+        let minimums = admin.topic_config_values(&names, MIN_IN_SYNC).await?;
+        for topic in page {
+            let minimum = minimums.get(&topic.name);
+            let min_in_sync = minimum.and_then(|value| value.parse().ok()).unwrap_or(1);
+            let replicas = TopicReplicas::new(topic, min_in_sync, &BTreeMap::new());
+            topics.push(TopicReplicas { has_known_minimum: minimum.is_some(), ..replicas });
+        }
     }
-    let described = admin.describe_topics(&names).await?;
-    let minimums = admin.topic_config_values(&names, MIN_IN_SYNC).await?;
-    let min_in_sync = |name: &str| minimums.get(name).and_then(|value| value.parse().ok()).unwrap_or(1);
-    let mut topics: Vec<TopicDescription> = described.into_values().filter_map(Result::ok).collect();
-    if topics.iter().any(|topic| !minimums.contains_key(&topic.name)) {
+    if topics.iter().any(|topic| !topic.has_known_minimum) {
         let left: BTreeSet<String> =
             admin.list_topics().await?.into_iter().map(|topic| topic.name).cold_collect();
-        topics.retain(|topic| left.contains(&topic.name));
+        topics.retain(|it| left.contains(&it.topic.name));
     }
-    let adding = adding(admin, is_any_behind(&topics)).await;
-    let of_topic = |topic: TopicDescription| {
-        let (min_in_sync, has_known_minimum) = (min_in_sync(&topic.name), minimums.contains_key(&topic.name));
-        TopicReplicas { has_known_minimum, ..TopicReplicas::new(topic, min_in_sync, &adding) }
-    };
-    Ok(topics.into_iter().map(of_topic).collect())
+    let is_any_behind = is_any_behind(topics.iter().map(|it| &it.topic));
+    for (partition, count) in adding(admin, is_any_behind).await {
+        if let Ok(at) = topics.binary_search_by(|it| it.topic.name.as_str().cmp(&partition.topic)) {
+            topics[at].adding.insert(partition.partition, count);
+        }
+    }
+    Ok(topics)
 }
 
 /// Whether any partition has replicas that are not in sync.
