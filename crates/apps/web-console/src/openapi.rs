@@ -12,7 +12,8 @@ const JSON: &str = "application/json";
 const ABOUT: &str = "Each page of the console as JSON: an object with a field for each part of the page. Items \
     have the fields that the commands of milena print with -o json. A list NAME has at most 100 items; NAME_count \
     is the number of all, and the parameters NAME-page (from 1) and NAME-sort (a field, with - before it for \
-    descending order) choose others. A part that failed is in errors. POST needs the header Origin.";
+    descending order) choose others. A part that failed is in errors, and is_partial says whether anything is \
+    missing. POST needs the header Origin.";
 
 pub(crate) fn describe(console: &Console) -> Response {
     let mut paths = Map::new();
@@ -38,7 +39,7 @@ pub(crate) fn describe(console: &Console) -> Response {
                 "token": {"type": "http", "scheme": "bearer"},
                 "session": {"type": "apiKey", "in": "cookie", "name": console.address.cookie_name()},
             },
-            "schemas": {"Page": {"type": "object", "properties": {"errors": {"type": "array", "items": error}}}},
+            "schemas": {"Page": {"type": "object", "properties": {"errors": {"type": "array", "items": error}, "is_partial": {"type": "boolean"}}}},
         },
     });
     response::whole(StatusCode::OK, JSON, format!("{description:#}\n"))

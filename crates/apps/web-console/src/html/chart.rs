@@ -51,27 +51,34 @@ fn figure(
     in_words: fn(f64) -> String,
 ) -> Markup {
     let minutes = points.first().map_or(0, |(first, _)| minute + 1 - first).max(MINUTES_MIN);
-    let peak = points.iter().map(|(_, mean)| *mean).reduce(f64::max);
-    let (line, area) = paths(points, minute + 1 - minutes, peak.unwrap_or(0.0));
+    let top = top(points.iter().map(|(_, mean)| *mean).fold(0.0, f64::max));
+    let (line, area) = paths(points, minute + 1 - minutes, top);
     html! {
         figure.chart {
             figcaption { (title) strong { (now.as_deref().unwrap_or("–")) } }
-            svg viewBox={ "0 -4 " (minutes) " 106" } preserveAspectRatio="none" aria-hidden="true" {
-                path.area d=(area) {}
-                path.line d=(line) {}
-            }
-            p {
-                span { "last " (terminal::output::words::duration_ms(minutes * MINUTE_MS)) }
-                @if let Some(peak) = peak { span { "highest minute " (in_words(peak)) } }
+            div.plot {
+                div.scale { span { (in_words(top)) } span { (in_words(top / 2.0)) } span { "0" } }
+                svg viewBox={ "0 0 " (minutes) " 100" } preserveAspectRatio="none" aria-hidden="true" {
+                    path.grid d={ @for y in [0, 50, 100] { "M0 " (y) "H" (minutes) } } {}
+                    path.area d=(area) {}
+                    path.line d=(line) {}
+                }
+                p { span { (terminal::output::words::duration_ms(minutes * MINUTE_MS)) " ago" } span { "now" } }
             }
         }
     }
 }
 
+/// The top of a chart's scale: a round number that is not below `peak`, and whose half is round, too.
+fn top(peak: f64) -> f64 {
+    let step = 2.0 * 10_f64.powi(peak.max(1.0).log10() as i32);
+    (peak / step).ceil().max(1.0) * step
+}
+
 /// The SVG paths of a chart's line and of the area below the line. The x coordinate counts minutes since the minute `first`. The y
-/// coordinate is 100 for the value zero, and 0 for the value `peak`. Minutes without a value are gaps.
-fn paths(points: &[(i64, f64)], first: i64, peak: f64) -> (String, String) {
-    let y = |mean: f64| 100.0 - if peak > 0.0 { mean / peak * 100.0 } else { 0.0 };
+/// coordinate is 100 for the value zero, and 0 for the value `top`. Minutes without a value are gaps.
+fn paths(points: &[(i64, f64)], first: i64, top: f64) -> (String, String) {
+    let y = |mean: f64| 100.0 - mean / top * 100.0;
     let mut line = String::new();
     let mut area = String::new();
     for run in points.chunk_by(|one, next| one.0 + 1 == next.0) {
@@ -91,6 +98,11 @@ fn paths(points: &[(i64, f64)], first: i64, peak: f64) -> (String, String) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_scale_ends_at_a_round_number() {
+        assert_eq!([0.0, 0.3, 2.0, 9.5, 41.0, 1234.0].map(top), [2.0, 2.0, 2.0, 10.0, 60.0, 2000.0]);
+    }
 
     #[test]
     fn a_minute_without_a_sample_is_a_gap() {

@@ -3,7 +3,7 @@
 use maud::{DOCTYPE, Markup, html};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Value;
-use web::site::Response;
+use web::site::{Response, StatusCode};
 
 use super::{Page, Place, assets};
 use crate::Console;
@@ -23,13 +23,37 @@ pub(crate) struct Frame<'a> {
 
 impl Frame<'_> {
     pub(crate) fn page(&self, mut page: Page) -> Response {
-        if let Some(table) = page.csv {
-            let response = response::whole(page.status, "text/csv; charset=utf-8", table);
-            return response::download(response, &format!("{}.csv", page.title.to_lowercase()));
+        if let Some(visit) = self.visit.filter(|visit| visit.query.has("csv")) {
+            match page.csv.take() {
+                Some(table) if !page.is_partial || visit.query.has("partial") => {
+                    let name = format!(
+                        "{}{}.csv",
+                        page.title.to_lowercase(),
+                        if page.is_partial { "-incomplete" } else { "" }
+                    );
+                    return response::download(
+                        response::whole(page.status, "text/csv; charset=utf-8", table),
+                        &name,
+                    );
+                }
+                // A CSV file has no place for a warning.
+                table if page.status.is_success() => {
+                    let anyway = table.map(|_| visit.here(&visit.query.clone().with("partial", "on")));
+                    (page.status, page.is_live) = (StatusCode::CONFLICT, false);
+                    page.body.insert(0, html! {
+                        p.finding.bad role="alert" {
+                            @if let Some(anyway) = anyway { "The list was not saved, because it is incomplete. " a href=(anyway) { "Save it anyway" } }
+                            @else { "The list was not saved, because the page does not have it." }
+                        }
+                    });
+                }
+                _ => {}
+            }
         }
         if !self.is_json {
             return response::whole(page.status, HTML, self.document(&page).into_string());
         }
+        page.data("is_partial", page.is_partial || !page.errors.is_empty());
         page.data.push(("errors".to_owned(), Value::List(page.errors)));
         response::json(page.status, Value::Object(page.data))
     }

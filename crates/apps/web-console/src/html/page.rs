@@ -54,6 +54,8 @@ pub(crate) struct Page {
     pub(super) body: Vec<Markup>,
     pub(super) data: Vec<(String, Value)>,
     pub(super) errors: Vec<Value>,
+    /// Whether rows or figures are missing from the page.
+    pub(crate) is_partial: bool,
     /// The CSV that is sent in place of the page, if the URL parameter `csv` names a table of the page.
     pub(super) csv: Option<Vec<u8>>,
 }
@@ -85,6 +87,7 @@ impl Page {
     /// Adds the JSON fields of another page.
     pub(crate) fn data_of(&mut self, other: Self) {
         self.data.extend(other.data);
+        self.is_partial |= other.is_partial;
     }
 
     pub(crate) fn heading(&mut self, text: &str) {
@@ -96,6 +99,20 @@ impl Page {
             |(code, text): (&str, &str)| Value::object([("code", code.into()), ("message", text.into())]);
         self.errors.extend(failure.each().into_iter().map(error));
         self.html(parts::failure(failure));
+    }
+
+    /// Warns that rows or figures are missing, for this reason.
+    pub(crate) fn partial(&mut self, reason: &str) {
+        self.is_partial = true;
+        self.html(html! { p.finding { (reason) } });
+    }
+
+    /// Adds the failure of a command that has shown only a part of its result, or nothing.
+    pub(crate) fn failure_of(&mut self, result: &CommandResult) {
+        if let Some(failure) = &result.failure {
+            self.is_partial = true;
+            self.failure(failure);
+        }
     }
 
     /// Adds `item` to the page. The HTML shows the fields in `columns`. The JSON gets, under `key`, all fields that are not lists.
@@ -113,7 +130,25 @@ impl Page {
         let (markup, shown) = table.render(visit);
         self.html(markup);
         self.data(table.key, Value::list(shown.into_iter().cloned()));
-        self.data(format!("{}_count", table.key), table.rows.len());
+        self.data(format!("{}_count", table.key), table.count.unwrap_or(table.rows.len()));
+    }
+
+    /// Adds a table with `count` rows, and builds only the rows that are shown. `row` builds the row with an index, and `field` one field of
+    /// that row, for sorting.
+    pub(crate) fn long_table(
+        &mut self,
+        visit: &Visit,
+        table: Table<'_>,
+        count: usize,
+        row: &dyn Fn(usize) -> Value,
+        field: &dyn Fn(usize, &str) -> Option<Value>,
+    ) {
+        let (shown, count) = match visit.query.text("csv") == table.key {
+            true => ((0..count).collect(), None),
+            false => (table.shown(visit, count, field), Some(count)),
+        };
+        let rows: Vec<_> = shown.into_iter().map(row).collect();
+        self.table(visit, &Table { rows: &rows, count, ..table });
     }
 
     /// Adds a command's report, in the layout that the command has chosen, and also the command's failure, if any. `table` supplies the
@@ -140,9 +175,7 @@ impl Page {
             }
             None => {}
         }
-        if let Some(failure) = &result.failure {
-            self.failure(failure);
-        }
+        self.failure_of(result);
     }
 
     /// Adds the answer of `milena why`.

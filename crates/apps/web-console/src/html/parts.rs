@@ -59,6 +59,9 @@ pub(crate) fn measured(number: Option<f64>, in_words: fn(f64) -> String) -> Valu
 
 /// Turns a name such as `IN-SYNC` or `in_sync` into a heading.
 pub(super) fn title(text: &str) -> String {
+    if text == "CPU" {
+        return text.to_owned();
+    }
     let lower = text.replace('_', " ").to_lowercase();
     let mut letters = lower.chars();
     letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()

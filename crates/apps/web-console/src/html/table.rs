@@ -41,12 +41,23 @@ pub(crate) struct Table<'a> {
     /// Whether the table shows all rows in their given order, without paging or sorting. The response to a POST needs such a table, because
     /// a link cannot repeat the POST with another page number or sort order.
     pub(crate) is_fixed: bool,
+    /// The number of all rows, if `rows` are only those that [`Self::shown`] has chosen.
+    pub(crate) count: Option<usize>,
 }
 
 impl<'a> Table<'a> {
     /// Creates a table without columns and rows. The columns and rows come later, from [`Self::of`] or from the report of a command.
     pub(crate) fn new(key: &'a str, named: Named, empty: &'a str) -> Self {
-        Self { key, columns: &[], rows: &[], named, empty, actions: &|_| Vec::new(), is_fixed: false }
+        Self {
+            key,
+            columns: &[],
+            rows: &[],
+            named,
+            empty,
+            actions: &|_| Vec::new(),
+            is_fixed: false,
+            count: None,
+        }
     }
 
     pub(crate) fn of(self, columns: &'a [Column], rows: &'a [Value]) -> Self {
@@ -59,6 +70,25 @@ impl<'a> Table<'a> {
 
     pub(crate) fn fixed(self) -> Self {
         Self { is_fixed: true, ..self }
+    }
+
+    /// The indexes of the rows on the page that the URL parameters choose, among `count` rows. `field` returns a field of the row with an
+    /// index.
+    pub(super) fn shown(
+        &self,
+        visit: &Visit,
+        count: usize,
+        field: &dyn Fn(usize, &str) -> Option<Value>,
+    ) -> Vec<usize> {
+        let (number, _) = self.pages(visit, count);
+        let all = sorted(count, visit.query.text(&format!("{}-sort", self.key)), field);
+        all.into_iter().skip((number - 1) * ROWS).take(if self.is_fixed { count } else { ROWS }).collect()
+    }
+
+    /// The number of the chosen page, from 1, and the number of pages.
+    fn pages(&self, visit: &Visit, count: usize) -> (usize, usize) {
+        let pages = if self.is_fixed { 1 } else { count.div_ceil(ROWS).max(1) };
+        (visit.query.number(&format!("{}-page", self.key)).ok().flatten().unwrap_or(1).clamp(1, pages), pages)
     }
 
     /// All rows of the table as CSV. Numbers are unformatted, as in the JSON API.
@@ -85,12 +115,14 @@ impl<'a> Table<'a> {
         }
         let sort = format!("{}-sort", self.key);
         let page = format!("{}-page", self.key);
-        let length = if self.is_fixed { self.rows.len() } else { ROWS };
-        let pages = self.rows.len().div_ceil(length);
-        let number = visit.query.number(&page).ok().flatten().unwrap_or(1).clamp(1, pages);
+        let count = self.count.unwrap_or(self.rows.len());
+        let (number, pages) = self.pages(visit, count);
         let order = visit.query.text(&sort);
-        let rows: Vec<_> =
-            sorted(self.rows, order).into_iter().skip((number - 1) * ROWS).take(length).collect();
+        let field = |at: usize, key: &str| self.rows[at].at(key).cloned();
+        let rows: Vec<_> = match self.count {
+            Some(_) => self.rows.iter().collect(),
+            None => self.shown(visit, count, &field).into_iter().map(|at| &self.rows[at]).collect(),
+        };
         let is_number = |column: &Column| {
             let mut values =
                 rows.iter().filter_map(|row| row.at(column.key)).filter(|it| **it != Value::Null);
@@ -142,10 +174,10 @@ impl<'a> Table<'a> {
                     }
                 }
             }
-            @if pages > 1 || self.rows.len() >= SAVED_MIN && !self.is_fixed {
+            @if pages > 1 || count >= SAVED_MIN && !self.is_fixed {
                 nav.pages aria-label={ "Pages of " (self.key) } {
                     @let first = (number - 1) * ROWS;
-                    span { (grouped(first + 1)) "–" (grouped(first + rows.len())) " of " (grouped(self.rows.len())) }
+                    span { (grouped(first + 1)) "–" (grouped(first + rows.len())) " of " (grouped(count)) }
                     a href=(visit.here(&visit.query.clone().with("csv", self.key))) { "Save as CSV" }
                     @if number > 1 { a.button href=(paged(number - 1)) rel="prev" { "Previous" } }
                     @if number < pages { a.button href=(paged(number + 1)) rel="next" { "Next" } }
@@ -161,7 +193,7 @@ impl Named {
     pub(super) fn path(self, name: &str) -> Option<String> {
         match self {
             Self::Nothing => None,
-            Self::Topic => Some(topic_path(name)),
+            Self::Topic => Some(topic_path(name) + "/records"),
             Self::Partition => name
                 .rsplit_once('-')
                 .map(|(topic, index)| format!("{}/partitions/{index}", topic_path(topic))),
@@ -172,13 +204,15 @@ impl Named {
     }
 }
 
-/// Sorts rows by the field that `order` names; `-` before the name puts the largest first. Rows without a value come last in
-/// both directions.
-fn sorted<'a>(rows: &'a [Value], order: &str) -> Vec<&'a Value> {
+/// Sorts the indexes of rows by the field that `order` names; `-` before the name puts the largest first. Rows without a value come last
+/// in both directions.
+fn sorted(count: usize, order: &str, field: &dyn Fn(usize, &str) -> Option<Value>) -> Vec<usize> {
     let key = order.trim_start_matches('-');
-    let field = |row: &'a Value| row.at(key).map(bare).filter(|value| **value != Value::Null);
-    let mut keyed: Vec<_> =
-        rows.iter().map(|row| (Some(row).filter(|_| !key.is_empty()).and_then(field), row)).collect();
+    if key.is_empty() {
+        return (0..count).collect();
+    }
+    let field = |at| field(at, key).map(bare).filter(|value| *value != Value::Null);
+    let mut keyed: Vec<_> = (0..count).map(|at| (field(at), at)).collect();
     keyed.cold_sort_by(|(one, _), (other, _)| match (one, other) {
         (Some(one), Some(other)) if key == order => compare(one, other),
         (Some(one), Some(other)) => compare(other, one),
@@ -187,8 +221,8 @@ fn sorted<'a>(rows: &'a [Value], order: &str) -> Vec<&'a Value> {
     keyed.into_iter().map(|(_, row)| row).collect()
 }
 
-fn bare(value: &Value) -> &Value {
-    if let Value::InWords(inner, _) = value { inner } else { value }
+fn bare(value: Value) -> Value {
+    if let Value::InWords(inner, _) = value { *inner } else { value }
 }
 
 /// Compares two cells. Numbers come before texts.
@@ -214,7 +248,13 @@ mod tests {
     fn sizes_are_sorted_by_their_bytes_and_unknown_ones_come_last() {
         let rows =
             [Value::bytes(2000), Value::Null, Value::bytes(900)].map(|it| Value::object([("size", it)]));
-        let order = |order| sorted(&rows, order).iter().map(|row| row.cell()).collect::<Vec<_>>().join(" ");
+        let order = |order| {
+            sorted(3, order, &|at, key| rows[at].at(key).cloned())
+                .iter()
+                .map(|at| rows[*at].cell())
+                .collect::<Vec<_>>()
+                .join(" ")
+        };
         assert_eq!(order("size"), "size=900 B size=2.0 kB size=");
         assert_eq!(order("-size"), "size=2.0 kB size=900 B size=");
         assert_eq!(order("other"), "size=2.0 kB size= size=900 B");

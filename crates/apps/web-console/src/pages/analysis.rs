@@ -17,15 +17,15 @@ use crate::visit::{Visit, topic_path};
 const TOTALS: &[Column] = &[
     column("records", "records"),
     column("keys and values", "bytes"),
-    column("first time", "first_ms"),
-    column("last time", "last_ms"),
+    column("first timestamp", "first_ms"),
+    column("last timestamp", "last_ms"),
 ];
 
 const PARTS: &[Column] = &[
     column("part", "name"),
     column("null", "nulls"),
     column("distinct, about", "distinct"),
-    column("size of all", "bytes"),
+    column("total size", "bytes"),
     column("smallest", "smallest"),
     column("median", "median"),
     column("99th percentile", "p99"),
@@ -95,6 +95,7 @@ fn run(
 
 fn results(visit: &Visit, analysis: &Analysis, progress: Option<f64>) -> Page {
     let mut page = Page::default();
+    page.is_partial = progress.is_some();
     page.html(html! {
         div.status { span #status {
             @if let Some(progress) = progress {

@@ -33,10 +33,17 @@ pub(crate) fn show(frame: &Frame<'_>) -> Response {
             h2 { a href=(cluster_href(console, cluster)) { (cluster.name()) } }
             @match &summary {
                 Some(Ok(summary)) => (parts::facts(None, FACTS, summary)),
-                Some(Err(failure)) => (parts::failure(failure)),
+                Some(Err(_)) => {}
                 None => p.empty { "You are not logged in here." },
             }
         });
+        match &summary {
+            Some(Ok(summary)) if super::text(summary, "is_partial") == "true" => {
+                page.partial("Some figures of this cluster are missing.")
+            }
+            Some(Err(failure)) => page.failure(failure),
+            _ => {}
+        }
         items.push(Value::object([
             ("name", cluster.name().into()),
             ("is_logged_in", summary.is_some().into()),

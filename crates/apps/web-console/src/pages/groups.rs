@@ -37,7 +37,7 @@ const OFFSETS: &[Column] = &[
     column("topic", "topic"),
     column("partition", "partition"),
     column("committed", "committed"),
-    column("end", "end"),
+    column("end offset", "end"),
     column("lag", "lag"),
     column("client", "client_id"),
     column("host", "host"),
@@ -47,8 +47,8 @@ const OFFSETS: &[Column] = &[
 const START_OFFSETS: &[Column] = &[
     column("topic", "topic"),
     column("partition", "partition"),
-    column("first open record", "committed"),
-    column("end", "end"),
+    column("start offset", "committed"),
+    column("end offset", "end"),
     column("lag", "lag"),
 ];
 
@@ -77,24 +77,30 @@ pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
         form::choice_among(visit, "state", "State", figures.groups.values().map(|it| it.state.as_str()));
     page.html(form::find(visit, "Find groups by name", choice));
     warn_if_partial(&mut page, &figures);
-    if figures.group_count > figures.groups.len() {
-        page.html(html! { p.finding { "These are " (grouped(figures.groups.len())) " of " (grouped(figures.group_count)) " groups." } });
-    }
-    let rows: Vec<_> = figures
+    let found: Vec<_> = figures
         .groups
         .iter()
         .filter(|(name, it)| is_found(name) && wanted.is_none_or(|state| state == it.state))
-        .map(|(name, it)| item(name, it))
         .collect();
     let empty = if figures.group_count > 0 { "No group matches." } else { "There are no groups." };
-    page.table(visit, &Table::new("groups", Named::Group, empty).of(COLUMNS, &rows));
+    let table = Table::new("groups", Named::Group, if page.is_partial { "" } else { empty }).of(COLUMNS, &[]);
+    let row = |at: usize| item(found[at].0, found[at].1);
+    page.long_table(visit, table, found.len(), &row, &|at, key| row(at).at(key).cloned());
     Ok(page)
 }
 
 pub(super) fn warn_if_partial(page: &mut Page, figures: &Figures) {
-    page.data("is_partial", figures.is_partial);
     if figures.is_partial {
-        page.html(html! { p.finding { "A broker or a partition does not answer: groups may be missing, and lags too small." } });
+        page.partial(
+            "A broker or a partition does not answer: groups may be missing, and lags and sizes too small.",
+        );
+    }
+    if figures.group_count > figures.groups.len() {
+        page.partial(&format!(
+            "Only {} of {} groups are included.",
+            grouped(figures.groups.len()),
+            grouped(figures.group_count)
+        ));
     }
 }
 
@@ -128,6 +134,7 @@ fn page(visit: &Visit) -> Result<(Page, Value), Failure> {
         _ => &[],
     };
     let mut page = Page::new(Place::Groups, name);
+    page.failure_of(&described);
     page.tabs.extend(
         tabs.iter()
             .map(|(title, part)| visit.link(*title, format!("/group{part}{}", Query::of("name", name)))),
@@ -156,6 +163,9 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     page.actions.extend(visit.change("Reset offsets", "reset-offsets", &own));
     page.more_actions.extend(visit.change("Edit the offsets", "edit-offsets", &own));
     page.more_actions.extend(visit.change("Delete the group", "delete-group", &own));
+    if offsets.iter().any(|row| text(row, "end").is_empty()) {
+        page.partial("The end of a partition is not known, so the lag may be too small.");
+    }
     page.facts(visit, "group", FACTS, group);
     let figures = visit.sample()?.figures.clone().unwrap_or_default();
     let flow = figures.groups.get(name).map(|group| group.flow).unwrap_or_default();
@@ -229,7 +239,7 @@ fn by_topic(offsets: &[Value]) -> Vec<Value> {
 /// The records per second that are written to the topics of a group.
 fn written(figures: &Figures, group: &str) -> Option<f64> {
     let topics = figures.groups.get(group)?.topics.iter();
-    topics.map(|(topic, _)| figures.topics.get(topic)?.flow.records).sum()
+    topics.map(|(topic, _)| figures.topic(topic)?.flow.records).sum()
 }
 
 /// Explains a group's lag by comparing the group's recent commit rate with the write rate of its topics. The explanation also works with

@@ -15,6 +15,7 @@ pub(crate) mod queue;
 pub(crate) mod record;
 pub(crate) mod records;
 mod setting_category;
+mod setting_value;
 mod settings;
 pub(crate) mod streams;
 pub(crate) mod tail;
@@ -34,14 +35,14 @@ fn list<'a>(item: &'a Value, key: &str) -> &'a [Value] {
     item.at(key).map_or(&[], Value::items)
 }
 
-/// A copy of `item` with the fields `more` appended.
+/// A copy of `item` with the fields `more`, which replace fields of the same name.
 fn with<'a>(item: &Value, more: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
-    let fields = if let Value::Object(fields) = item { fields.as_slice() } else { &[] };
-    Value::Object(
-        fields
-            .iter()
-            .cloned()
-            .chain(more.into_iter().map(|(name, value)| (name.to_owned(), value)))
-            .collect(),
-    )
+    let mut fields = if let Value::Object(fields) = item { fields.clone() } else { Vec::new() };
+    for (name, value) in more {
+        match fields.iter_mut().find(|(known, _)| known == name) {
+            Some((_, known)) => *known = value,
+            None => fields.push((name.to_owned(), value)),
+        }
+    }
+    Value::Object(fields)
 }

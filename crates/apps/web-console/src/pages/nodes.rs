@@ -17,7 +17,7 @@ const BROKERS: &[Column] = &[
     column("rack", "rack"),
     column("state", "state"),
     column("leaders", "leaders"),
-    column("above the mean", "skew_percent"),
+    column("leader skew", "skew_percent"),
     column("replicas", "replicas"),
     column("in sync", "in_sync_replicas"),
     column("records/s", "records_per_second"),
@@ -30,7 +30,7 @@ const DIRECTORIES: &[Column] = &[
     column("partitions", "partition_count"),
     column("size", "bytes"),
     column("free", "free_bytes"),
-    column("of", "total_bytes"),
+    column("capacity", "total_bytes"),
 ];
 
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
@@ -102,14 +102,14 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
     let flow = figures.nodes.get(&id).map(|(_, flow)| *flow).unwrap_or_default();
     let charts = [
         (Measure::Records, "Records per second, as leader", flow.records),
-        (Measure::Bytes, "Written, as leader", flow.bytes),
+        (Measure::Bytes, "Throughput, as leader", flow.bytes),
     ];
     chart::add(&mut page, visit, &Subject::Node(id), &charts);
     page.heading("Data directories");
     let directories = described.items().first().map_or(&[][..], |broker| super::list(broker, "directories"));
     let directories: Vec<_> = directories.iter().map(without_partitions).collect();
     page.table(visit, &Table::new("directories", Named::Nothing, "").of(DIRECTORIES, &directories));
-    described.failure.iter().for_each(|failure| page.failure(failure));
+    page.failure_of(&described);
     if !described.failure.is_some_and(|failure| failure.is_of_silent_cluster()) {
         page.heading("Settings");
         settings::add(&mut page, visit, "broker", &id.to_string())?;

@@ -28,19 +28,19 @@ const FACTS: &[Column] = &[
 const BUSIEST: &[Column] = &[
     column("topic", "name"),
     column("records/s", "records_per_second"),
-    column("written", "bytes_per_second"),
+    column("throughput", "bytes_per_second"),
     column("size", "bytes"),
     column("lag", "lag"),
 ];
 
 const OF_NODE: &[Column] = &[
-    column("processor", "processor_percent"),
+    column("CPU", "processor_percent"),
     column("memory", "memory_bytes"),
     column("connections", "connections"),
     column("requests per second", "requests_per_second"),
     column("received", "received_bytes_per_second"),
     column("sent", "sent_bytes_per_second"),
-    column("produce, 99th percentile", "produce_p99_ms"),
+    column("produce latency, p99", "produce_p99_ms"),
 ];
 
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
@@ -53,9 +53,9 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let flow = sample.figures.as_ref().map(|figures| figures.flow).unwrap_or_default();
     let charts = [
         (Measure::Records, "Records per second", flow.records),
-        (Measure::Bytes, "Written", flow.bytes),
+        (Measure::Bytes, "Throughput", flow.bytes),
         (Measure::Lag, "Lag of all groups", flow.lag.map(|lag| lag as f64)),
-        (Measure::Latency, "Time of a request from here", sample.latency_ms),
+        (Measure::Latency, "Latency", sample.latency_ms),
     ];
     chart::add(&mut page, visit, &Subject::Cluster, &charts);
     if let Ok(figures) = &sample.figures {
@@ -85,17 +85,18 @@ pub(super) fn summary(sample: &Sample) -> Result<Value, Failure> {
         }
     });
     let running = figures.nodes.values().filter(|(state, _)| *state == "in service").count();
-    let own = || figures.topics.iter().filter(|(name, _)| !Figures::is_internal(name));
+    let own = || figures.topics.iter().filter(|topic| !Figures::is_internal(&topic.name));
     Ok(Value::object([
         ("id", figures.cluster_id.as_str().into()),
         ("state", state.into()),
         ("brokers", Value::from(running).in_words(format!("{running} of {}", figures.nodes.len()))),
         ("topics", own().count().into()),
-        ("partitions", own().map(|(_, topic)| topic.partitions).sum::<usize>().into()),
+        ("partitions", own().map(|topic| topic.partitions()).sum::<usize>().into()),
         ("groups", figures.group_count.into()),
         ("records_per_second", measured(figures.flow.records, rounded)),
         ("lag", figures.flow.lag.into()),
         ("bytes", figures.flow.size.map(Value::bytes).into()),
+        ("is_partial", (figures.is_partial || figures.group_count > figures.groups.len()).into()),
     ]))
 }
 
@@ -105,7 +106,7 @@ fn findings(page: &mut Page, sample: &Sample) {
     wrong.retain(|finding| finding.state >= State::Warning && !finding.is_denied());
     wrong.cold_sort_by_key(|finding| std::cmp::Reverse(finding.state));
     let age =
-        words::duration_ms(i64::try_from(sample.begun_at.elapsed().as_secs().max(1)).unwrap_or(0) * 1000);
+        words::duration_ms(i64::try_from(sample.checked_at.elapsed().as_secs().max(1)).unwrap_or(0) * 1000);
     page.html(html! {
         @if sample.findings.is_none() {
             p.empty { "The cluster is being checked." }
@@ -125,10 +126,11 @@ fn findings(page: &mut Page, sample: &Sample) {
 }
 
 fn lists(page: &mut Page, visit: &Visit, figures: &Figures) {
-    let mut busiest: Vec<_> = figures.topics.iter().filter(|(name, _)| !Figures::is_internal(name)).collect();
+    let mut busiest: Vec<_> =
+        figures.topics.iter().filter(|topic| !Figures::is_internal(&topic.name)).collect();
     // `f64` is not `Ord`, so the sort key uses the rate's bits, which for positive numbers sort like the numbers.
-    busiest.cold_sort_by_key(|(_, it)| std::cmp::Reverse((it.flow.records.map(f64::to_bits), it.flow.size)));
-    let busiest: Vec<_> = busiest.iter().take(TOP).map(|(name, topic)| topics::item(name, topic)).collect();
+    busiest.cold_sort_by_key(|it| std::cmp::Reverse((it.flow.records.map(f64::to_bits), it.flow.size)));
+    let busiest: Vec<_> = busiest.iter().take(TOP).map(|topic| topics::item(topic)).collect();
     page.heading("Busiest topics");
     page.table(visit, &Table::new("topics", Named::Topic, "There are no topics.").of(BUSIEST, &busiest));
     let mut lagging: Vec<_> = figures.groups.iter().filter(|(_, group)| group.flow.lag > Some(0)).collect();
@@ -138,7 +140,7 @@ fn lists(page: &mut Page, visit: &Visit, figures: &Figures) {
     groups::warn_if_partial(page, figures);
     page.table(
         visit,
-        &Table::new("groups", Named::Group, if figures.is_partial { "" } else { "No group is behind." })
+        &Table::new("groups", Named::Group, if page.is_partial { "" } else { "No group is behind." })
             .of(groups::COLUMNS, &lagging),
     );
 }

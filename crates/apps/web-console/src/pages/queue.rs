@@ -29,7 +29,7 @@ pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
     let mut page = groups::page_of_type(visit, "share")?.0;
     let mut result = visit.run(&Command::new("group in-flight").argument(visit.query.text("name")));
     let is_of_kafka = |failure: &mut Failure| failure.each().iter().all(|(code, _)| *code == "not-milena");
-    page.data("is_partial", result.failure.is_some());
+    page.is_partial = result.failure.is_some();
     if result.failure.take_if(is_of_kafka).is_some() {
         page.html(html! {
             p.finding {
@@ -86,9 +86,11 @@ fn letters(page: &mut Page, visit: &Visit, rows: &[Value]) {
         ),
     };
     page.html(html! { p { a href=(visit.here(&query)) { (other) } } });
-    page.data("is_partial", rows.len() > LETTERS_MAX);
     if rows.len() > LETTERS_MAX {
-        page.html(html! { p.finding { "These are the first " (grouped(LETTERS_MAX)) " letters. “Send all back” also sends the others." } });
+        page.partial(&format!(
+            "These are the first {} letters. “Send all back” also sends the others.",
+            grouped(LETTERS_MAX)
+        ));
     }
     let actions = |row: &Value| {
         let name = text(row, "name");

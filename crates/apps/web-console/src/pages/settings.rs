@@ -1,10 +1,10 @@
-//! The table of a topic's or a broker's settings. Explicitly set values come before the defaults, and each group is sorted by category.
+//! The table of a topic's or a broker's settings. The common settings come first, then those that are set, then the others by category.
 
-use config::{KeyFamily, KeyType, KnownKey, Valid};
+use config::{KeyFamily, KeyType, KnownKey, TopicKey, Valid};
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 
-use super::{list, setting_category, text};
+use super::{list, setting_category, setting_value, text};
 use crate::command::{Command, CommandResult};
 use crate::html::{Named, Page, Table, form};
 use crate::query::Query;
@@ -13,9 +13,28 @@ use crate::visit::Visit;
 const COLUMNS: &[Column] = &[
     column("setting", "name"),
     column("value", "value"),
-    column("from", "source"),
+    column("source", "source"),
     column("category", "category"),
-    column("otherwise", "otherwise"),
+    column("default", "otherwise"),
+];
+
+/// The settings of topics and of brokers that are changed most often.
+const COMMON: &[&str] = &[
+    "retention.ms",
+    "retention.bytes",
+    "cleanup.policy",
+    "log.retention.ms",
+    "log.retention.hours",
+    "log.retention.bytes",
+    "num.partitions",
+    "default.replication.factor",
+    "auto.create.topics.enable",
+    "min.insync.replicas",
+    "max.message.bytes",
+    "message.max.bytes",
+    "compression.type",
+    "segment.bytes",
+    "segment.ms",
 ];
 
 /// Runs `milena config describe RESOURCE NAME --all`.
@@ -53,10 +72,17 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
     let is_own = |row: &Value| text(row, "source") == resource;
     let explained = |row: &Value| {
         // Kafka lists the effective value as the first synonym. The second synonym is the value that would apply otherwise.
-        let otherwise = list(row, "synonyms").get(1).filter(|_| is_own(row)).cloned();
+        let otherwise = list(row, "synonyms").get(1).filter(|_| is_own(row)).map(synonym);
+        let value = setting_value::of(&text(row, "name"), row.at("value").unwrap_or(&Value::Null));
+        let otherwise = otherwise.or_else(|| {
+            let words =
+                if is_own(row) { default_of_broker(visit, &text(row, "name"))? } else { value.cell() };
+            Some(Value::Null.in_words(words))
+        });
         super::with(
             row,
             [
+                ("value", value),
                 ("meaning", known(resource, &text(row, "name")).map(|it| it.doc).into()),
                 ("otherwise", otherwise.into()),
                 ("category", category(row).into()),
@@ -67,7 +93,9 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
     rows.retain(|row| is_found(&text(row, "name")) || is_found(&text(row, "meaning")));
     rows.retain(|row| visit.query.get("category").is_none_or(|wanted| wanted == category(row)));
     rows.sort_by_cached_key(|row| {
-        (!is_found(&text(row, "name")), !is_own(row), text(row, "source") == "default", category(row))
+        let name = text(row, "name");
+        let rank = COMMON.iter().position(|common| *common == name).unwrap_or(COMMON.len());
+        (!is_found(&name), rank, !is_own(row), text(row, "source") == "default", category(row))
     });
     let actions = |row: &Value| {
         let given = Query::of("resource", resource).with("name", name).with("key", text(row, "name"));
@@ -84,4 +112,25 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
     let table = Table::new("settings", Named::Nothing, "No setting matches.");
     page.table(visit, &table.of(COLUMNS, &rows).with(&actions));
     Ok(())
+}
+
+/// A synonym of the form `KEY=VALUE (SOURCE)`, of which the page shows only the value.
+fn synonym(synonym: &Value) -> Value {
+    let plain = synonym.plain();
+    let Some((key, value)) = plain.rsplit_once(" (").and_then(|(setting, _)| setting.split_once('=')) else {
+        return synonym.clone();
+    };
+    synonym.clone().in_words(setting_value::in_words(key, value).unwrap_or_else(|| value.to_owned()))
+}
+
+/// The default of a topic's setting that brokers have in minutes or hours. Brokers do not list such settings among the synonyms.
+fn default_of_broker(visit: &Visit, key: &str) -> Option<String> {
+    let synonyms = TopicKey::find(key).filter(|it| it.broker_synonyms.len() > 1)?.broker_synonyms;
+    let figures = visit.sample().ok()?.figures.clone().ok()?;
+    let (id, _) = figures.nodes.iter().find(|(_, (state, _))| *state == "in service")?;
+    let settings = describe(visit, "broker", &id.to_string());
+    synonyms.iter().map(|synonym| synonym.name).find_map(|key| {
+        let row = settings.items().iter().find(|row| text(row, "name") == key)?;
+        setting_value::in_words(key, &text(row, "value"))
+    })
 }

@@ -3,7 +3,7 @@
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 
-use super::{list, settings, text};
+use super::{list, setting_value, settings, text};
 use crate::command::{Command, CommandResult};
 use crate::html::{Named, Page, Place, Table, chart};
 use crate::query::Query;
@@ -11,13 +11,13 @@ use crate::visit::{Visit, topic_path};
 use crate::watch::{Measure, Subject};
 
 const FACTS: &[Column] = &[
-    column("records, at most", "records"),
+    column("records", "records"),
     column("size", "bytes"),
     column("partitions", "partition_count"),
     column("replicas", "replication_factor"),
     column("cleanup", "cleanup.policy"),
-    column("kept for", "retention.ms"),
-    column("kept up to", "retention.bytes"),
+    column("retention time", "retention.ms"),
+    column("retention size", "retention.bytes"),
     column("id", "id"),
 ];
 
@@ -27,8 +27,8 @@ const PARTITIONS: &[Column] = &[
     column("leader", "leader"),
     column("replicas", "replicas"),
     column("in sync", "in_sync_replicas"),
-    column("first offset", "earliest"),
-    column("end", "end"),
+    column("start offset", "earliest"),
+    column("end offset", "end"),
     column("records", "records"),
 ];
 
@@ -39,8 +39,8 @@ pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
     let topic = visit.topic()?;
     let mut page = Page::new(Place::Topics, topic);
     let tabs = [
-        ("Overview", ""),
         ("Records", "/records"),
+        ("Overview", ""),
         ("Settings", "/settings"),
         ("Producers", "/producers"),
         ("Tier", "/tier"),
@@ -70,34 +70,33 @@ pub(crate) fn partitions(visit: &Visit) -> Result<Page, Failure> {
     let topic = visit.topic()?;
     let described = describe(visit, topic)?;
     let Some(item) = described.items().first() else { return Ok(page) };
-    let figures = visit.sample()?.figures.clone().unwrap_or_default();
-    let flow = figures.topics.get(topic).map(|topic| topic.flow).unwrap_or_default();
+    let figures = visit.sample()?.figures.clone().unwrap_or_else(|failure| {
+        page.partial(&format!("Rates, sizes and groups are missing: {failure}"));
+        Default::default()
+    });
+    super::groups::warn_if_partial(&mut page, &figures);
+    let flow = figures.topic(topic).map(|topic| topic.flow).unwrap_or_default();
     let partitions = list(item, "partitions");
     let settings = settings::describe(visit, "topic", topic);
-    let setting = |key: &'static str, unlimited: &str| {
+    let setting = |key: &'static str| {
         let value =
             settings.items().iter().find(|row| text(row, "name") == key).and_then(|row| row.at("value"));
-        let in_words = |value: &Value| match value.cell().split_once(" (") {
-            _ if value.plain() == "-1" => unlimited.to_owned(),
-            Some((_, with_unit)) => with_unit.trim_end_matches(')').to_owned(),
-            None => value.cell(),
-        };
-        (key, value.map(|value| Value::from(value.plain()).in_words(in_words(value))).into())
+        (key, value.map(|value| setting_value::of(key, value)).into())
     };
     let more = [
         ("bytes", flow.size.map(Value::bytes).into()),
         ("partition_count", partitions.len().into()),
-        setting("cleanup.policy", ""),
-        setting("retention.ms", "ever"),
-        setting("retention.bytes", "any size"),
+        setting("cleanup.policy"),
+        setting("retention.ms"),
+        setting("retention.bytes"),
     ];
     page.facts(visit, "topic", FACTS, &super::with(item, more));
     let charts = [
         (Measure::Records, "Records per second", flow.records),
-        (Measure::Bytes, "Written", flow.bytes),
+        (Measure::Bytes, "Throughput", flow.bytes),
         (Measure::Lag, "Lag of the slowest group", flow.lag.map(|lag| lag as f64)),
     ];
-    chart::add(&mut page, visit, &Subject::Topic(topic.to_owned()), &charts);
+    chart::add(&mut page, visit, &Subject::Topic(topic.into()), &charts);
     let groups = figures.groups.iter().filter_map(|(name, group)| {
         let (_, lag) = group.topics.iter().find(|(read, _)| **read == *topic)?;
         Some(Value::object([
@@ -110,7 +109,12 @@ pub(crate) fn partitions(visit: &Visit) -> Result<Page, Failure> {
     let groups: Vec<_> = groups.collect();
     page.table(
         visit,
-        &Table::new("groups", Named::Group, "No group has offsets in this topic.").of(GROUPS, &groups),
+        &Table::new(
+            "groups",
+            Named::Group,
+            if page.is_partial { "" } else { "No group has offsets in this topic." },
+        )
+        .of(GROUPS, &groups),
     );
     let actions = |row: &Value| {
         let index = text(row, "partition");

@@ -16,11 +16,32 @@ const COLUMNS: &[Column] = &[
     column("partitions", "partitions"),
     column("replicas", "replication_factor"),
     column("records/s", "records_per_second"),
-    column("records, at most", "records"),
+    column("records", "records"),
     column("size", "bytes"),
     column("groups", "groups"),
     column("lag", "lag"),
     column("cleanup", "cleanup_policy"),
+];
+
+type FieldOf = fn(&TopicFigures) -> Value;
+
+/// The fields of a row. Each is computed on its own, so that sorting thousands of topics builds no rows.
+const FIELDS: [(&str, FieldOf); 11] = [
+    ("name", |topic| (*topic.name).into()),
+    ("state", |topic| match topic {
+        TopicFigures { offline: 1.., .. } => "offline".into(),
+        TopicFigures { under_replicated: 1.., .. } => "under-replicated".into(),
+        _ => "in sync".into(),
+    }),
+    ("partitions", |topic| topic.partitions().into()),
+    ("replication_factor", |topic| topic.replication_factor.into()),
+    ("records_per_second", |topic| measured(topic.flow.records, rounded)),
+    ("bytes_per_second", |topic| measured(topic.flow.bytes, bytes_per_second)),
+    ("bytes", |topic| topic.flow.size.map(Value::bytes).into()),
+    ("records", |topic| topic.records().into()),
+    ("cleanup_policy", |topic| topic.cleanup_policy.as_deref().into()),
+    ("groups", |topic| topic.groups.into()),
+    ("lag", |topic| topic.flow.lag.into()),
 ];
 
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
@@ -31,44 +52,34 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     page.html(form::find(visit, "Find topics by name", flag));
     let figures = visit.sample()?.figures.clone()?;
     let is_found = form::finder(visit);
-    let shown =
-        figures.topics.iter().filter(|(name, _)| (internal || !Figures::is_internal(name)) && is_found(name));
-    let rows: Vec<_> = shown.map(|(name, topic)| item(name, topic)).collect();
+    let found: Vec<_> = figures
+        .topics
+        .iter()
+        .filter(|it| (internal || !Figures::is_internal(&it.name)) && is_found(&it.name))
+        .collect();
+    super::groups::warn_if_partial(&mut page, &figures);
     let empty =
         if visit.query.has("find") { "No topic has this in its name." } else { "There are no topics." };
-    if visit.query.has("find") && !internal && (1..=100).contains(&rows.len()) {
-        let names: Vec<_> = rows.iter().map(|row| super::text(row, "name")).collect();
+    if visit.query.has("find") && !internal && (1..=100).contains(&found.len()) {
+        let names: Vec<_> = found.iter().map(|topic| &*topic.name).collect();
         page.more_actions.extend(visit.change(
             "Delete or empty the topics found",
             "delete-topics",
             &Query::of("topics", names.join("\n")),
         ));
     }
-    let sum = |key| rows.iter().filter_map(|row| super::text(row, key).parse::<i64>().ok()).sum::<i64>();
+    let partitions: usize = found.iter().map(|topic| topic.partitions()).sum();
+    let bytes = found.iter().filter_map(|topic| topic.flow.size).reduce(i64::saturating_add);
     page.html(html! {
-        p.quiet { (words::counted(grouped(rows.len()), "topic")) ", " (words::counted(grouped(sum("partitions")), "partition")) ", " (words::bytes(sum("bytes"))) }
+        p.quiet { (words::counted(grouped(found.len()), "topic")) ", " (words::counted(grouped(partitions), "partition")) @if let Some(bytes) = bytes { ", " (words::bytes(bytes)) } }
     });
-    page.table(visit, &Table::new("topics", Named::Topic, empty).of(COLUMNS, &rows));
+    let field =
+        |at: usize, key: &str| FIELDS.iter().find(|(name, _)| *name == key).map(|(_, of)| of(found[at]));
+    let table = Table::new("topics", Named::Topic, empty).of(COLUMNS, &[]);
+    page.long_table(visit, table, found.len(), &|at| item(found[at]), &field);
     Ok(page)
 }
 
-pub(super) fn item(name: &str, topic: &TopicFigures) -> Value {
-    let state = match topic {
-        TopicFigures { offline: 1.., .. } => "offline",
-        TopicFigures { under_replicated: 1.., .. } => "under-replicated",
-        _ => "in sync",
-    };
-    Value::object([
-        ("name", name.into()),
-        ("state", state.into()),
-        ("partitions", topic.partitions.into()),
-        ("replication_factor", topic.replication_factor.into()),
-        ("records_per_second", measured(topic.flow.records, rounded)),
-        ("bytes_per_second", measured(topic.flow.bytes, bytes_per_second)),
-        ("bytes", topic.flow.size.map(Value::bytes).into()),
-        ("records", topic.records.into()),
-        ("cleanup_policy", topic.cleanup_policy.as_deref().into()),
-        ("groups", topic.groups.into()),
-        ("lag", topic.flow.lag.into()),
-    ])
+pub(super) fn item(topic: &TopicFigures) -> Value {
+    Value::object(FIELDS.map(|(name, of)| (name, of(topic))))
 }

@@ -1,73 +1,65 @@
-//! Requests the figures that a snapshot lacks: record counts, cleanup policies and member counts. The topic list and the group list show
-//! these figures. A figure stays unknown if its request fails.
+//! Requests the figures of a cluster: a survey, and the details that a survey lacks, namely log start offsets, cleanup policies and member
+//! counts. A detail stays unknown, or as it was, if its request fails.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
+use client::ClientError;
 use client::admin::{Admin, OffsetSpec};
-use client::consumer::IsolationLevel;
-use commands::snapshot::Snapshot;
+use commands::snapshot::{Partitions, Scope, Survey};
 use tokio::time::Instant;
-use types::{ColdCollect, TopicName};
 
-use super::Figures;
+use super::pace::Depth;
+use super::{Figures, TopicFigures};
 
-/// How long cleanup policies are cached. Policies seldom change, and DescribeConfigs is the most expensive request in this file.
-const POLICIES_AGE_MAX: Duration = Duration::from_secs(60);
+const SCOPE: Scope = Scope { internal: true, groups_max: 10_000 };
 
-/// The cleanup policies of topics, and the time when the policies of all topics were requested.
-#[derive(Default)]
-pub(super) struct Details(BTreeMap<TopicName, Arc<str>>, Option<Instant>);
-
-impl Details {
-    /// Marks the cached cleanup policies as outdated. The next sample then requests the policies of all topics.
-    pub(super) fn forget(&mut self) {
-        self.1 = None;
-    }
-
-    pub(super) async fn add(&mut self, figures: &mut Figures, snapshot: &Snapshot, admin: &Admin) {
-        // The details are skipped in an outage, because each request would wait until its timeout.
-        if snapshot.silent.is_empty() && !figures.is_partial {
-            add_records(figures, snapshot, admin).await;
-            add_members(figures, admin).await;
-            self.learn_policies(figures, admin).await;
-        }
-        for (name, topic) in &mut figures.topics {
-            topic.cleanup_policy = self.0.get(name).cloned();
+/// The figures that follow `before`.
+pub(super) async fn figures(admin: &Admin, before: &Figures, depth: Depth) -> Result<Figures, ClientError> {
+    let mut survey = Survey::begin(admin, SCOPE, &BTreeMap::new()).await?;
+    let topics = Vec::with_capacity(before.topics.len());
+    let mut figures = Figures { topics, groups_seen_at: Some(Instant::now()), ..Figures::default() };
+    while let Some(page) = survey.next_page().await? {
+        let topics = figures.add_page(before, &page, Instant::now());
+        let is_new = |topic: &TopicFigures| topic.cleanup_policy.is_none();
+        // The details are skipped in an outage, because each request might wait until its timeout.
+        if survey.is_answered() && topics.iter().any(|topic| depth == Depth::Thorough || is_new(topic)) {
+            add_starts(topics, &page, &mut survey).await;
+            add_policies(topics, admin).await;
         }
     }
+    let is_answered = survey.is_answered();
+    let rest = survey.finish(&|partition| figures.end_of(partition)).await;
+    figures.finish(before, rest);
+    if is_answered && !figures.is_partial {
+        add_members(&mut figures, admin).await;
+    }
+    Ok(figures)
+}
 
-    async fn learn_policies(&mut self, figures: &Figures, admin: &Admin) {
-        if self.1.is_none_or(|asked_at| asked_at.elapsed() > POLICIES_AGE_MAX) {
-            *self = Self(BTreeMap::new(), Some(Instant::now()));
+async fn add_starts(topics: &mut [TopicFigures], page: &Partitions, survey: &mut Survey) {
+    let mut sums = vec![(0, 0_i64); topics.len()];
+    for (partition, start) in survey.offsets(page, OffsetSpec::Earliest).await {
+        if let Ok(at) = topics.binary_search_by(|topic| topic.name.cmp(&partition.topic)) {
+            sums[at] = (sums[at].0 + 1, sums[at].1.saturating_add(start));
         }
-        let new: Vec<_> = figures.topics.keys().filter(|name| !self.0.contains_key(*name)).collect();
-        if new.is_empty() {
-            return;
-        }
-        let names: Vec<_> = new.iter().map(|name| name.to_string()).collect();
-        let policies = admin.topic_config_values(&names, "cleanup.policy").await.unwrap_or_default();
-        // A policy that this user may not see is stored as an empty text, so that the next sample does not request the policy
-        // again.
-        self.0.extend(
-            new.into_iter()
-                .map(|name| (name.clone(), policies.get(&**name).map_or("", String::as_str).into())),
-        );
+    }
+    for (topic, (partitions, sum)) in topics.iter_mut().zip(sums) {
+        topic.start = (partitions == topic.partitions()).then_some(sum);
     }
 }
 
-async fn add_records(figures: &mut Figures, snapshot: &Snapshot, admin: &Admin) {
-    let queries =
-        snapshot.partitions.keys().map(|partition| (partition.clone(), OffsetSpec::Earliest)).cold_collect();
-    let Ok(begins) = admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await else { return };
-    figures.topics.values_mut().for_each(|topic| topic.records = Some(0));
-    for (name, partition) in &snapshot.partitions {
-        let begin = begins.get(name).and_then(|listed| listed.as_ref().ok()?.offset);
-        if let Some(topic) = figures.topics.get_mut(&name.topic) {
-            let known = topic.records.zip(partition.end.zip(begin));
-            topic.records = known.map(|(sum, (end, begin))| sum.saturating_add((end - begin.0).max(0)));
+async fn add_policies(topics: &mut [TopicFigures], admin: &Admin) {
+    let names: Vec<_> = topics.iter().map(|topic| topic.name.to_string()).collect();
+    let Ok(policies) = admin.topic_config_values(&names, "cleanup.policy").await else { return };
+    let mut shared = Arc::<str>::default();
+    for topic in topics {
+        // A policy that this user may not see is stored as an empty text, so that the topic does not count as new in the next sample.
+        let policy = policies.get(&*topic.name).map_or("", String::as_str);
+        if *shared != *policy {
+            shared = policy.into();
         }
+        topic.cleanup_policy = Some(shared.clone());
     }
 }
 

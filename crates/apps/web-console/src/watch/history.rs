@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use types::ColdCollect;
+use types::{ColdCollect, TopicName};
 
 use super::{Flow, Sample};
 
@@ -16,7 +16,7 @@ const GROUPS_MAX: usize = 1000;
 pub(crate) enum Subject {
     Cluster,
     Node(i32),
-    Topic(String),
+    Topic(TopicName),
     Group(String),
 }
 
@@ -54,10 +54,14 @@ impl History {
         for (id, (_, flow)) in &figures.nodes {
             self.put(Subject::Node(*id), minute, flow);
         }
-        let topics = figures.topics.iter().map(|(name, it)| (Subject::Topic(name.to_string()), it.flow));
-        self.keep(TOPICS_MAX, Measure::Records, minute, topics.collect(), |it| {
-            matches!(it, Subject::Topic(_))
+        // Further idle topics without a history would get none, so they are not even sorted.
+        let topics = figures.topics.iter().enumerate().filter_map(|(at, topic)| {
+            let subject = Subject::Topic(topic.name.clone());
+            (at < TOPICS_MAX || topic.flow.records > Some(0.0) || self.0.contains_key(&subject))
+                .then_some((subject, topic.flow))
         });
+        let topics = topics.collect();
+        self.keep(TOPICS_MAX, Measure::Records, minute, topics, |it| matches!(it, Subject::Topic(_)));
         let groups = figures.groups.iter().map(|(name, it)| (Subject::Group(name.clone()), it.flow));
         self.keep(GROUPS_MAX, Measure::Lag, minute, groups.collect(), |it| matches!(it, Subject::Group(_)));
     }
@@ -164,18 +168,24 @@ mod tests {
     fn add(history: &mut History, minute: i64, rates: impl IntoIterator<Item = f64>) {
         let topic = |(number, rate): (usize, f64)| {
             let flow = Flow { records: Some(rate), ..Flow::default() };
-            (number.to_string().into(), TopicFigures { flow, ..TopicFigures::default() })
+            TopicFigures { name: number.to_string().into(), flow, ..TopicFigures::default() }
         };
         let figures =
             Figures { topics: rates.into_iter().enumerate().map(topic).collect(), ..Figures::default() };
         let figures = Ok(Arc::new(figures));
-        let sample =
-            Sample { begun_at: Instant::now(), figures, findings: None, latency_ms: None, node: None };
+        let sample = Sample {
+            begun_at: Instant::now(),
+            figures,
+            findings: None,
+            checked_at: Instant::now(),
+            latency_ms: None,
+            node: None,
+        };
         history.add((START + minute) * MINUTE_MS, &sample);
     }
 
     fn points(history: &History, topic: usize) -> Vec<(i64, f64)> {
-        history.points(&Subject::Topic(topic.to_string()), Measure::Records)
+        history.points(&Subject::Topic(topic.to_string().into()), Measure::Records)
     }
 
     #[test]

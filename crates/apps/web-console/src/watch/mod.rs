@@ -3,8 +3,9 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `figures` | sums and rates, computed from two snapshots |
-//! | `details` | record counts, cleanup policies and member counts for the lists of topics and groups |
+//! | `details` | the requests of a sample |
+//! | `figures` | sums and rates, computed from two samples |
+//! | `pace` | how often a sample is taken, and how much it requests |
 //! | `node` | the figures of the console's own node, computed from two scrapes of its metrics |
 //! | `history` | six hours of figures, by the minute |
 
@@ -12,6 +13,7 @@ mod details;
 mod figures;
 mod history;
 mod node;
+mod pace;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,26 +21,20 @@ use std::time::Duration;
 use client::admin::{Admin, FencedBrokers};
 use client::{ClientConfig, ClientError, Clock, NetworkClient, Secret};
 use commands::checks::{self, Finding};
-use commands::snapshot::{Scope, Snapshot};
 use connection::block_in;
 use terminal::failure::{Failure, FailureClass};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use types::{Condvar, Mutex};
 
-use self::details::Details;
 pub(crate) use self::figures::{Figures, Flow, GroupFigures, TopicFigures};
 pub(crate) use self::history::{History, MINUTE_MS, Measure, Subject};
 pub(crate) use self::node::NodeFigures;
+use self::pace::{Depth, REST_MAX, REST_MIN};
 use crate::NodeMetrics;
-
-const SCOPE: Scope = Scope { internal: true, groups_max: 10_000 };
 
 /// The time between samples while no user views a page. The time is less than a minute, so that each minute has a sample.
 const INTERVAL_IDLE: Duration = Duration::from_secs(50);
-
-/// The time between samples while a user views a page.
-const INTERVAL_LOOKING: Duration = Duration::from_secs(4);
 
 /// A user's sampler thread pauses when no page has read its samples for this long. Without the pause, each user who has ever logged in
 /// would keep a sampler busy.
@@ -51,10 +47,6 @@ const REFUSALS_MAX: u8 = 2;
 /// The time between the first and the second sample. Rates need the second sample, so this time is short.
 const INTERVAL_FIRST: Duration = Duration::from_secs(1);
 
-/// The pause after a sample is this many times the sample's duration, so that a large cluster is sampled less often.
-const REST_FACTOR: u32 = 10;
-const REST_MAX: Duration = Duration::from_secs(16);
-
 /// How long a page waits for a new sample that the page has triggered. After this time, the page shows the previous sample.
 const FRESH_SAMPLE_TIMEOUT: Duration = Duration::from_millis(15);
 
@@ -66,9 +58,11 @@ const NEW_SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 pub(crate) struct Sample {
     pub(crate) begun_at: Instant,
     pub(crate) figures: Result<Arc<Figures>, Failure>,
-    /// The findings of `milena doctor`. In an outage, the findings take longer to collect than the figures. Until the new findings arrive,
+    /// The findings of `milena doctor`. In an outage, the findings take longer to collect than the figures. Until new findings arrive,
     /// this field holds those of the previous sample.
     pub(crate) findings: Option<Arc<[Finding]>>,
+    /// When the sample began that has collected the findings.
+    pub(crate) checked_at: Instant,
     /// The round-trip time of a DescribeCluster request, in milliseconds.
     pub(crate) latency_ms: Option<f64>,
     pub(crate) node: Option<NodeFigures>,
@@ -125,8 +119,8 @@ impl Watch {
                 admin,
                 runtime: &runtime,
                 metrics,
-                snapshot: None,
-                details: Details::default(),
+                figures: Arc::default(),
+                thorough_at: None,
                 node: None,
             }
             .run();
@@ -141,7 +135,7 @@ impl Watch {
     /// # Errors
     /// If the first sample does not arrive within the request timeout plus 3 seconds.
     pub(crate) fn look(&self) -> Result<Arc<Sample>, Failure> {
-        let since = Instant::now().checked_sub(REST_MAX + INTERVAL_LOOKING);
+        let since = Instant::now().checked_sub(REST_MAX + REST_MIN);
         let is_fresh = |state: &State| state.latest.as_ref().is_some_and(|it| Some(it.begun_at) > since);
         self.0.update(|state| state.is_looked_at = true);
         self.0.wait(self.0.timeout + NEW_SAMPLE_TIMEOUT, &|state| state.latest.is_some());
@@ -203,8 +197,10 @@ struct Sampler<'a> {
     admin: Admin,
     runtime: &'a Handle,
     metrics: Option<NodeMetrics>,
-    snapshot: Option<Snapshot>,
-    details: Details,
+    /// The figures of the previous sample; empty if that sample has failed.
+    figures: Arc<Figures>,
+    /// When the last thorough sample began.
+    thorough_at: Option<Instant>,
     node: Option<node::Counts>,
 }
 
@@ -217,7 +213,7 @@ impl Sampler<'_> {
             self.shared.update(|state| {
                 seen_at = if state.is_looked_at { begun_at } else { seen_at };
                 if state.is_requested {
-                    self.details.forget();
+                    self.thorough_at = None;
                 }
                 state.is_looked_at = false;
                 state.is_requested = false;
@@ -233,20 +229,19 @@ impl Sampler<'_> {
                     .spawn_scoped(threads, sample)
                     .is_ok_and(|thread| thread.join().is_ok())
             });
-            // If sampling has panicked, or its thread could not start, the next sample begins without an earlier snapshot.
+            // If sampling has panicked, or its thread could not start, the next sample begins without earlier figures.
             if !sampled {
-                self.snapshot = None;
+                self.figures = Arc::default();
             }
-            // The pause normally grows with the sample's duration, to limit the load on a large cluster. It does not grow if the sample was
-            // slow because a broker did not respond: waiting puts no load on the cluster, and an outage needs frequent samples.
-            let is_whole =
-                self.snapshot.as_ref().is_some_and(|it| it.silent.is_empty() && it.problem.is_none());
-            let rest = if is_whole { begun_at.elapsed() * REST_FACTOR } else { Duration::ZERO };
-            let rest = rest.clamp(interval, REST_MAX);
+            let has_failed = self.figures.nodes.is_empty();
+            let rest = match has_failed || interval == INTERVAL_FIRST {
+                true => interval,
+                false => pace::rest(&self.figures, begun_at.elapsed()).max(interval),
+            };
             self.shared.wait(rest, &|state| state.has_ended || state.is_requested);
             let is_needed = |state: &State| state.has_ended || state.is_requested || state.is_looked_at;
             if self.shared.password.is_some() && seen_at.elapsed() > UNSEEN_MAX {
-                self.snapshot = None;
+                self.figures = Arc::default();
                 interval = INTERVAL_FIRST;
                 self.shared.update(|state| state.latest = None);
                 self.shared.wait(Duration::MAX, &is_needed);
@@ -255,45 +250,48 @@ impl Sampler<'_> {
             if interval != INTERVAL_FIRST {
                 self.shared.wait(INTERVAL_IDLE.saturating_sub(begun_at.elapsed()), &is_needed);
             }
-            interval = INTERVAL_LOOKING;
+            interval = REST_MIN;
         }
     }
 
     fn sample(&mut self, begun_at: Instant) {
-        let measured = block_in(self.runtime, measure(&self.admin));
+        let before = std::mem::take(&mut self.figures);
+        let depth = pace::depth(&before, self.thorough_at.map_or(Duration::MAX, |at| begun_at - at));
+        if depth == Depth::Thorough {
+            self.thorough_at = Some(begun_at);
+        }
+        let measured = block_in(self.runtime, measure(&self.admin, &before, depth));
         let is_refused = measured.as_ref().is_err_and(ClientError::is_login_refused);
         let latency_ms = measured.as_ref().ok().map(|(latency_ms, _)| *latency_ms);
-        let before = self.snapshot.take();
-        let figures = measured.map_err(Failure::from).map(|(_, snapshot)| {
-            let snapshot = self.snapshot.insert(snapshot);
-            let mut figures = Figures::of(before.as_ref(), snapshot);
-            block_in(self.runtime, self.details.add(&mut figures, snapshot, &self.admin));
-            Arc::new(figures)
-        });
+        let figures = measured.map_err(Failure::from).map(|(_, figures)| Arc::new(figures));
+        self.figures = figures.clone().unwrap_or_default();
+        let is_checked =
+            depth == Depth::Thorough || pace::has_problem(&before) || pace::has_problem(&self.figures);
         drop(before);
         let counts = self.metrics.as_ref().map(|metrics| node::Counts::of(&metrics(), Instant::now()));
         let node = counts.as_ref().map(|counts| counts.since(self.node.as_ref()));
         self.node = counts;
-        let earlier = self.shared.state.lock().latest.as_ref().and_then(|it| it.findings.clone());
-        let findings = earlier.filter(|_| figures.is_ok());
-        let sample = Arc::new(Sample { begun_at, figures: figures.clone(), findings, latency_ms, node });
+        let earlier = self.shared.state.lock().latest.as_ref().map(|it| (it.findings.clone(), it.checked_at));
+        let (findings, checked_at) = earlier.filter(|_| figures.is_ok()).unwrap_or((None, begun_at));
+        let sample =
+            Arc::new(Sample { begun_at, figures: figures.clone(), findings, checked_at, latency_ms, node });
         self.shared.history.lock().add(Clock::System.now_ms(), &sample);
         self.shared.update(|state| {
             state.latest = Some(sample);
             state.refusals = if is_refused { state.refusals.saturating_add(1) } else { 0 };
         });
-        if figures.is_ok() {
+        if figures.is_ok() && is_checked {
             let found = block_in(self.runtime, checks::check(&self.admin));
             let findings =
                 Some(found.unwrap_or_else(|error| vec![Finding::unanswered("brokers", &error)]).into());
-            let sample = Sample { begun_at, figures, findings, latency_ms, node };
+            let sample = Sample { begun_at, figures, findings, checked_at: begun_at, latency_ms, node };
             self.shared.update(|state| state.latest = Some(Arc::new(sample)));
         }
     }
 }
 
-/// Measures the latency of a DescribeCluster request, and takes a snapshot. Returns the latency in milliseconds, and the snapshot.
-async fn measure(admin: &Admin) -> Result<(f64, Snapshot), ClientError> {
+/// Measures the latency of a DescribeCluster request, in milliseconds, and requests the figures that follow `before`.
+async fn measure(admin: &Admin, before: &Figures, depth: Depth) -> Result<(f64, Figures), ClientError> {
     // An open connection stays authenticated after a password change, so only a new connection shows whether the cluster still accepts the
     // login. The first request opens that connection; only the second request is timed.
     let new = Admin::new(NetworkClient::new(admin.client().config().clone()));
@@ -301,5 +299,5 @@ async fn measure(admin: &Admin) -> Result<(f64, Snapshot), ClientError> {
     let asked_at = Instant::now();
     new.describe_cluster(FencedBrokers::Excluded).await?;
     let latency_ms = asked_at.elapsed().as_secs_f64() * 1000.0;
-    Ok((latency_ms, Snapshot::take(admin, SCOPE, &Default::default()).await?))
+    Ok((latency_ms, details::figures(admin, before, depth).await?))
 }

@@ -57,6 +57,7 @@ fn other_sites_get_nothing_and_change_nothing() {
     }
     assert_eq!(status("GET", &format!("{create}?topic=t&confirm=on"), &[&own]), 200);
     assert_eq!(status("PUT", &create, &[&own]), 405);
+    assert!(visitor.post(&visitor.cluster, &[]).head.contains("allow: GET, HEAD\r\n"));
     assert_eq!(node.done(&["topic", "list"]), "");
     assert_eq!(status("GET", "/livez", &["Host: example.com"]), 200);
     let page = visitor.get("");
@@ -108,7 +109,7 @@ fn one_console_shows_several_clusters_below_the_path_of_a_proxy() {
     let token = link.strip_prefix("https://example.com/kafka/?token=").expect("the link of the proxy");
     let visitor = Visitor::new(&port.to_string(), &nodes[1].bootstrap);
     let entered = visitor.send("GET", &format!("/kafka/?token={token}"), &["Host: example.com"], "");
-    let headers = [&format!("Authorization: Bearer {token}"), "Origin: https://example.com"];
+    let headers = [&format!("Authorization: bearer {token}"), "Origin: https://example.com"];
     let ask = |method, path: &str| {
         visitor.send(method, &format!("/api{path}"), &headers, "topic=second&confirm=on")
     };
@@ -126,4 +127,35 @@ fn one_console_shows_several_clusters_below_the_path_of_a_proxy() {
     );
     assert!(table.lines().nth(1).is_some_and(|row| row.starts_with("second,in sync,1,1,")), "{table}");
     assert!(refused.status == 403 && refused.body.contains("only reads"), "{}", refused.body);
+}
+
+#[test]
+fn topics_on_several_pages_and_groups_in_batches_are_all_counted() {
+    let node = Node::start_with(&[
+        "--ephemeral",
+        "--override=max.request.partition.size.limit=2",
+        "--override=offsets.topic.num.partitions=1",
+    ]);
+    node.done(&["topic", "create", "a", "b", "--partitions=5"]);
+    node.ask_with_input(&["produce", "b", "--partition=4"], b"one\ntwo\n");
+    let groups: Vec<_> = (0..101).map(|number| format!("g{number:03}")).collect();
+    let reset = ["group", "reset", "--topic=b:4", "--to-earliest", "--execute"];
+    node.done(&reset.into_iter().chain(groups.iter().map(String::as_str)).collect::<Vec<_>>());
+    // The first sample of a new console begins after all of this.
+    let mut console =
+        milena().args(["console", "-b", &node.bootstrap, "--listener=127.0.0.1:0"]).spawn().unwrap();
+    let link = BufReader::new(console.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    let visitor = Visitor::by_link(&link, &node.bootstrap);
+    let (topics, groups) =
+        (visitor.api("/topics?topics-sort=-records"), visitor.api("/groups?groups-page=2"));
+    signal(&console, Signal::TERM);
+    assert!(console.wait().unwrap().success());
+    let row = |at: usize| {
+        ["name", "partitions", "records", "groups", "lag"]
+            .map(|key| topics["topics"][at][key].to_string())
+            .join(" ")
+    };
+    assert_eq!([row(0), row(1)], ["\"b\" 5 2 101 2", "\"a\" 5 0 0 null"]);
+    assert!(topics["topics"][0]["bytes"].as_i64() > Some(0) && topics["is_partial"] == false, "{topics}");
+    assert!(groups["groups_count"] == 101 && groups["groups"][0]["name"] == "g100", "{groups}");
 }
