@@ -3,11 +3,12 @@
 Every case also fails by a violation of the CSP, an error in a script or a request to another origin (harness/clients/browser.py).
 """
 
+import json
 from typing import Any
 
 from harness.checks import equal, true
 from harness.clients import kcat
-from harness.clients.browser import Tab, chromium, expect
+from harness.clients.browser import DESKTOP, PHONE, Tab, chromium, expect
 from harness.nodes import consoles
 from suites.console.parts import hostile, stock
 
@@ -49,11 +50,10 @@ def log_in(tab: Tab, console: consoles.Console) -> None:
 
 
 def records(tab: Tab, node: stock.Brokers) -> None:
-    with tab.case("links lead from the topics to a topic, its records and one record"):
+    with tab.case("links lead from the topics to the records of a topic, and to one record"):
         tab.follow("Topics", tab.navigation("Cluster"))
         tab.open_until(tab.page.url, tab.link("orders").count, "the topic")
         tab.follow("orders")
-        tab.follow("Records", tab.navigation("Parts"))
         expect(tab.rows()).to_have_count(20)
         equal([row[3] for row in tab.cells()], [f"order-{at}" for at in reversed(range(20))], "the keys")
         tab.follow("7")
@@ -61,11 +61,18 @@ def records(tab: Tab, node: stock.Brokers) -> None:
         expect(tab.main).to_contain_text('"amount": 70')
     with tab.case("a search by key finds this key, and none that only begins with it"):
         tab.open("/topics/orders/records")
-        tab.summary("Filters").click()
-        tab.fill({"Key is": "order-1"})
+        tab.fill({"Key": "order-1"})
         tab.press("Search")
         expect(tab.main).to_contain_text("1 record. 20 read")
         equal([row[1:4] for row in tab.cells()], [["0", "1", "order-1"]], "partition, offset and key")
+    with tab.case("on a phone, the first screen shows a hit at the end of a long value"):
+        stock.topic(node, "letters", [{"key": "long", "value": json.dumps({"text": "word " * 2000, "from": "Jörg"})}])
+        # The bars of a browser take the rest of the screen.
+        tab.page.set_viewport_size({**PHONE, "height": 660})
+        tab.open("/topics/letters/records?text=jörg")
+        expect(tab.main.locator("summary mark")).to_have_text(r"J\u00f6rg")
+        expect(tab.main.locator("summary mark")).to_be_in_viewport(ratio=0.9)
+    tab.page.set_viewport_size(DESKTOP)
     with tab.case("the live tail shows a new record at the top"):
         tab.open("/topics/orders/records")
         tab.press("Live tail")

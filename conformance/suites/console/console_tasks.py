@@ -56,9 +56,8 @@ def fill(node: Node) -> None:
 
 def find_record(hands: Mouse, _: Node) -> None:
     """find a record by its key"""
-    hands.to_topic("orders", "Records")
-    hands.unfold("Filters")
-    hands.type("Key is", "order-42")
+    hands.to_topic("orders")
+    hands.type("Key", "order-42")
     hands.press("Search")
     hands.follow("42")
     expect(hands.tab.main).to_contain_text('"amount": 420')
@@ -129,7 +128,7 @@ def shorten_retention(hands: Mouse, node: Node) -> None:
 
 def retry_dead_letter(hands: Mouse, node: Node) -> None:
     """send a dead letter to another topic"""
-    hands.to_topic("dead-letters", "Records")
+    hands.to_topic("dead-letters")
     hands.follow("0")
     hands.follow("Send again")
     hands.type("Topic", f"retries-{hands.name}")
@@ -139,8 +138,8 @@ def retry_dead_letter(hands: Mouse, node: Node) -> None:
 
 def watch_records(hands: Mouse, node: Node) -> None:
     """watch for new records with an error, and stop"""
-    hands.to_topic(f"retries-{hands.name}", "Records")
-    hands.type("Text in key, value or headers", "error")
+    hands.to_topic(f"retries-{hands.name}")
+    hands.type("Text", "error")
     hands.press("Live tail")
     kcat.produce(node, f"retries-{hands.name}", [b"fine", b"an ERROR", b"fine"])
     expect(hands.tab.rows()).to_have_text([re.compile("an ERROR")])
@@ -150,7 +149,7 @@ def watch_records(hands: Mouse, node: Node) -> None:
 
 def export_search(hands: Mouse, _: Node) -> None:
     """save the large orders as a table"""
-    hands.to_topic("orders", "Records")
+    hands.to_topic("orders")
     hands.unfold("Filters")
     hands.type("Expression (CEL)", "record.value.amount >= 1980")
     hands.press("Search")
@@ -163,7 +162,7 @@ def export_search(hands: Mouse, _: Node) -> None:
 
 def forget_customer(hands: Mouse, node: Node) -> None:
     """delete the key of a customer"""
-    hands.to_topic(f"customers-{hands.name}", "Records")
+    hands.to_topic(f"customers-{hands.name}")
     hands.follow("0")
     hands.follow("Delete its key")
     hands.confirm("Send a record")

@@ -57,6 +57,9 @@ def play(tab: Tab, cluster: Cluster) -> None:
             expect(tab.main).to_contain_text("no leader, so their records are missing: 1")
             equal({row[1] for row in tab.cells()}, {"0"}, "the partitions of the records")
             true(tab.open("/topics/lonely/records.jsonl", None) >= 400, "the export is refused")
+        with tab.case("a killed broker: the list of groups is saved only on request, because it is incomplete"):
+            tab.open("/groups?csv=groups", 409)
+            true(b"name,state" in tab.download(tab.link("Save it anyway")), "the file is the table")
         tab.open("")
         pages_answer(tab, "a killed broker")
     recovers(tab, cluster, "a killed broker")

@@ -60,7 +60,7 @@ def play(tab: Tab, cluster: Cluster, is_milena: bool) -> None:
     with slow_worker(cluster, "printers", "prints"):
         with tab.case("a queue shows its lag, and its records in flight or that Kafka does not tell them"):
             tour.visit(tab, "/groups", r"printers\s+Stable\s+share\s+1\s")
-            tour.visit(tab, PATHS[0], r"First open record.*prints\s+0\s+3\s+4\s+1\s")
+            tour.visit(tab, PATHS[0], r"Start offset.*prints\s+0\s+3\s+4\s+1\s")
             locked = r"prints\s+0\s+3\s+1\s+locked\s+2\s[^\n]*slow"
             tour.visit(tab, PATHS[1], locked if is_milena else "Apache Kafka do not tell")
         with tab.case("the dead letters of a queue lead to their originals"):

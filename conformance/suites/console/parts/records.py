@@ -1,9 +1,11 @@
-"""Reading records: pages, filters, exports, long searches, saved searches, decoding, and time zones."""
+"""Reading records: pages, filters, exports, broken_export, long searches, saved searches, decoding, and time zones."""
 
 import base64
 import csv
+import http.client
 import io
 import re
+import urllib.parse
 
 from harness.checks import equal, true
 from harness.clients import kcat
@@ -70,7 +72,7 @@ def play(tab: Tab, cluster: stock.Brokers) -> None:
         tab.press("Find")
         tab.follow("__consumer_offsets")
         tab.follow("Records", tab.navigation("Parts"))
-        tab.fill({"Text in key, value or headers": '"billing"'})
+        tab.fill({"Text": '"billing"'})
         tab.press("Search")
         tab.go(tab.rows(having='"topic":"orders"').first.get_by_role("link").first.click)
         expect(tab.main).to_contain_text(re.compile(r'"group": "billing".*"offset": 5\b', re.DOTALL))
@@ -93,7 +95,7 @@ def paging(tab: Tab, cluster: stock.Brokers) -> None:
 
 def filters(tab: Tab, _: stock.Brokers) -> None:
     asked = [
-        ("text in any case", "orders", {"Text in key, value or headers": "ORDER-119"}, ["order-119"]),
+        ("text in any case", "orders", {"Text": "ORDER-119"}, ["order-119"]),
         ("a header", "odd", {"Header": "h=1"}, ["plain"]),
         ("an expression", "orders", {"Expression (CEL)": "record.value.amount > 1170"}, ["order-118", "order-119"]),
         ("partition and offset", "hours", {"Partitions": "0", "From offset": "22"}, ["hour-22", "hour-23"]),
@@ -131,10 +133,34 @@ def exports(tab: Tab, cluster: stock.Brokers) -> None:
     with tab.case("an export has all that the search finds, and not only its page"):
         search(tab, "orders", {"Expression (CEL)": "record.value.amount >= 1000", "Records on a page": "3"})
         equal(len(exported(tab, "JSON lines").splitlines()), 20, "the lines")
+    with tab.case("chosen JSON fields are the columns of an export, with their exact digits"):
+        search(tab, "odd", {"Key": "number", "JSON fields": "n"})
+        table = csv.DictReader(io.StringIO(exported(tab, "CSV of the JSON fields").decode("utf-8-sig")))
+        equal([(row["key"], row["n"]) for row in table], [("number", "12345678901234567890.10")], "keys and fields")
     with tab.case("bytes are shown in hex, and are saved as they are"):
         tab.open("/topics/odd/records/0/1")
         expect(tab.main).to_contain_text("00 01 02 03")
         equal(tab.download(tab.link("Save the bytes of the value")), BYTES, "the file")
+
+
+def broken_export(tab: Tab, cluster: stock.Brokers) -> None:
+    with tab.case("an export fails if its records are deleted before it has read them"):
+        # These are more bytes than the console and the sockets hold for a client that does not read.
+        stock.topic(cluster, "emptied")
+        kcat.produce(cluster, "emptied", [b"x" * 100_000] * 500)
+        address = urllib.parse.urlsplit(tab.address("/topics/emptied/records.jsonl"))
+        cookies = "; ".join(f"{it['name']}={it['value']}" for it in tab.context.cookies())
+        connection = http.client.HTTPConnection(address.netloc, timeout=120)
+        connection.request("GET", address.path, headers={"Cookie": cookies})
+        with connection.getresponse() as download:
+            equal(download.status, 200, "the status")
+            form: dict = {"topic": "emptied", "confirm": "on"}
+            tab.context.request.post(tab.address("/change/empty-topic"), form=form, headers={"Origin": tab.origin})
+            try:
+                ending = f"after {len(download.read())} bytes"
+            except ConnectionResetError:
+                ending = "with a reset"
+        equal(ending, "with a reset", "how the download ends")
 
 
 def long_searches(tab: Tab, _: stock.Brokers) -> None:
@@ -169,7 +195,8 @@ def long_searches(tab: Tab, _: stock.Brokers) -> None:
 def saved_searches(tab: Tab, _: stock.Brokers) -> None:
     with tab.case("a saved search is there on the next visit, only for its topic, until it is forgotten"):
         name, saved = "<b>my</b> order", tab.main.get_by_role("list", name="Saved searches")
-        search(tab, "orders", {"Key is": "order-42"})
+        search(tab, "orders", {"Key": "order-42"})
+        tab.summary("Filters").click()
         tab.fill({"Name for this search": name})
         tab.button("Save in this browser").click()
         tab.open("/topics/odd/records")

@@ -13,11 +13,11 @@ ORDERS = 120
 PAGES = [
     ("", r"Busiest topics.*orders.*furthest behind.*billing", "findings"),
     ("/topics", r"orders\s+in sync\s+3\s", "topics"),
-    ("/topics/orders", rf"Records, at most\s+{ORDERS}\s.*billing\s+Empty\s+{ORDERS - 15}\s", "partitions"),
+    ("/topics/orders", rf"Records\s+{ORDERS}\s.*billing\s+Empty\s+{ORDERS - 15}\s", "partitions"),
     ("/topics/orders/records", r"50 records, newest first.*order-\d+", "records"),
     ("/topics/orders/records/0/0", r'order-\d+.*source\s+shop.*"amount": \d+', "record"),
     ("/topics/orders/partitions/0", r"What orders-0 waits for", "errors"),
-    ("/topics/orders/settings", r"retention\.ms\n[^\n]*\s+86400000 \(1d\)", "settings"),
+    ("/topics/orders/settings", r"Actions\s+retention\.ms\n[^\n]*\s+1 day\s+topic\s+retention\s+7 days.*no limit", "settings"),
     ("/topics/orders/producers", r"orders-0\s+\d+", "producers"),
     ("/topics/orders/tier", r"Tiered\s+no", "tier"),
     ("/topics/orders/access", r"User:ann", "acls"),
@@ -91,7 +91,7 @@ def without_script(tab: Tab) -> None:
     with tab.case("without JavaScript, a search works, and no button is seen that would need it"):
         tab.open("/topics/orders/records")
         tab.summary("Filters").click()
-        tab.fill({"Key is": "order-7"})
+        tab.fill({"Key": "order-7"})
         tab.press("Search")
         equal([row[3] for row in tab.cells()], ["order-7"], "the keys")
         equal(tab.page.get_by_role("button").all_inner_texts(), ["Log out", "Search", "Apply the filters"], "the buttons")

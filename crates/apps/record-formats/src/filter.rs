@@ -5,8 +5,10 @@ use std::ops::Range;
 
 use cel_filter::EvaluationError;
 use record::RecordView;
-use regex::bytes::{Regex, RegexBuilder};
 use terminal::failure::Failure;
+use types::Offset;
+
+use crate::text_search::TextSearch;
 
 /// Two bytes make a header, and each takes far more in memory.
 const HEADERS_MAX: usize = 10_000;
@@ -36,14 +38,29 @@ pub struct Conditions<'a> {
 /// A record matches if it meets all conditions.
 #[derive(Debug)]
 pub struct Filter {
-    text: Option<Regex>,
+    text: Option<TextSearch>,
     key: Option<String>,
     header: Option<(String, Option<String>)>,
     /// In milliseconds. The offsets of these times are not enough: timestamps need not rise.
     times: Range<i64>,
     expression: Option<cel_filter::Filter>,
-    /// The number of records for which the expression has failed, and why it did for the first. They are not wanted.
-    failed: (Cell<u64>, OnceCell<String>),
+    failed: Tally,
+    skipped: Tally,
+}
+
+/// A number of records, and the reason why the first one was counted.
+#[derive(Debug, Default)]
+struct Tally(Cell<u64>, OnceCell<String>);
+
+impl Tally {
+    fn add(&self, reason: String) {
+        self.0.update(|count| count + 1);
+        self.1.get_or_init(|| reason);
+    }
+
+    fn get(&self) -> Option<(u64, &str)> {
+        self.1.get().map(|reason| (self.0.get(), reason.as_str()))
+    }
 }
 
 impl Filter {
@@ -52,75 +69,69 @@ impl Filter {
     /// # Errors
     /// If the text is too long, or the expression cannot be parsed.
     pub fn new(conditions: Conditions<'_>) -> Result<Self, Failure> {
-        let text = |text: &str| {
-            let pattern =
-                RegexBuilder::new(&regex::escape(text)).case_insensitive(true).size_limit(1 << 20).build();
-            pattern.map_err(|_| Failure::unparsed("the text is too long for a search"))
-        };
         let header = |text: &str| match text.split_once('=') {
             Some((name, value)) => (name.to_owned(), Some(value.to_owned())),
             None => (text.to_owned(), None),
         };
         let expression = conditions.expression.map(cel_filter::Filter::parse).transpose();
         Ok(Self {
-            text: conditions.text.map(text).transpose()?,
+            text: conditions.text.map(TextSearch::new).transpose()?,
             key: conditions.key.map(str::to_owned),
             header: conditions.header.map(header),
             times: conditions.times,
             expression: expression.map_err(|error| Failure::unparsed(error).about("the expression"))?,
-            failed: Default::default(),
+            failed: Tally::default(),
+            skipped: Tally::default(),
         })
     }
 
-    /// Whether a record meets all conditions.
-    ///
-    /// # Errors
-    /// If the expression takes too long for this record. The search ends then, because it could not tell what it has missed.
-    pub fn wants(&self, partition: i32, record: &RecordView<'_>) -> Result<bool, Failure> {
+    /// Whether a record meets all conditions. A record for which the expression has no result does not: it is counted in
+    /// [`Self::failures`] or in [`Self::skipped`].
+    pub fn wants(&self, partition: i32, record: &RecordView<'_>) -> bool {
         let headers = || record.headers.iter();
         let has_header = |(name, value): &(String, Option<String>)| {
             let is_value = |found| value.as_ref().is_none_or(|value| found == Some(value.as_bytes()));
             headers().any(|header| header.key == name.as_bytes() && is_value(header.value))
         };
-        let has_text = |text: &Regex| {
+        let has_text = |text: &TextSearch| {
             let of_headers = headers().flat_map(|header| [Some(header.key), header.value]);
-            [record.value, record.key]
-                .into_iter()
-                .chain(of_headers)
-                .flatten()
-                .any(|bytes| text.is_match(bytes))
+            [record.value, record.key].into_iter().chain(of_headers).flatten().any(|bytes| text.is_in(bytes))
         };
         let is_wanted = self.times.contains(&record.timestamp)
             && self.key.as_ref().is_none_or(|key| record.key == Some(key.as_bytes()))
             && self.header.as_ref().is_none_or(has_header)
             && self.text.as_ref().is_none_or(has_text);
-        let Some(expression) = self.expression.as_ref().filter(|_| is_wanted) else { return Ok(is_wanted) };
-        check_headers(partition, record)?;
-        let RecordView { offset, timestamp: timestamp_ms, key, value, .. } = *record;
-        let headers = &headers().map(|header| (header.key, header.value)).collect::<Vec<_>>();
-        match expression.matches(&cel_filter::Record {
-            partition,
-            offset: offset.0,
-            timestamp_ms,
-            key,
-            value,
-            headers,
-        }) {
-            Ok(matches) => Ok(matches),
-            Err(EvaluationError::Failed(reason)) => {
-                self.failed.0.update(|count| count + 1);
-                self.failed.1.get_or_init(|| reason);
-                Ok(false)
-            }
+        let Some(expression) = self.expression.as_ref().filter(|_| is_wanted) else { return is_wanted };
+        let RecordView { offset: Offset(offset), timestamp: timestamp_ms, key, value, .. } = *record;
+        let outcome = if record.headers.len() > HEADERS_MAX {
+            Err(EvaluationError::TooCostly)
+        } else {
+            let headers = &headers().map(|header| (header.key, header.value)).collect::<Vec<_>>();
+            expression.matches(&cel_filter::Record { partition, offset, timestamp_ms, key, value, headers })
+        };
+        match outcome {
+            Ok(matches) => return matches,
+            Err(EvaluationError::Failed(reason)) => self.failed.add(reason),
             Err(error @ EvaluationError::TooCostly) => {
-                Err(Failure::unparsed(error)
-                    .about(format_args!("partition {partition}, offset {}", offset.0)))
+                self.skipped.add(format!("partition {partition}, offset {offset}: {error}"))
             }
         }
+        false
+    }
+
+    /// The text that is searched for.
+    pub fn text(&self) -> Option<&TextSearch> {
+        self.text.as_ref()
+    }
+
+    /// The number of records for which the expression was too costly, and a sentence that names the first. These records may match, so
+    /// the result of the search is incomplete.
+    pub fn skipped(&self) -> Option<(u64, &str)> {
+        self.skipped.get()
     }
 
     /// The number of records for which the expression has failed, and the first reason.
     pub fn failures(&self) -> Option<(u64, &str)> {
-        self.failed.1.get().map(|reason| (self.failed.0.get(), reason.as_str()))
+        self.failed.get()
     }
 }

@@ -10,7 +10,7 @@
 //! | [`printer`], [`record_format`], [`record_json`] | `milena consume`: from a poll to standard output |
 //! | [`datetime`] | times in records and in options |
 //! | [`kcat`], [`kafka`] | the formats of kcat, and those of Kafka's console producer and console consumer |
-//! | [`filter`] | the search of the console |
+//! | [`filter`], [`text_search`] | the search of the console |
 //!
 //! *Boundary:* this crate parses no command line, and opens no connection.
 
@@ -27,5 +27,6 @@ pub mod printer;
 pub mod record_format;
 pub mod record_json;
 pub mod sending;
+pub mod text_search;
 
 pub use fetched::for_each_record;

@@ -153,6 +153,7 @@ function streams() {
         rows.prepend(parsed(html));
         for (const row of [...rows.children].slice(TAIL_ROWS)) if (!one("details[open]", row)) row.remove();
       },
+      unjudged: (html) => one("#unjudged").replaceChildren(parsed(html)),
       again: () => location.reload(),
       count: (count) => (one("#status").textContent = `New records: ${count}. The newest are shown.`),
     });
@@ -211,5 +212,7 @@ if (stored("theme")) root.dataset.theme = stored("theme");
 addEventListener("DOMContentLoaded", () => {
   for (const element of all("[data-needs-script]")) element.hidden = false;
   enhance(document);
+  // On a phone, the cluster's navigation is one line that scrolls sideways.
+  for (const link of all("header nav [aria-current]")) link.parentElement.scrollLeft = link.offsetLeft - innerWidth / 2;
   for (const begin of [forms, theme, updates, streams, savedSearches, controls]) begin();
 });

@@ -49,7 +49,7 @@ const GROUP: (&str, &str) = ("name", "The group.");
 const CATEGORY: (&str, &str) = ("category", "Only the settings of this category.");
 
 const SEARCH: &[(&str, &str)] = &[
-    ("text", "Key, value or a header contains this text, in any case."),
+    ("text", "Key, value or a header contains this text, in any case, also with the escapes of JSON."),
     ("key", "The key is this text."),
     ("header", "There is a header NAME, or NAME=VALUE."),
     ("expression", "This expression in CEL is true."),
@@ -60,6 +60,7 @@ const SEARCH: &[(&str, &str)] = &[
     ("order", "newest or oldest first; the default is oldest with offset or from, and otherwise newest."),
     ("key-as", "Read keys as integer, float, uuid or hex, if their length fits."),
     ("value-as", "The same for values."),
+    ("show", "Fields of JSON values, such as id,customer.name: the columns of an export as CSV."),
     ("committed", "With any value: leave out open and aborted transactions."),
     ("limit", "The number of records on a page, from 1 to 200; the default is 50."),
     ("next", "Where to continue: the field next of the page before."),

@@ -3,11 +3,13 @@
 use std::fmt::Write;
 
 use maud::{Markup, html};
+use record_formats::text_search::TextSearch;
 use serde::de::IgnoredAny;
 use terminal::output::words;
 
 use super::parts;
-use crate::records::{Found, Part};
+use crate::query::Query;
+use crate::records::{Found, Part, SearchRequest};
 use crate::visit::{Visit, topic_path};
 
 /// The limit on the characters of a key or value in a table row.
@@ -23,21 +25,35 @@ const LAID_OUT_MAX: usize = 128 * 1024;
 /// The deepest level of indentation. More deeply nested JSON is not indented any further.
 const DEPTH_MAX: usize = 16;
 
-/// The rows of a table of records.
-pub(crate) fn rows<'a>(visit: &Visit, topic: &str, records: impl IntoIterator<Item = &'a Found>) -> Markup {
+/// The limit on the marked hits in one text.
+const MARKS_MAX: usize = 1000;
+
+/// The rows of a table of records that `request` has found.
+pub(crate) fn rows<'a>(
+    visit: &Visit,
+    request: &SearchRequest,
+    records: impl IntoIterator<Item = &'a Found>,
+) -> Markup {
+    let (topic, search) = (visit.parts.text("topic"), request.filter.text());
+    // The page of a record decodes and marks the record as its row does.
+    let kept = ["text", "key-as", "value-as"]
+        .iter()
+        .fold(Query::default(), |kept, name| kept.with(name, visit.query.text(name)));
     html! {
         @for record in records {
-            @let href = visit.href(format!("{}/records/{}/{}", topic_path(topic), record.partition, record.offset));
+            @let href = visit.href(format!("{}/records/{}/{}{kept}", topic_path(topic), record.partition, record.offset));
             tr {
                 td.when { (parts::time(record.timestamp)) }
                 td.number data-label="partition" { (record.partition) }
                 td.number data-label="offset" { a href=(href) { (record.offset) } }
-                td.key data-label="key" { (preview(record.key.as_ref())) }
+                td.key data-label="key" {
+                    @if let Some(hit) = &record.hits.key { code { (marked(hit, search)) } } @else { (preview(record.key.as_ref())) }
+                }
                 td.value {
                     details {
-                        summary { (chosen(record, visit.query.text("show")).unwrap_or_else(|| preview(record.value.as_ref()))) }
-                        (whole(record.value.as_ref()))
-                        (headers(record))
+                        summary { (summary(record, request)) }
+                        (whole(record.value.as_ref(), search))
+                        (headers(record, search))
                         p { a href=(href) { "Open this record" } }
                     }
                 }
@@ -46,13 +62,17 @@ pub(crate) fn rows<'a>(visit: &Visit, topic: &str, records: impl IntoIterator<It
     }
 }
 
-pub(crate) fn headers(record: &Found) -> Markup {
+pub(crate) fn headers(record: &Found, search: Option<&TextSearch>) -> Markup {
     html! {
         @if record.header_count > 0 {
             dl.pairs {
                 @for (name, value) in &record.headers {
                     dt { (preview(Some(name))) }
-                    dd { @if let Some(text) = value.as_ref().and_then(Part::text) { code { (text) } } @else { (preview(value.as_ref())) } }
+                    dd {
+                        @if let Some((part, text)) = value.as_ref().and_then(|part| Some((part, part.text()?))) {
+                            code { (marked(text, search)) @if text.len() < part.length { "…" } }
+                        } @else { (preview(value.as_ref())) }
+                    }
                 }
             }
             @if record.header_count > record.headers.len() {
@@ -62,17 +82,32 @@ pub(crate) fn headers(record: &Found) -> Markup {
     }
 }
 
-/// Shows the chosen fields of a record's JSON value. `paths` lists the fields, such as `id,customer.name`.
-fn chosen(record: &Found, paths: &str) -> Option<Markup> {
-    let value = record.value.as_ref().filter(|_| !paths.is_empty())?;
-    let json: serde_json::Value = serde_json::from_slice(&value.bytes).ok()?;
-    Some(html! {
-        @for path in paths.split(',').map(str::trim).take(8) {
-            @if let Some(field) = json.pointer(&format!("/{}", path.replace('.', "/"))) {
-                code { span.quiet { (path) ": " } (field) " " }
+/// What a folded row shows of its record: the chosen JSON fields and the hits, or else the beginning of the value.
+fn summary(record: &Found, request: &SearchRequest) -> Markup {
+    let search = request.filter.text();
+    let has_fields = record.fields.iter().any(Option::is_some);
+    html! {
+        @for (path, field) in request.fields.paths().iter().zip(&record.fields) {
+            @if let Some(field) = field {
+                @let text = String::from_utf8_lossy(&field.bytes);
+                code.chosen { span.quiet { (path) ": " } (marked(&text, search)) @if field.bytes.len() < field.length { "…" } " " }
             }
         }
-    })
+        @if let Some(hit) = &record.hits.value { code.below[has_fields] { (marked(hit, search)) } }
+        @else if !has_fields { (preview(record.value.as_ref())) }
+        @if let Some(hit) = &record.hits.header { code.below { span.quiet { "header " } (marked(hit, search)) } }
+    }
+}
+
+/// A text in which the hits of a search are marked.
+fn marked(text: &str, search: Option<&TextSearch>) -> Markup {
+    let mut done = 0;
+    html! {
+        @for hit in search.iter().flat_map(|search| search.hits(text.as_bytes())).take(MARKS_MAX) {
+            (text[std::mem::replace(&mut done, hit.end)..hit.start]) mark { (text[hit]) }
+        }
+        (text[done..])
+    }
 }
 
 /// The beginning of a key or value, on one line.
@@ -82,21 +117,22 @@ fn preview(part: Option<&Part>) -> Markup {
         Some(text) => text.chars().take(PREVIEW_MAX).collect(),
         None => part.bytes.iter().take(PREVIEW_MAX / 3).map(|byte| format!("{byte:02x} ")).collect(),
     };
+    let shown = if part.text().is_some() { text.len() } else { text.len() / 3 };
     html! {
-        @if text.trim().is_empty() { span.quiet { @if part.length == 0 { "empty" } @else { "white space" } } }
-        @else { code.hex[part.text().is_none()] { (text) } }
+        @if text.trim().is_empty() && shown == part.length { span.quiet { @if part.length == 0 { "empty" } @else { "white space" } } }
+        @else { code.hex[part.text().is_none()] { (text) @if shown < part.length { "…" } } }
     }
 }
 
 /// Shows a key or value as JSON, text or hex. If only the beginning is shown, a note gives the full length.
-pub(crate) fn whole(part: Option<&Part>) -> Markup {
+pub(crate) fn whole(part: Option<&Part>, search: Option<&TextSearch>) -> Markup {
     let Some(part) = part.filter(|part| part.length > 0) else { return html! { p { (preview(part)) } } };
     let is_json = |text| part.length <= LAID_OUT_MAX && serde_json::from_str::<IgnoredAny>(text).is_ok();
     let shown = part.text().map_or(part.bytes.len().min(HEX_MAX), str::len);
     html! {
         @match part.text() {
-            Some(text) if shown == part.length && is_json(text) => pre data-copy=(text) { (laid_out(text)) },
-            Some(text) => pre data-copy { "\n" (text) },
+            Some(text) if shown == part.length && is_json(text) => pre data-copy=(text) { (laid_out(text, search)) },
+            Some(text) => pre data-copy[shown == part.length] { "\n" (marked(text, search)) },
             None => pre.hex tabindex="0" { (hex(&part.bytes[..shown])) },
         }
         @if shown < part.length {
@@ -106,7 +142,7 @@ pub(crate) fn whole(part: Option<&Part>) -> Markup {
 }
 
 /// Indents valid JSON, with an item on each line. Numbers, escapes, order and duplicates stay as they were written.
-fn laid_out(json: &str) -> Markup {
+fn laid_out(json: &str, search: Option<&TextSearch>) -> Markup {
     let tokens: Vec<&str> = tokens(json).collect();
     let mut depth = 0;
     html! {
@@ -120,9 +156,9 @@ fn laid_out(json: &str) -> Markup {
             @match *token {
                 ":" => ": ",
                 "{" | "}" | "[" | "]" | "," => (token),
-                _ if next == Some(":") => span.k { (token) },
-                _ if token.starts_with('"') => span.s { (token) },
-                _ => span.n { (token) },
+                _ if next == Some(":") => span.k { (marked(token, search)) },
+                _ if token.starts_with('"') => span.s { (marked(token, search)) },
+                _ => span.n { (marked(token, search)) },
             }
         }
     }
@@ -169,7 +205,7 @@ mod tests {
     use super::*;
 
     fn text_of(json: &str) -> String {
-        let markup = laid_out(json).into_string();
+        let markup = laid_out(json, None).into_string();
         let tags = regex::Regex::new("<[^>]*>").expect("a pattern");
         tags.replace_all(&markup, "").replace("&quot;", "\"")
     }

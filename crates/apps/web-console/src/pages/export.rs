@@ -1,4 +1,5 @@
-//! Exports all records that match a search, as a file of JSON lines or CSV.
+//! Exports all records that match a search, as a file of JSON lines or CSV. An export that would lack a record fails: before the
+//! download begins with an error, and later with a reset of the connection.
 
 use std::io;
 
@@ -11,24 +12,31 @@ use types::base64;
 use web::site::{Response, Sink};
 
 use crate::html::parts::inert;
-use crate::records::{Event, Next, Reader, SearchRequest};
+use crate::records::{ChosenFields, Event, Next, Reader, SearchRequest};
 use crate::response;
 use crate::visit::Visit;
 
 /// The size of the chunks in which an export is sent, in bytes.
 const CHUNK_BYTES: usize = 64 * 1024;
 
-/// A function that appends one record to the export. The arguments are the output, the topic, the partition and the record.
-type Write = fn(&mut Vec<u8>, &str, i32, &RecordView<'_>) -> io::Result<()>;
+/// A function that appends one record to the export. The arguments are the output, the topic, the partition, the record and the chosen
+/// fields.
+type Write = fn(&mut Vec<u8>, &str, i32, &RecordView<'_>, &ChosenFields) -> io::Result<()>;
 
 pub(crate) fn lines(visit: &Visit) -> Result<Response, Failure> {
-    export(visit, ("jsonl", "application/jsonl"), "", record_json::write)
+    export(visit, ("jsonl", "application/jsonl"), "", |out, topic, partition, record, _| {
+        record_json::write(out, topic, partition, record)
+    })
 }
 
 pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
+    let fields = ChosenFields::parse(visit.query.text("show"))?;
+    if !fields.paths().is_empty() {
+        return table_of_fields(visit, &fields);
+    }
     // Excel needs the byte-order mark to read UTF-8.
     let head = "\u{feff}topic,partition,offset,timestamp,key,value,headers,key_base64,value_base64\n";
-    export(visit, ("csv", "text/csv; charset=utf-8"), head, |out, topic, partition, record| {
+    export(visit, ("csv", "text/csv; charset=utf-8"), head, |out, topic, partition, record, _| {
         let [key, key_bytes] = cells(record.key);
         let [value, value_bytes] = cells(record.value);
         let headers =
@@ -39,16 +47,50 @@ pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
             record.offset.0.to_string(),
             words::time_ms(record.timestamp),
         ];
-        let mut table = csv::WriterBuilder::new().buffer_capacity(256).from_writer(out);
-        table.write_record(place.into_iter().chain([
-            key,
-            value,
-            headers["headers"].to_string(),
-            key_bytes,
-            value_bytes,
-        ]))?;
-        table.flush()
+        write_row(
+            out,
+            &[&place[..], &[key, value, headers["headers"].to_string(), key_bytes, value_bytes]].concat(),
+        )
     })
+}
+
+/// A table with a column for each chosen field, in place of the value and the headers.
+fn table_of_fields(visit: &Visit, fields: &ChosenFields) -> Result<Response, Failure> {
+    let mut names =
+        ["topic", "partition", "offset", "timestamp", "key", "key_base64"].map(str::to_owned).to_vec();
+    for path in fields.paths() {
+        let name = if names.contains(path) { format!("value.{path}") } else { inert(path) };
+        names.insert(names.len() - 1, name);
+    }
+    let mut head = Vec::from("\u{feff}");
+    write_row(&mut head, &names).map_err(|error| Failure::output(&error))?;
+    export(
+        visit,
+        ("csv", "text/csv; charset=utf-8"),
+        &String::from_utf8_lossy(&head),
+        |out, topic, partition, record, fields| {
+            let [key, key_bytes] = cells(record.key);
+            let mut row = vec![
+                inert(topic),
+                partition.to_string(),
+                record.offset.0.to_string(),
+                words::time_ms(record.timestamp),
+                key,
+            ];
+            for json in fields.of(record.value) {
+                let json = json.filter(|json| *json != "null").unwrap_or_default();
+                row.push(inert(serde_json::from_str::<String>(json).as_deref().unwrap_or(json)));
+            }
+            row.push(key_bytes);
+            write_row(out, &row)
+        },
+    )
+}
+
+fn write_row(out: &mut Vec<u8>, cells: &[String]) -> io::Result<()> {
+    let mut table = csv::WriterBuilder::new().buffer_capacity(256).from_writer(out);
+    table.write_record(cells)?;
+    table.flush()
 }
 
 /// The two CSV cells for a key or value: the text, and the bytes in Base64. The Base64 cell is empty if the text cell
@@ -64,7 +106,7 @@ fn cells(bytes: Option<&[u8]>) -> [String; 2] {
 fn export(
     visit: &Visit,
     (extension, content_type): (&str, &'static str),
-    head: &'static str,
+    head: &str,
     write: Write,
 ) -> Result<Response, Failure> {
     let request = SearchRequest::of(&visit.query)?;
@@ -78,25 +120,34 @@ fn export(
     // and the failure has to be reported before the download begins.
     reader
         .read(&ranges, &mut |event| Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop }))?;
+    let (id, mut chunk) = (reader.id, Vec::from(head));
     let send = move |visit: &Visit, sink: &Sink| {
-        let mut chunk = Vec::from(head);
-        let mut listen = |happened: Event<'_>| {
-            let failed = |error| Failure::output(&error);
+        let (topic, failed) = (visit.topic()?, |error| Failure::output(&error));
+        Reader::of_log(visit, request.isolation_level)?.without_gaps().read(&ranges, &mut |happened| {
             if let Event::Record(partition, record) = happened
-                && request.filter.wants(partition, record)?
+                && request.filter.wants(partition, record)
             {
                 check_headers(partition, record)?;
-                write(&mut chunk, visit.topic()?, partition, record).map_err(failed)?;
+                write(&mut chunk, topic, partition, record, &request.fields).map_err(failed)?;
+            }
+            if let Some((_, reason)) = request.filter.skipped() {
+                return Err(Failure::unparsed(reason));
             }
             if chunk.len() >= CHUNK_BYTES || matches!(happened, Event::Tick) {
                 sink.send(std::mem::take(&mut chunk)).map_err(failed)?;
             }
             Ok(Next::Read)
-        };
-        let read =
-            Reader::of_log(visit, request.isolation_level).and_then(|mut it| it.read(&ranges, &mut listen));
-        read.map_err(|failure| io::Error::other(failure.to_string()))?;
-        sink.send(chunk)
+        })?;
+        if visit.describe_anew(topic)?.id != id {
+            return Err(Failure::not_found("topic", "the topic was deleted and created again"));
+        }
+        sink.send(chunk).map_err(failed)
     };
-    Ok(response::download(visit.stream(content_type, send)?, &format!("{}.{extension}", visit.topic()?)))
+    let response = visit.stream(content_type, move |visit, sink| {
+        send(visit, sink).map_err(|failure| {
+            tracing::info!(topic = visit.parts.text("topic"), %failure, "an export of the console ended early");
+            io::Error::other(failure.to_string())
+        })
+    })?;
+    Ok(response::download(response, &format!("{}.{extension}", visit.topic()?)))
 }

@@ -14,6 +14,7 @@ pub(crate) mod overview;
 pub(crate) mod queue;
 pub(crate) mod record;
 pub(crate) mod records;
+mod search_form;
 mod setting_category;
 mod setting_value;
 mod settings;

@@ -3,6 +3,7 @@
 use ::record::TimestampType;
 use client::consumer::IsolationLevel;
 use maud::html;
+use record_formats::text_search::TextSearch;
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 use web::site::Response;
@@ -24,11 +25,11 @@ const FACTS: &[Column] = &[
     column("partition", "partition"),
     column("offset", "offset"),
     column("time", "time"),
-    column("time is from", "time_from"),
+    column("time source", "time_from"),
     column("compression", "compression"),
-    column("in a transaction", "is_transactional"),
-    column("size of the key", "key_bytes"),
-    column("size of the value", "bytes"),
+    column("transactional", "is_transactional"),
+    column("key size", "key_bytes"),
+    column("value size", "bytes"),
 ];
 
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
@@ -69,7 +70,9 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         ("bytes", found.value.as_ref().map(|value| Value::bytes(value.length)).into()),
     ]);
     page.facts(visit, "about", FACTS, &facts);
-    page.html(content(&found));
+    let search = visit.query.get("text").map(TextSearch::new).transpose()?;
+    page.html(marked_content(&found, search.as_ref()));
+    page.is_partial = !found.is_whole();
     if found.value.is_some() {
         page.html(html! { p { a href=(visit.href(format!("{records}/{partition}/{offset}/value"))) { "Save the bytes of the value" } } });
     }
@@ -79,10 +82,14 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
 
 /// The key, the headers and the value of a record as HTML.
 pub(super) fn content(found: &Found) -> maud::Markup {
+    marked_content(found, None)
+}
+
+fn marked_content(found: &Found, search: Option<&TextSearch>) -> maud::Markup {
     html! {
-        h2 { "Key" } (record::whole(found.key.as_ref()))
-        @if found.header_count > 0 { h2 { "Headers" } (record::headers(found)) }
-        h2 { "Value" } (record::whole(found.value.as_ref()))
+        h2 { "Key" } (record::whole(found.key.as_ref(), search))
+        @if found.header_count > 0 { h2 { "Headers" } (record::headers(found, search)) }
+        h2 { "Value" } (record::whole(found.value.as_ref(), search))
     }
 }
 

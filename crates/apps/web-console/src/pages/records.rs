@@ -9,10 +9,9 @@ use terminal::failure::Failure;
 use terminal::output::{Value, words};
 use web::site::{Response, Sink};
 
-use super::topic;
-use crate::changes::{Field, Kind};
+use super::{search_form, topic};
 use crate::html::parts::{self, grouped};
-use crate::html::{Page, form, record as shown};
+use crate::html::{Page, record as shown};
 use crate::records::{Found, Order, Reader, Search, SearchRequest};
 use crate::response::{self, event};
 use crate::visit::{Visit, topic_path};
@@ -20,39 +19,15 @@ use crate::visit::{Visit, topic_path};
 /// How long a search runs before the console sends the page. The page's script then continues the search through an event stream.
 pub(super) const PAGE_TIME: Duration = Duration::from_secs(1);
 
+/// A search that has read some records, but fewer than this, may exceed [`PAGE_TIME`], so that one large record does not use up its time.
+const PAGE_READ_MIN: u64 = 16;
+
 /// The limits of one search: its duration, and the bytes read. At either limit, the search stops and offers a link to continue.
 pub(super) const BOUND: (Duration, u64) = (Duration::from_secs(300), 10_000_000_000);
 
-const FORMS: Kind = Kind::Choice(&[
-    ("", "text, else bytes"),
-    ("integer", "whole numbers"),
-    ("float", "numbers with a fraction"),
-    ("uuid", "UUIDs"),
-    ("hex", "hex digits"),
-    ("cbor", "CBOR"),
-    ("messagepack", "MessagePack"),
-]);
-
-const FILTERS: &[Field] = &[
-    Field::new("key", "Key is", Kind::Text),
-    Field::new("header", "Header", Kind::Text).hint("NAME, or NAME=VALUE"),
-    Field::new("partition", "Partitions", Kind::Text).hint("Such as 0,2"),
-    Field::new("offset", "From offset", Kind::Number),
-    Field::new("from", "From", Kind::Time),
-    Field::new("until", "Until", Kind::Time),
-    Field::new("order", "Order", Kind::Choice(&[("", "automatic"), ("newest", "newest first"), ("oldest", "oldest first")])),
-    Field::new("limit", "Records on a page", Kind::Number).hint("50 if empty, at most 200"),
-    Field::new("key-as", "Read keys as", FORMS),
-    Field::new("value-as", "Read values as", FORMS),
-    Field::new("show", "Show fields of JSON", Kind::Text).hint("Such as id,customer.name"),
-    Field::new("expression", "Expression (CEL)", Kind::Lines)
-        .hint("Such as record.value.amount > 100. Also record.key, .keyAsText, .valueAsText, .headers, .partition, .offset, .timestampMs."),
-    Field::new("committed", "Only committed transactions", Kind::Flag),
-];
-
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let mut page = topic::page(visit)?;
-    page.html(search_form(visit)?);
+    page.html(search_form::of(visit));
     if let Err(failure) = first_results(visit, &mut page) {
         page.status = response::status_of(&failure);
         page.failure(&failure);
@@ -72,7 +47,10 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
     let ends = SearchRequest::next_of(ranges.iter().map(|(partition, range)| (*partition, range.end)));
     let mut search = Search::new(ranges, request.order, request.limit);
     let begun_at = Instant::now();
-    request.run(&mut reader, &mut search, &mut |_| begun_at.elapsed() < PAGE_TIME)?;
+    request.run(&mut reader, &mut search, &mut |search| {
+        let is_at_start = (1..PAGE_READ_MIN).contains(&search.read.0);
+        begun_at.elapsed() < if is_at_start { visit.cluster.settings.timeout } else { PAGE_TIME }
+    })?;
     let events =
         |name, query| visit.href(format!("{}/events/{name}{query}", topic_path(visit.parts.text("topic"))));
     let tail = is_live.then(|| events("tail", visit.query.clone().with("next", ends)));
@@ -82,43 +60,37 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
     });
     page.data("records", Value::list(search.found().map(Found::item)));
     page.data("next", Some(request.next_after(&search, &reader.offline)).filter(|next| !next.is_empty()));
-    page.data("is_complete", search.is_complete());
+    page.is_partial = !is_complete(&request, &search, &reader.offline);
+    page.data("is_complete", !page.is_partial);
+    for (key, tally) in [("failed", request.filter.failures()), ("skipped", request.filter.skipped())] {
+        let (count, reason) = tally.unzip();
+        page.data(
+            key,
+            Value::object([("count", count.unwrap_or(0).cast_signed().into()), ("reason", reason.into())]),
+        );
+    }
     page.data("offline_partitions", Value::list(reader.offline.clone()));
     Ok(())
 }
 
-fn search_form(visit: &Visit) -> Result<Markup, Failure> {
-    let query = &visit.query;
-    let path = visit.href(&visit.path);
-    let set = FILTERS.iter().filter(|field| query.has(field.name)).count();
-    let exported = query.clone().without("next").without("live");
-    Ok(html! {
-        form.search role="search" action=(path) data-saved=(visit.topic()?) {
-            div.bar {
-                input type="search" name="text" value=(query.text("text")) aria-label="Text in key, value or headers"
-                    placeholder="Text in key, value or headers" spellcheck="false" autocapitalize="off" data-find;
-                button.primary { "Search" }
-                button name="live" value="on" hidden data-needs-script { "Live tail" }
-                details.menu {
-                    summary.button { "Export" }
-                    div {
-                        a href={ (path) ".jsonl" (exported) } { "JSON lines" }
-                        a href={ (path) ".csv" (exported) } { "CSV" }
-                    }
-                }
-            }
-            details.more open[set > 0] {
-                summary { "Filters" @if set > 0 { " (" (set) ")" } }
-                div.fields { @for field in FILTERS { (form::field(field, query)) } }
-                div.bar {
-                    button { "Apply the filters" }
-                    input #saved-name aria-label="Name for this search" placeholder="Name for this search" hidden data-needs-script;
-                    button #save type="button" hidden data-needs-script { "Save in this browser" }
-                }
-            }
-            ul.saved #saved-list aria-label="Saved searches" {}
+/// Whether no record is missing from this page of a search.
+fn is_complete(request: &SearchRequest, search: &Search, offline: &[i32]) -> bool {
+    search.is_complete() && offline.is_empty() && request.filter.skipped().is_none()
+}
+
+/// Names the records for which the expression of a search had no result.
+pub(super) fn unjudged(request: &SearchRequest) -> Markup {
+    html! {
+        @if let Some((count, reason)) = request.filter.failures() {
+            p.quiet { "The expression failed for " (words::counted(grouped(count), "record")) ", at first with: " (reason) }
         }
-    })
+        @if let Some((count, reason)) = request.filter.skipped() {
+            p.finding.bad {
+                "The search has skipped " (words::counted(grouped(count), "record")) " that may match, and an export would fail. "
+                "The first is at " (reason) "."
+            }
+        }
+    }
 }
 
 fn results(visit: &Visit, request: &SearchRequest, search: &Search, offline: &[i32]) -> Markup {
@@ -141,11 +113,13 @@ fn results(visit: &Visit, request: &SearchRequest, search: &Search, offline: &[i
                     progress value=(format!("{:.3}", search.progress())) aria-label="Searched" {}
                 }
             }
-            @if let Some((count, reason)) = request.filter.failures() {
-                span.quiet { "The expression failed for " (grouped(count)) " of them, at first with: " (reason) }
-            }
         }
-        @if count == 0 && search.is_complete() && !is_live {
+        (unjudged(request))
+        @if is_live {
+            @if !search.is_complete() { p.quiet { "Not all earlier records were searched." } }
+            div #unjudged {}
+        }
+        @if count == 0 && is_complete(request, search, offline) && !is_live {
             p.empty { @if records == 0 { "There are no records here." } @else { "No record matches." } }
         } @else {
             div.table.records { table {
@@ -153,7 +127,7 @@ fn results(visit: &Visit, request: &SearchRequest, search: &Search, offline: &[i
                     th scope="col" { "Time" } th.number scope="col" { "Partition" } th.number scope="col" { "Offset" }
                     th scope="col" { "Key" } th scope="col" { "Value" }
                 } }
-                tbody { (shown::rows(visit, visit.parts.text("topic"), search.found())) }
+                tbody { (shown::rows(visit, request, search.found())) }
             } }
         }
         @if !next.is_empty() && !is_live {

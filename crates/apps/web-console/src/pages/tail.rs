@@ -8,10 +8,10 @@ use tokio::time::Instant;
 use types::Uuid;
 use web::site::{Response, Sink};
 
-use super::records::events;
+use super::records::{events, unjudged};
 use crate::html::parts::grouped;
 use crate::html::record::rows;
-use crate::records::{Event, Found, Next, Reader, SearchRequest};
+use crate::records::{Event, Next, Reader, SearchRequest};
 use crate::response::event;
 use crate::visit::Visit;
 
@@ -35,17 +35,20 @@ fn follow(visit: &Visit, sink: &Sink) -> Result<(), Failure> {
     let mut count = 0_u64;
     reader.follow(&request.next.clone().unwrap_or_default(), &mut |happened| {
         match happened {
-            Event::Record(partition, record) if request.filter.wants(partition, record)? => {
-                new.truncate(request.limit - 1);
-                new.push_front(Found::of(partition, record, Found::IN_LIST));
-                count += 1;
+            Event::Record(partition, record) => {
+                if let Some(found) = request.matched(partition, record) {
+                    new.truncate(request.limit - 1);
+                    new.push_front(found);
+                    count += 1;
+                }
             }
-            Event::Record(..) | Event::Finished(_) => {}
+            Event::Finished(_) => {}
             Event::Tick => {
                 let send =
                     |name, data: &str| event(sink, name, data).map_err(|error| Failure::output(&error));
-                send("rows", &rows(visit, topic, &std::mem::take(&mut new)).into_string())?;
+                send("rows", &rows(visit, &request, &std::mem::take(&mut new)).into_string())?;
                 send("count", &grouped(count))?;
+                send("unjudged", &unjudged(&request).into_string())?;
                 if checked_at.elapsed() > CHECK {
                     if shape(visit, topic)? != begun_with {
                         return send("again", "").map(|()| Next::Stop);

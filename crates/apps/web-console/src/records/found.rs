@@ -4,6 +4,8 @@ use record::RecordView;
 use terminal::output::Value;
 use types::base64;
 
+use super::Hits;
+
 /// A copy of a record. A long key, a long value and long headers are truncated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Found {
@@ -16,6 +18,9 @@ pub(crate) struct Found {
     pub(crate) headers: Vec<(Part, Option<Part>)>,
     /// The number of all headers of the record, including the headers that were not kept.
     pub(crate) header_count: usize,
+    pub(crate) hits: Hits,
+    /// The JSON text of each field that the search has chosen; `None` if the value lacks the field.
+    pub(crate) fields: Vec<Option<Part>>,
 }
 
 /// A copy of a key, a value, or a header's name or value. The copy may be truncated.
@@ -49,6 +54,7 @@ impl Found {
             value: record.value.map(|value| Part::of(value, max)),
             headers: headers.collect(),
             header_count: record.headers.len(),
+            ..Self::default()
         }
     }
 

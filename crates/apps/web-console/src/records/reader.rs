@@ -113,6 +113,13 @@ impl<'a> Reader<'a> {
         Self::new(visit, isolation_level, Duration::from_millis(2))
     }
 
+    /// Makes reading fail if records are deleted before they are read. Otherwise the reader continues after them.
+    pub(crate) fn without_gaps(mut self) -> Self {
+        let config = ConsumerConfig { offset_reset: OffsetReset::Fail, ..self.consumer().config().clone() };
+        self.consumer = Some(Consumer::new(self.visit.admin().client(), config));
+        self
+    }
+
     /// Switches decoding off, so that the reader returns the original bytes of all records.
     pub(crate) fn undecoded(mut self) -> Self {
         self.decoder = None;

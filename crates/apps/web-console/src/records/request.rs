@@ -4,19 +4,24 @@ use std::collections::BTreeMap;
 
 use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
+use record::RecordView;
 use record_formats::filter::{Conditions, Filter};
 use terminal::failure::Failure;
 
-use super::{Event, Found, Next, Order, Ranges, Reader, Search};
+use super::{ChosenFields, Event, Found, Hits, Next, Order, Part, Ranges, Reader, Search};
 use crate::query::{Query, number};
 
 const LIMIT: usize = 50;
 const LIMIT_MAX: usize = 200;
 
+/// A list keeps at most this many bytes of each chosen JSON field.
+const FIELD_BYTES_MAX: usize = 128;
+
 /// The parameters of a search: which records match, and where the search looks.
 #[derive(Debug)]
 pub(crate) struct SearchRequest {
     pub(crate) filter: Filter,
+    pub(crate) fields: ChosenFields,
     pub(crate) order: Order,
     pub(crate) limit: usize,
     pub(crate) isolation_level: IsolationLevel,
@@ -53,6 +58,7 @@ impl SearchRequest {
                 times: from.unwrap_or(i64::MIN)..query.time("until")?.unwrap_or(i64::MAX),
                 expression: query.get("expression"),
             })?,
+            fields: ChosenFields::parse(query.text("show"))?,
             order,
             limit: query.number("limit")?.unwrap_or(LIMIT).clamp(1, LIMIT_MAX),
             isolation_level: match query.has("committed") {
@@ -66,6 +72,16 @@ impl SearchRequest {
                 .get("next")
                 .map(|it| it.split('_').map(position).collect::<Result<_, Failure>>())
                 .transpose()?,
+        })
+    }
+
+    /// The copy of a record for a list, if the record matches.
+    pub(crate) fn matched(&self, partition: i32, record: &RecordView<'_>) -> Option<Found> {
+        let field = |json: Option<&str>| json.map(|json| Part::of(json.as_bytes(), FIELD_BYTES_MAX));
+        self.filter.wants(partition, record).then(|| Found {
+            hits: self.filter.text().map(|text| Hits::of(record, text)).unwrap_or_default(),
+            fields: self.fields.of(record.value).into_iter().map(field).collect(),
+            ..Found::of(partition, record, Found::IN_LIST)
         })
     }
 
@@ -128,10 +144,7 @@ impl SearchRequest {
             let is_read = reader.read(&search.windows(), &mut |event| match event {
                 Event::Record(partition, record) => {
                     let bytes = record.key.into_iter().chain(record.value).map(<[u8]>::len).sum();
-                    let matched = self
-                        .filter
-                        .wants(partition, record)?
-                        .then(|| Found::of(partition, record, Found::IN_LIST));
+                    let matched = self.matched(partition, record);
                     Ok(if search.take(partition, record.offset.0, bytes, matched) {
                         Next::Read
                     } else {

@@ -1,5 +1,7 @@
 //! Search, pages, the live tail and exports.
 
+use std::io::{ErrorKind, Read};
+
 use serde_json::{Value, json};
 
 use super::node_with;
@@ -58,9 +60,7 @@ fn each_condition_finds_its_records_and_pages_have_each_once() {
     let expression = "record.value.n % 100 == 7 && record.headers['tens'] != '0'";
     assert_eq!(sorted(&[("expression", expression)]), [107, 207]);
     assert_eq!(found(&visitor, &[("partition", "1"), ("offset", "4"), ("order", "newest")]).len(), 5);
-    let doubling = format!("[record.valueAsText]{}.size() > 0", ".map(a, a + a)".repeat(40));
-    for wrong in [("expression", "record.nothing"), ("expression", &doubling), ("offset", "x"), ("next", "1")]
-    {
+    for wrong in [("expression", "record.nothing"), ("offset", "x"), ("next", "1")] {
         assert_eq!(visitor.get(&format!("/topics/t/records?{}", form(&[wrong]))).status, 400, "{wrong:?}");
     }
 }
@@ -73,7 +73,7 @@ fn the_tail_shows_new_records_and_ends_with_the_session() {
     let mut lines = visitor.stream("/topics/t/events/tail?text=wanted&next=0.1");
     node.ask_with_input(&["produce", "t"], b"other\nwanted <b>\n");
     let rows = lines.find(|line| line.contains("<tr>")).expect("a row");
-    assert!(rows.contains("wanted &lt;b&gt;") && rows.matches("<tr>").count() == 1, "{rows}");
+    assert!(rows.contains("<mark>wanted</mark> &lt;b&gt;") && rows.matches("<tr>").count() == 1, "{rows}");
     visitor.post("/logout", &[]);
     assert!(lines.any(|line| line.contains("log in first")));
 }
@@ -123,10 +123,38 @@ fn a_session_follows_a_topic_that_grows_or_is_created_again() {
 }
 
 #[test]
-fn keys_are_read_as_numbers_and_rows_show_chosen_fields() {
+fn keys_are_read_as_numbers_and_rows_and_exports_show_chosen_fields_and_hits() {
     let (node, visitor) = node_with(&[]);
-    let line = json!({"key_base64": "AAABAA==", "value": {"a": {"b": 5}, "c": 6}}).to_string();
+    let line = json!({"key_base64": "AAABAA==", "value": {"a": {"b": 5}, "c": "x".repeat(9000) + "Needle", "key": "=1"}}).to_string();
     node.ask_with_input(&["produce", "t", "--json"], line.as_bytes());
     assert_eq!(visitor.api("/topics/t/records?key-as=integer&key=256")["records"][0]["key"], "256");
     assert!(visitor.get("/topics/t/records?show=a.b").body.contains("a.b: </span>5 </code></summary>"));
+    assert!(visitor.get("/topics/t/records?text=needle").body.contains("xxx<mark>Needle</mark>"));
+    let table = visitor.get("/topics/t/records.csv?key-as=integer&show=a.b,key,none").body;
+    assert!(
+        table.contains(",timestamp,key,a.b,value.key,none,key_base64\n")
+            && table.ends_with("Z,256,5,'=1,,\n"),
+        "{table}"
+    );
+}
+
+#[test]
+fn a_record_that_an_expression_cannot_judge_is_named_and_fails_an_export() {
+    let (node, visitor) = node_with(&[]);
+    let deep = format!("{}1{}", "{\"a\":".repeat(200), "}".repeat(200));
+    node.ask_with_input(&["produce", "t"], format!("{{\"a\":1}}\n{deep}\n{{}}\n{{\"a\":1}}\n").as_bytes());
+    let query = form(&[("expression", "record.value.a == 1")]);
+    // On a busy machine, the time for a page may end before the search does.
+    let mut pages = (0..30).map(|_| visitor.api(&format!("/topics/t/records?{query}")));
+    let page = pages.find(|page| page["next"].is_null()).unwrap();
+    let told = json!([
+        page["records"].as_array().unwrap().len(),
+        page["failed"]["count"],
+        page["skipped"]["count"],
+        page["is_complete"]
+    ]);
+    assert_eq!(told, json!([2, 1, 1, false]));
+    let mut export =
+        visitor.sent("GET", &format!("{}/topics/t/records.jsonl?{query}", visitor.cluster), &[], "");
+    assert_eq!(export.read_to_end(&mut Vec::new()).unwrap_err().kind(), ErrorKind::ConnectionReset);
 }

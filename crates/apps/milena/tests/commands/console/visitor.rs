@@ -85,7 +85,7 @@ impl Visitor {
     }
 
     /// With HTTP/1.0, whose bodies have no chunks.
-    fn sent(&self, method: &str, path: &str, headers: &[&str], body: &str) -> TcpStream {
+    pub(super) fn sent(&self, method: &str, path: &str, headers: &[&str], body: &str) -> TcpStream {
         let own = [format!("Host: {}", self.address), format!("Cookie: {}", self.cookie)];
         let headers =
             headers.iter().copied().chain(own.iter().map(String::as_str)).collect::<Vec<_>>().join("\r\n");

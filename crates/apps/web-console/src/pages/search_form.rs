@@ -1,0 +1,85 @@
+//! The form that searches a topic's records.
+
+use maud::{Markup, html};
+
+use crate::changes::{Field, Kind};
+use crate::html::form;
+use crate::visit::Visit;
+
+const FORMS: Kind = Kind::Choice(&[
+    ("", "text, else bytes"),
+    ("integer", "whole numbers"),
+    ("float", "numbers with a fraction"),
+    ("uuid", "UUIDs"),
+    ("hex", "hex digits"),
+    ("cbor", "CBOR"),
+    ("messagepack", "MessagePack"),
+]);
+
+/// The filters beside the search field.
+const MAIN: &[Field] = &[
+    Field::new("key", "Key", Kind::Text),
+    Field::new("from", "From", Kind::Time),
+    Field::new("until", "Until", Kind::Time),
+];
+
+/// The filters that are folded away unless they are set.
+const FILTERS: &[Field] = &[
+    Field::new("header", "Header", Kind::Text).hint("NAME, or NAME=VALUE"),
+    Field::new("partition", "Partitions", Kind::Text).hint("Such as 0,2"),
+    Field::new("offset", "From offset", Kind::Number),
+    Field::new("order", "Order", Kind::Choice(&[("", "automatic"), ("newest", "newest first"), ("oldest", "oldest first")])),
+    Field::new("limit", "Records on a page", Kind::Number).hint("50 if empty, at most 200"),
+    Field::new("key-as", "Read keys as", FORMS),
+    Field::new("value-as", "Read values as", FORMS),
+    Field::new("show", "JSON fields", Kind::Text).hint("For rows and CSV columns, such as id,customer.name"),
+    Field::new("expression", "Expression (CEL)", Kind::Lines)
+        .hint("Such as record.value.amount > 100. Also record.key, .keyAsText, .valueAsText, .headers, .partition, .offset, .timestampMs."),
+    Field::new("committed", "Only committed transactions", Kind::Flag),
+];
+
+pub(super) fn of(visit: &Visit) -> Markup {
+    let query = &visit.query;
+    let path = visit.href(&visit.path);
+    let exported = query.clone().without("next").without("live");
+    let filters = |is_set| {
+        html! {
+            div.fields { @for field in FILTERS { @if query.has(field.name) == is_set { (form::field(field, query)) } } }
+        }
+    };
+    html! {
+        form.search role="search" action=(path) data-saved=(visit.parts.text("topic")) {
+            div.main {
+                div.field {
+                    label for="field-text" { "Text" }
+                    input #field-text type="search" name="text" value=(query.text("text"))
+                        placeholder="In key, value or headers" spellcheck="false" autocapitalize="off" data-find;
+                }
+                @for field in MAIN { (form::field(field, query)) }
+                div.actions {
+                    button.primary { "Search" }
+                    button name="live" value="on" hidden data-needs-script { "Live tail" }
+                    details.menu {
+                        summary.button { "Export" }
+                        div {
+                            a href={ (path) ".jsonl" (exported) } { "JSON lines" }
+                            a href={ (path) ".csv" (exported.clone().without("show")) } { "CSV" }
+                            @if query.has("show") { a href={ (path) ".csv" (exported) } { "CSV of the JSON fields" } }
+                        }
+                    }
+                }
+            }
+            (filters(true))
+            details.more {
+                summary { "Filters" }
+                (filters(false))
+                div.bar {
+                    button { "Apply the filters" }
+                    input #saved-name aria-label="Name for this search" placeholder="Name for this search" hidden data-needs-script;
+                    button #save type="button" hidden data-needs-script { "Save in this browser" }
+                }
+            }
+            ul.saved #saved-list aria-label="Saved searches" {}
+        }
+    }
+}

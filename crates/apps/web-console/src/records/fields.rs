@@ -1,0 +1,88 @@
+//! The fields of JSON values that the user has chosen for rows and for the columns of an export.
+//!
+//! A field is a slice of the value. A `serde_json::Value` would round long numbers, and take many times the value's size in memory.
+
+use serde::de::IgnoredAny;
+use terminal::failure::Failure;
+
+const FIELDS_MAX: usize = 32;
+
+/// The most names in a path. A value is read once for each name.
+const DEPTH_MAX: usize = 16;
+
+/// Paths such as `id`, `customer.name` and `lines.0.price`.
+#[derive(Debug)]
+pub(crate) struct ChosenFields(Vec<String>);
+
+impl ChosenFields {
+    /// Reads paths that are separated by commas.
+    pub(crate) fn parse(text: &str) -> Result<Self, Failure> {
+        let paths: Vec<_> =
+            text.split(',').map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned).collect();
+        if paths.len() > FIELDS_MAX || paths.iter().any(|path| path.split('.').count() > DEPTH_MAX) {
+            return Err(Failure::unparsed(format!(
+                "choose at most {FIELDS_MAX} JSON fields, at most {DEPTH_MAX} levels deep"
+            )));
+        }
+        Ok(Self(paths))
+    }
+
+    pub(crate) fn paths(&self) -> &[String] {
+        &self.0
+    }
+
+    /// The JSON text of each chosen field; `None` for a field that the value lacks, and if the value is not JSON.
+    pub(crate) fn of<'a>(&self, value: Option<&'a [u8]>) -> Vec<Option<&'a str>> {
+        let json = value.filter(|_| !self.0.is_empty()).and_then(|value| str::from_utf8(value).ok());
+        self.0.iter().map(|path| find(json?, path)).collect()
+    }
+}
+
+/// The field at `path`. A name may contain dots itself. Of two fields with one name, the last counts.
+fn find<'a>(json: &'a str, path: &str) -> Option<&'a str> {
+    let is_list = json.trim_start().starts_with('[');
+    let mut rest = json.trim_start().strip_prefix(['{', '['])?;
+    let mut found = None;
+    for index in 0_usize.. {
+        let name = if is_list {
+            index.to_string()
+        } else {
+            serde_json::from_str::<String>(take(&mut rest)?).ok()?
+        };
+        rest = if is_list { rest } else { rest.strip_prefix(':')? };
+        let value = take(&mut rest)?;
+        match path.strip_prefix(&name) {
+            Some("") => found = Some(value),
+            Some(inner) if inner.starts_with('.') => found = find(value, &inner[1..]).or(found),
+            _ => {}
+        }
+        let Some(further) = rest.strip_prefix(',') else { break };
+        rest = further;
+    }
+    found.filter(|_| rest.starts_with(if is_list { ']' } else { '}' }))
+}
+
+/// Removes one JSON value and the white space around it from the start of `rest`.
+fn take<'a>(rest: &mut &'a str) -> Option<&'a str> {
+    let mut values = serde_json::Deserializer::from_str(rest).into_iter::<IgnoredAny>();
+    values.next()?.ok()?;
+    let (value, after) = rest.split_at(values.byte_offset());
+    *rest = after.trim_start();
+    Some(value.trim_start())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fields_are_found_as_they_were_written() {
+        let json = r#" { "n" : 12345678901234567890.10 , "a":{"b":[{},{"c":"x,}"}]}, "a.d":true, "\u00f6":1, "ö":null}"#;
+        let fields = ChosenFields::parse("n, a.b.1.c,a.b.0,a.d,ö,a.b.2,n.x,").unwrap();
+        let found = fields.of(Some(json.as_bytes()));
+        assert_eq!(found[..5], ["12345678901234567890.10", "\"x,}\"", "{}", "true", "null"].map(Some));
+        assert_eq!(found[5..], [None, None]);
+        assert_eq!([r#"{"n":12"#, "n", ""].map(|broken| find(broken, "n")), [None; 3]);
+        assert!(ChosenFields::parse(&"a,".repeat(33)).is_err());
+    }
+}
