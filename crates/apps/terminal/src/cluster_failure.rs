@@ -32,8 +32,8 @@ pub fn failure(error: &ClientError) -> Failure {
             let text = format!("{error}; the login is in the file of --command-config");
             Failure::new(FailureClass::Denied, ErrorCode::SaslAuthenticationFailed.name(), text)
         }
-        // The broker is there, and the message says what to change.
-        _ if error.is_tls_failure() => Failure::new(FailureClass::Unreachable, "unreachable", error),
+        // The broker is there, and one side does not accept the other. Kafka's clients count this as a failed authentication, too.
+        _ if error.is_tls_failure() => Failure::new(FailureClass::Denied, "tls", error),
         ClientError::Unreachable { .. } | ClientError::NoBootstrapServer => Failure::new(
             FailureClass::Unreachable,
             "unreachable",

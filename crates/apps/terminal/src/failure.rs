@@ -127,9 +127,9 @@ impl Failure {
         self.class == FailureClass::NotFound
     }
 
-    /// Whether this principal lacks a right.
+    /// Whether this principal lacks a right or a valid login. A failure of TLS has the same exit code, but concerns no principal.
     pub fn is_denied(&self) -> bool {
-        self.class == FailureClass::Denied
+        self.class == FailureClass::Denied && self.code != "tls"
     }
 
     /// Whether the cluster does not support the request.

@@ -74,11 +74,11 @@ pub(crate) fn download(response: Response, file_name: &str) -> Response {
 pub(crate) fn status_of(failure: &Failure) -> StatusCode {
     match failure.class() {
         FailureClass::Usage => StatusCode::BAD_REQUEST,
-        FailureClass::Denied => StatusCode::FORBIDDEN,
+        FailureClass::Denied if failure.is_denied() => StatusCode::FORBIDDEN,
         FailureClass::NotFound => StatusCode::NOT_FOUND,
         FailureClass::Refused => StatusCode::CONFLICT,
         FailureClass::Unsupported => StatusCode::NOT_IMPLEMENTED,
-        FailureClass::Unreachable => StatusCode::BAD_GATEWAY,
+        FailureClass::Denied | FailureClass::Unreachable => StatusCode::BAD_GATEWAY,
         FailureClass::Unanswered => StatusCode::GATEWAY_TIMEOUT,
         FailureClass::Failed | FailureClass::ReaderGone => StatusCode::INTERNAL_SERVER_ERROR,
     }

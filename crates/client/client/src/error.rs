@@ -358,6 +358,7 @@ const TLS_FAILED: &str = "TLS fails: ";
 fn obstacle(reason: &str) -> String {
     match reason.strip_prefix(LOGIN_REFUSED) {
         Some(reason) => format!("refuses the login: {reason}"),
+        None if reason.starts_with(TLS_FAILED) => format!("answers, but {reason}"),
         None => format!("cannot be reached: {reason}"),
     }
 }

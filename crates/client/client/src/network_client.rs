@@ -182,7 +182,10 @@ impl NetworkClient {
                 },
                 Err(error) => error,
             };
-            if retries.failures() == 0 && matches!(error, ClientError::Unreachable { .. }) {
+            if retries.failures() == 0
+                && error.is_retriable()
+                && matches!(error, ClientError::Unreachable { .. })
+            {
                 tracing::warn!(%error, "the cluster does not answer, trying again");
             }
             tracing::debug!(topic = name, %error, "metadata not available yet");

@@ -10,6 +10,7 @@ use crate::commands::ports;
 
 /// The tests that provoke the other codes.
 const ELSEWHERE: &[(&str, &[&str])] = &[
+    ("access.rs", &["tls"]),
     ("moves.rs", &["move-ended"]),
     ("pipes.rs", &["output"]),
     ("queues/dead_letters.rs", &["dead-letters", "not-sent-back"]),

@@ -171,16 +171,20 @@ impl ApiConnection {
             given_up: AtomicBool::new(false),
             session_end: None,
         };
-        let served = this.ask_versions(expected).await.map_err(|error| match error {
+        let served = this.ask_versions(expected).await;
+        let served = served.map_err(|error| match (error, this.connection.failure()) {
+            // With TLS 1.3, a client has finished its handshake before the server checks the client's certificate.
+            (_, Some(ConnectionError::Tls(refusal @ TlsHandshakeError::RefusedByPeer { .. }))) => {
+                CallError::TlsFailed { address: address.to_owned(), reason: refusal.to_string() }
+            }
             // Every broker answers the first request, unless it expects TLS.
-            CallError::Disconnected { address, reason }
-                if matches!(this.connection.failure(), Some(ConnectionError::Closed))
-                    && !settings.connector.has_tls() =>
+            (CallError::Disconnected { address, reason }, Some(ConnectionError::Closed))
+                if !settings.connector.has_tls() =>
             {
                 let hint = "does its listener have TLS (security.protocol=SSL or SASL_SSL)?";
                 CallError::Disconnected { address, reason: format!("{reason}: {hint}") }
             }
-            error => error,
+            (error, _) => error,
         })?;
         this.versions = served
             .api_keys
