@@ -8,6 +8,7 @@
 //! |---|---|
 //! | [`input`], [`sending`] | `milena produce`: from files to a producer |
 //! | [`printer`], [`record_format`], [`record_json`] | `milena consume`: from a poll to standard output |
+//! | [`spreadsheet`] | cells of CSV files that no spreadsheet runs |
 //! | [`datetime`] | times in records and in options |
 //! | [`kcat`], [`kafka`] | the formats of kcat, and those of Kafka's console producer and console consumer |
 //! | [`filter`] | the search of the console |
@@ -27,5 +28,6 @@ pub mod printer;
 pub mod record_format;
 pub mod record_json;
 pub mod sending;
+pub mod spreadsheet;
 
 pub use fetched::for_each_record;

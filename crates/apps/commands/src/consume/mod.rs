@@ -21,6 +21,7 @@ use super::{completion, connect, key_value, separator};
 
 /// Options of `milena consume`.
 #[derive(Args, Clone, Debug)]
+#[command(group(clap::ArgGroup::new("table").multiple(true)))]
 pub struct ConsumeArguments {
     /// The topics; * stands for any characters of a name, and ? for one.
     #[arg(value_name = "TOPIC", required_unless_present = "named_topics", add = completion::topics())]
@@ -104,16 +105,21 @@ pub struct ConsumeArguments {
     pub json: bool,
 
     /// Print a table that spreadsheets can open (CSV), with a header and one row for each record. If the values are JSON objects,
-    /// their fields are the columns; otherwise the columns are key and value.
-    #[arg(long, conflicts_with_all = ["format", "print_key", "key_separator", "json"], help_heading = "Output")]
+    /// their fields are the columns; otherwise the columns are key and value. A text that a spreadsheet would run as a formula gets
+    /// an apostrophe in front.
+    #[arg(long, group = "table", conflicts_with_all = ["format", "print_key", "key_separator", "json"], help_heading = "Output")]
     pub csv: bool,
 
+    /// The same as --csv, for programs: every cell has its exact bytes.
+    #[arg(long, group = "table", conflicts_with_all = ["format", "print_key", "key_separator", "json"], help_heading = "Output")]
+    pub csv_exact: bool,
+
     /// With --csv: the columns, separated by commas [default: the fields of the first record].
-    #[arg(long, value_name = "COLUMN", value_delimiter = ',', requires = "csv", help_heading = "Output")]
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',', requires = "table", help_heading = "Output")]
     pub columns: Vec<String>,
 
     /// With --csv: the separator between cells; \t is a tab.
-    #[arg(long, value_name = "SIGN", default_value = ",", value_parser = separator::parse_cells, requires = "csv", help_heading = "Output")]
+    #[arg(long, value_name = "SIGN", default_value = ",", value_parser = separator::parse_cells, requires = "table", help_heading = "Output")]
     pub csv_separator: u8,
 
     /// Read only committed transactions; the same as --isolation-level read_committed.
@@ -182,6 +188,7 @@ impl ConsumeArguments {
         match &self.format {
             Some(format) => Layout::Format(format.clone()),
             None if self.json => Layout::Json,
+            None if self.csv_exact => Layout::Table(Table::new(&self.columns, self.csv_separator).exact()),
             None if self.csv => Layout::Table(Table::new(&self.columns, self.csv_separator)),
             None => Layout::Value {
                 key_separator: self.print_key.then(|| separator::unescape(&self.key_separator)),

@@ -1,11 +1,12 @@
 //! Records as a table: CSV (RFC 4180) with a header, as spreadsheets open it and `milena produce --csv` reads it.
 
+use std::borrow::Cow;
 use std::io::{self, Write};
 
 use record::RecordView;
 use terminal::failure::Failure;
 
-use crate::record_json;
+use crate::{record_json, spreadsheet};
 
 /// The layout of a table.
 #[derive(Clone, Debug)]
@@ -16,6 +17,8 @@ pub struct Table {
     is_chosen: bool,
     separator: u8,
     has_header: bool,
+    /// Converts the text of a cell, or the name of a column, into the bytes that are written.
+    written: fn(&[u8]) -> Cow<'_, [u8]>,
 }
 
 /// The columns if values are not objects.
@@ -25,7 +28,18 @@ impl Table {
     /// Creates a table with these columns; without any, the first record defines them.
     pub fn new(columns: &[String], separator: u8) -> Self {
         let is_chosen = !columns.is_empty();
-        Self { columns: is_chosen.then(|| columns.to_vec()), is_chosen, separator, has_header: false }
+        Self {
+            columns: is_chosen.then(|| columns.to_vec()),
+            is_chosen,
+            separator,
+            has_header: false,
+            written: spreadsheet::inert_bytes,
+        }
+    }
+
+    /// The same table with the exact bytes in every cell, even if a spreadsheet would run them as a formula.
+    pub fn exact(self) -> Self {
+        Self { written: |cell| Cow::Borrowed(cell), ..self }
     }
 
     /// Writes a record; before the first one, the header.
@@ -56,14 +70,14 @@ impl Table {
             .flexible(true)
             .from_writer(output);
         if !self.has_header {
-            rows.write_record(&*columns)?;
+            rows.write_record(columns.iter().map(String::as_bytes).map(self.written))?;
             self.has_header = true;
         }
         let cell = |column: &String| {
             let found = cells.iter().find(|(name, _)| name == column);
             found.and_then(|(_, bytes)| bytes.as_deref()).unwrap_or_default()
         };
-        rows.write_record(columns.iter().map(cell))?;
+        rows.write_record(columns.iter().map(cell).map(self.written))?;
         rows.flush()?;
         Ok(Ok(()))
     }
@@ -110,6 +124,13 @@ mod tests {
         let chosen = ["n".to_owned(), "id".to_owned()];
         let expected = "n;id\n\"{\"\"a\"\":1}\";007\n1.50;\n";
         assert_eq!(printed(&mut Table::new(&chosen, b';'), &values).as_deref(), Ok(expected));
+    }
+
+    #[test]
+    fn neither_a_cell_nor_a_header_is_a_formula_unless_exact_bytes_are_wanted() {
+        let values = [r#"{"=a":"@b","n":-5}"#];
+        assert_eq!(printed(&mut Table::new(&[], b','), &values).as_deref(), Ok("'=a,n\n'@b,-5\n"));
+        assert_eq!(printed(&mut Table::new(&[], b',').exact(), &values).as_deref(), Ok("=a,n\n@b,-5\n"));
     }
 
     #[test]

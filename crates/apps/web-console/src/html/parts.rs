@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use commands::checks::{Finding, State};
 use maud::{Markup, html};
+pub(crate) use record_formats::spreadsheet::inert;
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Value, words};
 
@@ -67,12 +68,6 @@ pub(super) fn title(text: &str) -> String {
 /// Renders the parts of `text` between backticks as code. Only for texts that Milena itself has written.
 pub(crate) fn with_code(text: &str) -> Markup {
     html! { @for (at, part) in text.split('`').enumerate() { @if at % 2 == 1 { code { (part) } } @else { (part) } } }
-}
-
-/// Escapes `text` so that no spreadsheet interprets it as a formula.
-pub(crate) fn inert(text: &str) -> String {
-    let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
-    if is_formula { format!("'{text}") } else { text.to_owned() }
 }
 
 /// Renders a time in UTC. The console's JavaScript converts it to the browser's time zone.

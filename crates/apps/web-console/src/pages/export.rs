@@ -56,7 +56,7 @@ pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
 fn cells(bytes: Option<&[u8]>) -> [String; 2] {
     let bytes = bytes.unwrap_or_default();
     let text = str::from_utf8(bytes).map(inert).unwrap_or_default();
-    let exact = if text.as_bytes() == bytes { String::new() } else { inert(&base64::encode(bytes)) };
+    let exact = if text.as_bytes() == bytes { String::new() } else { base64::encode(bytes) };
     [text, exact]
 }
 
