@@ -1,7 +1,7 @@
 //! Lists of which every broker has a part: the answers are shown, and the brokers that did not answer are named.
 
 use client::ClientError;
-use client::admin::Outcomes;
+use client::admin::{Admin, Outcomes};
 use terminal::cluster_failure::failure;
 use terminal::failure::{Failure, FailureClass};
 use types::NodeId;
@@ -26,6 +26,20 @@ pub(super) fn split<T>(answers: Outcomes<NodeId, Vec<T>>) -> Result<(Vec<T>, Vec
         }
     }
     Ok((items, failures))
+}
+
+/// The internal topic of group coordinators, and what they list.
+pub(super) const GROUPS: (&str, &str) = ("__consumer_offsets", "groups");
+/// The internal topic of transaction coordinators, and what they list.
+pub(super) const TRANSACTIONS: (&str, &str) = ("__transaction_state", "transactional ids");
+
+/// The error for a list that lacks the items of coordinators without a leader. Fenced brokers are not asked for their part of a list, so
+/// [`split`] does not notice them. `None` also if this user may not describe the internal topic.
+pub(super) async fn without_coordinator(admin: &Admin, (topic, items): (&str, &str)) -> Option<Failure> {
+    let partitions = admin.describe_topics(&[topic.to_owned()]).await.ok()?.remove(topic)?.ok()?.partitions;
+    let (offline, all) = (partitions.iter().filter(|it| it.leader.is_none()).count(), partitions.len());
+    let message = format!("{items} may be left out: {topic} has no leader in {offline} of {all} partitions");
+    (offline > 0).then(|| Failure::new(FailureClass::Unreachable, "unreachable", message))
 }
 
 #[cfg(test)]

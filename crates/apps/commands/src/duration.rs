@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use client::settings::iso_duration;
 
-/// `90s`, `1h30m`, `500ms`, `7d`, or `PT1H30M` (ISO 8601) as in Kafka's tools; a plain number is in milliseconds, as in Kafka's
-/// keys.
+/// `90s`, `1h30m`, `500ms`, `7d`, `3 days`, or `PT1H30M` (ISO 8601) as in Kafka's tools; a plain number is in milliseconds, as in
+/// Kafka's keys.
 ///
 /// # Errors
 /// Describes the expected form.
 pub(crate) fn parse(text: &str) -> Result<Duration, String> {
-    let expected = || format!("expected a duration such as 500ms, 90s, 1h30m, 7d or PT2H, not {text:?}");
+    let expected = || format!("expected a duration such as 500ms, 90s, 1h30m, 3 days or PT2H, not {text:?}");
+    let text = text.trim();
     if let Ok(millis) = text.parse() {
         return Ok(Duration::from_millis(millis));
     }
@@ -24,12 +25,16 @@ pub(crate) fn parse(text: &str) -> Result<Duration, String> {
         let number: u64 = rest[..digits].parse().map_err(|_| expected())?;
         rest = &rest[digits..];
         let letters = rest.find(|letter: char| letter.is_ascii_digit()).unwrap_or(rest.len());
-        let unit_ms: u64 = match &rest[..letters] {
-            "ms" => 1,
-            "s" => 1_000,
-            "m" | "min" => 60_000,
-            "h" => 3_600_000,
-            "d" => 86_400_000,
+        let unit = rest[..letters].trim();
+        let unit_ms: u64 = match unit.to_ascii_lowercase().as_str() {
+            // A capital M may mean months.
+            _ if unit == "M" => return Err(expected()),
+            "ms" | "millisecond" | "milliseconds" => 1,
+            "s" | "sec" | "secs" | "second" | "seconds" => 1_000,
+            "m" | "min" | "mins" | "minute" | "minutes" => 60_000,
+            "h" | "hr" | "hrs" | "hour" | "hours" => 3_600_000,
+            "d" | "day" | "days" => 86_400_000,
+            "w" | "week" | "weeks" => 604_800_000,
             _ => return Err(expected()),
         };
         rest = &rest[letters..];
@@ -51,6 +56,10 @@ mod tests {
             ("90s", 90_000),
             ("1h30m", 5_400_000),
             ("7d", 604_800_000),
+            ("3 days", 259_200_000),
+            (" 1 Hour 30 minutes ", 5_400_000),
+            ("3m 20s", 200_000),
+            ("1 week", 604_800_000),
             ("PT2H", 7_200_000),
             ("P1DT1M30S", 86_490_000),
             ("P7D", 604_800_000),
@@ -58,7 +67,19 @@ mod tests {
         ] {
             assert_eq!(parse(typed), Ok(Duration::from_millis(millis)), "{typed}");
         }
-        let of_none = ["", "s", "1x", "1h30x", "-1s", "99999999999999999999d", "1.5s"];
+        let of_none = [
+            "",
+            "s",
+            "1x",
+            "1h30x",
+            "-1s",
+            "99999999999999999999d",
+            "1.5s",
+            "1M",
+            "1 month",
+            "1 000 ms",
+            "1,5 days",
+        ];
         for typed in
             of_none.into_iter().chain(["P", "PT", "P5", "P1M", "PT1D", "P1T2H", "P1DT", "PTH", "PT5MS"])
         {

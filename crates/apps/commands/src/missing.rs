@@ -44,6 +44,26 @@ pub(crate) async fn expect_topic(client: &NetworkClient, name: &str) -> Result<A
     answered(&Admin::new(client.clone()), topic).await
 }
 
+/// Whether the topic exists that this user wants to write to.
+pub(crate) async fn exists_for_writer(client: &NetworkClient, name: &str) -> Result<bool, Failure> {
+    let Err(error) = client.topic(name, AutoCreate::Forbidden).await else { return Ok(true) };
+    match error.code() {
+        Some(ErrorCode::UnknownTopicOrPartition) => Ok(false),
+        // Brokers do not tell a user without any right on a topic whether the topic exists.
+        Some(ErrorCode::TopicAuthorizationFailed) => {
+            Err(Failure::from(error.with_missing_operation("WRITE"))
+                .with("if the topic does not exist yet, the right CREATE is needed, too"))
+        }
+        _ => Err(error.into()),
+    }
+}
+
+/// Lets the brokers create a topic that [`exists_for_writer`] has not found.
+pub(crate) async fn create_by_use(client: &NetworkClient, name: &str) -> Result<Arc<TopicMetadata>, Failure> {
+    let created = client.topic(name, AutoCreate::Allowed).await;
+    created.map_err(|error| error.with_missing_operation("CREATE").into())
+}
+
 /// The result for a single item.
 pub(crate) async fn answered<T>(admin: &Admin, answer: Result<T, ClientError>) -> Result<T, Failure> {
     match answer {

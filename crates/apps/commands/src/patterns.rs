@@ -53,7 +53,7 @@ pub(crate) fn is_meant(text: &str, name: &str) -> bool {
 }
 
 /// Whether `name` matches `pattern`: `*` stands for any characters, `?` for one.
-fn matches(pattern: &str, name: &str) -> bool {
+pub(crate) fn matches(pattern: &str, name: &str) -> bool {
     let (pattern, name) = (pattern.as_bytes(), name.as_bytes());
     let (mut at, mut in_name) = (0, 0);
     // Where to continue if the text after the last `*` does not match: the `*` then includes one more character.

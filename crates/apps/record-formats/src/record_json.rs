@@ -175,7 +175,7 @@ pub(crate) fn fields(text: &[u8]) -> Result<Fields, String> {
 }
 
 /// Calls `read` with the name of each field and the text after it, from which `read` takes the value.
-fn each_field(
+pub(crate) fn each_field(
     text: &[u8],
     mut read: impl FnMut(&str, &mut &[u8]) -> Result<(), String>,
 ) -> Result<(), String> {
@@ -212,7 +212,7 @@ fn next_sign(rest: &mut &[u8]) -> Option<u8> {
 }
 
 /// Parses the next value, and returns it with its text.
-fn take<'a, T: Deserialize<'a>>(rest: &mut &'a [u8]) -> Result<(T, &'a [u8]), String> {
+pub(crate) fn take<'a, T: Deserialize<'a>>(rest: &mut &'a [u8]) -> Result<(T, &'a [u8]), String> {
     let text = *rest;
     let mut values = serde_json::Deserializer::from_slice(text).into_iter::<T>();
     let value = values.next().ok_or("the object has no end")?.map_err(|error| reason(&error))?;
@@ -229,7 +229,7 @@ fn reason(error: &serde_json::Error) -> String {
 }
 
 /// The bytes of a value: the content of a string, or the JSON text of any other value.
-fn bytes_of(rest: &mut &[u8]) -> Result<Option<Vec<u8>>, String> {
+pub(crate) fn bytes_of(rest: &mut &[u8]) -> Result<Option<Vec<u8>>, String> {
     match rest.trim_ascii_start() {
         [b'"', ..] => Ok(Some(take::<String>(rest)?.0.into_bytes())),
         [b'n', ..] => take::<()>(rest).map(|_| None),

@@ -1,10 +1,11 @@
 //! `milena acl allow` and `milena acl deny`.
 
 use clap::Args;
-use client::admin::acls::{Acl, AclOperation, PermissionType, WILDCARD};
+use client::admin::acls::{Acl, AclFilter, AclOperation, PermissionType, WILDCARD};
 use terminal::cluster_failure;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
+use types::ErrorCode;
 
 use super::principal;
 use super::report::{fields, text};
@@ -63,6 +64,14 @@ pub(crate) fn add(
         failures.extend(
             outcomes.values().filter_map(|outcome| outcome.as_ref().err()).map(cluster_failure::failure),
         );
+    } else if let Caller::Program(_) = caller {
+        // A preview has to fail where the change will. In a shell, a dry run works without a cluster.
+        caller.ask(&change.ask, async |admin| match admin.describe_acls(&AclFilter::EVERY).await {
+            Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => {
+                Err(Failure::from(error).with("authorizer.class.name is not set"))
+            }
+            _ => Ok(()),
+        })?;
     }
     let outcome = change.done("added");
     caller.show(&change.ask, report(&added, &outcome))?;

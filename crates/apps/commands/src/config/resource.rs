@@ -12,7 +12,7 @@ use types::NodeId;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::missing;
+use crate::{loss, missing};
 
 /// Means the defaults of all brokers, in place of a broker's id.
 pub(crate) const ALL: &str = "all";
@@ -158,6 +158,7 @@ pub(super) fn alter(
     caller.ask(&arguments.ask, async |admin| {
         expect_broker(admin, &resource).await?;
         refuse_slips(admin, &resource, &changes).await?;
+        loss::warn_of_settings(admin, caller, &resource, &changes).await?;
         let changes = BTreeMap::from([(resource, changes)]);
         let altered = admin.incremental_alter_configs(&changes, arguments.effect()).await?;
         Failure::of_all(missing::settle(admin, altered).await.1)

@@ -15,6 +15,8 @@ static MEASURES: LazyLock<BTreeMap<&str, Measure>> = LazyLock::new(|| {
     measured.cold_collect()
 });
 
+const NO_LIMIT: [&str; 4] = ["no limit", "unlimited", "for ever", "forever"];
+
 /// `KEY=VALUE` on the command line, with the value as brokers expect it: `retention.ms=7d` is `retention.ms=604800000`.
 ///
 /// # Errors
@@ -42,6 +44,11 @@ fn plain(key: &str, value: String) -> Result<String, String> {
         return Ok(value);
     }
     let Some(measure) = MEASURES.get(key) else { return Ok(value) };
+    if NO_LIMIT.iter().any(|words| words.eq_ignore_ascii_case(typed)) {
+        return no_limit(key)
+            .map(str::to_owned)
+            .ok_or_else(|| format!("{key} needs a number, not {typed:?}"));
+    }
     let unit_ms = match measure {
         Measure::Bytes | Measure::BytesPerSecond => {
             let expected = || format!("expected bytes, such as 1000000, 1MB or 1MiB, not {typed:?}");
@@ -60,9 +67,30 @@ fn plain(key: &str, value: String) -> Result<String, String> {
     }
 }
 
+/// The number that switches the limit `key` off, if there is one.
+fn no_limit(key: &str) -> Option<&'static str> {
+    if key.trim_start_matches("log.").trim_start_matches("local.").starts_with("retention.")
+        && !key.contains("interval")
+    {
+        return Some("-1");
+    }
+    KnownKey::named(key).first()?.key.default.filter(|default| default.parse() == Ok(i64::MAX))
+}
+
+/// A value for people, with its unit: `7` for `retention.ms` is `7ms`. The value may be typed with a unit.
+pub fn for_people(key: &str, value: &str) -> String {
+    let value = plain(key, value.trim().to_owned()).unwrap_or_else(|_| value.to_owned());
+    match in_words(key, &value) {
+        _ if no_limit(key) == Some(&value) => NO_LIMIT[0].to_owned(),
+        Some(words) if words.trim_end_matches(|sign: char| !sign.is_ascii_digit()) == value => words,
+        Some(words) => format!("{words} ({value})"),
+        None => format!("{value:?}"),
+    }
+}
+
 /// `1GB` is 10⁹ bytes, `1GiB` is 2³⁰.
 pub(crate) fn bytes(typed: &str) -> Option<u64> {
-    const UNITS: [(&str, u64); 9] = [
+    const UNITS: [(&str, u64); 11] = [
         ("KiB", 1 << 10),
         ("MiB", 1 << 20),
         ("GiB", 1 << 30),
@@ -72,6 +100,8 @@ pub(crate) fn bytes(typed: &str) -> Option<u64> {
         ("GB", 1_000_000_000),
         ("TB", 1_000_000_000_000),
         ("B", 1),
+        ("byte", 1),
+        ("bytes", 1),
     ];
     let letters = typed.find(|sign: char| sign.is_ascii_alphabetic())?;
     let (number, unit) = (typed[..letters].trim(), &typed[letters..]);
@@ -160,6 +190,10 @@ mod tests {
         for (typed, expected) in [
             ("retention.ms=7d", "604800000"),
             ("retention.ms=604800000", "604800000"),
+            ("retention.ms=3 days", "259200000"),
+            ("retention.bytes=No limit", "-1"),
+            ("flush.ms=no limit", "9223372036854775807"),
+            ("max.message.bytes=900 bytes", "900"),
             ("retention.ms=-1", "-1"),
             ("log.retention.hours=7d", "168"),
             ("segment.bytes=1GiB", "1073741824"),
@@ -177,6 +211,7 @@ mod tests {
         for typed in [
             "retention.ms=7 days ago",
             "log.retention.hours=90m",
+            "delete.retention.ms=no limit",
             "segment.bytes=1G",
             "segment.bytes=1.3B",
             "segment.bytes=GB",

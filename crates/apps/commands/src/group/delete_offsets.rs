@@ -1,11 +1,13 @@
 //! `milena group delete-offsets` (KIP-496).
 
 use clap::Args;
+use client::ClientError;
+use client::admin::GroupDescription;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, ErrorCode};
+use types::{ColdCollect, ErrorCode, TopicPartition};
 
-use crate::any_group::Group;
+use crate::any_group::{Group, GroupType};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::{completion, missing};
@@ -36,9 +38,10 @@ pub(crate) fn delete_offsets(arguments: &DeleteOffsetsArguments, caller: &Caller
             return Err(Failure::not_found(ErrorCode::ResourceNotFound.name(), text));
         }
         let partitions = committed.into_keys();
-        // OffsetDelete has no validation mode.
         let outcomes = match arguments.change.dry_run {
-            true => partitions.map(|partition| (partition, Ok(()))).cold_collect(),
+            true => {
+                partitions.map(|it| (it.clone(), deletable(found.description.as_ref(), &it))).cold_collect()
+            }
             false => found.delete_offsets(partitions.collect()).await?,
         };
         Ok(missing::settle(admin, outcomes).await)
@@ -54,4 +57,16 @@ pub(crate) fn delete_offsets(arguments: &DeleteOffsetsArguments, caller: &Caller
     let view = View::Sentences("offset of group {group} in {name} {outcome}");
     caller.show(&arguments.change.ask, Report::many(items.collect(), view))?;
     Failure::of_all(failures)
+}
+
+/// OffsetDelete has no validation mode. For `--dry-run`, the assignments of the members stand in for their subscriptions.
+fn deletable(group: Option<&GroupDescription>, partition: &TopicPartition) -> Result<(), ClientError> {
+    let Some(group) = group.filter(|group| !group.members.is_empty()) else { return Ok(()) };
+    let mut assigned = group.members.iter().flat_map(|member| &member.assignment);
+    let code = match GroupType::of(group) {
+        GroupType::Share => ErrorCode::NonEmptyGroup,
+        _ if assigned.any(|(topic, _)| **topic == *partition.topic) => ErrorCode::GroupSubscribedToTopic,
+        _ => return Ok(()),
+    };
+    Err(ClientError::Topic { subject: partition.to_string(), code, message: None })
 }

@@ -6,9 +6,9 @@ use clap::Args;
 use client::admin::{Admin, GroupMember, OffsetSpec};
 use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
-use terminal::output::{Column, Report, Value, View, column, wide};
+use terminal::output::{Column, Report, Value, View, column, wide, words};
 use types::measures::lag;
-use types::{ColdCollect, TopicPartition};
+use types::{ColdCollect, ErrorCode, TopicPartition};
 
 use super::tasks;
 use crate::any_group::{self, Described, Group, GroupType, Position};
@@ -66,7 +66,7 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
         let (found, failures) = missing::settle(admin, described).await;
         let mut items = Vec::new();
         for (_, group) in found {
-            items.push(item(admin, group).await?);
+            items.push(item(admin, caller, group).await?);
         }
         Ok((items, failures))
     })?;
@@ -83,7 +83,11 @@ pub(crate) fn describe(arguments: &DescribeArguments, caller: &Caller<'_>) -> Re
     Failure::of_all(failures)
 }
 
-async fn item(admin: &Admin, Described { common: group, streams }: Described) -> Result<Value, Failure> {
+async fn item(
+    admin: &Admin,
+    caller: &Caller<'_>,
+    Described { common: group, streams }: Described,
+) -> Result<Value, Failure> {
     let committed = Group::new(admin, &group.group, Some(group.clone())).positions().await?;
     let group_type = GroupType::of(&group);
     // The partitions of a share group belong to no single member.
@@ -101,10 +105,13 @@ async fn item(admin: &Admin, Described { common: group, streams }: Described) ->
         committed.keys().chain(readers.keys()).map(|it| (it.clone(), OffsetSpec::Latest)).cold_collect();
     let ends = with_short_timeouts(admin).list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
     let mut total = (!queries.is_empty()).then_some(0);
-    let mut offsets = Vec::new();
+    let (mut offsets, mut errors) = (Vec::new(), Vec::new());
     for partition in queries.keys() {
         // A deleted topic has no end offset, and its committed offsets have no lag.
         let end = ends.get(partition).and_then(|outcome| outcome.as_ref().ok()?.offset);
+        let error = ends.get(partition).and_then(|it| it.as_ref().err());
+        let error = error.or_else(|| committed.get(partition)?.as_ref().err());
+        errors.extend(error.filter(|error| error.code() != Some(ErrorCode::UnknownTopicOrPartition)));
         let Position { offset: committed, lag: known_lag } =
             committed.get(partition).and_then(|it| it.clone().ok()).unwrap_or_default();
         let lag = known_lag.or_else(|| lag(committed?, end?));
@@ -121,6 +128,12 @@ async fn item(admin: &Admin, Described { common: group, streams }: Described) ->
             ("host", reader.map(|member| member.host.as_str()).into()),
             ("member_id", reader.map(|member| member.member_id.as_str()).into()),
         ]));
+    }
+    if let Some(first) = errors.first() {
+        // The sum of the other partitions would look like the lag of the whole group.
+        total = None;
+        let partitions = words::counted(errors.len(), "partition");
+        caller.warn(format!("the lag of group {} is not known in {partitions}: {first}", group.group));
     }
     Ok(Value::object([
         ("name", group.group.as_str().into()),

@@ -54,8 +54,10 @@ pub struct ListArguments {
 
 pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let filter = GroupsFilter { states: arguments.state.clone(), types: arguments.group_type.clone() };
-    let answers =
-        caller.ask(&arguments.ask, async |admin| Ok(admin.list_groups_by_broker(&filter).await?))?;
+    let (answers, gap) = caller.ask(&arguments.ask, async |admin| {
+        let answers = admin.list_groups_by_broker(&filter).await?;
+        Ok((answers, by_broker::without_coordinator(admin, by_broker::GROUPS).await))
+    })?;
     let (mut groups, failures) = by_broker::split(answers)?;
     groups.cold_sort_by(|one, other| one.group.cmp(&other.group));
     // A group whose coordinator has just changed may be listed twice.
@@ -70,5 +72,5 @@ pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(),
         ])
     });
     caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))?;
-    Failure::of_all(failures)
+    Failure::of_all(failures.into_iter().chain(gap))
 }

@@ -3,17 +3,14 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use client::ClientError;
-use client::admin::{Admin, OffsetSpec, Outcomes};
-use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+use types::{ColdCollect, Offset, TopicPartition};
 
 use super::known;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing, topic_partition};
+use crate::{completion, loss, missing, topic_partition};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteRecordsArguments {
@@ -38,10 +35,7 @@ pub(crate) fn delete_records(arguments: &DeleteRecordsArguments, caller: &Caller
         let (known, mut failures) = known::split(admin, before.keys()).await?;
         let cut = |partition: &TopicPartition| before.get(partition).copied().flatten().map(Offset);
         let cuts = known.iter().map(|partition| (partition.clone(), cut(partition))).cold_collect();
-        let deleted = match arguments.change.dry_run {
-            false => admin.delete_records(&cuts).await,
-            true => deletable(admin, &cuts).await,
-        };
+        let deleted = loss::delete_records(admin, caller, &cuts, arguments.change.effect()).await;
         let deleted = missing::done(admin, deleted?, &mut failures).await;
         let items = deleted.iter().map(|(partition, begins)| item(partition, *begins, &outcome)).collect();
         Ok((items, failures))
@@ -49,28 +43,6 @@ pub(crate) fn delete_records(arguments: &DeleteRecordsArguments, caller: &Caller
     let view = View::Sentences("{name}: records before {begins} {outcome}");
     caller.show(&arguments.change.ask, Report::many(items, view))?;
     Failure::of_all(failures)
-}
-
-/// DeleteRecords has no validation mode. For `--dry-run`, every offset up to the end of the log is valid.
-async fn deletable(
-    admin: &Admin,
-    cuts: &BTreeMap<TopicPartition, Option<Offset>>,
-) -> Result<Outcomes<TopicPartition, Offset>, ClientError> {
-    let ends = cuts.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).cold_collect();
-    let ends = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await?;
-    let verdict = |partition: &TopicPartition, end: Offset| match cuts.get(partition).copied().flatten() {
-        Some(cut) if cut > end => Err(ClientError::Topic {
-            subject: partition.to_string(),
-            code: ErrorCode::OffsetOutOfRange,
-            message: None,
-        }),
-        cut => Ok(cut.unwrap_or(end)),
-    };
-    let verdicts = ends.into_iter().map(|(partition, listed)| {
-        let verdict = listed.and_then(|end| verdict(&partition, end.offset.unwrap_or(Offset(0))));
-        (partition, verdict)
-    });
-    Ok(verdicts.cold_collect())
 }
 
 fn item(partition: &TopicPartition, begins: Offset, outcome: &str) -> Value {

@@ -8,7 +8,7 @@ use terminal::output::{Column, Report, Value, View, column};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::replicas::{self, TopicReplicas, Trouble};
-use crate::{completion, missing};
+use crate::{completion, missing, patterns};
 
 const COLUMNS: &[Column] = &[
     column("PARTITION", "name"),
@@ -21,7 +21,7 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// The topics [default: all].
+    /// The topics; * stands for any characters of a name, and ? for one [default: all].
     #[arg(value_name = "TOPIC", add = completion::topics())]
     pub topics: Vec<String>,
 
@@ -34,14 +34,13 @@ pub struct ListArguments {
 }
 
 pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let topics = caller.ask(&arguments.ask, async |admin| {
-        for name in &arguments.topics {
+    let (names, topics) = caller.ask(&arguments.ask, async |admin| {
+        for name in arguments.topics.iter().filter(|name| !patterns::is_pattern(name)) {
             missing::expect_topic(admin.client(), name).await?;
         }
-        Ok(replicas::of_cluster(admin).await?)
+        Ok((patterns::resolve(admin, &arguments.topics).await?, replicas::of_cluster(admin).await?))
     })?;
-    let is_asked =
-        |topic: &&TopicReplicas| arguments.topics.is_empty() || arguments.topics.contains(&topic.topic.name);
+    let is_asked = |topic: &&TopicReplicas| names.is_empty() || names.contains(&topic.topic.name);
     let items = topics.iter().filter(is_asked).flat_map(|topic| {
         let with_trouble =
             topic.topic.partitions.iter().map(|partition| (partition, topic.trouble(partition)));
@@ -59,7 +58,7 @@ fn item(topic: &TopicReplicas, partition: &PartitionDescription, trouble: Option
         ("leader", partition.leader.into()),
         ("replicas", Value::list(partition.replicas.iter().copied())),
         ("in_sync_replicas", Value::list(partition.in_sync_replicas.iter().copied())),
-        ("min_in_sync_replicas", topic.min_in_sync.into()),
+        ("min_in_sync_replicas", topic.has_known_minimum.then_some(topic.min_in_sync).into()),
         ("state", trouble.map_or("in sync", Trouble::name).into()),
     ])
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use clap::Args;
+use client::ClientError;
 use client::producer::{Delivery, Producer, ProducerConfig, ProducerRecord};
-use client::{AutoCreate, ClientError};
 use io::Task;
 use record_formats::sending::UnderWay;
 use terminal::failure::Failure;
@@ -66,10 +66,9 @@ pub(crate) fn produce(arguments: &ProduceArguments) -> Result<(), Failure> {
             return dry_run::print(&arguments.topic, arguments.count, &arguments.change.ask.output.output);
         }
         // The metadata request is not part of the measurement.
-        client
-            .topic(&arguments.topic, AutoCreate::Allowed)
-            .await
-            .map_err(|error| error.with_missing_operation("WRITE"))?;
+        if !missing::exists_for_writer(&client, &arguments.topic).await? {
+            missing::create_by_use(&client, &arguments.topic).await?;
+        }
         let producer = Producer::new(client, config, io::Clock::System, connection::entropy()?);
         let mut payloads = Payloads::new(arguments.record_size, 1);
         let (mut under_way, mut latencies) = (UnderWay::new(), Latencies::new());

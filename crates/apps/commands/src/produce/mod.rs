@@ -1,17 +1,22 @@
 //! `milena produce TOPIC`: sends the lines of standard input or of files, or the rows of a table.
 
+mod dry_run;
+mod expiry;
+mod records;
 mod send;
 mod unacknowledged;
 
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 use encoding_rs::Encoding;
-use record_formats::datetime;
+use record_formats::datetime::{self, DateOrder};
 use record_formats::input::{Columns, Encoded, Form, Input, LineFormat, ObjectFormat, RowFormat};
+use record_formats::sending::RecordDefaults;
 use terminal::failure::Failure;
 use terminal::logging;
 use terminal::logging::LogArguments;
+use types::PartitionIndex;
 
 use super::arguments::ClusterArguments;
 use super::delivery_arguments::DeliveryArguments;
@@ -65,7 +70,7 @@ pub struct ProduceArguments {
     #[arg(short = 'X', long = "setting", value_name = "KEY=VALUE", value_parser = key_value::parse, help_heading = "Delivery")]
     pub settings: Vec<(String, String)>,
 
-    /// Read the whole input, and only show how many records would be sent.
+    /// Check the whole input against the settings of the topic, and only show how many records would be sent.
     #[arg(long, help_heading = "Delivery")]
     pub dry_run: bool,
 
@@ -83,8 +88,8 @@ pub struct InputArguments {
     #[arg(short = 'K', long, value_name = "TEXT")]
     pub key_separator: Option<String>,
 
-    /// Read JSON objects, one after the other or in an array. They are records as milena consume --json prints them, with key,
-    /// value, headers and timestamp; or, if the first one has no such fields, the values of records.
+    /// Read JSON objects, one after the other or in an array. They are records as milena consume --json or kcat -J prints
+    /// them, with key, value, headers and timestamp; or, if the first one has no such fields, the values of records.
     #[arg(short = 'J', long, group = "named_cells", conflicts_with_all = ["key_separator", "tombstones"])]
     pub json: bool,
 
@@ -104,10 +109,14 @@ pub struct InputArguments {
     #[arg(long, value_name = "COLUMN", requires = "named_cells")]
     pub value_column: Option<String>,
 
-    /// With --csv or --json: the column or field with the timestamps, such as 2026-11-21T15:00:00Z, or seconds or milliseconds
-    /// since 1970.
+    /// With --csv or --json: the column or field with the timestamps, such as 2026-11-21T15:00:00Z, 21.11.2026, Nov 21 2026, or
+    /// seconds or milliseconds since 1970.
     #[arg(long, value_name = "COLUMN", requires = "named_cells")]
     pub timestamp_column: Option<String>,
+
+    /// With --timestamp-column: how to read a date such as 01/02/2000 [default: it is refused].
+    #[arg(long, value_name = "ORDER", requires = "timestamp_column")]
+    pub date_order: Option<DateOrderArgument>,
 
     /// With --csv: the separator between cells; \t is a tab [default: the most frequent of , ; \t and | in the header].
     #[arg(long, value_name = "SIGN", value_parser = separator::parse_cells, requires = "csv")]
@@ -130,7 +139,25 @@ pub struct InputArguments {
     pub raw: bool,
 }
 
+/// See [`InputArguments::date_order`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[allow(missing_docs, reason = "comments would be repeated in the help")]
+pub enum DateOrderArgument {
+    DayFirst,
+    MonthFirst,
+}
+
 impl ProduceArguments {
+    fn defaults(&self) -> RecordDefaults<'_> {
+        RecordDefaults {
+            topic: self.places().0,
+            partition: self.partition.map(PartitionIndex),
+            key: self.key.as_deref().map(str::as_bytes),
+            headers: &self.headers,
+            timestamp: self.timestamp,
+        }
+    }
+
     /// The topic, and the files.
     fn places(&self) -> (&str, Vec<PathBuf>) {
         match (&self.named_topic, &self.topic) {
@@ -152,6 +179,10 @@ impl InputArguments {
             key: self.key_column.clone(),
             value: self.value_column.clone(),
             timestamp: self.timestamp_column.clone(),
+            date_order: self.date_order.map(|order| match order {
+                DateOrderArgument::DayFirst => DateOrder::DayFirst,
+                DateOrderArgument::MonthFirst => DateOrder::MonthFirst,
+            }),
         };
         if self.csv {
             let (separator, empty_is_null) = (self.csv_separator, self.tombstones);
@@ -183,7 +214,7 @@ pub fn produce(arguments: &ProduceArguments) -> Result<(), Failure> {
     let input = Input::open(&files, arguments.input.encoded())?;
     connection::block_on(&connection::runtime()?, async {
         match arguments.dry_run {
-            true => send::count(arguments, topic, form, input).await,
+            true => dry_run::count(arguments, topic, form, input).await,
             false => send::send(arguments, topic, form, input).await,
         }
     })

@@ -2,20 +2,21 @@
 
 use std::time::Duration;
 
+use client::NetworkClient;
+use client::admin::Admin;
 use client::producer::{Delivery, Producer, ProducerConfig};
 use client::settings::ClientKind;
-use client::{AutoCreate, ClientError, NetworkClient};
-use indicatif::ProgressBar;
-use record_formats::input::{self, Chunk, Form, Input, InputError};
-use record_formats::sending::{RecordDefaults, Sent};
-use terminal::failure::Failure;
+use record_formats::input::{self, Form, Input};
+use record_formats::sending::Sent;
+use terminal::failure::{Failure, FailureClass};
 use terminal::log_output;
 use terminal::output::words;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::oneshot;
 use tokio::time::timeout;
-use types::{ErrorCode, PartitionIndex};
 
 use super::ProduceArguments;
+use super::expiry::Expiry;
+use super::records::Records;
 use super::unacknowledged;
 use crate::{connect, missing};
 
@@ -34,17 +35,28 @@ pub(super) async fn send(
     input: Input,
 ) -> Result<(), Failure> {
     let (client, config) = producer(arguments)?;
-    let size_max = config.max_request_size;
-    expect_or_create(&client, topic).await?;
+    let exists = missing::exists_for_writer(&client, topic).await?;
+    let size = input.size;
+    let mut records = Records::read(arguments, form, input, config.max_request_size)?;
+    if !exists {
+        let checked = records.check().await;
+        checked
+            .map_err(|it| it.with(format_args!("nothing was sent, and the topic {topic} was not created")))?;
+        // The creation is reported, because the name of the topic may be a mistake.
+        let partitions =
+            words::counted(missing::create_by_use(&client, topic).await?.partitions.len(), "partition");
+        log_output::print(format_args!("the topic {topic} did not exist, and was created with {partitions}"));
+    }
+    records.bar = input::progress(size);
     let acks = config.acks;
     let producer = Producer::new(client.clone(), config, io::Clock::System, connection::entropy()?);
-    let records = Records::read(arguments, form, input, size_max)?;
+    let expiry = Expiry::new(Admin::new(client.clone()), arguments.defaults());
     let (first, has_first) = oneshot::channel();
     let mut sent = Sent::new(first);
     let ack_timeout = arguments.cluster.timeout;
     tokio::select! {
         biased;
-        ended = send_all(arguments, topic, &producer, records, &mut sent) => ended?,
+        ended = send_all(arguments, topic, &producer, records, expiry, &mut sent) => ended?,
         () = nothing_acknowledged(has_first, ack_timeout) => {
             return Err(unacknowledged::failure(arguments, topic, acks, client).await);
         }
@@ -54,20 +66,7 @@ pub(super) async fn send(
     Ok(())
 }
 
-/// Tells if the topic did not exist: its name may be a mistake.
-async fn expect_or_create(client: &NetworkClient, topic: &str) -> Result<(), Failure> {
-    match client.topic(topic, AutoCreate::Forbidden).await {
-        Err(ClientError::Topic { code: ErrorCode::UnknownTopicOrPartition, .. }) => {}
-        known => return known.map(drop).map_err(|error| error.with_missing_operation("WRITE").into()),
-    }
-    let created = client.topic(topic, AutoCreate::Allowed).await;
-    let created = created.map_err(|error| error.with_missing_operation("WRITE"))?;
-    let partitions = words::counted(created.partitions.len(), "partition");
-    log_output::print(format_args!("the topic {topic} did not exist, and was created with {partitions}"));
-    Ok(())
-}
-
-fn producer(arguments: &ProduceArguments) -> Result<(NetworkClient, ProducerConfig), Failure> {
+pub(super) fn producer(arguments: &ProduceArguments) -> Result<(NetworkClient, ProducerConfig), Failure> {
     let mut settings = DEFAULTS.to_vec();
     settings.extend([
         ("acks", arguments.delivery.acks.name()),
@@ -94,11 +93,13 @@ async fn send_all(
     arguments: &ProduceArguments,
     topic: &str,
     producer: &Producer,
-    mut records: Records,
+    mut records: Records<'_>,
+    mut expiry: Expiry<'_>,
     sent: &mut Sent,
 ) -> Result<(), Failure> {
-    let read = send_read(arguments, topic, producer, &mut records, sent).await;
-    records.bar.finish_and_clear();
+    let read = send_read(arguments, producer, &mut records, &mut expiry, sent).await;
+    drop(records);
+    expiry.finish();
     // Records before an error are sent: after a correction, the input can continue at the error.
     producer.flush().await;
     sent.settle_all().await;
@@ -106,7 +107,10 @@ async fn send_all(
         Err(failure) if sent.acknowledged > 0 => {
             let count = words::counted(sent.acknowledged, "record");
             let were = if sent.acknowledged == 1 { "was" } else { "were" };
-            Err(failure.with(format_args!("{count} {were} acknowledged")))
+            Err(failure.with(format_args!("{count} {were} acknowledged in topic {topic}")))
+        }
+        Err(failure) if failure.class() == FailureClass::Usage => {
+            Err(failure.with(format_args!("no record was acknowledged in topic {topic}")))
         }
         ended => ended,
     }
@@ -115,82 +119,17 @@ async fn send_all(
 /// Sends records until the end of the input, or until one is refused.
 async fn send_read(
     arguments: &ProduceArguments,
-    topic: &str,
     producer: &Producer,
-    records: &mut Records,
+    records: &mut Records<'_>,
+    expiry: &mut Expiry<'_>,
     sent: &mut Sent,
 ) -> Result<(), Failure> {
-    let defaults = RecordDefaults {
-        topic,
-        partition: arguments.partition.map(PartitionIndex),
-        key: arguments.key.as_deref().map(str::as_bytes),
-        headers: &arguments.headers,
-        timestamp: arguments.timestamp,
-    };
+    let defaults = arguments.defaults();
     while sent.failure.is_none()
         && let Some(chunk) = records.next_chunk().await?
     {
+        expiry.look_at(&chunk, records).await;
         sent.send_chunk(producer, &defaults, &chunk, &records.form).await?;
     }
     Ok(())
-}
-
-/// `--dry-run`: checks the topic and the partition, and reads every record.
-pub(super) async fn count(
-    arguments: &ProduceArguments,
-    name: &str,
-    form: Form,
-    input: Input,
-) -> Result<(), Failure> {
-    let client = connect::client(&arguments.cluster, "milena-produce")?;
-    let topic = missing::expect_topic(&client, name).await?;
-    if let Some(partition) = arguments.partition
-        && topic.partition(PartitionIndex(partition)).is_none()
-    {
-        let (topic, partitions) = (name.to_owned(), topic.partitions.len() as i32);
-        return Err(ClientError::NoSuchPartition { topic, partition, partitions }.into());
-    }
-    let mut records = Records::read(arguments, form, input, ProducerConfig::default().max_request_size)?;
-    let mut count: u64 = 0;
-    while let Some(chunk) = records.next_chunk().await? {
-        count += chunk.count(&records.form);
-    }
-    records.bar.finish_and_clear();
-    log_output::print(format_args!("{} would be sent to {name}", words::counted(count, "record")));
-    Ok(())
-}
-
-/// The records, with a progress bar.
-struct Records {
-    form: Form,
-    chunks: mpsc::Receiver<Result<Chunk, InputError>>,
-    bar: ProgressBar,
-}
-
-impl Records {
-    fn read(
-        arguments: &ProduceArguments,
-        form: Form,
-        input: Input,
-        size_max: usize,
-    ) -> Result<Self, Failure> {
-        let bar = input::progress(input.size);
-        let (encoded, skip) = (arguments.input.encoded(), arguments.input.skip);
-        let chunks = input::read_in_thread(input, form.clone(), encoded, skip, size_max)
-            .map_err(|error| Failure::runtime("threads", format!("cannot start a thread: {error}")))?;
-        Ok(Self { form, chunks, bar })
-    }
-
-    async fn next_chunk(&mut self) -> Result<Option<Chunk>, Failure> {
-        let Some(chunk) = self.chunks.recv().await else { return Ok(None) };
-        let chunk = chunk.map_err(|error| Failure::usage("input", error))?;
-        self.bar.inc(chunk.size() as u64);
-        Ok(Some(chunk))
-    }
-}
-
-impl Drop for Records {
-    fn drop(&mut self) {
-        self.bar.finish_and_clear();
-    }
 }

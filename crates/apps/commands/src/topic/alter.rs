@@ -14,7 +14,7 @@ use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::config::resource::refuse_slips;
 use crate::config::value;
-use crate::{completion, missing};
+use crate::{completion, loss, missing};
 
 #[derive(Args, Clone, Debug)]
 #[command(group(clap::ArgGroup::new("changes").required(true).multiple(true).args(["partitions", "replication_factor", "set", "unset"])))]
@@ -68,6 +68,10 @@ pub(crate) fn alter(arguments: &AlterArguments, caller: &Caller<'_>) -> Result<(
             failures = carry_out(arguments, admin, Effect::ValidateOnly).await?;
         }
         if failures.is_empty() {
+            for name in &arguments.topics {
+                let topic = ConfigResource::new(ResourceType::Topic, name);
+                loss::warn_of_settings(admin, caller, &topic, &changes(arguments)).await?;
+            }
             failures = carry_out(arguments, admin, arguments.change.effect()).await?;
         }
         let outcome = arguments.change.done("altered");

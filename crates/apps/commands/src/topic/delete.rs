@@ -7,7 +7,7 @@ use types::ColdCollect;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing, patterns};
+use crate::{completion, loss, missing, patterns, refusals};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {
@@ -31,20 +31,26 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
     let (names, mut failures) = caller.ask(&arguments.change.ask, async |admin| {
         let topics = patterns::resolve(admin, &arguments.topics).await?;
         let pattern = arguments.topics.iter().find(|name| patterns::is_pattern(name));
+        // The dry run of a program is a preview, which has to fail where the command itself will fail.
+        if let (Some(pattern), false, Caller::Program(_)) = (pattern, arguments.yes, caller) {
+            return Err(Failure::usage(
+                "yes",
+                format!("{pattern} is a pattern: name each topic that is to be deleted"),
+            ));
+        }
         if let Some(pattern) = pattern.filter(|_| !arguments.yes && !arguments.change.dry_run) {
             let (count, names) = (topics.len() as u64, topics.join(", "));
             let words =
                 format!("{pattern} matches {names}: add --yes to delete {}", words::counted(count, "topic"));
             return Err(Failure::usage("yes", words));
         }
-        // DeleteTopics has no validation mode. For `--dry-run`, the topics have to exist.
+        let expected = refusals::of_deleting_topics(admin, &topics).await?;
+        loss::warn_of_deletion(admin, caller, &Vec::from_iter(expected.values().flatten())).await;
         let outcomes = match arguments.change.dry_run {
-            false => admin.delete_topics(&topics).await,
-            true => admin.describe_topics(&topics).await.map(|described| {
-                described.into_iter().map(|(name, topic)| (name, topic.map(|_| ()))).cold_collect()
-            }),
+            false => admin.delete_topics(&topics).await?,
+            true => expected.into_iter().map(|(name, topic)| (name, topic.map(drop))).cold_collect(),
         };
-        Ok(missing::settle(admin, outcomes?).await)
+        Ok(missing::settle(admin, outcomes).await)
     })?;
     if arguments.if_exists {
         failures.retain(|failure| !failure.is_not_found());

@@ -12,7 +12,7 @@ use types::{ColdCollect, Offset, TopicPartition};
 use super::extent::{self, Extent};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing, patterns};
+use crate::{completion, loss, missing, patterns};
 
 #[derive(Args, Clone, Debug)]
 pub struct EmptyArguments {
@@ -65,13 +65,12 @@ pub(crate) fn empty(arguments: &EmptyArguments, caller: &Caller<'_>) -> Result<(
                 ..*extent
             };
             let records = extents.iter().map(deleted).map(Extent::records).sum::<i64>();
-            if !arguments.change.dry_run {
-                let before = failures.len();
-                missing::done(admin, admin.delete_records(&kept_from).await?, &mut failures).await;
-                if failures.len() > before {
-                    continue;
-                }
+            let outcomes = loss::delete_records(admin, caller, &kept_from, arguments.change.effect()).await?;
+            if missing::done(admin, outcomes, &mut failures).await.len() < kept_from.len() {
+                continue;
             }
+            // A sum that lacks a partition would look like the total.
+            let records = (extents.len() == kept_from.len()).then_some(records);
             items.push(Value::object([
                 ("name", name.as_str().into()),
                 (

@@ -11,7 +11,7 @@ use types::TopicPartition;
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::{completion, duration, missing};
+use crate::{completion, duration, missing, patterns};
 
 const COLUMNS: &[Column] = &[
     column("PARTITION", "name"),
@@ -24,7 +24,7 @@ const COLUMNS: &[Column] = &[
 
 #[derive(Args, Clone, Debug)]
 pub struct FindHangingArguments {
-    /// The topics [default: all].
+    /// The topics; * stands for any characters of a name, and ? for one [default: all].
     #[arg(value_name = "TOPIC", add = completion::topics())]
     pub topics: Vec<String>,
 
@@ -39,7 +39,7 @@ pub struct FindHangingArguments {
 
 pub(crate) fn find_hanging(arguments: &FindHangingArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let (found, failures) = caller.ask(&arguments.ask, async |admin| {
-        let mut topics = arguments.topics.clone();
+        let mut topics = patterns::resolve(admin, &arguments.topics).await?;
         if topics.is_empty() {
             let listed = admin.list_topics().await?;
             topics.extend(listed.into_iter().map(|topic| topic.name));

@@ -10,7 +10,7 @@ use types::ColdSort;
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::{by_broker, duration};
+use crate::{by_broker, duration, patterns};
 
 const COLUMNS: &[Column] = &[
     column("NAME", "name"),
@@ -25,7 +25,7 @@ const STATES: [&str; 6] =
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// Only transactional ids that contain this text.
+    /// Only transactional ids that contain this text, or match it if it has * for any characters, or ? for one.
     pub text: Option<String>,
 
     /// Only those that completely match this regular expression.
@@ -55,14 +55,18 @@ pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(),
         longer_than_ms: arguments.longer_than.map(|it| i64::try_from(it.as_millis()).unwrap_or(i64::MAX)),
         id_pattern: arguments.pattern.clone(),
     };
-    let answers =
-        caller.ask(&arguments.ask, async |admin| Ok(admin.list_transactions_by_broker(&filter).await?))?;
+    let (answers, gap) = caller.ask(&arguments.ask, async |admin| {
+        let answers = admin.list_transactions_by_broker(&filter).await?;
+        Ok((answers, by_broker::without_coordinator(admin, by_broker::TRANSACTIONS).await))
+    })?;
     let (mut listed, failures) = by_broker::split(answers)?;
     listed.cold_sort_by(|one, other| one.transactional_id.cmp(&other.transactional_id));
     // An id whose coordinator has just changed may be listed twice.
     listed.dedup_by(|one, other| one.transactional_id == other.transactional_id);
     let text = arguments.text.as_deref().unwrap_or_default();
-    let items = listed.into_iter().filter(|it| it.transactional_id.contains(text)).map(|it| {
+    // A transactional id may itself contain * or ?.
+    let is_meant = |id: &str| id.contains(text) || patterns::is_meant(text, id);
+    let items = listed.into_iter().filter(|it| is_meant(&it.transactional_id)).map(|it| {
         Value::object([
             ("name", it.transactional_id.into()),
             ("state", it.state.into()),
@@ -71,5 +75,5 @@ pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(),
         ])
     });
     caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))?;
-    Failure::of_all(failures)
+    Failure::of_all(failures.into_iter().chain(gap))
 }

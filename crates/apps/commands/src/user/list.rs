@@ -4,17 +4,18 @@ use clap::Args;
 use client::admin::{ScramCredential, ScramMechanism};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
+use types::ErrorCode;
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::{completion, missing};
+use crate::{completion, missing, patterns};
 
 const COLUMNS: &[Column] =
     &[column("USER", "name"), column("MECHANISM", "mechanism"), column("ITERATIONS", "iterations")];
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// The users [default: all].
+    /// The users; * stands for any characters of a name, and ? for one [default: all].
     #[arg(value_name = "USER", add = completion::scram_users())]
     pub users: Vec<String>,
 
@@ -23,11 +24,20 @@ pub struct ListArguments {
 }
 
 pub(crate) fn list(arguments: &ListArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let named = Some(arguments.users.as_slice()).filter(|users| !users.is_empty());
-    let (found, failures) = caller.ask(&arguments.ask, async |admin| {
+    let has_pattern = arguments.users.iter().any(|user| patterns::is_pattern(user));
+    let named = Some(arguments.users.as_slice()).filter(|users| !users.is_empty() && !has_pattern);
+    let (mut found, mut failures) = caller.ask(&arguments.ask, async |admin| {
         let described = admin.describe_scram_credentials(named).await?;
         Ok(missing::settle(admin, described).await)
     })?;
+    if has_pattern {
+        found.retain(|(user, _)| arguments.users.iter().any(|it| patterns::matches(it, user)));
+        let unmet =
+            arguments.users.iter().filter(|it| !found.iter().any(|(user, _)| patterns::matches(it, user)));
+        failures.extend(unmet.map(|it| {
+            Failure::not_found(ErrorCode::ResourceNotFound.name(), format!("no user matches {it}"))
+        }));
+    }
     let items = found.iter().flat_map(|(user, credentials)| credentials.iter().map(|it| item(user, *it)));
     caller.show(&arguments.ask, Report::many(items.collect(), View::Table(COLUMNS)))?;
     Failure::of_all(failures)

@@ -28,6 +28,26 @@ fn a_command_without_settings_for_tls_says_what_is_missing() {
     let node = Node::start_with(&["--ephemeral", "--config", &path("localhost.properties")]);
     node.refused(&["topic", "list"], 7, "Name a file with this setting: --command-config FILE");
     node.done(&["topic", "list", "--command-config", &path("admin.properties")]);
+
+    let demanding = Node::start_with(&[
+        "--ephemeral",
+        "--config",
+        &path("localhost.properties"),
+        "--override=listener.name.sasl_ssl.ssl.client.auth=required",
+    ]);
+    demanding.refused(
+        &["topic", "list", "--command-config", &path("admin.properties")],
+        5,
+        "set ssl.keystore.*",
+    );
+    let other = directory.path().join("other");
+    run(milena().args(["security", "create", "localhost", "--directory"]).arg(&other));
+    let distrusting = other.join("admin.properties");
+    node.refused(
+        &["topic", "list", "--command-config", distrusting.to_str().expect("text")],
+        5,
+        "error[tls]",
+    );
 }
 
 #[test]
@@ -60,11 +80,21 @@ fn an_administrator_gives_users_their_rights() {
     until(|told| told.err.contains("orders: this user does not have the right WRITE on the topic"));
     let stranger = &login(&node, "stranger", "PLAIN", "plain.PlainLoginModule", "tiger");
     for words in [&["topic", "list"][..], &["consume", "orders"], &["consume", "orders", "--group", "g"]] {
-        node.refused(&[words, &["--command-config", stranger]].concat(), 5, "refuses the login");
+        let told = node.ask(&[words, &["--command-config", stranger]].concat());
+        assert_eq!(told.code, Some(5), "{told:?}");
+        assert!(told.err.contains("refuses the login") && !told.err.contains("trying again"), "{told:?}");
     }
     let allowed = done(&["acl", "allow", "ann", "write", "--topic", "ord", "--prefix"]);
     assert_eq!(allowed, "ALLOW WRITE on topic ord… (prefix) to User:ann: added\n");
     until(|told| told.code == Some(0));
+    for (words, right) in [
+        (&["produce", "ordinals"][..], "does not have the right CREATE"),
+        (&["produce", "bills"], "the right CREATE is needed, too"),
+        (&["topic", "delete", "orders", "--dry-run"], "does not have the right DELETE"),
+    ] {
+        node.refused(&[words, &["--command-config", ann]].concat(), 5, right);
+    }
+    assert_eq!(done(&["user", "list", "a*", "-o", "template={name}"]), "ann\nann\n");
 
     let why = |operation| done(&["acl", "why", "ann", operation, "--topic", "orders"]);
     assert_eq!(

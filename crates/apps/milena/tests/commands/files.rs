@@ -84,6 +84,20 @@ fn produce_tells_after_a_mistake_how_many_records_were_sent() {
 }
 
 #[test]
+fn a_file_is_checked_before_its_topic_is_created() {
+    let node = Node::start();
+    let dates = file(&node, "dates.csv", b"at,v\n13/02/2000,=a\n01/02/2000,b\n");
+    let produce = ["produce", "new", &dates, "--csv", "--timestamp-column=at"];
+    node.refused(&produce, 2, &format!("row 3 of {dates}: \"01/02/2000\" may begin with the day"));
+    let piped = node.ask_with_input(&["produce", "new", "--json"], b"[7]");
+    assert!(piped.err.ends_with("the topic new was not created\n"), "{piped:?}");
+    node.done(&["topic", "create", "new", "--config=retention.ms=-1"]);
+    node.done(&[&produce[..], &["--date-order=day-first"]].concat());
+    assert_eq!(node.done(&["consume", "new", "-e", "-f", "%T "]), "950400000000 949363200000 ");
+    assert_eq!(node.done(&["consume", "new", "-e", "--csv-exact", "--columns=v"]), "v\n=a\nb\n");
+}
+
+#[test]
 fn topics_are_named_by_patterns_counted_and_emptied() {
     let node = Node::start();
     for topic in ["orders-eu", "orders-us", "others"] {
@@ -105,6 +119,7 @@ fn topics_are_named_by_patterns_counted_and_emptied() {
     assert!(described.starts_with("orders-eu 3 ") && described.contains("\norders-us 3 "), "{described}");
     assert!(described.contains("604800000") && described.contains("67108864"), "{described}");
     assert_eq!(node.done(&["consume", "orders-?s", "-e"]).lines().count(), 3);
+    assert_eq!(node.done(&["partition", "list", "*-eu", "-o", "name"]), "orders-eu-0\norders-eu-1\n");
     assert_eq!(node.done(&["topic", "empty", "others"]), "topic others emptied, records: 3\n");
     assert_eq!(node.done(&["consume", "others", "-e"]), "");
     assert_eq!(node.done(&["topic", "list", "orders-*", "-o", "name"]).lines().count(), 2);

@@ -16,6 +16,7 @@ mod kafka_commands;
 mod kubernetes;
 mod large_answers;
 mod lone_controller;
+mod losses;
 mod measures;
 mod memory;
 mod moves;

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use terminal::output::suggest::{nearest, or_nearest};
 
 use super::line::Line;
-use crate::datetime;
+use crate::datetime::{self, DateOrder};
 
 /// The number of digits of seconds since 1970. Shorter numbers are the days of spreadsheets, or dates such as 20261121, which are read.
 const SHORTEST_TIME: usize = 10;
@@ -19,6 +19,8 @@ pub struct Columns<C = String> {
     pub value: Option<C>,
     /// An empty cell is no timestamp.
     pub timestamp: Option<C>,
+    /// `None`: a timestamp such as `01/02/2000` is refused.
+    pub date_order: Option<DateOrder>,
 }
 
 impl<C> Columns<C> {
@@ -33,7 +35,12 @@ impl<C> Columns<C> {
     /// The first one of `find`.
     pub(super) fn find<D>(&self, find: impl Fn(&C) -> Result<D, String>) -> Result<Columns<D>, String> {
         let found = |column: &Option<C>| column.as_ref().map(&find).transpose();
-        Ok(Columns { key: found(&self.key)?, value: found(&self.value)?, timestamp: found(&self.timestamp)? })
+        Ok(Columns {
+            key: found(&self.key)?,
+            value: found(&self.value)?,
+            timestamp: found(&self.timestamp)?,
+            date_order: self.date_order,
+        })
     }
 }
 
@@ -60,7 +67,11 @@ impl Columns<Option<Vec<u8>>> {
             key: self.key.flatten().map(Cow::Owned),
             value: self.value.map_or_else(|| whole().map(Some), Ok)?.map(Cow::Owned),
             headers: Cow::default(),
-            timestamp: if time.is_empty() { None } else { Some(datetime::parse_ms(&time)?) },
+            timestamp: if time.is_empty() {
+                None
+            } else {
+                Some(datetime::parse_cell_ms(&time, self.date_order)?)
+            },
         })
     }
 }

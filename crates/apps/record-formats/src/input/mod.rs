@@ -3,6 +3,7 @@
 mod cells;
 mod columns;
 mod decoded;
+mod kcat_envelope;
 mod line;
 mod lines;
 mod objects;
@@ -16,6 +17,7 @@ mod skipped;
 mod sources;
 
 pub use columns::Columns;
+pub(crate) use line::Line;
 pub use line::LineFormat;
 pub use objects::ObjectFormat;
 pub(crate) use place::Place;

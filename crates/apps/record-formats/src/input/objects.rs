@@ -1,12 +1,15 @@
 //! JSON as programs write it: objects one after the other, with any line breaks between them or inside them, or in arrays.
 //!
-//! An object is a record as `milena consume --json` prints it, or simply a value. The first object decides for the whole input, so
-//! that a field called `key` in a later one changes nothing.
+//! An object is a record as `milena consume --json` or `kcat -J` prints it, or simply a value. The first object decides for the whole
+//! input, so that a field called `key` in a later one changes nothing.
 
 use std::io::Read;
 
+use serde::de::IgnoredAny;
+
 use super::columns::{self, Columns};
 use super::decoded::Source;
+use super::kcat_envelope;
 use super::line::Line;
 use super::place::Unit;
 use super::reading::{InputError, Output, Parsed};
@@ -47,8 +50,10 @@ fn read_objects(
     output: &Output,
 ) -> Result<(), InputError> {
     let mut objects = Objects { line, ..Objects::default() };
-    let mut are_values = (format.are_values || format.columns.is_any()).then_some(true);
-    let at = |objects: &Objects, reason: String| output.error(Unit::Line, objects.place(), reason);
+    let mut meaning = (format.are_values || format.columns.is_any()).then_some(Meaning::Value);
+    let at = |objects: &Objects, reason: String| {
+        output.error(Unit::Line, objects.place(), reason + &objects.exact_place())
+    };
     let mut buffer = vec![0; READ_BYTES];
     loop {
         let count = text.read(&mut buffer).map_err(|error| at(&objects, error.to_string()))?;
@@ -57,17 +62,35 @@ fn read_objects(
         }
         for byte in &buffer[..count] {
             if objects.take(*byte).map_err(|reason| at(&objects, reason))? {
-                let are_values = *are_values.get_or_insert_with(|| !record_json::is_record(&objects.object));
-                let record = match are_values {
-                    true => value(&objects.object, &format.columns),
-                    false => record_json::parse(&objects.object).map(Line::of_json),
+                let record = match meaning.get_or_insert_with(|| Meaning::of(&objects.object)) {
+                    Meaning::Value => value(&objects.object, &format.columns),
+                    Meaning::Record => record_json::parse(&objects.object).map(Line::of_json),
+                    Meaning::KcatEnvelope => kcat_envelope::parse(&objects.object).map(Line::of_json),
                 };
                 parsed.push(objects.first_line, record.map_err(|reason| at(&objects, reason))?);
                 objects.object.clear();
+                (objects.finished, objects.finished_in_line) = (objects.finished + 1, objects.line);
             }
         }
         if objects.object.len() > size_max {
             return Err(at(&objects, format!("an object is longer than {size_max} bytes")));
+        }
+    }
+}
+
+/// What the objects of an input stand for.
+enum Meaning {
+    Value,
+    Record,
+    KcatEnvelope,
+}
+
+impl Meaning {
+    fn of(first: &[u8]) -> Self {
+        match record_json::is_record(first) {
+            true if kcat_envelope::is_envelope(first) => Self::KcatEnvelope,
+            true => Self::Record,
+            false => Self::Value,
         }
     }
 }
@@ -86,7 +109,14 @@ struct Objects {
     object: Vec<u8>,
     /// The line where it began.
     first_line: u64,
+    /// The column where it began, in characters from 1.
+    first_column: u64,
     line: u64,
+    column: u64,
+    /// The number of objects before the current one.
+    finished: u64,
+    /// The line where the previous object ended.
+    finished_in_line: u64,
     /// The number of its open braces and brackets.
     depth: usize,
     is_text: bool,
@@ -100,6 +130,8 @@ impl Objects {
     /// Whether an object ends with this byte.
     fn take(&mut self, byte: u8) -> Result<bool, String> {
         self.line += u64::from(byte == b'\n');
+        let begins_character = byte & 0xc0 != 0x80;
+        self.column = if byte == b'\n' { 0 } else { self.column + u64::from(begins_character) };
         if self.depth == 0 {
             return self.take_between(byte).map(|()| false);
         }
@@ -129,7 +161,7 @@ impl Objects {
             _ if byte.is_ascii_whitespace() => return Ok(()),
             b'{' if !self.is_in_array || matches!(self.last, b'[' | b',') => {
                 self.object.push(byte);
-                (self.depth, self.first_line) = (1, self.line);
+                (self.depth, self.first_line, self.first_column) = (1, self.line, self.column);
             }
             b'[' if !self.is_in_array => self.is_in_array = true,
             b',' if self.is_in_array && self.last == b'}' => {}
@@ -151,6 +183,22 @@ impl Objects {
     /// The line of an error.
     fn place(&self) -> u64 {
         if self.depth == 0 && self.object.is_empty() { self.line } else { self.first_line }
+    }
+
+    /// Locates an error for which [`Self::place`] is not enough: in a line with several objects, or in an object with several lines.
+    /// Empty for other errors.
+    fn exact_place(&self) -> String {
+        let is_line_shared = self.finished_in_line == self.place();
+        match serde_json::from_slice::<IgnoredAny>(self.object.trim_ascii_end()) {
+            Err(error) if error.is_syntax() && error.line() > 1 => {
+                format!(" (noticed in line {})", self.first_line + error.line() as u64 - 1)
+            }
+            _ if !is_line_shared => String::new(),
+            _ if self.object.is_empty() => {
+                format!(" (after object {}, at column {})", self.finished, self.column)
+            }
+            _ => format!(" (object {}, which begins at column {})", self.finished + 1, self.first_column),
+        }
     }
 
     /// Checks that nothing is missing at the end of the input.

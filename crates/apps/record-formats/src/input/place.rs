@@ -9,7 +9,7 @@ pub(crate) struct Place {
     pub(crate) unit: Unit,
     /// From 1.
     pub(crate) number: u64,
-    /// The file, if there are several.
+    /// The file; `None` for standard input alone.
     pub(crate) file: Option<Arc<str>>,
 }
 

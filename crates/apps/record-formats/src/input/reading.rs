@@ -70,6 +70,11 @@ impl Chunk {
         self.records(form).count() as u64
     }
 
+    /// Whether any of its records has a timestamp of its own.
+    pub fn has_timestamps(&self) -> bool {
+        matches!(&self.contents, Contents::Parsed(_, records) if records.iter().any(|(_, it)| it.timestamp.is_some()))
+    }
+
     /// Its records in order.
     pub(crate) fn records<'a>(
         &'a self,

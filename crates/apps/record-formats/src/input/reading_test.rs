@@ -63,6 +63,17 @@ fn check(text: &'static str, form: &Form, expected: &[&str]) {
     }
 }
 
+#[test]
+fn a_mistake_is_located_within_a_long_line_and_within_a_long_object() {
+    let in_line = "line 1: invalid JSON: expected value (object 2, which begins at column 10)";
+    check("[{\"ä\":1},{\"a\":NaN}]", &json(), &["1 NULL={\"ä\":1}", in_line]);
+    check(
+        "\n{\n\"a\":1,\n\"b\":NaN\n}",
+        &json(),
+        &["line 2: invalid JSON: expected value (noticed in line 4)"],
+    );
+}
+
 fn lines() -> Form {
     Form::Lines(LineFormat {
         key_separator: Some(b"\t".to_vec()),
@@ -116,7 +127,11 @@ fn json_is_read_in_lines_or_as_an_array() {
     let array = "\n[\n {\"key\": \"a]\\\"}\",\n  \"value\": {\"n\": [1]}},\n {\"value\":\"2\"} ]\n";
     check(array, &json(), &["3 a]\"}={\"n\":[1]}", "5 NULL=2"]);
     check("[]", &json(), &[]);
-    check("[{\"value\":\"1\"}", &json(), &["1 NULL=1", "line 1: the array has no end"]);
+    check(
+        "[{\"value\":\"1\"}",
+        &json(),
+        &["1 NULL=1", "line 1: the array has no end (after object 1, at column 14)"],
+    );
     check(
         "[{\"value\":\"1\"}\n{}]",
         &json(),
@@ -146,6 +161,7 @@ fn json_objects_of_other_programs_are_values() {
         key: Some("id".to_owned()),
         value: Some("name".to_owned()),
         timestamp: Some("at".to_owned()),
+        date_order: None,
     };
     let named = Form::Objects(ObjectFormat { columns, ..ObjectFormat::default() });
     check(
@@ -157,9 +173,10 @@ fn json_objects_of_other_programs_are_values() {
 
 #[test]
 fn an_object_that_was_cut_off_takes_no_other_along() {
-    for (cut, reason) in
-        [("{\"id\":\"a", "a text in the object has no end"), ("{\"id\":1", "the object has no end")]
-    {
+    for (cut, reason) in [
+        ("{\"id\":\"a", "a text in the object has no end"),
+        ("{\"id\":1", "the object has no end (noticed in line 3)"),
+    ] {
         let text = format!("{{\"id\":1}}\n{cut}\n{{\"id\":2}}\n{{\"id\":3}}\n");
         check(text.leak(), &json(), &["1 NULL={\"id\":1}", &format!("line 2: {reason}")]);
     }

@@ -27,7 +27,7 @@ pub struct Input {
 
 /// One of the inputs.
 pub(super) struct Named {
-    /// The name in messages; `None` if there is only one input.
+    /// The name in messages; `None` if standard input is the only input.
     pub(super) name: Option<Arc<str>>,
     pub(super) content: Content,
 }
@@ -56,7 +56,7 @@ impl Input {
         let files = if files.is_empty() { &stdin[..] } else { files };
         let (mut sources, mut size) = (Vec::new(), Some(0));
         for path in files {
-            let name = (files.len() > 1).then(|| path.display().to_string().into());
+            let name = (files != stdin).then(|| path.display().to_string().into());
             let (content, bytes) = match path.as_os_str() == STDIN {
                 true => (Content::NotBegun(Box::new(io::stdin())), None),
                 false => open(path, encoded)?,
@@ -65,6 +65,11 @@ impl Input {
             sources.push(Named { name, content });
         }
         Ok(Self { sources, size })
+    }
+
+    /// Whether all inputs are regular files, which can be opened and read once more.
+    pub fn is_repeatable(&self) -> bool {
+        self.sources.iter().all(|source| matches!(source.content, Content::Text(_)))
     }
 }
 
@@ -97,8 +102,8 @@ fn open(path: &Path, encoded: Encoded) -> Result<(Content, Option<u64>), Failure
         return Err(Failure::usage("input", "is a directory").about(path.display()));
     }
     let source = Box::new(file);
-    if !facts.is_file() {
-        // The next bytes of a pipe may take a long time.
+    if !facts.is_file() || path.starts_with("/dev/fd") || path == Path::new("/dev/stdin") {
+        // The next bytes of a pipe may take a long time. On macOS, all readers of an inherited descriptor share one position.
         return Ok((Content::NotBegun(source), None));
     }
     if encoded.is_raw {

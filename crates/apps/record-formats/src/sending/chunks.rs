@@ -1,7 +1,7 @@
 //! Sends the chunks of an input, and counts the records that are acknowledged.
 
 use client::ClientError;
-use client::producer::{Delivery, Producer, ProducerRecord};
+use client::producer::{Delivery, HeaderRef, Producer, ProducerRecord};
 use terminal::cluster_failure;
 use terminal::failure::Failure;
 use tokio::sync::oneshot;
@@ -9,7 +9,7 @@ use types::PartitionIndex;
 
 use super::Boxed;
 use super::under_way::UnderWay;
-use crate::input::{Chunk, Form, Place};
+use crate::input::{Chunk, Form, Line, Place};
 
 /// What the command line sets for every record.
 pub struct RecordDefaults<'a> {
@@ -23,6 +23,24 @@ pub struct RecordDefaults<'a> {
     pub headers: &'a [(String, String)],
     /// The timestamp of records without a timestamp, in milliseconds since 1970.
     pub timestamp: Option<i64>,
+}
+
+impl RecordDefaults<'_> {
+    /// The record for a line of the input; `headers` are all of its headers.
+    pub(super) fn complete<'a>(
+        &'a self,
+        read: &'a Line<'_>,
+        headers: &'a [HeaderRef<'a>],
+    ) -> ProducerRecord<'a> {
+        ProducerRecord {
+            topic: self.topic,
+            partition: self.partition,
+            key: read.key.as_deref().or(self.key),
+            value: read.value.as_deref(),
+            headers,
+            timestamp: read.timestamp.or(self.timestamp),
+        }
+    }
 }
 
 /// The open batches, and the results of earlier ones.
@@ -61,14 +79,8 @@ impl Sent {
         Box::pin(async move {
             for (unit, number, read) in chunk.records(form) {
                 let place = || Place { unit, number, file: chunk.file.clone() };
-                let record = ProducerRecord {
-                    topic: defaults.topic,
-                    partition: defaults.partition,
-                    key: read.key.as_deref().or(defaults.key),
-                    value: read.value.as_deref(),
-                    headers: &read.headers(defaults.headers),
-                    timestamp: read.timestamp.or(defaults.timestamp),
-                };
+                let headers = read.headers(defaults.headers);
+                let record = defaults.complete(&read, &headers);
                 let delivery = producer.send(record).await.map_err(|error| at(&place(), &error))?;
                 self.note(place, delivery).await;
                 if self.failure.is_some() {

@@ -3,6 +3,7 @@
 //! The functions return boxed futures, because the body of an `async fn` is compiled in the crate that awaits it.
 
 mod chunks;
+mod topic_rules;
 mod under_way;
 
 use std::pin::Pin;
@@ -11,6 +12,7 @@ use client::ClientError;
 use client::producer::{Delivery, Producer, ProducerRecord};
 
 pub use self::chunks::{RecordDefaults, Sent};
+pub use self::topic_rules::{Expired, TopicRules};
 pub use self::under_way::UnderWay;
 
 /// A future whose code is compiled in this crate.

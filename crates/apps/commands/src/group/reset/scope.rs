@@ -8,7 +8,7 @@ use types::{ColdCollect, TopicPartition};
 
 use super::ResetArguments;
 use super::target::Target;
-use crate::missing;
+use crate::{by_broker, missing};
 
 /// The groups, without duplicates.
 pub(super) async fn groups(
@@ -23,6 +23,7 @@ pub(super) async fn groups(
         return Ok(plan.keys().cloned().cold_collect());
     }
     let listed = admin.list_groups().await?;
+    Failure::of_all(by_broker::without_coordinator(admin, by_broker::GROUPS).await)?;
     // Never several types at once: a reset lets a queue deliver accepted records again, and leaves the state of a streams group as it
     // is. A group that only commits has no protocol type.
     let types: &[&str] = if arguments.share { &["share"] } else { &["", "consumer"] };

@@ -1,5 +1,6 @@
 //! Topics: lists, describes, creates and deletes them, and adds partitions.
 
+mod authorized;
 mod create;
 mod create_partitions;
 mod delete;

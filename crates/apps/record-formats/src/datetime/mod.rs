@@ -1,6 +1,11 @@
-//! Times on the command line (ISO 8601).
+//! Times on the command line and in files.
+
+mod written;
 
 use types::calendar::{Date, DateTime};
+
+pub use self::written::DateOrder;
+use self::written::Written;
 
 /// The number of digits of a time in seconds, as `date +%s` prints them from 2001 to 2286. As milliseconds they would be a day in
 /// early 1970.
@@ -10,11 +15,22 @@ const MICROSECONDS_DIGITS: usize = 16;
 const NANOSECONDS_DIGITS: usize = 19;
 
 /// Milliseconds since 1970 of `2026-11-21`, `20261121`, `2026-11-21T15:04`, `2026-11-21T15:04:05.678+01:00`, or of a plain number: its
-/// digits tell whether it has seconds, milliseconds or smaller units. Without a zone it is UTC, as in Kafka's tools.
+/// digits tell whether it has seconds, milliseconds or smaller units. Without a zone it is UTC, as in Kafka's tools. Dates
+/// such as `2026/11/21`, `21.11.2026` and `Nov 21 2026` are read, too.
 ///
 /// # Errors
 /// Describes the expected form.
 pub fn parse_ms(text: &str) -> Result<i64, String> {
+    parse_in_order(text, None, "write the year first, as in 2026-11-21")
+}
+
+/// [`parse_ms`] for the cell of a file, where `order` decides what `01/02/2000` means.
+pub(crate) fn parse_cell_ms(text: &str, order: Option<DateOrder>) -> Result<i64, String> {
+    parse_in_order(text, order, "add --date-order day-first or --date-order month-first")
+}
+
+/// `remedy` ends the error for an ambiguous date.
+fn parse_in_order(text: &str, order: Option<DateOrder>, remedy: &str) -> Result<i64, String> {
     let expected = || {
         format!(
             "expected a time such as 2026-11-21T15:04:05Z, or seconds or milliseconds since 1970, not {text:?}"
@@ -32,7 +48,14 @@ pub fn parse_ms(text: &str) -> Result<i64, String> {
             _ => number,
         });
     }
-    parse_seconds(text).or_else(|| parse(text)).ok_or_else(expected)
+    if let Some(ms) = parse_seconds(text).or_else(|| parse(text)) {
+        return Ok(ms);
+    }
+    match written::read(text, order).ok_or_else(expected)? {
+        Written::Iso(time) => parse(&time).ok_or_else(expected),
+        Written::Ambiguous => Err(format!("{text:?} may begin with the day or with the month: {remedy}")),
+        Written::Before1970 => Err(format!("{text:?} is before 1970, where the timestamps of records begin")),
+    }
 }
 
 /// `20261121` or `20261121150405`. As milliseconds, the first would be a time in early 1970, and the second one after 2500.

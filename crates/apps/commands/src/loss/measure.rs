@@ -1,0 +1,111 @@
+//! Requests the offsets and sizes of the logs that a command cuts.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use client::admin::{Admin, OffsetSpec, ReplicaFilter};
+use client::consumer::IsolationLevel;
+use tokio::time::timeout;
+use types::{ColdCollect, NodeId, Offset, TopicPartition};
+use waits::FactValue;
+
+use super::amount::{Amount, Cut, Log, scaled};
+use crate::connect::with_short_timeouts;
+use crate::topic::extent::{self, Extent};
+
+/// The longest time for which a measurement delays its command.
+const MEASURING_TIME_MAX: Duration = Duration::from_secs(12);
+
+/// A partition, its leader if it has one, and the part of its log that is deleted.
+pub(super) type PartitionCut = (TopicPartition, Option<NodeId>, Cut);
+
+/// What the leaders have answered so far.
+#[derive(Default)]
+struct Answers {
+    extents: BTreeMap<TopicPartition, Extent>,
+    /// The offsets for [`Cut::BeforeListed`].
+    listed: BTreeMap<TopicPartition, Option<Offset>>,
+    bytes: BTreeMap<TopicPartition, i64>,
+}
+
+/// Measures what the cuts delete.
+#[io::boxed]
+pub(super) async fn amount(admin: &Admin, cuts: &[PartitionCut]) -> Amount {
+    let (mut answers, mut amount) = (Answers::default(), Amount::default());
+    // After a timeout or an error, the amount names what is not known.
+    let _ = timeout(MEASURING_TIME_MAX, answers.ask(&with_short_timeouts(admin), cuts)).await;
+    for (partition, _, cut) in cuts {
+        let bytes = answers.bytes.get(partition).copied();
+        let log = answers.extents.get(partition).map(|&extent| Log { extent, bytes });
+        let cut = match answers.listed.get(partition).zip(log) {
+            // The log may have grown between the two answers.
+            Some((Some(offset), log)) => Cut::Before(log.extent.end.min(*offset)),
+            Some((None, _)) => Cut::All,
+            None => *cut,
+        };
+        amount.add(&partition.topic, log, cut);
+    }
+    amount
+}
+
+impl Answers {
+    async fn ask(&mut self, admin: &Admin, cuts: &[PartitionCut]) -> Option<()> {
+        let mut leaders: BTreeMap<_, _> =
+            cuts.iter().filter_map(|(it, leader, _)| Some((it.clone(), (*leader)?))).cold_collect();
+        self.extents = extent::of_partitions(admin, leaders.keys().cloned()).await.ok()?;
+        leaders.retain(|partition, _| self.extents.get(partition).is_some_and(|it| it.records() > 0));
+        if leaders.is_empty() {
+            return None;
+        }
+        let queries = cuts.iter().filter_map(|(partition, _, cut)| match cut {
+            Cut::BeforeListed(spec) if leaders.contains_key(partition) => Some((partition.clone(), *spec)),
+            _ => None,
+        });
+        self.listed = offsets(admin, &queries.cold_collect()).await;
+
+        let queries = leaders.keys().map(|it| (it.clone(), OffsetSpec::LatestTiered)).cold_collect();
+        for (partition, last) in offsets(admin, &queries).await {
+            let extent = *self.extents.get(&partition)?;
+            let Some(last) = last.filter(|last| *last >= extent.begin) else { continue };
+            // The local size of a tiered log says little. The size of the whole log is extrapolated from its remote part.
+            leaders.remove(&partition);
+            if let Some(bytes) = remote_bytes(admin, &partition).await {
+                self.bytes.insert(partition, scaled(bytes, extent.records(), last.0 - extent.begin.0 + 1));
+            }
+        }
+        let local = Vec::from_iter(leaders.keys().cloned());
+        for (node, directories) in admin.describe_log_dirs_by_broker(ReplicaFilter::Of(&local)).await.ok()? {
+            for (partition, replica) in directories.into_iter().flatten().flat_map(|it| it.partitions) {
+                if leaders.get(&partition) == Some(&node) && !replica.is_future {
+                    self.bytes.insert(partition, replica.bytes);
+                }
+            }
+        }
+        Some(())
+    }
+}
+
+/// The answers of ListOffsets, without the partitions that have failed.
+async fn offsets(
+    admin: &Admin,
+    queries: &BTreeMap<TopicPartition, OffsetSpec>,
+) -> BTreeMap<TopicPartition, Option<Offset>> {
+    let listed = admin.list_offsets(queries, IsolationLevel::ReadUncommitted).await.unwrap_or_default();
+    listed.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.offset))).cold_collect()
+}
+
+/// The size of a partition in remote storage, which only brokers of Milena report.
+async fn remote_bytes(admin: &Admin, partition: &TopicPartition) -> Option<i64> {
+    match admin
+        .why_partition(partition)
+        .await
+        .ok()?
+        .facts
+        .iter()
+        .find(|fact| fact.name == "remote bytes")?
+        .value
+    {
+        FactValue::Number(bytes) => Some(bytes),
+        _ => None,
+    }
+}
