@@ -68,6 +68,8 @@ pub(crate) enum Role {
 pub(crate) struct CommandResult {
     pub(crate) report: Option<Report>,
     pub(crate) failure: Option<Failure>,
+    /// What the command has warned of, such as the records that it deletes.
+    pub(crate) warnings: Vec<String>,
 }
 
 impl Command {
@@ -157,7 +159,11 @@ impl Command {
             Noun::User(verb) => user::perform(verb, caller),
             Noun::Why(verb) => why::perform(verb, caller),
         });
-        CommandResult { report: program.into_report(), failure: ended.err() }
+        CommandResult {
+            warnings: program.take_warnings(),
+            report: program.into_report(),
+            failure: ended.err(),
+        }
     }
 }
 

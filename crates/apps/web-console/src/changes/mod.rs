@@ -5,9 +5,11 @@
 //! |---|---|
 //! | `table` | the changes |
 //! | `send` | sending a record, the only change that does not run a command of `milena` |
+//! | `wording` | the errors of commands in the words of a form |
 
 pub(crate) mod send;
 mod table;
+pub(crate) mod wording;
 
 pub(crate) use table::CHANGES;
 

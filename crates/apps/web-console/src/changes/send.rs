@@ -2,7 +2,8 @@
 
 use client::Clock;
 use client::PartitionIndex;
-use client::producer::{Producer, ProducerConfig, ProducerRecord, RecordMetadata};
+use client::producer::{Acks, Producer, ProducerConfig, ProducerRecord, RecordMetadata};
+use commands::refusals;
 use record::HeaderRef;
 use record_formats::record_json::{self, RecordToProduce};
 use serde_json::{Value, json};
@@ -81,8 +82,7 @@ impl<'a> Draft<'a> {
             }
         }
         if let Some(text) = values.get("headers") {
-            line["headers"] =
-                headers(text).map_err(|reason| Failure::unparsed(reason).about("the headers"))?;
+            line["headers"] = headers(text).map_err(|reason| Failure::unparsed(reason).about("Headers"))?;
         }
         let line = line.to_string();
         let record = record_json::parse(line.as_bytes()).map_err(Failure::unparsed)?;
@@ -112,33 +112,42 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Fails if the topic or the chosen partition does not exist. Without this check, the producer might create the missing topic. The
+    /// Fails if the brokers would refuse the record, or if the topic does not exist: the producer might create the missing topic. The
     /// check refreshes the topic's metadata, because the partition of a key depends on the current number of partitions.
     pub(crate) fn check(&self, visit: &Visit) -> Result<(), Failure> {
         let topic = visit.describe_anew(self.values.text("topic"))?;
-        match self.partition.filter(|index| !topic.partitions.iter().any(|it| it.index.0 == *index)) {
-            Some(index) => {
-                Err(Failure::not_found("partition", format!("the topic has no partition {index}")))
-            }
-            None => Ok(()),
+        if let Some(index) =
+            self.partition.filter(|index| !topic.partitions.iter().any(|it| it.index.0 == *index))
+        {
+            return Err(Failure::not_found("partition", format!("the topic has no partition {index}")));
+        }
+        let headers = self.headers();
+        let record = self.to_send(&headers);
+        let rules =
+            visit.wait(refusals::of_writing(visit.admin(), record.topic, record.partition, Acks::All))?;
+        rules.check(&record, Clock::System.now_ms())
+    }
+
+    fn headers(&self) -> Vec<HeaderRef<'_>> {
+        let headers = self.record.headers.iter();
+        headers.map(|(name, value)| HeaderRef { key: name.as_bytes(), value: value.as_deref() }).collect()
+    }
+
+    fn to_send<'b>(&'b self, headers: &'b [HeaderRef<'b>]) -> ProducerRecord<'b> {
+        ProducerRecord {
+            topic: self.values.text("topic"),
+            partition: self.partition.map(PartitionIndex),
+            timestamp: None,
+            key: self.record.key.as_deref(),
+            value: self.record.value.as_deref(),
+            headers,
         }
     }
 
     /// Sends the record, and waits until all in-sync replicas have the record.
     pub(crate) fn send(&self, visit: &Visit) -> Result<RecordMetadata, Failure> {
-        let RecordToProduce { key, value, headers, .. } = &self.record;
-        let headers: Vec<_> = headers
-            .iter()
-            .map(|(name, value)| HeaderRef { key: name.as_bytes(), value: value.as_deref() })
-            .collect();
-        let record = ProducerRecord {
-            topic: self.values.text("topic"),
-            partition: self.partition.map(PartitionIndex),
-            timestamp: None,
-            key: key.as_deref(),
-            value: value.as_deref(),
-            headers: &headers,
-        };
+        let headers = self.headers();
+        let record = self.to_send(&headers);
         let timeout = visit.cluster.settings.timeout;
         // The request limit is raised to 8 MiB, so that the topic's `max.message.bytes` decides how large a record may be.
         let config = ProducerConfig {

@@ -82,7 +82,8 @@ pub(crate) const CHANGES: &[Change] = &[
                     ("compact,delete", "compacted and deleted"),
                 ]),
             ),
-            Field::new("retention.ms", "Keep records for", Text).hint("Such as 7d or 12h; -1 for ever."),
+            Field::new("retention.ms", "Keep records for", Text)
+                .hint("Such as 3 days, 12 hours, or no limit."),
             Field::new("retention.bytes", "Keep at most", Text).hint("In each partition, such as 10GiB."),
             SETTINGS,
         ],
@@ -207,7 +208,8 @@ pub(crate) const CHANGES: &[Change] = &[
             SETTING[0],
             SETTING[1],
             SETTING[2],
-            Field::new("value", "Value", Text).hint("Times and sizes may have units, such as 7d or 1GiB."),
+            Field::new("value", "Value", Text)
+                .hint("Times and sizes may have units, such as 3 days or 1 GiB."),
         ],
         work: Commands(|values| {
             vec![of_resource("config set", values).argument(format!(

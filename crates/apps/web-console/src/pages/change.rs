@@ -2,6 +2,7 @@
 //! the field `confirm` makes the change.
 
 use client::Secret;
+use commands::config::value;
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::Value;
@@ -9,7 +10,7 @@ use web::site::Response;
 
 use super::{list, record, settings, text, topic};
 use crate::changes::send::{self, Draft};
-use crate::changes::{CHANGES, Change, Kind, Work};
+use crate::changes::{CHANGES, Change, Kind, Work, wording};
 use crate::command::{Command, Role};
 use crate::html::{Frame, Named, Page, Place, Table, form, parts};
 use crate::query::Query;
@@ -36,7 +37,7 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
     }
     // The preview's dry runs are repeated when the user confirms. If they show that one of the change's commands would fail, no command
     // runs, so the change is not left half done by a foreseeable failure.
-    let preview = match check(change, &values).and_then(|()| preview(visit, change, &values)) {
+    let preview = match check(frame, change, &values).and_then(|()| preview(visit, change, &values)) {
         Ok(preview) => preview,
         Err(failure) => return Ok(frame.page(ask(visit, change, &values, Some(&failure)))),
     };
@@ -62,7 +63,7 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
         }
         Ok(_) => {}
         Err(failure) => {
-            done.failure(&failure);
+            done.failure(&wording::for_form(change, &values, &failure));
             done.status = response::status_of(&failure);
             done.html(carrying(
                 visit,
@@ -89,12 +90,15 @@ fn values(change: &Change, address: &Query, form: &Query) -> Query {
     })
 }
 
-fn check(change: &Change, values: &Query) -> Result<(), Failure> {
+fn check(frame: &Frame<'_>, change: &Change, values: &Query) -> Result<(), Failure> {
     for field in change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password)) {
-        match values.get(field.name) {
-            None if field.is_required => return Err(Failure::unparsed(format!("{} is missing", field.name))),
+        // A caller of the JSON API knows a field by its name, and does not see its label.
+        let name = if frame.is_json { field.name } else { field.label };
+        let is_blank = matches!(field.kind, Kind::Lines) && values.text(field.name).trim().is_empty();
+        match values.get(field.name).filter(|_| !is_blank) {
+            None if field.is_required => return Err(Failure::unparsed(format!("{name} is missing"))),
             Some(value) if !field.allows(value) => {
-                return Err(Failure::unparsed(format!("{} cannot be {value:?}", field.name)));
+                return Err(Failure::unparsed(format!("{name} cannot be {value:?}")));
             }
             _ => {}
         }
@@ -159,7 +163,7 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
     let mut page = page(change, values);
     if let Some(failure) = failure {
         page.status = response::status_of(failure);
-        page.failure(failure);
+        page.failure(&wording::for_form(change, values, failure));
     }
     let fixed = change.fields.iter().filter(|field| field.is_fixed(values.text(field.name)));
     let fixed = fixed.fold(Query::default(), |fixed, field| fixed.with(field.name, values.text(field.name)));
@@ -181,6 +185,7 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
 fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failure> {
     let mut page = page(change, values);
     let cluster = &visit.cluster.settings.options;
+    let mut warnings = Vec::new();
     let commands: Vec<String> = match change.work {
         Work::Send => {
             let draft = Draft::of(values)?;
@@ -195,13 +200,13 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
                 commands.iter().filter(|command| command.role != Role::Dependent).enumerate()
             {
                 let told = if command.role == Role::Check { &mut Page::default() } else { &mut page };
-                run(
+                warnings.extend(run(
                     told,
                     visit,
                     &numbered("preview", number),
                     &command.dry(),
                     Some("not asked for yet".into()),
-                )?;
+                )?);
             }
             commands
                 .iter()
@@ -210,22 +215,44 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
                 .collect()
         }
     };
+    if matches!(change.name, "set" | "unset") {
+        compare_setting(&mut page, visit, change, values);
+    }
     let buttons = html! {
         input type="hidden" name="preview" value=(connection::entropy()?.next_u64());
         @for field in change.fields.iter().filter(|field| matches!(field.kind, Kind::Password)) { (form::field(field, values)) }
         div.bar {
-            button.primary.harmful[!change.loss.is_empty()] name="confirm" value="on" { (change.title) }
+            button.primary.harmful[!change.loss.is_empty() || !warnings.is_empty()] name="confirm" value="on" { (change.title) }
             button name="edit" value="on" formnovalidate { "Back to the form" }
         }
     };
     page.html(html! {
+        @for warning in &warnings { p.finding.bad { strong { "Warning: " } (warning) "." } }
         @if !change.loss.is_empty() { p.finding { (change.loss) } }
         h2 { "The same in a shell" }
         pre #command data-copy { (commands.join("\n")) }
         (carrying(visit, values, buttons))
     });
     page.data("commands", Value::list(commands));
+    page.data("warnings", Value::list(warnings));
     Ok(page)
+}
+
+/// Adds the present value of a setting to a preview, and the new value with the unit in which the brokers will read it.
+fn compare_setting(page: &mut Page, visit: &Visit, change: &Change, values: &Query) {
+    let key = values.text("key");
+    let described = settings::describe(visit, values.text("resource"), values.text("name"));
+    let setting = described.items().iter().find(|it| text(it, "name") == key);
+    // Brokers return no value for a secret.
+    let Some(old) = setting.and_then(|it| it.at("value")).filter(|it| **it != Value::Null) else { return };
+    let new = match change.name {
+        "set" => value::for_people(key, values.text("value")),
+        _ => "its default".to_owned(),
+    };
+    page.html(html! {
+        p.sentence { "The value changes from " strong { (value::for_people(key, &old.plain())) } " to " strong { (new) } "." }
+    });
+    page.data("old_value", old.plain());
 }
 
 /// A form that passes `values` on to the next step of the change, in the hidden field `previewed`.
@@ -274,19 +301,19 @@ fn numbered(key: &str, number: usize) -> String {
     if number == 0 { key.to_owned() } else { format!("{key}_{}", number + 1) }
 }
 
-/// Runs a command, and adds the command's result to the page.
+/// Runs a command, adds the command's result to the page, and returns the command's warnings.
 fn run(
     page: &mut Page,
     visit: &Visit,
     key: &str,
     command: &Command,
     password: Option<Secret>,
-) -> Result<(), Failure> {
+) -> Result<Vec<String>, Failure> {
     let mut result = command.run(visit.admin(), &visit.console, password);
     let failure = result.failure.take();
     if result.items().is_empty() && failure.is_none() {
         page.html(html! { p.sentence { "There is nothing to change." } });
     }
     page.result(visit, &result, Table::new(key, Named::Nothing, "").fixed());
-    failure.map_or(Ok(()), Err)
+    failure.map_or(Ok(result.warnings), Err)
 }

@@ -45,6 +45,37 @@ fn a_topic_is_not_deleted_if_it_could_not_be_created_again() {
 }
 
 #[test]
+fn a_preview_counts_the_loss_and_refuses_in_the_words_of_its_form() {
+    let (node, visitor) = node_with(&[]);
+    node.done(&["topic", "create", "t", "--config=retention.ms=-1", "--config=max.message.bytes=100"]);
+    node.ask_with_input(&["produce", "t", "--timestamp=2020-01-01"], b"\xf8\n");
+    assert!(visitor.get("/topics/t/records.csv").body.ends_with(",+A==\n"), "Base64 has no apostrophe");
+    let set = |value| [("resource", "topic"), ("name", "t"), ("key", "retention.ms"), ("value", value)];
+    let page = visitor.post(&format!("{}/change/set", visitor.cluster), &set("3 days")).body;
+    assert!(page.contains("from <strong>no limit</strong> to <strong>3d (259200000)"), "{page}");
+    assert!(page.contains("delete 1 record (about 69 B) of topic t"), "{page}");
+    let (old, new, long) = (("topic", "t"), ("topic", "new"), "x".repeat(100));
+    for (change, fields, expected) in [
+        ("set", &set("soon")[..], "Value: expected a duration"),
+        ("create-topic", &[new, ("retention.ms", "soon")], "Keep records for: expected a duration"),
+        ("create-topic", &[new, ("settings", "a=1\nb")], "Settings, in the line \"b\": expected"),
+        ("create-topic", &[new, ("partitions", "1.5")], "Partitions: expected a whole number"),
+        ("change-replicas", &[old, ("replicas", "0")], "Replicas of each partition cannot be 0"),
+        ("change-replicas", &[old, ("replicas", "3")], "“Replicas of each partition” 3 needs 3 brokers"),
+        ("reset-offsets", &[("group", "g"), ("to", "time")], "Time is missing"),
+        ("allow-reading", &[old, ("user", "a")], "authorizer.class.name"),
+        ("unset-quota", &[("user", "a"), ("ip", "*"), ("quota", "producer_byte_rate")], "with “IP address”"),
+        ("delete-topics", &[("topics", " ")], "topics is missing"),
+        ("delete-topics", &[("topics", "*")], "* is a pattern"),
+        ("send", &[old, ("value", &long)], "max.message.bytes is 100"),
+    ] {
+        let preview = visitor.change(change, fields);
+        let message = preview["errors"][0]["message"].as_str().unwrap_or_default();
+        assert!(message.contains(expected) && !message.contains("--"), "{fields:?}: {preview}");
+    }
+}
+
+#[test]
 fn a_record_is_sent_only_to_a_topic_that_exists() {
     let (node, visitor) = node_with(&[]);
     let fields = [("topic", "t"), ("key", "k"), ("value", "a\r\nb"), ("headers", "h=1=2"), ("confirm", "on")];
