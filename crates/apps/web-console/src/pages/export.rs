@@ -98,7 +98,7 @@ fn write_row(out: &mut Vec<u8>, cells: &[String]) -> io::Result<()> {
 fn cells(bytes: Option<&[u8]>) -> [String; 2] {
     let bytes = bytes.unwrap_or_default();
     let text = str::from_utf8(bytes).map(inert).unwrap_or_default();
-    let exact = if text.as_bytes() == bytes { String::new() } else { inert(&base64::encode(bytes)) };
+    let exact = if text.as_bytes() == bytes { String::new() } else { base64::encode(bytes) };
     [text, exact]
 }
 
