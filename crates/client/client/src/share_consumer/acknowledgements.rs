@@ -24,7 +24,7 @@ pub(super) const GAP: i8 = 0;
 
 /// The acknowledgements for one broker: of each partition, the last offset and the type of each range, by its first offset.
 #[derive(Debug, Default)]
-pub(super) struct Acknowledgements(pub(super) BTreeMap<TopicIdPartition, BTreeMap<i64, (i64, i8)>>);
+pub(crate) struct Acknowledgements(pub(super) BTreeMap<TopicIdPartition, BTreeMap<i64, (i64, i8)>>);
 
 impl Acknowledgements {
     /// A later acknowledgement of a record replaces a renewal.

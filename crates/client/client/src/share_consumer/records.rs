@@ -34,7 +34,7 @@ pub struct ShareRecord {
 
 /// The part of a response about one partition.
 #[derive(Debug)]
-pub(super) struct Fetched {
+pub(crate) struct Fetched {
     pub(super) id: TopicIdPartition,
     pub(super) partition: TopicPartition,
     pub(super) batches: Bytes,
