@@ -22,8 +22,9 @@ use crate::CoordinatorTopic;
 use crate::coordinators::share::ShareCoordinator;
 use crate::coordinators::{Asked, Unavailable};
 
-/// How long a call to the share coordinator is retried. The retries should end before the group coordinator starts the initialization of a
-/// share partition again, which by default happens after 30 s (`group.share.initialize.retry.interval.ms`).
+/// How long a call to the share coordinator is retried. The time is longer than a failover of the coordinator (`broker.session.timeout.ms`,
+/// 9 s by default), and shorter than the request timeout of clients (30 s), so that a request about a group's offsets gets the
+/// coordinator's error. After each timeout, the driver task of a share partition checks whether it is still needed, and calls again.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The first pause between two attempts. The pause doubles with each attempt.
