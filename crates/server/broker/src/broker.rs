@@ -218,6 +218,7 @@ impl Broker {
             },
             fetch: fetch.clone(),
             creation: topic_creation.clone(),
+            config: config.clone(),
             sessions_max: settings.share_sessions_max,
             ports,
         });

@@ -13,7 +13,7 @@ use types::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition, TopicName,
 use waits::WaitingClient;
 
 use crate::Peers;
-use crate::partition::{Isolation, OffsetsRequest, Partition, ReadFrom};
+use crate::partition::{AppendError, Isolation, OffsetsRequest, Partition, PartitionAppendError, ReadFrom};
 use crate::partitions::Partitions;
 use crate::produce::{ProduceEntry, ProduceOutcome, ProduceService};
 
@@ -34,6 +34,42 @@ pub(crate) struct Leaders {
 enum Leader {
     Here(Arc<Partition>),
     Other(NodeId),
+}
+
+/// Why a write has failed.
+#[derive(Debug)]
+pub(crate) enum WriteFailure {
+    /// Nothing is written, and the same write fails again until somebody changes a setting or an ACL.
+    Refused(String),
+    /// Another attempt may succeed.
+    Temporary(String),
+}
+
+impl WriteFailure {
+    /// The failure that a broker or a controller has reported with `code`.
+    pub(crate) fn of_code(code: ErrorCode, reason: String) -> Self {
+        let is_final = matches!(
+            code,
+            ErrorCode::InvalidRecord
+                | ErrorCode::InvalidTimestamp
+                | ErrorCode::MessageTooLarge
+                | ErrorCode::RecordListTooLarge
+                | ErrorCode::InvalidTopicException
+                | ErrorCode::InvalidConfig
+                | ErrorCode::InvalidPartitions
+                | ErrorCode::InvalidReplicationFactor
+                | ErrorCode::PolicyViolation
+                | ErrorCode::TopicAuthorizationFailed
+                | ErrorCode::ClusterAuthorizationFailed
+        );
+        if is_final { Self::Refused(reason) } else { Self::Temporary(reason) }
+    }
+}
+
+impl<E: ToString> From<E> for WriteFailure {
+    fn from(error: E) -> Self {
+        Self::Temporary(error.to_string())
+    }
 }
 
 /// `Ok` for the code of no error.
@@ -158,6 +194,12 @@ impl Leaders {
 
     /// Appends a batch, and waits until it is committed. After an error, it may be so anyway.
     pub(crate) async fn append(&self, id: TopicIdPartition, records: Bytes) -> Result<(), String> {
+        let appended = self.try_append(id, records).await;
+        appended.map_err(|(WriteFailure::Refused(reason) | WriteFailure::Temporary(reason))| reason)
+    }
+
+    /// Like [`Self::append`], but the error says whether another attempt may succeed.
+    pub(crate) async fn try_append(&self, id: TopicIdPartition, records: Bytes) -> Result<(), WriteFailure> {
         let partition = match self.of(id)? {
             Leader::Here(partition) => partition,
             Leader::Other(node) => {
@@ -172,21 +214,29 @@ impl Leaders {
                 let request =
                     ProduceRequest { acks: -1, timeout_ms, topic_data: vec![topic], ..Default::default() };
                 let responses = self.call(node, 3, &request).await?.responses;
-                return checked(
-                    only(responses.into_iter().flat_map(|topic| topic.partition_responses))?.error_code,
-                );
+                let code =
+                    only(responses.into_iter().flat_map(|topic| topic.partition_responses))?.error_code;
+                return match ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError) {
+                    ErrorCode::None => Ok(()),
+                    code => Err(WriteFailure::of_code(code, code.to_string())),
+                };
             }
         };
         let appends =
             self.produce.append(vec![ProduceEntry { partition, records, guard: None }], -1).finished().await;
         if let ProduceOutcome::Refused { error, .. } = only(appends.outcomes)? {
-            return Err(error.to_string());
+            return Err(match error {
+                PartitionAppendError::Append(
+                    AppendError::Invalid(_) | AppendError::SegmentTooSmall { .. },
+                ) => WriteFailure::Refused(error.to_string()),
+                _ => error.into(),
+            });
         }
         let client =
             WaitingClient { client_id: Some(self.client_id.to_owned()), client_host: "/".to_owned() };
         let outcomes = self.produce.acknowledge(appends.unacknowledged, WRITE_TIMEOUT, client).await;
-        outcomes
-            .into_iter()
-            .try_for_each(|(_, outcome)| outcome.map_err(|error| format!("not acknowledged: {error:?}")))
+        outcomes.into_iter().try_for_each(|(_, outcome)| {
+            outcome.map_err(|error| format!("not acknowledged: {error:?}").into())
+        })
     }
 }

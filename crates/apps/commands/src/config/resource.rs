@@ -158,9 +158,15 @@ pub(super) fn alter(
     caller.ask(&arguments.ask, async |admin| {
         expect_broker(admin, &resource).await?;
         refuse_slips(admin, &resource, &changes).await?;
-        let changes = BTreeMap::from([(resource, changes)]);
+        let is_about_letters = resource.resource_type == ResourceType::Group
+            && changes.iter().any(|change| change.name.starts_with("errors.deadletterqueue."));
+        let changes = BTreeMap::from([(resource.clone(), changes)]);
         let altered = admin.incremental_alter_configs(&changes, arguments.effect()).await?;
-        Failure::of_all(missing::settle(admin, altered).await.1)
+        Failure::of_all(missing::settle(admin, altered).await.1)?;
+        if is_about_letters && !arguments.dry_run {
+            crate::any_group::warn_of_dropped_letters(admin, &resource.name, caller).await;
+        }
+        Ok(())
     })?;
     caller.show(&arguments.ask, Report::many(items, View::Sentences("{resource}: {name} {outcome}")))
 }

@@ -28,6 +28,8 @@ pub(super) struct LedSharePartition {
     pub(super) changed: Notify,
     /// Wakes the loop that expires locks, after records were locked.
     pub(super) locked: Notify,
+    /// The group's topic for dead letters, if the last write to this topic has left records without letters.
+    pub(super) refusing_topic: Mutex<Option<String>>,
 }
 
 impl LedSharePartition {
@@ -41,6 +43,7 @@ impl LedSharePartition {
             written: watch::Sender::new(Ok(Ticket::default())),
             changed: Notify::new(),
             locked: Notify::new(),
+            refusing_topic: Mutex::default(),
         }
     }
 

@@ -32,12 +32,12 @@ use share_coordinator::partition::Limits;
 use tokio::sync::{mpsc, oneshot};
 use types::Mutex;
 
-use crate::TopicCreation;
 use crate::coordinators::groups::GroupCoordinator;
 use crate::coordinators::share::ShareCoordinator;
 use crate::fetch::FetchService;
 use crate::leaders::Leaders;
 use crate::ports::Ports;
+use crate::{DynamicConfig, TopicCreation};
 use sessions::Registry;
 
 pub use fetch::{ShareFetch, ShareFetchError, ShareRead};
@@ -58,6 +58,7 @@ pub(crate) struct ShareParts {
     pub(crate) leaders: Leaders,
     pub(crate) fetch: Arc<FetchService>,
     pub(crate) creation: TopicCreation,
+    pub(crate) config: Arc<DynamicConfig>,
     pub(crate) sessions_max: usize,
     pub(crate) ports: Ports,
 }

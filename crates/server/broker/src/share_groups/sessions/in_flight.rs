@@ -12,6 +12,9 @@ use crate::share_groups::ShareGroups;
 /// up to one extra range for each partition.
 const LISTED_MAX: usize = 5_000;
 
+/// Why letters are dropped although the settings look right. The leader's own words may name a topic that the client must not see.
+const REFUSED: &str = "the last letters were refused; the log of the partition's leader says why";
+
 /// A snapshot of a share partition's records in flight, with the reasons why deliveries wait.
 #[derive(Debug)]
 pub(crate) struct Deliveries {
@@ -25,9 +28,16 @@ pub(crate) struct Deliveries {
 
 impl ShareGroups {
     /// Builds a report on a group's share partitions, for the partitions that this broker leads. The report covers only the topics that the
-    /// client may see (`may_see`). The report is empty while the group has no share partition in memory.
+    /// client may see (`may_see`). While the group has no share partition in memory, only a fault of its settings is reported.
     pub fn why(&self, group_id: &str, may_see: impl Fn(&str) -> bool) -> QueueReport {
         let mut report = QueueReport::default();
+        if !self.registry().share_partitions.contains_key(group_id) {
+            let fault = self.why_no_letters(&self.parts.groups.config(group_id));
+            report
+                .waits
+                .extend(fault.map(|reason| Explanation::from(&QueueWait::LettersAreDropped { reason })));
+            return report;
+        }
         let mut waits = Vec::new();
         for it in self.deliveries(group_id, LISTED_MAX).filter(|it| may_see(&it.partition.topic)) {
             let listed: i64 =
@@ -58,17 +68,22 @@ impl ShareGroups {
         let config = self.parts.groups.config(group_id);
         let now_ms = self.parts.ports.uptime_ms();
         let limits = self.limits_of(&config);
-        let dropped = self.why_no_letters(&config).map(|reason| QueueWait::LettersAreDropped { reason });
+        let fault = self.why_no_letters(&config);
         all.into_iter().filter(|share_partition| self.is_current(share_partition)).filter_map(
             move |share_partition| {
                 let source = self.parts.leaders.partitions.get(&share_partition.key.partition)?;
                 let partition = source.name().clone();
                 let end = source.log().high_watermark();
+                let is_refused = share_partition.refusing_topic.lock().as_ref()
+                    == Some(&config.errors_deadletterqueue_topic_name);
+                let dropped = fault
+                    .or(is_refused.then_some(REFUSED))
+                    .map(|reason| QueueWait::LettersAreDropped { reason });
                 let mut seen = Deliveries {
                     partition,
                     records: [0; 3],
                     listed: Vec::new(),
-                    waits: Vec::from_iter(dropped.clone()),
+                    waits: Vec::from_iter(dropped),
                 };
                 let Some(state) = &*share_partition.state() else {
                     seen.waits.push(QueueWait::ShareCoordinator);

@@ -1,0 +1,81 @@
+//! Reads the records whose keys and values are copied into dead letters.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use record::{AnyHeader, Batches, Limits};
+use storage::IoMode;
+use types::Offset;
+
+use crate::partition::{Isolation, Partition, ReadRequest, Source};
+use crate::share_groups::ShareGroups;
+
+/// How many bytes of the source partition are read at once, to copy the original records.
+const READ_BYTES: usize = 1 << 20;
+
+/// The keys and values of the original records, by offset.
+pub(super) type Originals = BTreeMap<i64, (Option<Vec<u8>>, Option<Vec<u8>>)>;
+
+impl ShareGroups {
+    /// Reads the keys and values of the records in `first..end`, and stops after about `bytes_max` bytes. Records that are no longer in the
+    /// log are left out. Also returns the offset up to which the log was searched.
+    pub(super) async fn originals(
+        &self,
+        source: &Arc<Partition>,
+        first: i64,
+        end: i64,
+        bytes_max: usize,
+    ) -> Result<(Originals, i64), String> {
+        let offsets = source.log().offsets();
+        if first < offsets.log_start.0 || first >= offsets.log_end.0 {
+            return Ok((
+                Originals::new(),
+                if first < offsets.log_start.0 { end.min(offsets.log_start.0) } else { end },
+            ));
+        }
+        let fetch = self.parts.fetch.clone();
+        let source = source.clone();
+        let read = move || {
+            let request = ReadRequest::of_consumer(Offset(first), READ_BYTES, Isolation::ReadUncommitted);
+            let read = fetch.read(&source, request, IoMode::Blocking).map_err(|error| error.to_string())?;
+            match read.records {
+                Some(region) => {
+                    Ok(decoded(region.read().map_err(|error| error.to_string())?, first, end, bytes_max))
+                }
+                None if read.source == Source::Local && first < read.high_watermark.0 => {
+                    Ok((Originals::new(), end))
+                }
+                None => Err("the originals cannot be read yet".to_owned()),
+            }
+        };
+        self.parts.ports.blocking.run(read).await
+    }
+}
+
+/// Decodes the keys and values for [`ShareGroups::originals`]. A record that cannot be decoded is left out, so its dead letter has no key
+/// and no value. A damaged record causes no error here, because the damage may be the very reason why the record needs a dead letter.
+fn decoded(batches: Bytes, first: i64, end: i64, bytes_max: usize) -> (Originals, i64) {
+    let mut originals = Originals::new();
+    let mut bytes = 0;
+    let mut covered = first + 1;
+    for batch in Batches::new(batches).map_while(Result::ok) {
+        let is_control = matches!(batch.header(), AnyHeader::Batch(header) if header.attributes.is_control());
+        let mut records = batch.records(Limits::default()).ok().filter(|_| !is_control);
+        while let Some(record) = records.as_mut().and_then(|records| records.next().ok()?) {
+            let size = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+            if record.offset.0 >= end || bytes > bytes_max {
+                return (originals, end.min(record.offset.0));
+            }
+            if record.offset.0 >= first && size <= bytes_max {
+                bytes += size;
+                originals.insert(
+                    record.offset.0,
+                    (record.key.map(<[u8]>::to_vec), record.value.map(<[u8]>::to_vec)),
+                );
+            }
+        }
+        covered = covered.max(batch.last_offset().0 + 1);
+    }
+    (originals, end.min(covered))
+}

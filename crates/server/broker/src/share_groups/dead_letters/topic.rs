@@ -1,0 +1,115 @@
+//! A group's topic for dead letters: whether it can take them, and its creation.
+
+use config::{GroupConfig, TopicConfig};
+use metadata::{ConfigResource, MetadataImage};
+use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
+use types::{PartitionIndex, TopicIdPartition};
+
+use crate::leaders::WriteFailure;
+use crate::share_groups::ShareGroups;
+
+/// The topic setting that allows share groups to write dead letters to the topic.
+const ENABLE: &str = "errors.deadletterqueue.group.enable";
+
+/// No uncompressed batch with a dead letter is smaller: the batch header and the fixed texts of the letter's headers need more.
+const BATCH_BYTES_MIN: i32 = 200;
+
+impl ShareGroups {
+    /// The partition that receives the dead letters of a source partition, and the size limit of a batch in that partition. Creates a
+    /// missing dead-letter topic if the settings allow automatic creation.
+    pub(super) async fn destination(
+        &self,
+        config: &GroupConfig,
+        source: PartitionIndex,
+    ) -> Result<(TopicIdPartition, usize), WriteFailure> {
+        let name = &config.errors_deadletterqueue_topic_name;
+        let metadata = self.parts.leaders.partitions.metadata();
+        if self.why_topic_is_unusable(config, &metadata.image()).is_none()
+            && metadata.image().topics.by_name(name).is_none()
+        {
+            self.create(name).await?;
+        }
+        let image = metadata.image();
+        if let Some(reason) = self.why_topic_is_unusable(config, &image) {
+            return Err(WriteFailure::Refused(format!("errors.deadletterqueue.topic.name={name}: {reason}")));
+        }
+        let topic = image.topics.by_name(name).ok_or("the new topic is not known here yet")?;
+        let bytes_max = batch_bytes_max(&self.parts.config.topic(&image, name));
+        let partition = PartitionIndex(source.0 % i32::try_from(topic.partitions.len().max(1))?);
+        Ok((TopicIdPartition { topic_id: topic.id, partition }, bytes_max.unsigned_abs() as usize))
+    }
+
+    /// Whether the settings of `topic` allow share groups to write dead letters to that topic.
+    pub(crate) fn takes_letters(image: &MetadataImage, topic: &str) -> bool {
+        image
+            .configs
+            .of(&ConfigResource::topic(topic))
+            .get(ENABLE)
+            .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+    }
+
+    /// Why a group gets no dead letters although its settings name a dead-letter topic.
+    pub(crate) fn why_no_letters(&self, config: &GroupConfig) -> Option<&'static str> {
+        if config.errors_deadletterqueue_topic_name.is_empty() {
+            None
+        } else if self.version() < 2 {
+            Some("share.version is below 2")
+        } else {
+            self.why_topic_is_unusable(config, &self.parts.leaders.partitions.metadata().image())
+        }
+    }
+
+    /// Why a group's dead-letter topic cannot be used. The text omits the topic name, because the client may not be allowed to see the
+    /// topic.
+    fn why_topic_is_unusable(&self, config: &GroupConfig, image: &MetadataImage) -> Option<&'static str> {
+        let name = &config.errors_deadletterqueue_topic_name;
+        if name.is_empty() || !name.starts_with(&config.errors_deadletterqueue_topic_name_prefix) {
+            Some("that name does not begin with errors.deadletterqueue.topic.name.prefix")
+        } else if image.topics.by_name(name).is_none() {
+            (!config.errors_deadletterqueue_auto_create_topics_enable).then_some("that topic does not exist")
+        } else if !Self::takes_letters(image, name) {
+            Some("that topic does not have errors.deadletterqueue.group.enable=true")
+        } else {
+            let topic = self.parts.config.topic(image, name);
+            if topic.cleanup_policy.compact && !config.errors_deadletterqueue_copy_record_enable {
+                Some("that topic is compacted, and letters without a copy of the record have no key")
+            } else {
+                (batch_bytes_max(&topic) < BATCH_BYTES_MIN)
+                    .then_some("that topic's max.message.bytes is too small for a letter")
+            }
+        }
+    }
+
+    async fn create(&self, name: &str) -> Result<(), WriteFailure> {
+        let configs = [(ENABLE, "true"), ("message.timestamp.type", "CreateTime")].map(|(name, value)| {
+            CreatableTopicConfig {
+                name: name.to_owned(),
+                value: Some(value.to_owned()),
+                ..Default::default()
+            }
+        });
+        let topic = CreatableTopic {
+            name: name.to_owned(),
+            num_partitions: -1,
+            replication_factor: -1,
+            configs: configs.into(),
+            ..Default::default()
+        };
+        let refused =
+            self.parts.creation.create(vec![topic], None).await?.into_iter().find_map(|(_, refused)| refused);
+        match (self.parts.leaders.partitions.metadata().image().topics.by_name(name), refused) {
+            (Some(_), _) => Ok(()),
+            (None, Some((code, message))) => {
+                let reason =
+                    format!("the topic {name} is not created: {code} {}", message.unwrap_or_default());
+                Err(WriteFailure::of_code(code, reason))
+            }
+            (None, None) => Err("the new topic is not known here yet".into()),
+        }
+    }
+}
+
+/// The size of the largest uncompressed batch that a topic takes.
+fn batch_bytes_max(topic: &TopicConfig) -> i32 {
+    topic.max_message_bytes.min(topic.segment_bytes)
+}
