@@ -117,7 +117,9 @@ impl BackgroundCalls {
     }
 }
 
-async fn new_producer_id(client: &NetworkClient) -> Result<(ProducerId, ProducerEpoch), ClientError> {
+pub(super) async fn new_producer_id(
+    client: &NetworkClient,
+) -> Result<(ProducerId, ProducerEpoch), ClientError> {
     let request = InitProducerIdRequest {
         transactional_id: None,
         transaction_timeout_ms: i32::MAX,

@@ -35,6 +35,8 @@ mod leaders;
 pub mod partitioner;
 mod produce_call;
 mod produce_requests;
+#[doc(hidden)]
+pub mod repeatable;
 mod response_handler;
 mod round_robin;
 mod sender;

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
+use serde::{Deserialize, Serialize};
+
 /// Adjacent letters: `0:17`, `0:17-20`, or `0:17-` for all from there on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LetterRange {
@@ -40,7 +42,8 @@ impl fmt::Display for LetterRange {
 }
 
 /// Ranges that do not touch each other: the last offset of each, by its partition and its first offset.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Vec<String>", into = "Vec<String>")]
 pub(super) struct LetterSet(BTreeMap<(i32, i64), i64>);
 
 impl LetterSet {
@@ -52,6 +55,35 @@ impl LetterSet {
             (new.first, new.last) = (new.first.min(old.first), new.last.max(old.last));
         }
         self.0.insert((new.partition, new.first), new.last);
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        other.ranges().for_each(|range| self.insert(range));
+    }
+
+    pub(super) fn subtract(&mut self, other: &Self) {
+        for gone in other.ranges() {
+            while let Some(old) = self.overlap(gone) {
+                self.0.remove(&(old.partition, old.first));
+                if old.first < gone.first {
+                    self.0.insert((old.partition, old.first), gone.first - 1);
+                }
+                if old.last > gone.last {
+                    self.0.insert((old.partition, gone.last + 1), old.last);
+                }
+            }
+        }
+    }
+
+    pub(super) fn intersection(&self, other: &Self) -> Self {
+        let (mut only_here, mut both) = (self.clone(), self.clone());
+        only_here.subtract(other);
+        both.subtract(&only_here);
+        both
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     /// Its last range that has a letter of `wanted`.
@@ -81,6 +113,19 @@ impl FromIterator<LetterRange> for LetterSet {
     }
 }
 
+/// Invalid names are ignored.
+impl From<Vec<String>> for LetterSet {
+    fn from(names: Vec<String>) -> Self {
+        names.iter().filter_map(|name| name.parse().ok()).collect()
+    }
+}
+
+impl From<LetterSet> for Vec<String> {
+    fn from(set: LetterSet) -> Self {
+        set.names()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -96,6 +141,15 @@ mod tests {
             let set: LetterSet = given.split(' ').map(|range| range.parse().expect("a range")).collect();
             assert_eq!(set.names().join(" "), expected);
         }
+    }
+
+    #[test]
+    fn an_intersection_cuts_ranges_at_both_ends() {
+        let set = |names: &str| LetterSet::from(Vec::from_iter(names.split(' ').map(str::to_owned)));
+        assert_eq!(
+            set("0:0-9 0:20- 1:5").intersection(&set("0:0 0:3-4 0:9-21 0:30-")),
+            set("0:0 0:3-4 0:9 0:20-21 0:30-")
+        );
     }
 
     #[test]

@@ -40,15 +40,14 @@ pub(super) struct Letters<'a> {
     reader: &'a mut Reader,
     pub(super) topic: String,
     pub(super) receipts: Receipts,
-    sent: LetterSet,
-    /// Whether those that were sent back are returned, too.
-    includes_sent: bool,
-    left: VecDeque<(TopicPartition, Range<i64>)>,
+    /// The offsets that the arguments name, as far as the topic has them.
+    pub(super) chosen: LetterSet,
+    left: VecDeque<LetterRange>,
     returned: LetterSet,
 }
 
 impl<'a> Letters<'a> {
-    /// The named letters, or all that wait.
+    /// No letter is selected yet.
     pub(super) async fn open(
         admin: &Admin,
         arguments: &'a LetterArguments,
@@ -61,57 +60,66 @@ impl<'a> Letters<'a> {
         let Some(described) = log::find_topic(admin, &topic).await? else {
             return Err(missing::topic(admin, &topic).await);
         };
-        let includes_sent = !arguments.letters.is_empty();
         let indexes = described.partitions.iter().map(|it| it.index.0);
-        let wanted: LetterSet = match includes_sent {
-            true => arguments.letters.iter().copied().collect(),
-            false => {
+        let wanted: LetterSet = match arguments.letters.is_empty() {
+            false => arguments.letters.iter().copied().collect(),
+            true => {
                 indexes.clone().map(|partition| LetterRange { partition, first: 0, last: i64::MAX }).collect()
             }
         };
-        let mut left = VecDeque::new();
+        let mut chosen = LetterSet::default();
         for ranges in Vec::from_iter(wanted.ranges()).chunk_by(|one, next| one.partition == next.partition) {
             let Some(index) = indexes.clone().find(|index| *index == ranges[0].partition) else { continue };
             let partition = TopicPartition::new(topic.as_str(), index);
             let Range { start, end } = log::extent(admin, &partition).await?;
-            left.extend(
-                ranges
-                    .iter()
-                    .map(|it| (partition.clone(), it.first.max(start)..it.last.saturating_add(1).min(end))),
-            );
+            let present = ranges.iter().map(|it| LetterRange {
+                first: it.first.max(start),
+                last: it.last.min(end - 1),
+                ..*it
+            });
+            present.filter(|it| it.first <= it.last).for_each(|range| chosen.insert(range));
         }
-        let receipts = Receipts::of(&described);
-        let sent = receipts.read(admin, reader).await?;
+        let mut receipts = Receipts::of(&described, &arguments.group);
+        receipts.read(admin, reader).await?;
         Ok(Self {
             arguments,
             reader,
             topic,
             receipts,
-            sent,
-            includes_sent,
-            left,
+            chosen,
+            left: VecDeque::new(),
             returned: LetterSet::default(),
         })
     }
 
-    pub(super) fn include_sent(&mut self) {
-        self.includes_sent = true;
+    /// The named letters; without names, all that were not sent back.
+    pub(super) fn named_or_waiting(&self) -> LetterSet {
+        let mut letters = self.chosen.clone();
+        if self.arguments.letters.is_empty() {
+            letters.subtract(&self.receipts.journal.sent);
+        }
+        letters
+    }
+
+    /// Lets [`Self::next`] go through those of `letters` that are chosen.
+    pub(super) fn select(&mut self, letters: &LetterSet) {
+        self.left = letters.intersection(&self.chosen).ranges().collect();
     }
 
     pub(super) fn was_sent(&self, letter: &Letter) -> bool {
-        self.sent.overlap(letter.name()).is_some()
+        self.receipts.journal.sent.overlap(letter.name()).is_some()
     }
 
     pub(super) async fn next(&mut self) -> Result<Option<Letter>, Failure> {
-        while let Some((partition, offsets)) = self.left.front_mut() {
-            let Some(record) = self.reader.first(partition, offsets.clone()).await? else {
+        while let Some(range) = self.left.front_mut() {
+            let partition = TopicPartition::new(self.topic.as_str(), range.partition);
+            let Some(record) = self.reader.first(&partition, range.first..range.last + 1).await? else {
                 self.left.pop_front();
                 continue;
             };
-            let letter = Letter { partition: partition.partition.0, record };
-            let skipped = self.sent.overlap(letter.name()).filter(|_| !self.includes_sent);
-            offsets.start = skipped.unwrap_or(letter.name()).last.saturating_add(1);
-            if skipped.is_none() && letter.header("group") == Some(&self.arguments.group) {
+            range.first = record.offset + 1;
+            let letter = Letter { partition: range.partition, record };
+            if letter.header("group") == Some(&self.arguments.group) {
                 self.returned.insert(letter.name());
                 return Ok(Some(letter));
             }

@@ -10,6 +10,7 @@ use terminal::output::{Column, Report, Value, View, column, wide};
 use super::letter::Letter;
 use super::letters::{LetterArguments, Letters};
 use super::log::Reader;
+use crate::any_group;
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 
@@ -47,6 +48,7 @@ pub struct DeadLettersArguments {
 
 pub(crate) fn list(arguments: &DeadLettersArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     caller.ask(&arguments.ask, async |admin| {
+        any_group::warn_of_dropped_letters(admin, &arguments.which.group, caller).await;
         let mut reader = Reader::new(admin, arguments.ask.cluster.timeout);
         let shown = show(arguments, caller, admin, &mut reader).await;
         reader.close().await;
@@ -61,9 +63,7 @@ async fn show(
     reader: &mut Reader,
 ) -> Result<(), Failure> {
     let (mut letters, mut items) = (Letters::open(admin, &arguments.which, reader).await?, Vec::new());
-    if arguments.all {
-        letters.include_sent();
-    }
+    letters.select(&if arguments.all { letters.chosen.clone() } else { letters.named_or_waiting() });
     let unlisted = loop {
         match letters.next().await? {
             Some(letter) if items.len() < arguments.limit.get() => items.push(item(&letter, &letters)),

@@ -1,16 +1,16 @@
-//! Reads committed records by their offsets, and writes records as they were read.
+//! Reads records by their offsets.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 
 use client::admin::{Admin, OffsetSpec, TopicDescription};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
-use client::producer::{Codec, Compression, Delivery, HeaderRef, Producer, ProducerConfig, ProducerRecord};
+use client::producer::Codec;
 use client::{AutoCreate, ClientError};
 use record_formats::for_each_record;
 use terminal::failure::{Failure, FailureClass};
-use types::{ErrorCode, Offset, PartitionIndex, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 /// The memory for records that are read ahead: a small batch may be huge after decompression.
 pub(super) const KEPT_BYTES_MAX: usize = 16 << 20;
@@ -25,6 +25,8 @@ pub(super) struct Record {
     pub(super) headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
     /// That of its batch. Without it, the record may be too large for its topic.
     pub(super) codec: Option<Codec>,
+    /// The producer id of its batch.
+    pub(super) producer_id: Option<i64>,
 }
 
 impl Record {
@@ -56,7 +58,7 @@ pub(super) async fn end_of(
     offset(admin, partition, OffsetSpec::Latest, level).await
 }
 
-/// The offsets that a [`Reader`] can read now.
+/// The offsets that a [`Reader`] of committed records can read now.
 pub(super) async fn extent(admin: &Admin, partition: &TopicPartition) -> Result<Range<i64>, ClientError> {
     let level = IsolationLevel::ReadCommitted;
     Ok(offset(admin, partition, OffsetSpec::Earliest, level).await?..end_of(admin, partition, level).await?)
@@ -87,9 +89,14 @@ pub(super) struct Reader {
 }
 
 impl Reader {
+    /// A reader of committed records.
     pub(super) fn new(admin: &Admin, timeout: Duration) -> Self {
+        Self::with_level(admin, timeout, IsolationLevel::ReadCommitted)
+    }
+
+    pub(super) fn with_level(admin: &Admin, timeout: Duration, isolation_level: IsolationLevel) -> Self {
         let config = ConsumerConfig {
-            isolation_level: IsolationLevel::ReadCommitted,
+            isolation_level,
             // Retention may delete records while they are read.
             offset_reset: OffsetReset::Earliest,
             allow_auto_create_topics: false,
@@ -105,7 +112,7 @@ impl Reader {
         }
     }
 
-    /// The first record in `offsets`, which are within the [`extent`] of the partition.
+    /// The first record in `offsets`, which end at or before the end of the partition.
     pub(super) async fn first(
         &mut self,
         partition: &TopicPartition,
@@ -179,58 +186,11 @@ fn keep(fetched: &PartitionRecords, records: &mut VecDeque<Record>) -> Result<i6
             value: owned(record.value),
             headers: record.headers.iter().map(|it| (it.key.to_vec(), owned(it.value))).collect(),
             codec: batch.and_then(|batch| batch.attributes.codec().ok()),
+            producer_id: batch.map(|batch| batch.producer_id.0),
         };
         bytes += record.memory_bytes();
         records.push_back(record);
         ControlFlow::Continue(())
     })?;
     Ok(ended.break_value().unwrap_or(fetched.next_position).0)
-}
-
-/// A producer for each codec.
-pub(super) struct Writer<'a> {
-    admin: &'a Admin,
-    timeout: Duration,
-    producers: BTreeMap<Codec, Producer>,
-}
-
-impl<'a> Writer<'a> {
-    pub(super) fn new(admin: &'a Admin, timeout: Duration) -> Self {
-        Self { admin, timeout, producers: BTreeMap::new() }
-    }
-
-    /// The record gets the present time: with its own, retention might delete it at once.
-    pub(super) async fn send(
-        &mut self,
-        topic: &str,
-        partition: Option<PartitionIndex>,
-        record: &Record,
-    ) -> Result<Delivery, Failure> {
-        let codec = record.codec.unwrap_or(Codec::None);
-        if !self.producers.contains_key(&codec) {
-            let defaults = ProducerConfig::default();
-            let config = ProducerConfig {
-                compression: Compression::of(codec),
-                delivery_timeout: self.timeout,
-                max_block: self.timeout,
-                // The topic decides how large a record may be.
-                max_request_size: defaults.buffer_memory,
-                ..defaults
-            };
-            let (client, entropy) = (self.admin.client().clone(), connection::entropy()?);
-            self.producers.insert(codec, Producer::new(client, config, io::Clock::System, entropy));
-        }
-        let headers: Vec<_> =
-            record.headers.iter().map(|(key, value)| HeaderRef { key, value: value.as_deref() }).collect();
-        let (key, value) = (record.key.as_deref(), record.value.as_deref());
-        Ok(self.producers[&codec]
-            .send(ProducerRecord { topic, partition, timestamp: None, key, value, headers: &headers })
-            .await?)
-    }
-
-    pub(super) async fn close(self) {
-        for producer in self.producers.into_values() {
-            producer.close().await;
-        }
-    }
 }

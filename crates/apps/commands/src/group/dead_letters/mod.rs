@@ -7,11 +7,15 @@
 //! | `letter_set` | sets of letters, as people and receipts name them |
 //! | `letters` | the letters of one group, one after the other |
 //! | `receipts` | the topic that says which were sent back |
+//! | `journal` | what the receipts say, and what follows after an interruption: pure rules |
+//! | `batches` | the records to send, by partition and batch: pure rules |
 //! | `originals` | looks for the record that a letter names |
 //! | `verdict` | what is sent for a letter, or why nothing is: pure rules |
 //! | `outcomes` | the report of `send_back` |
-//! | `log` | reads records by offset, and writes them |
+//! | `log` | reads records by offset |
 
+mod batches;
+mod journal;
 mod letter;
 mod letter_set;
 mod letters;

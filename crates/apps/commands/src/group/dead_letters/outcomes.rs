@@ -6,8 +6,7 @@ use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, Value, View, column, words};
 use types::TopicPartition;
 
-use super::letter::Letter;
-use super::letter_set::LetterSet;
+use super::letter_set::{LetterRange, LetterSet};
 use super::verdict::Obstacle;
 use crate::arguments::ChangeArguments;
 
@@ -44,7 +43,12 @@ pub(super) struct Outcomes {
 }
 
 impl Outcomes {
-    pub(super) fn add(&mut self, letter: &Letter, outcome: Result<Outcome, Failure>) {
+    pub(super) fn add(
+        &mut self,
+        letter: LetterRange,
+        origin: Option<TopicPartition>,
+        outcome: Result<Outcome, Failure>,
+    ) {
         let outcome = outcome.unwrap_or_else(|failure| {
             if self.failures.len() < FAILURES_MAX
                 && !self.failures.iter().any(|known| known.each() == failure.each())
@@ -53,8 +57,8 @@ impl Outcomes {
             }
             Outcome::Failed
         });
-        let (letters, count) = self.rows.entry((outcome, letter.origin().map(|it| it.0))).or_default();
-        letters.insert(letter.name());
+        let (letters, count) = self.rows.entry((outcome, origin)).or_default();
+        letters.insert(letter);
         *count += 1;
     }
 

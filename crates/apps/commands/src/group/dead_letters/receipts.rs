@@ -5,56 +5,57 @@
 
 use client::AutoCreate;
 use client::admin::{Admin, Effect, NewTopic, TopicDescription};
-use serde::{Deserialize, Serialize};
+use client::producer::{Producer, ProducerRecord};
 use terminal::failure::Failure;
 use types::{ErrorCode, TopicPartition};
 
+use super::journal::{Journal, Receipt};
 use super::letter::TOPIC_LENGTH_MAX;
-use super::letter_set::LetterSet;
-use super::log::{self, Reader, Record, Writer};
+use super::log::{self, Reader};
 
 const SUFFIX: &str = ".sent-back";
 
-/// The value of a record, as JSON.
-#[derive(Serialize, Deserialize)]
-struct Receipt {
-    topic_id: String,
-    letters: Vec<String>,
-}
-
-/// The receipts for a topic of dead letters, of all its groups.
+/// The receipts for a topic of dead letters, as one group sees them.
 pub(super) struct Receipts {
     partition: TopicPartition,
     topic_id: String,
     replicas: Option<i16>,
+    group: String,
+    /// What the receipts say that were read or written so far.
+    pub(super) journal: Journal,
 }
 
 impl Receipts {
-    pub(super) fn of(letters: &TopicDescription) -> Self {
+    pub(super) fn of(letters: &TopicDescription, group: &str) -> Self {
         let name = format!("{:.*}{SUFFIX}", TOPIC_LENGTH_MAX - SUFFIX.len(), letters.name);
         let replicas = letters.partitions.iter().filter_map(|it| it.replicas.len().try_into().ok()).min();
-        Self { partition: TopicPartition::new(name, 0), topic_id: letters.id.to_string(), replicas }
+        Self {
+            partition: TopicPartition::new(name, 0),
+            topic_id: letters.id.to_string(),
+            replicas,
+            group: group.to_owned(),
+            journal: Journal::default(),
+        }
     }
 
-    /// The letters that were sent back. Records that are no receipts are ignored.
-    pub(super) async fn read(&self, admin: &Admin, reader: &mut Reader) -> Result<LetterSet, Failure> {
-        let mut sent = LetterSet::default();
+    /// Fills the journal. Records that are no receipts are ignored.
+    pub(super) async fn read(&mut self, admin: &Admin, reader: &mut Reader) -> Result<(), Failure> {
         if log::find_topic(admin, &self.partition.topic).await?.is_none() {
-            return Ok(sent);
+            return Ok(());
         }
         let mut left = log::extent(admin, &self.partition).await?;
         while let Some(record) = reader.first(&self.partition, left.clone()).await? {
             left.start = record.offset + 1;
             let receipt = serde_json::from_slice::<Receipt>(&record.value.unwrap_or_default()).ok();
-            let names =
-                receipt.filter(|it| it.topic_id == self.topic_id).into_iter().flat_map(|it| it.letters);
-            names.filter_map(|name| name.parse().ok()).for_each(|range| sent.insert(range));
+            if let Some(receipt) = receipt.filter(|it| it.topic_id == self.topic_id) {
+                self.journal.replay(receipt, &self.group);
+            }
         }
-        Ok(sent)
+        Ok(())
     }
 
-    /// Creates their topic and writes an empty receipt: a user who may not do that must not send records.
-    pub(super) async fn prepare(&self, admin: &Admin, writer: &mut Writer<'_>) -> Result<(), Failure> {
+    /// Creates their topic if it is missing.
+    pub(super) async fn create_topic(&self, admin: &Admin) -> Result<(), Failure> {
         let name = &self.partition.topic;
         if log::find_topic(admin, name).await?.is_none() {
             let configs = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
@@ -73,16 +74,23 @@ impl Receipts {
             // Waits until the brokers know it.
             admin.client().topic(name, AutoCreate::Allowed).await?;
         }
-        self.write(&LetterSet::default(), writer).await
+        Ok(())
     }
 
-    pub(super) async fn write(&self, sent: &LetterSet, writer: &mut Writer<'_>) -> Result<(), Failure> {
-        let receipt = Receipt { topic_id: self.topic_id.clone(), letters: sent.names() };
-        let record = Record {
-            value: Some(serde_json::to_vec(&receipt).expect("it has only texts")),
-            ..Record::default()
-        };
-        writer.send(&self.partition.topic, Some(self.partition.partition), &record).await?.wait().await?;
+    /// Writes a receipt, and replays it. A dry run has no `producer`, and only replays it.
+    pub(super) async fn write(
+        &mut self,
+        receipt: Receipt,
+        producer: Option<&Producer>,
+    ) -> Result<(), Failure> {
+        let receipt = Receipt { topic_id: self.topic_id.clone(), group: Some(self.group.clone()), ..receipt };
+        if let Some(producer) = producer {
+            let value = serde_json::to_vec(&receipt).expect("it has only texts and numbers");
+            let (topic, partition) = (&*self.partition.topic, Some(self.partition.partition));
+            let record = ProducerRecord { topic, partition, value: Some(&value), ..Default::default() };
+            producer.send(record).await?.wait().await?;
+        }
+        self.journal.replay(receipt, &self.group);
         Ok(())
     }
 }

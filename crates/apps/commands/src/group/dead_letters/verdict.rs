@@ -26,6 +26,8 @@ pub(super) enum Obstacle {
     Compacted,
     #[error("the topic may be compacted: this user cannot see its settings")]
     UnknownPolicy,
+    #[error("an interrupted run may have sent it; --again sends it anyway")]
+    Unconfirmed,
 }
 
 /// What is known about the partition that a letter names.
