@@ -3,6 +3,7 @@
 mod group;
 mod partitions;
 mod reading;
+mod share;
 
 use clap::{Args, ValueEnum};
 use client::NetworkClient;
@@ -60,6 +61,11 @@ pub struct ConsumeArguments {
     /// the first record with --from-beginning or --exit-at-end.
     #[arg(short, long, value_name = "GROUP", add = completion::groups(), conflicts_with_all = ["offset", "partitions"], help_heading = "Group")]
     pub group: Option<String>,
+
+    /// Work on a queue as a member of this share group (KIP-932): each record goes to one member, and is accepted when it is printed.
+    /// The group's share.auto.offset.reset says where a new group starts.
+    #[arg(long, value_name = "GROUP", add = completion::groups(), conflicts_with_all = share::CONFLICTS, help_heading = "Group")]
+    pub share: Option<String>,
 
     /// What assigns the partitions: the leader of the group (classic), or its coordinator (consumer,
     /// KIP-848).
@@ -196,6 +202,9 @@ pub fn consume(arguments: &ConsumeArguments) -> Result<(), Failure> {
     let mut printer = Printer::new(arguments.layout(), arguments.key.clone(), arguments.count);
     let runtime = connection::runtime()?;
     let ended = connection::block_on(&runtime, async {
+        if let Some(group) = &arguments.share {
+            return share::print_records(arguments, group, printer).await;
+        }
         let (client, config) = arguments.consumer().map_err(Stop::Failed)?;
         match config.group_id {
             Some(_) => group::print_records(arguments, config, &client, printer).await,

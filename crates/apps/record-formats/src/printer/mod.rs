@@ -1,5 +1,6 @@
 //! Prints the records of `milena consume` on standard output.
 
+mod locked;
 mod table;
 
 use std::io::{self, BufWriter, Stdout, Write};
@@ -7,7 +8,7 @@ use std::ops::ControlFlow;
 
 use client::ClientError;
 use client::consumer::PartitionRecords;
-use record::RecordView;
+use record::{BatchHeader, RecordView};
 use terminal::failure::Failure;
 use types::{Offset, TopicPartition};
 
@@ -83,14 +84,12 @@ impl Printer {
     pub fn print(&mut self, records: &PartitionRecords, end: Offset) -> Result<Offset, Stop> {
         let printed = self.try_print(records, end);
         if matches!(printed, Err(Stop::Output(_))) {
-            // The buffer cannot be written, so it must not be flushed again on drop.
-            let _ = std::mem::replace(&mut self.output, output()).into_parts();
+            self.discard_buffer();
         }
         printed
     }
 
     fn try_print(&mut self, records: &PartitionRecords, end: Offset) -> Result<Offset, Stop> {
-        let TopicPartition { topic, partition } = &records.partition;
         let mut next = records.next_position;
         let stopped = records.for_each_with_batch(|batch, record| {
             if record.offset >= end || self.left == 0 {
@@ -100,26 +99,9 @@ impl Printer {
             if self.key.as_ref().is_some_and(|key| record.key != Some(key.as_bytes())) {
                 return ControlFlow::Continue(());
             }
-            self.left -= 1;
-            self.printed += 1;
-            let printed = match &mut self.layout {
-                Layout::Table(table) => match table.write(&mut self.output, &record) {
-                    Ok(Err(failure)) => return ControlFlow::Break(Err(Stop::Failed(failure))),
-                    Ok(Ok(())) => Ok(()),
-                    Err(error) => Err(error),
-                },
-                Layout::Format(format) => {
-                    let place = Place { topic, partition: partition.0, batch, number: self.printed };
-                    format.write(&mut self.output, place, &record)
-                }
-                Layout::Json => record_json::write(&mut self.output, topic, partition.0, &record),
-                Layout::Value { key_separator } => {
-                    write_value(&mut self.output, key_separator.as_deref(), &record)
-                }
-            };
-            match printed {
+            match self.write(&records.partition, batch, &record) {
                 Ok(()) => ControlFlow::Continue(()),
-                Err(error) => ControlFlow::Break(Err(Stop::Output(error))),
+                stopped => ControlFlow::Break(stopped),
             }
         })?;
         if let ControlFlow::Break(Err(stop)) = stopped {
@@ -127,6 +109,39 @@ impl Printer {
         }
         self.output.flush().map_err(Stop::Output)?;
         Ok(next)
+    }
+
+    /// Writes one record into the buffer, and counts it.
+    #[inline]
+    fn write(
+        &mut self,
+        TopicPartition { topic, partition }: &TopicPartition,
+        batch: Option<&BatchHeader>,
+        record: &RecordView<'_>,
+    ) -> Result<(), Stop> {
+        self.left -= 1;
+        self.printed += 1;
+        let printed = match &mut self.layout {
+            Layout::Table(table) => match table.write(&mut self.output, record) {
+                Ok(Err(failure)) => return Err(Stop::Failed(failure)),
+                Ok(Ok(())) => Ok(()),
+                Err(error) => Err(error),
+            },
+            Layout::Format(format) => {
+                let place = Place { topic, partition: partition.0, batch, number: self.printed };
+                format.write(&mut self.output, place, record)
+            }
+            Layout::Json => record_json::write(&mut self.output, topic, partition.0, record),
+            Layout::Value { key_separator } => {
+                write_value(&mut self.output, key_separator.as_deref(), record)
+            }
+        };
+        printed.map_err(Stop::Output)
+    }
+
+    /// Drops a buffer that cannot be written, so that it is not flushed again on drop.
+    fn discard_buffer(&mut self) {
+        let _ = std::mem::replace(&mut self.output, output()).into_parts();
     }
 }
 
