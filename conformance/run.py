@@ -92,6 +92,7 @@ SUITES = [
     "cluster_tools",
     "cluster_share_groups",
     "share_groups_corners",
+    "share_groups_faults",
     "share_groups_operations",
     "cluster_moves",
     "cluster_move_corners",

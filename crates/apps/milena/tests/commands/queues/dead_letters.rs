@@ -7,13 +7,13 @@ use super::{create_jobs, done, expect_metrics, produce, queue};
 use crate::commands::node::Node;
 
 /// A letter with only the headers that Kafka always writes.
-fn letter(group: &str, topic: &str, offset: impl ToString, copy: Option<&str>) -> Value {
+pub(super) fn letter(group: &str, topic: &str, offset: impl ToString, copy: Option<&str>) -> Value {
     let headers = [("group", group), ("topic", topic), ("partition", "0"), ("offset", &offset.to_string())];
     json!({"value": copy, "headers": headers.map(|(key, value)| json!({"key": format!("__dlq.errors.{key}"), "value": value}))})
 }
 
 /// Checks the exit code, and how each row begins.
-fn send_back(node: &Node, options: &str, code: i32, rows: &[&str]) {
+pub(super) fn send_back(node: &Node, options: &str, code: i32, rows: &[&str]) {
     let verb = ["group", "send-back", "workers", "-o", "template={name} {outcome}: {reason}"];
     let told = node.ask(&Vec::from_iter(verb.into_iter().chain(options.split(' '))));
     assert_eq!((told.code, told.out.lines().count()), (Some(code), rows.len()), "{told:?}");
@@ -21,7 +21,7 @@ fn send_back(node: &Node, options: &str, code: i32, rows: &[&str]) {
 }
 
 /// The key, the value and the number of headers of each record, after the first ones.
-fn records(node: &Node, topic: &str, skipped: usize) -> Value {
+pub(super) fn records(node: &Node, topic: &str, skipped: usize) -> Value {
     let lines = done(node, &format!("consume {topic} --from-beginning --exit-at-end --json"));
     let records = lines.lines().skip(skipped).map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
     records.map(|it| json!([it["key"], it["value"], it["headers"].as_array().map_or(0, Vec::len)])).collect()

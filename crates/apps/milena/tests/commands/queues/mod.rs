@@ -1,6 +1,9 @@
 //! Share groups: their records in flight, their metrics, what holds them back, and their resets.
 
+mod consume;
 mod dead_letters;
+mod interruptions;
+mod refused_letters;
 mod worker;
 
 use std::io::Write;
@@ -33,6 +36,9 @@ fn create_jobs(node: &Node, count: usize) {
 fn queue(count: usize) -> Node {
     let node = Node::start_with(&[
         "--ephemeral",
+        "--override=offsets.topic.num.partitions=1",
+        "--override=share.coordinator.state.topic.num.partitions=1",
+        "--override=group.share.assignment.interval.ms=0",
         "--override=milena.http.listener=127.0.0.1:0",
         "--override=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
         "--override=allow.everyone.if.no.acl.found=true",
@@ -119,4 +125,25 @@ fn offsets_are_copied_between_types_of_groups_and_all_of_one_type_are_reset_toge
     let described = done(&node, "group describe helpers readers workers -o template={type}:{lag}");
     assert_eq!(described, "share:1\nclassic:2\nshare:1\n");
     node.refused(&["group", "in-flight", "readers"], 2, "readers is a classic group");
+}
+
+#[test]
+fn after_a_restart_an_acknowledgement_of_the_old_session_is_refused_and_its_record_comes_again() {
+    let data = tempfile::tempdir().expect("a directory");
+    let start = || {
+        Node::start_with(&[
+            &format!("--data-dir={}", data.path().display()),
+            "--override=offsets.topic.num.partitions=1",
+            "--override=share.coordinator.state.topic.num.partitions=1",
+        ])
+    };
+    let node = start();
+    create_jobs(&node, 1);
+    let mut worker = Worker::of(&node, "workers");
+    worker.fetch(&[], 1);
+    node.stop();
+    let node = start();
+    worker.reconnect(&node);
+    assert_eq!(worker.ask(&[(0..=0, ACCEPT)], 0).error_code, types::ErrorCode::ShareSessionNotFound.code());
+    assert_eq!(done(&node, "consume jobs --share workers --count 1"), "v0\n");
 }

@@ -33,6 +33,27 @@ impl Worker {
 
     /// Acknowledges records, and then locks exactly `count` others.
     pub(super) fn fetch(&mut self, said: &[(RangeInclusive<i64>, i8)], count: i32) {
+        let answer = self.ask(said, count);
+        let partitions = || answer.responses.iter().flat_map(|topic| &topic.partitions);
+        let locked: i64 = partitions()
+            .flat_map(|it| &it.acquired_records)
+            .map(|it| it.last_offset - it.first_offset + 1)
+            .sum();
+        assert!(
+            answer.error_code == 0
+                && partitions().all(|it| it.acknowledge_error_code == 0)
+                && locked == i64::from(count),
+            "{answer:?}"
+        );
+    }
+
+    /// Goes on with its session on a new connection.
+    pub(super) fn reconnect(&mut self, node: &Node) {
+        self.wire = Wire::to(&node.bootstrap);
+    }
+
+    /// Sends a ShareFetch with acknowledgements, for `count` records.
+    pub(super) fn ask(&mut self, said: &[(RangeInclusive<i64>, i8)], count: i32) -> ShareFetchResponse {
         let batches = said.iter().map(|(offsets, kind)| AcknowledgementBatch {
             first_offset: *offsets.start(),
             last_offset: *offsets.end(),
@@ -54,17 +75,6 @@ impl Worker {
             ..Default::default()
         };
         self.epoch += 1;
-        let answer: ShareFetchResponse = self.wire.ask(api::SHARE_FETCH, 2, &request);
-        let partitions = || answer.responses.iter().flat_map(|topic| &topic.partitions);
-        let locked: i64 = partitions()
-            .flat_map(|it| &it.acquired_records)
-            .map(|it| it.last_offset - it.first_offset + 1)
-            .sum();
-        assert!(
-            answer.error_code == 0
-                && partitions().all(|it| it.acknowledge_error_code == 0)
-                && locked == i64::from(count),
-            "{answer:?}"
-        );
+        self.wire.ask(api::SHARE_FETCH, 2, &request)
     }
 }
