@@ -1,4 +1,4 @@
-//! The programs in docs/client.md are the examples of this crate, and work with a node.
+//! The programs in docs/client.md and docs/share-groups.md are the examples of this crate, and work with a node.
 
 #[path = "../examples/bills.rs"]
 #[allow(dead_code, reason = "the test calls what `main` calls")]
@@ -19,11 +19,12 @@ use milena_client::share_consumer::ShareConsumer;
 use milena_client::{Offset, TopicPartition};
 use milena_embedded::Milena;
 
-const PAGE: &str = include_str!("../../../../docs/client.md");
+const PAGES: &str =
+    concat!(include_str!("../../../../docs/client.md"), include_str!("../../../../docs/share-groups.md"));
 
 #[test]
-fn the_page_shows_the_examples_as_they_are() {
-    let blocks = PAGE.split("```rust\n").skip(1).map(|rest| rest.split("```").next().unwrap_or_default());
+fn the_pages_show_the_examples_as_they_are() {
+    let blocks = PAGES.split("```rust\n").skip(1).map(|rest| rest.split("```").next().unwrap_or_default());
     let examples = [
         include_str!("../examples/orders.rs"),
         include_str!("../examples/bills.rs"),

@@ -52,6 +52,7 @@ const NOT_RUN: &[&str] = &[
 /// The pages with snippets in Rust, and the file that runs them.
 const RUST_PAGES: &[(&str, &str)] = &[
     ("docs/client.md", "crates/client/milena-client/tests/page.rs"),
+    ("docs/share-groups.md", "crates/client/milena-client/tests/page.rs"),
     ("docs/embedding.md", "crates/apps/milena-embedded/src/lib.rs"),
 ];
 
