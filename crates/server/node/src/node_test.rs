@@ -171,7 +171,7 @@ async fn a_log_that_no_topic_claims_is_set_aside_and_one_being_deleted_goes_on()
 
     let mut node = start(&disk).await;
     let report = node.open(Silent).await.expect("opened");
-    assert_eq!((report.opened, report.failed, report.stray), (1, 0, 1));
+    assert_eq!((report.opened, report.failed, report.stray), (1, 0, 2));
     let names: Vec<String> = environment
         .disk
         .read_directory(std::path::Path::new("/data"))
@@ -183,7 +183,10 @@ async fn a_log_that_no_topic_claims_is_set_aside_and_one_being_deleted_goes_on()
         names.iter().any(|name| name.starts_with("stranger-0.") && name.ends_with("-stray")),
         "{names:?}"
     );
-    assert!(!names.iter().any(|name| name.ends_with("-future")), "a copy of no partition is removed");
+    assert!(
+        names.iter().any(|name| name.starts_with("moving-0.") && name.ends_with("-stray")),
+        "a copy without a log is set aside"
+    );
     node.broker().partitions().log_dirs().remove_deleted(i64::MAX).expect("removed");
     assert!(
         !environment

@@ -18,6 +18,7 @@ use types::Offset;
 use crate::checkpoint::{LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA};
 use crate::files::{CLEANED, FileKind, FileName, LogDirectory};
 use crate::log::State;
+use crate::open::end_of_copy;
 use crate::segment::Segment;
 use crate::{IoMode, Log, LogError, OpenFiles};
 
@@ -78,6 +79,11 @@ impl FutureLog {
     pub(crate) fn new(log: Arc<Log>, path: PathBuf) -> Self {
         let directory = LogDirectory::new(log.directory.disk.clone(), path, OpenFiles::default());
         Self { log, directory, copies: VecDeque::new(), has_begun: false }
+    }
+
+    /// Whether the directory has records beyond the end of the log. The first step would remove them.
+    pub(crate) fn is_ahead(&self) -> Result<bool, LogError> {
+        Ok(end_of_copy(&self.directory)? > Some(self.log.log_end_offset()))
     }
 
     /// Copies about `bytes_max` bytes. `None` while the log is being cleaned.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use metadata::MetadataImage;
 use storage::log_dirs::{DirectoryKind, FoundLog};
-use types::{Mutex, NodeId, TopicIdPartition, TopicPartition};
+use types::{ColdCollect, Mutex, NodeId, TopicIdPartition, TopicPartition};
 
 use super::hosting::{host, serve};
 use super::{settings, unopened};
@@ -105,8 +105,7 @@ pub async fn begin(
         .blocking()
         .run(move || {
             let dirs = creating.partitions().log_dirs();
-            let has_log = |copy: &&FoundLog| dirs.get(&copy.name.partition).is_some();
-            futures.iter().filter(has_log).for_each(|copy| dirs.resume_move(copy));
+            futures.iter().for_each(|copy| dirs.resume_move(copy));
             create_missing(&creating);
         })
         .await;
@@ -133,8 +132,21 @@ fn sort_out(broker: &Broker) -> Result<FoundLogs, BeginError> {
             copy.topic_id.and_then(|id| image.topics.partition(id, copy.name.partition.partition));
         partition.is_some_and(|partition| partition.directory(node_id) == Some(directory))
     };
-    for found in dirs.find_assigned(is_assigned)? {
+    let all = dirs.find_assigned(is_assigned)?;
+    let current = all.iter().filter(|found| found.name.kind == DirectoryKind::Current);
+    let with_log: BTreeSet<TopicPartition> = current.map(|found| found.name.partition.clone()).cold_collect();
+    for found in all {
+        let is_alone = !with_log.contains(&found.name.partition);
         match found.name.kind {
+            DirectoryKind::Delete | DirectoryKind::Future
+                if is_alone && is_missed(node_id, &image, &found) =>
+            {
+                dirs.keep_copy(&found);
+            }
+            DirectoryKind::Future if is_alone => {
+                dirs.set_copy_aside(&found);
+                stray += 1;
+            }
             DirectoryKind::Delete => dirs.resume_deletion(found, now_ms, delay_ms),
             // An operator has to decide about a stray log.
             DirectoryKind::Stray => {}
@@ -162,6 +174,12 @@ pub(super) fn is_claimed(node_id: NodeId, image: &MetadataImage, found: &FoundLo
     let is_same_topic = found.topic_id.is_none_or(|id| id == topic.id);
     let partition = topic.partition(found.name.partition.partition);
     is_same_topic && partition.is_some_and(|partition| partition.replicas.contains(&node_id))
+}
+
+/// Whether this broker should have records of the partition that `copy` belongs to. A replica that is just being added has none yet.
+fn is_missed(node_id: NodeId, image: &MetadataImage, copy: &FoundLog) -> bool {
+    let partition = copy.topic_id.and_then(|id| image.topics.partition(id, copy.name.partition.partition));
+    partition.is_some_and(|it| it.replicas.contains(&node_id) && !it.adding_replicas.contains(&node_id))
 }
 
 fn pop(queue: &Mutex<VecDeque<FoundLog>>) -> Option<FoundLog> {

@@ -42,6 +42,9 @@ impl LogDirs {
         let deleted = self.delete_current(partition, now_ms);
         // Afterwards: without a log, no other move begins.
         self.cancel_move(partition);
+        if matches!(deleted, Ok(true)) {
+            self.take_kept(partition).iter().for_each(|path| self.discard_copy(partition, path));
+        }
         deleted
     }
 

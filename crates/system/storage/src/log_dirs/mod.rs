@@ -15,6 +15,7 @@ mod describe;
 mod directory_name;
 mod find;
 mod findings;
+mod kept_copies;
 mod maintenance;
 mod moves;
 mod offline;
@@ -99,6 +100,8 @@ struct OpenLogs {
     being_made: BTreeMap<TopicPartition, usize>,
     /// Logs that are being copied to another data directory.
     moves: BTreeMap<TopicPartition, Arc<Move>>,
+    /// Copies of logs that are not removed, because of a failure.
+    kept: Vec<(TopicPartition, PathBuf)>,
     /// The data directories that were asked for, of partitions without a log.
     preferred: BTreeMap<TopicPartition, usize>,
     /// Data directories that get no new logs.

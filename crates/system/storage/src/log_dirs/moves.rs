@@ -14,7 +14,8 @@ use std::sync::{Arc, MutexGuard, RwLockReadGuard};
 use types::{Mutex, TopicPartition, Uuid};
 
 use super::{DeletedLog, DirectoryKind, DirectoryName, FoundLog, LogDirs, OpenLog, OpenLogs};
-use crate::checkpoint::PartitionMetadataFile;
+use crate::checkpoint::{LEADER_EPOCH_CHECKPOINT, PartitionMetadataFile};
+use crate::files::{CLEANED, FileName};
 use crate::future_log::{CopyProgress, FutureLog};
 use crate::{Log, LogError};
 
@@ -28,7 +29,7 @@ pub struct Move {
     /// The index of the data directory that it moves to.
     pub(super) directory: usize,
     name: DirectoryName,
-    path: PathBuf,
+    pub(super) path: PathBuf,
     copy: Mutex<FutureLog>,
     progress: Mutex<CopyProgress>,
 }
@@ -62,6 +63,13 @@ pub enum MoveError {
     /// One of the disks has failed, or is full.
     #[error(transparent)]
     Disk(#[from] LogError),
+}
+
+impl MoveError {
+    /// Whether a disk may be failing. A lack of room or of file descriptors is no such sign.
+    fn is_disk_failure(&self) -> bool {
+        matches!(self, Self::Disk(error) if !error.is_temporary())
+    }
 }
 
 impl Move {
@@ -108,6 +116,10 @@ impl LogDirs {
         }
         drop(open);
         self.cancel_move(partition);
+        // After a failed switch, the next start needs the copy under its name.
+        if !current.log.has_failed() {
+            self.set_kept_aside(partition);
+        }
         if current.directory == directory {
             return Ok(());
         }
@@ -121,8 +133,20 @@ impl LogDirs {
         Ok(())
     }
 
-    /// Continues a move of an earlier run, if the log is open in another directory; else the copy is removed.
+    /// Continues a move of an earlier run, if the log is open in another directory; else the copy is removed. If the log has
+    /// lost records that the copy has, the copy is renamed to `-stray`, and the move begins anew. Without an open log, nothing happens.
     pub fn resume_move(&self, found: &FoundLog) {
+        let partition = &found.name.partition;
+        let Some(log) = self.get(partition).filter(|_| self.disk.exists(&found.path)) else { return };
+        // A copy that cannot be read may have anything.
+        if FutureLog::new(log, found.path.clone()).is_ahead().unwrap_or(true) {
+            self.set_copy_aside(found);
+            let to = self.directories[found.directory].path();
+            if let Some(Err(error)) = found.topic_id.map(|id| self.begin_move(partition, id, to)) {
+                tracing::error!(code = "move-failed", %partition, %error, "a log stays where it is");
+            }
+            return;
+        }
         let _one_at_a_time = self.moving.lock();
         if found.topic_id.is_none() || !self.add_move(found.name.clone(), found.directory, found.path.clone())
         {
@@ -169,7 +193,7 @@ impl LogDirs {
             }
             Err(MoveError::Disk(error)) if error.is_no_descriptor() => Ok(None),
             Err(error) => {
-                if self.end_move(moving) {
+                if self.end_move(moving, Some(&error)) {
                     Err(error)
                 } else {
                     Ok(None)
@@ -197,7 +221,9 @@ impl LogDirs {
             if !moving.log.has_failed() {
                 self.lock().forget(target, partition);
             }
-            return switched.inspect_err(|_| _ = self.end_move(moving)).map_err(MoveError::from);
+            return switched
+                .map_err(MoveError::from)
+                .inspect_err(|error| _ = self.end_move(moving, Some(error)));
         }
         let mut open = self.lock();
         open.moves.remove(partition);
@@ -253,7 +279,7 @@ impl LogDirs {
             }
             let data = &self.directories[copy.directory];
             let is_complete = found.iter().any(|other| other.name == copy.name.retired())
-                || data.id().is_some_and(|id| is_assigned(copy, id));
+                || data.id().is_some_and(|id| is_assigned(copy, id)) && !self.is_unfinished(copy);
             if is_complete {
                 let name = DirectoryName::current(copy.name.partition.clone());
                 let path = data.path().join(name.to_string());
@@ -266,6 +292,17 @@ impl LogDirs {
         }
     }
 
+    /// Whether a copy has not reached its switch: a segment is incomplete, or the leader epochs are missing. The metadata may name its
+    /// directory anyway, after `milena storage forget`. Opening such a copy as a log would remove the incomplete segment.
+    fn is_unfinished(&self, copy: &FoundLog) -> bool {
+        let Ok(entries) = self.disk.read_directory(&copy.path) else { return true };
+        let has_epochs = entries.iter().any(|entry| entry.name == LEADER_EPOCH_CHECKPOINT);
+        entries
+            .iter()
+            .filter_map(|entry| FileName::parse(&entry.name))
+            .any(|file| file.mark == CLEANED || !has_epochs)
+    }
+
     /// Keeps each log in its data directory, until what this returns is dropped.
     pub(super) fn while_nothing_switches(&self) -> RwLockReadGuard<'_, ()> {
         self.switching.read()
@@ -274,11 +311,11 @@ impl LogDirs {
     /// Ends the move of a partition, if there is one.
     pub(super) fn cancel_move(&self, partition: &TopicPartition) {
         let moving = self.lock().moves.get(partition).cloned();
-        moving.inspect(|moving| _ = self.end_move(moving));
+        moving.inspect(|moving| _ = self.end_move(moving, None));
     }
 
-    /// Returns whether the move was still under way.
-    fn end_move(&self, moving: &Arc<Move>) -> bool {
+    /// Returns whether the move was still under way. The copy is removed only if nothing suggests that the log is damaged.
+    fn end_move(&self, moving: &Arc<Move>, error: Option<&MoveError>) -> bool {
         let mut open = self.lock();
         if !open.has_move(moving) {
             return false;
@@ -286,13 +323,18 @@ impl LogDirs {
         open.moves.remove(moving.partition());
         drop(open);
         // After a failed switch, only the next start can tell which directory counts.
-        if !moving.log.has_failed() {
+        if moving.log.has_failed()
+            || error.is_some_and(MoveError::is_disk_failure)
+            || !moving.log.is_on_disk()
+        {
+            self.lock().keep(moving.partition(), moving.path.clone());
+        } else {
             self.discard_copy(moving.partition(), &moving.path);
         }
         true
     }
 
-    fn discard_copy(&self, partition: &TopicPartition, path: &Path) {
+    pub(super) fn discard_copy(&self, partition: &TopicPartition, path: &Path) {
         let name = DirectoryName::marked(partition.clone(), DirectoryKind::Delete, self.entropy.bytes16());
         let to = path.with_file_name(name.to_string());
         // A step that is under way creates no more files under the old name.

@@ -253,3 +253,68 @@ fn new_logs_go_where_they_were_asked_for_and_not_to_cordoned_directories() {
     dirs.set_cordoned(&["*".to_owned()]);
     assert_eq!((create(3), dirs.cordoned_ids().len()), (Some(1), 2));
 }
+
+/// A node that has copied a part of its log to `/b`.
+fn half_moved() -> Node {
+    let node = Node::new();
+    node.append(30, 1);
+    node.begin("/b").expect("begun");
+    (0..7).for_each(|_| _ = node.step(400).expect("copied"));
+    node
+}
+
+#[test]
+fn the_copy_outlives_each_failure_of_its_source() {
+    let failures: [fn(&Node); 4] = [
+        |node| _ = node.dirs.lose(0, "a test".to_owned()),
+        |node| {
+            node.disk.lose(Path::new("/a"));
+            assert!(!node.dirs.look_after().is_empty());
+        },
+        |node| {
+            Disk::Simulated(node.disk.clone()).remove_directory(Path::new("/a/t-0")).expect("removed");
+            assert_eq!(node.dirs.look_after().logs, [partition()]);
+        },
+        |node| {
+            node.disk.set_reads_left(Some(0));
+            node.step(400).expect_err("unreadable");
+            node.disk.set_reads_left(None);
+        },
+    ];
+    for fail in failures {
+        let node = half_moved();
+        fail(&node);
+        assert_eq!((node.dirs.moves().len(), node.kinds_in("/b")), (0, vec![DirectoryKind::Future]));
+    }
+}
+
+#[test]
+fn the_old_files_of_a_moved_log_outlive_the_new_disk_and_an_empty_log() {
+    let node = half_moved();
+    node.finish().expect("moved");
+    node.dirs.lose(1, "a test".to_owned());
+    assert_eq!(node.kinds_in("/a"), [DirectoryKind::Delete]);
+    node.dirs.create(&partition(), TOPIC_ID, config(), NOW_MS).expect("made");
+    assert!(node.kinds_in("/a").contains(&DirectoryKind::Stray));
+}
+
+#[test]
+fn a_start_sets_a_copy_aside_that_has_more_than_its_log() {
+    let node = half_moved();
+    node.dirs.truncate_to(&partition(), Offset(2), NOW_MS).expect("cut");
+    let node = node.restart(None);
+    node.finish().expect("moved");
+    assert_eq!(node.dirs.directory_of(&partition()), Some(1));
+    assert!(node.kinds_in("/b").contains(&DirectoryKind::Stray));
+}
+
+#[test]
+fn an_unfinished_copy_is_set_aside_when_its_lost_log_is_given_up() {
+    let node = half_moved();
+    node.disk.lose(Path::new("/a"));
+    node.dirs.look_after();
+    node.dirs.find_assigned(|_, _| true).expect("listed");
+    assert_eq!(node.kinds_in("/b"), [DirectoryKind::Future]);
+    node.dirs.create(&partition(), TOPIC_ID, config(), NOW_MS).expect("made");
+    assert!(node.kinds_in("/b").contains(&DirectoryKind::Stray));
+}

@@ -103,7 +103,7 @@ impl LogDirs {
         let changed = (0..self.directories.len()).filter(|index| self.directories[*index].has_changed());
         for (partition, log) in changed.flat_map(|index| self.in_directory(index)) {
             if !log.is_on_disk() && self.take_out(&partition, &log) {
-                self.cancel_move(&partition);
+                self.keep_copies_of(std::slice::from_ref(&partition));
                 losses.logs.push(partition);
             }
         }
@@ -156,7 +156,7 @@ impl LogDirs {
             !has_lost_target
         });
         drop(open);
-        partitions.iter().for_each(|partition| self.cancel_move(partition));
+        self.keep_copies_of(&partitions);
         LostDirectory { directory, partitions }
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use types::{ColdCollect, Offset};
+use types::{ColdCollect, ColdSort, Offset};
 
 use crate::LogError;
 use crate::files::{CLEANED, DELETED, FileKind, FileName, LogDirectory, SWAP};
@@ -62,6 +62,20 @@ fn names(directory: &LogDirectory) -> Result<Vec<FileName>, LogError> {
 fn remove(directory: &LogDirectory, file: &FileName) -> Result<(), LogError> {
     let path = directory.file(file.base_offset, file.kind, file.mark);
     directory.disk.remove_file(&path).map_err(LogError::io(&path))
+}
+
+/// The offset after the last complete batch in the copy of a move, whose last file may be marked `.cleaned`. `None` without batches.
+pub(crate) fn end_of_copy(directory: &LogDirectory) -> Result<Option<Offset>, LogError> {
+    let mut files = names(directory)?;
+    files.retain(|file| file.kind == FileKind::Log && file.mark != DELETED);
+    files.cold_sort_by_key(|file| file.base_offset);
+    for file in files.iter().rev() {
+        let end = next_offset(directory, file)?;
+        if end > file.base_offset {
+            return Ok(Some(end));
+        }
+    }
+    Ok(None)
 }
 
 /// The offset after the last complete batch.

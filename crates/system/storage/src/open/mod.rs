@@ -31,6 +31,7 @@ use crate::segment::Segment;
 use crate::view::{LogEnd, View};
 use crate::{Log, LogError};
 
+pub(crate) use leftovers::end_of_copy;
 pub(crate) use producers::{load_producers, replay_segment};
 use segments::Files;
 
