@@ -98,3 +98,18 @@ fn keys_that_are_set_together_keep_kafkas_rules() {
     }
     assert!(breaches.is_empty(), "{} differ:\n{}", breaches.len(), breaches.join("\n"));
 }
+
+#[test]
+fn settings_from_guides_to_kafka_4_0_and_4_1_give_a_warning() {
+    for key in [
+        "unstable.api.versions.enable",
+        "unstable.feature.versions.enable",
+        "group.share.enable",
+        "group.coordinator.new.enable",
+    ] {
+        let mut properties = crate::Properties::default();
+        properties.set(key, "true");
+        let (_, warnings) = crate::node_values::NodeValues::check(&properties).expect("accepted");
+        assert!(matches!(&warnings[..], [only] if format!("{only:?}").contains(key)), "{warnings:?}");
+    }
+}

@@ -7,6 +7,7 @@ use crate::node_key::{NodeKey, implemented, no_effect, not_yet, only, refused};
 use crate::replication_config::RACK_AWARE_SELECTOR;
 
 const PLUG_IN: &str = "a plug-in class";
+const STABLE: &str = "only stable versions are served, and share groups and streams groups need no others";
 /// Their names are resolved before the settings are read as a whole.
 const CONFIG_PROVIDERS: &[&str] = &[
     "org.apache.kafka.common.config.provider.DirectoryConfigProvider",
@@ -36,6 +37,6 @@ pub(super) const KEYS: &[NodeKey] = &[
     only("replica.selector.class", Text, None, Any, &[RACK_AWARE_SELECTOR]),
     implemented("request.timeout.ms", Int, Some("30000"), Any),
     not_yet("server.max.startup.time.ms", Long, Some("9223372036854775807"), AtLeast(0), "a time limit for the start").with(&[Internal]),
-    refused("unstable.api.versions.enable", Boolean, Some("false"), Any, "unstable versions").with(&[Internal]),
-    refused("unstable.feature.versions.enable", Boolean, Some("false"), Any, "unstable versions").with(&[Internal]),
+    no_effect("unstable.api.versions.enable", Boolean, Some("false"), Any, STABLE).with(&[Internal]),
+    no_effect("unstable.feature.versions.enable", Boolean, Some("false"), Any, STABLE).with(&[Internal]),
 ];
