@@ -142,7 +142,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         ],
     ),
     ("terminal", 7, &["types", "config", "io", "client"]),
-    ("internal-records", 7, &["types", "protocol"]),
+    ("internal-records", 7, &["types", "protocol", "tiering"]),
     ("connection", 7, &["types", "config", "io", "client", "terminal"]),
     (
         "record-formats",
@@ -207,7 +207,6 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "record",
             "config",
             "metadata",
-            "tiering",
             "security",
             "io",
             "storage",

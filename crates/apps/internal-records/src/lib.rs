@@ -1,14 +1,19 @@
-//! Kafka's own records as its commands show them: those of the metadata log, of the coordinators, and control records.
+//! Kafka's own records as its commands show them: those of the metadata log, of the coordinators, of tiered storage and of
+//! MirrorMaker, and control records.
 //!
 //! An error is the message of Kafka's exception, which `kafka-dump-log` prints in place of the record.
 
 mod coordinator;
+mod mirror;
+mod remote_log;
 mod text;
 
 use protocol::layout::{Family, FieldError, Layout, Shown};
 use protocol::{DecodeError, FieldValue, Reader};
 
 pub use self::coordinator::{Coordinator, CoordinatorRecord, Unreadable};
+pub use self::mirror::MirrorRecord;
+pub use self::remote_log::remote_log;
 pub use self::text::{Json, decimal, utf8};
 
 /// The JSON of a record of the metadata log, with its type and version.

@@ -57,7 +57,7 @@ impl Decoder {
                 ])
             }
             Self::RemoteLog => {
-                let text = super::remote_log::text(record.value.unwrap_or_default());
+                let text = internal_records::remote_log(record.value.unwrap_or_default());
                 Ok([
                     None,
                     Some(

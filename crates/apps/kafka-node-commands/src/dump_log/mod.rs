@@ -8,7 +8,6 @@ mod log;
 pub(crate) mod named_file;
 pub(crate) mod output;
 mod producers;
-mod remote_log;
 
 use kafka_commands::exception::{Outcome, Stop};
 use kafka_commands::syntax::plain::Syntax;

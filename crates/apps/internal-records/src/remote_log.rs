@@ -2,8 +2,11 @@
 
 use tiering::{Event, SegmentId, SegmentState, UnknownRecord};
 
-/// The text for a value.
-pub(super) fn text(value: &[u8]) -> Result<String, UnknownRecord> {
+/// The text for a value of `__remote_log_metadata`.
+///
+/// # Errors
+/// If the value is no record of a segment.
+pub fn remote_log(value: &[u8]) -> Result<String, UnknownRecord> {
     Ok(match Event::decode(value.to_vec().into())? {
         Event::Started(it) => {
             let epochs: Vec<_> =
