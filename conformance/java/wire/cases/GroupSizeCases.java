@@ -70,7 +70,7 @@ final class GroupSizeCases {
     /** The bound is that of the topic, and may change while the broker runs. */
     private void otherBounds(String member) throws IOException {
         int boundBefore = BATCH_BYTES_MAX;
-        for (int bound : new int[] {2 * BATCH_BYTES_MAX, 1_000, BATCH_BYTES_MAX}) {
+        for (int bound : new int[] {2 * BATCH_BYTES_MAX, 1_000_000, BATCH_BYTES_MAX}) {
             var change = new AlterableConfig().setName("max.message.bytes").setValue(String.valueOf(bound));
             var topic = new AlterConfigsResource().setResourceType((byte) 2).setResourceName("__consumer_offsets");
             topic.configs().add(change);

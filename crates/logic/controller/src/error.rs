@@ -58,8 +58,8 @@ pub enum ControllerError {
     #[error("the topic {name} has {count} partitions, {asked} would be fewer")]
     FewerPartitions { name: String, count: usize, asked: i32 },
     #[error(
-        "{name} keeps its {count} partitions: with another number, groups or transactional ids would not find their \
-         stored data"
+        "{name} keeps its {count} partitions: with another number, groups, transactional ids or tiered topics would not \
+         find their stored data"
     )]
     CoordinatorPartitionCount { name: String, count: usize },
     #[error(

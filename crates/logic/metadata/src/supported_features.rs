@@ -21,3 +21,7 @@ const SUPPORTED: &[(&str, VersionRange)] = &[
 pub fn supported_features() -> BTreeMap<String, VersionRange> {
     SUPPORTED.iter().map(|(name, range)| ((*name).to_owned(), *range)).cold_collect()
 }
+
+/// The feature by which a broker's registration says that the broker has no remote storage. Its only level is 0, which every controller
+/// accepts and stores. It marks the lack, because the registrations of Apache Kafka's brokers say nothing in either case.
+pub const NO_REMOTE_STORAGE: &str = "milena.no.remote.storage";

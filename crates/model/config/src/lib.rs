@@ -18,6 +18,7 @@ mod environment;
 mod group_keys;
 mod group_layers;
 mod image_files;
+mod internal_topics;
 mod java_pattern;
 mod java_values;
 mod key_kips;
@@ -67,6 +68,7 @@ pub use environment::{BITNAMI_CLIENT_AUTH, CLUSTER_ID_VARIABLE, CLUSTER_ID_VARIA
 pub use group_keys::GroupKey;
 pub use group_layers::{GroupConfig, GroupConfigError, GroupLayers, GroupOverrides};
 pub use image_files::{SettingOfFile, settings_of_files};
+pub use internal_topics::{INTERNAL_TOPICS, InternalRule};
 pub use key_measure::Measure;
 pub use known_key::{KeyFamily, KeyScope, KnownKey};
 pub use loggers::{LogLevel, Loggers, ROOT_LOGGER};

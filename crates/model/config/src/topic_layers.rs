@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use types::spelling::{nearest, or_nearest};
 
 use crate::broker_layers::{BrokerLayers, Layer};
+use crate::internal_topics::InternalRule;
 use crate::node_error::ConfigError;
 use crate::node_key::{KeyType, Value};
 use crate::properties::Properties;
@@ -168,6 +169,23 @@ impl<'a> TopicLayers<'a> {
         }
     }
 
+    /// Like [`Self::resolve`], but an internal topic gets safe values in place of those that break an [`InternalRule`].
+    pub fn resolve_topic(&self, topic: &str, overrides: &TopicOverrides) -> TopicConfig {
+        self.resolve(&self.made_safe(topic, overrides))
+    }
+
+    fn made_safe(&self, topic: &str, overrides: &TopicOverrides) -> TopicOverrides {
+        let mut safe = overrides.clone();
+        for rule in InternalRule::of(topic) {
+            let inherited = || self.effective(known(rule.key), overrides).map(|value| shown(&value));
+            let value = overrides.get(rule.key).cloned().or_else(inherited);
+            if value.is_some_and(|value| InternalRule::broken_by(topic, rule.key, &value).is_some()) {
+                safe.insert(rule.key.to_owned(), rule.safe.to_owned());
+            }
+        }
+        safe
+    }
+
     /// Every effective setting of a topic, by name; internal ones only where the topic sets them.
     pub fn entries(&self, overrides: &TopicOverrides) -> Vec<ConfigEntry> {
         let listed = TopicKey::all().iter();
@@ -260,6 +278,24 @@ impl<'a> TopicLayers<'a> {
         Ok(())
     }
 
+    /// Checks the new settings of an existing topic.
+    ///
+    /// # Errors
+    /// As [`Self::validate`]; or a changed value breaks an [`InternalRule`].
+    pub fn validate_change(
+        &self,
+        topic: &str,
+        overrides: &TopicOverrides,
+        existing: &TopicOverrides,
+    ) -> Result<(), TopicConfigError> {
+        for (key, value) in overrides.iter().filter(|(key, value)| existing.get(*key) != Some(value)) {
+            if let Some(rule) = InternalRule::broken_by(topic, key, value) {
+                return Err(TopicConfigError::HarmsOtherTopics { topic: topic.to_owned(), rule });
+            }
+        }
+        self.validate(&self.made_safe(topic, overrides), &self.made_safe(topic, existing))
+    }
+
     fn validate_tiered(
         &self,
         overrides: &TopicOverrides,
@@ -316,6 +352,14 @@ pub enum TopicConfigError {
     /// A value, or values together, that keys do not take.
     #[error("{0}")]
     Value(#[from] ConfigError),
+    /// An internal topic cannot have this value.
+    #[error("{} of {topic} has to be {}, or {}", rule.key, rule.allowed(), rule.harm)]
+    HarmsOtherTopics {
+        /// The internal topic.
+        topic: String,
+        /// The rule that the value breaks.
+        rule: &'static InternalRule,
+    },
     /// The cluster has no remote storage.
     #[error(
         "remote.storage.enable=true: this cluster has no remote storage (remote.log.storage.system.enable)"

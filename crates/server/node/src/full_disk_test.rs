@@ -33,7 +33,7 @@ fn bytes_in(disk: &SimulatedDisk, directory: &str) -> u64 {
 
 fn batch() -> Bytes {
     let mut builder = BatchBuilder::new(BatchOptions::default()).expect("no options are wrong");
-    builder.append(NOW_MS, None, Some(b"value"), &[]).expect("fits");
+    builder.append(NOW_MS, Some(b"key"), Some(b"value"), &[]).expect("fits");
     builder.build().expect("built").expect("not empty")
 }
 

@@ -394,10 +394,11 @@ async fn a_log_whose_last_records_were_cleaned_away_is_loaded() {
 #[tokio::test]
 async fn what_a_group_may_write_follows_its_topics_setting_and_too_much_reloads_nothing() {
     let disk = SimulatedDisk::default();
-    let node = coordinating(&disk, &[("max.message.bytes", "1000")]).await;
+    let node = coordinating(&disk, &[("max.message.bytes", "1000000")]).await;
     let large = || {
         let GroupRequest::CommitOffsets(mut request) = commit(7) else { panic!("a commit") };
         request.offsets[0].metadata = "m".repeat(2_000);
+        request.offsets = vec![request.offsets[0].clone(); 600];
         node.broker().groups().call(GROUP, GroupRequest::CommitOffsets(request))
     };
     let told = |called: ShardCall<GroupShard>| match called {
@@ -407,13 +408,13 @@ async fn what_a_group_may_write_follows_its_topics_setting_and_too_much_reloads_
     assert_eq!(told(large()), Err(GroupError::TooLarge));
     assert_eq!(told(node.broker().groups().call(GROUP, commit(8))), Ok(1));
     let name = "max.message.bytes".to_owned();
-    let change = ConfigChange { name, operation: ConfigOperation::Set, value: Some("10000".to_owned()) };
+    let change = ConfigChange { name, operation: ConfigOperation::Set, value: Some("2000000".to_owned()) };
     let topic = ConfigResource { resource_type: ConfigResourceType::Topic, name: OFFSETS_TOPIC.to_owned() };
     let altered = vec![ResourceChanges { resource: topic, changes: vec![change] }];
     let controller = node.controller().expect("its controller is here");
     controller.incremental_alter_configs(altered, false).await.expect("decided");
     node.broker().metadata().applied(controller.image().provenance.offset).await;
-    assert_eq!(told(large()), Ok(1));
+    assert_eq!(told(large()), Ok(600));
 }
 
 #[tokio::test(start_paused = true)]

@@ -10,7 +10,7 @@ use controller_channel::{ChannelError, ControllerChannel};
 use controller_node::ControllerHandle;
 use handlers::Handlers;
 use io::TaskSet;
-use metadata::{MetadataImage, supported_features};
+use metadata::{MetadataImage, NO_REMOTE_STORAGE, VersionRange, supported_features};
 use quorum::QuorumActivity;
 use remote_storage::RemoteSegments;
 use storage::log_dirs::LogDirs;
@@ -183,6 +183,10 @@ fn registration(
     (log_dirs, previous_epoch): (&LogDirs, BrokerEpoch),
     listeners: &[BoundListener],
 ) -> Registration {
+    let mut features = supported_features();
+    if config.tiering.is_none() {
+        features.insert(NO_REMOTE_STORAGE.to_owned(), VersionRange { min: 0, max: 0 });
+    }
     Registration {
         cluster_id: cluster_id.to_owned(),
         id: config.node_id,
@@ -192,7 +196,7 @@ fn registration(
                 (listener.name.clone(), endpoint(config, &listener.name, &listener.host, listener.port))
             })
             .cold_collect(),
-        features: supported_features(),
+        features,
         rack: config.rack.clone(),
         directories: log_dirs.online_ids(),
         previous_epoch,

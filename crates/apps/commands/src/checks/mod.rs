@@ -6,6 +6,7 @@ mod cluster_time;
 mod controllers;
 mod finding;
 mod groups;
+mod internal_topics;
 mod log_dirs;
 mod logs;
 mod moves;
@@ -68,6 +69,7 @@ async fn topics(admin: &Admin, brokers: usize) -> Result<Vec<Finding>, ClientErr
     let topics = replicas::of_cluster(admin).await?;
     let mut findings = replication::check(&topics, brokers);
     findings.extend(partitions::check(&topics));
+    findings.extend(or_unanswered("internal", internal_topics::check(admin).await));
     Ok(findings)
 }
 

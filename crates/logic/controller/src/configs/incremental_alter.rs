@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use config::{ClientMetricsKey, ConfigChange, ConfigOperation, GroupKey, NodeKey, TopicKey};
+use config::{ClientMetricsKey, ConfigChange, ConfigOperation, GroupKey, NodeKey, TopicKey, TopicOverrides};
 use metadata::{ConfigResource, ConfigResourceType, MetadataRecord, PartitionImage, TopicImage};
 use protocol::records::clear_elr_record::ClearElrRecord;
 use protocol::records::config_record::ConfigRecord;
@@ -127,13 +127,28 @@ impl Controller {
         // What another version has set counts for nothing here, and stops no change (KAFKA-19851).
         after.retain(|name, value| before.get(name) != Some(value) || is_taken(resource, name, value));
         match resource.resource_type {
-            ConfigResourceType::Topic => self.topic_layers().validate(&after, before)?,
+            ConfigResourceType::Topic => self.check_topic_settings(&resource.name, &after, before)?,
             ConfigResourceType::Group => self.group_layers().validate_group(&after)?,
             ConfigResourceType::ClientMetrics => ClientMetricsKey::validate(&after)?,
             _ => self.check_broker_settings(resource, changes, &after)?,
         }
         self.check_exists(resource)?;
         Ok(records)
+    }
+
+    fn check_topic_settings(
+        &self,
+        name: &str,
+        after: &TopicOverrides,
+        before: &TopicOverrides,
+    ) -> Result<(), ControllerError> {
+        self.topic_layers().validate_change(name, after, before)?;
+        match self.image().topics.by_name(name) {
+            Some(topic) if self.is_tiered(name, after) && !self.is_tiered(name, before) => {
+                self.check_remote_storage(&mut topic.partitions.values().map(AsRef::as_ref))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn check_resource_name(&self, resource: &ConfigResource) -> Result<(), ControllerError> {

@@ -145,6 +145,9 @@ impl Controller {
         } else {
             self.assigned_partitions(topic)?
         };
+        if self.is_tiered(name, &overrides) {
+            self.check_remote_storage(&mut partitions.iter())?;
+        }
         self.keep_pair_writable(partitions[0].replicas.len(), &mut overrides);
         budget.take(name, partitions.len())?;
         charge(partitions.len())?;

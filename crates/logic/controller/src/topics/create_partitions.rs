@@ -1,10 +1,10 @@
 //! CreatePartitions: existing topics get more partitions.
 
+use config::INTERNAL_TOPICS;
 use metadata::{MetadataRecord, PartitionImage};
 use types::{NodeId, PartitionIndex};
 
 use super::counts;
-use super::name_rules::COORDINATOR_TOPICS;
 use super::partition_budget::PartitionBudget;
 use crate::batch_records::BatchRecords;
 use crate::error::AssignmentError;
@@ -68,7 +68,7 @@ impl Controller {
             let (name, asked) = (wanted.topic.clone(), wanted.count);
             return Err(ControllerError::FewerPartitions { name, count: present, asked });
         }
-        if COORDINATOR_TOPICS.contains(&wanted.topic.as_str()) {
+        if INTERNAL_TOPICS.contains(&wanted.topic.as_str()) {
             let (name, count) = (wanted.topic.clone(), present);
             return Err(ControllerError::CoordinatorPartitionCount { name, count });
         }
@@ -96,6 +96,9 @@ impl Controller {
                 .map_err(ControllerError::InvalidAssignment)?,
             None => self.placed(added, i16::try_from(factor).unwrap_or(i16::MAX), random)?,
         };
+        if self.topic_config(topic).remote_storage_enable {
+            self.check_remote_storage(&mut partitions.iter())?;
+        }
         budget.take(&wanted.topic, added)?;
         let record = |(index, partition): (usize, &PartitionImage)| {
             self.partition_record(topic.id, PartitionIndex((present + index) as i32), partition)
@@ -187,9 +190,9 @@ mod tests {
     }
 
     #[test]
-    fn coordinators_topics_keep_their_partitions() {
+    fn internal_topics_keep_their_partitions() {
         let mut cluster = Cluster::of(1);
-        for topic in ["__consumer_offsets", "__transaction_state", "__share_group_state"] {
+        for topic in INTERNAL_TOPICS {
             cluster.create(topic, 5, 1);
             check(&cluster, more(topic, 6, None), ErrorCode::PolicyViolation);
             check(&cluster, more(topic, 5, None), ErrorCode::InvalidPartitions);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use config::{TopicConfig, TopicLayers};
+use config::{INTERNAL_TOPICS, TopicConfig, TopicLayers};
 use metadata::{ConfigResource, MetadataImage};
 use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC};
 
@@ -30,9 +30,9 @@ impl DynamicConfig {
     /// The settings of one topic. Topics without settings of their own share one value.
     pub(crate) fn topic(&self, image: &MetadataImage, topic: &str) -> Arc<TopicConfig> {
         let overrides = image.configs.of(&ConfigResource::topic(topic));
-        let config = match overrides.is_empty() {
+        let config = match overrides.is_empty() && !INTERNAL_TOPICS.contains(&topic) {
             true => self.topic_default(image),
-            false => Arc::new(self.topic_layers(image).resolve(overrides)),
+            false => Arc::new(self.topic_layers(image).resolve_topic(topic, overrides)),
         };
         // Local segments are deleted because of what the ledger says: it must not forget that after a power failure.
         let is_flushed = topic == REMOTE_LOG_METADATA_TOPIC

@@ -35,7 +35,8 @@ impl RemoteTopics {
                     && config.name == "remote.storage.enable" =>
             {
                 let is_on = config.value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
-                self.0.insert(config.resource_name, is_on);
+                let has_effect = !::config::INTERNAL_TOPICS.contains(&config.resource_name.as_str());
+                self.0.insert(config.resource_name, is_on && has_effect);
             }
             _ => {}
         }

@@ -1,0 +1,82 @@
+//! A topic is tiered only on brokers that have remote storage. Any other broker would not serve its partitions.
+
+use config::TopicOverrides;
+use metadata::{NO_REMOTE_STORAGE, PartitionImage};
+
+use crate::{Controller, ControllerError};
+
+impl Controller {
+    /// Whether a topic with these settings is tiered.
+    pub(crate) fn is_tiered(&self, topic: &str, overrides: &TopicOverrides) -> bool {
+        overrides.contains_key("remote.storage.enable")
+            && self.topic_layers().resolve_topic(topic, overrides).remote_storage_enable
+    }
+
+    /// Checks the brokers of a tiered topic's partitions. The error names all brokers without remote storage.
+    pub(crate) fn check_remote_storage(
+        &self,
+        partitions: &mut dyn Iterator<Item = &PartitionImage>,
+    ) -> Result<(), ControllerError> {
+        let brokers = self.image().cluster.brokers();
+        let lacking: Vec<_> = brokers
+            .filter(|it| it.supported_features.contains_key(NO_REMOTE_STORAGE))
+            .map(|it| it.id)
+            .collect();
+        if !partitions.flat_map(|partition| partition.replicas.iter()).any(|id| lacking.contains(id)) {
+            return Ok(());
+        }
+        let ids = lacking.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+        let reason = format!(
+            "remote.storage.enable=true: these brokers have no remote storage: {ids}; restart them with \
+             remote.log.storage.system.enable=true and the settings of the store"
+        );
+        Err(ControllerError::InvalidConfig { reason })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use metadata::{ConfigResource, VersionRange};
+    use types::{ErrorCode, NodeId};
+
+    use super::*;
+    use crate::configs::ResourceSettings;
+    use crate::fixture::{Cluster, code_of, new_topic, no_quota};
+    use crate::topics::create::NewTopic;
+    use crate::topics::create_partitions::PartitionsToAdd;
+
+    #[test]
+    fn no_tiered_partition_is_made_on_a_broker_without_remote_storage() {
+        let mut cluster = Cluster::of(1);
+        cluster.controller.settings.properties.set("remote.log.storage.system.enable", "true");
+        cluster.register_with(NodeId(2), |broker| {
+            broker.features.insert(NO_REMOTE_STORAGE.to_owned(), VersionRange { min: 0, max: 0 });
+        });
+        cluster.unfence(NodeId(2));
+        let tiered = vec![("remote.storage.enable".to_owned(), Some("true".to_owned()))];
+        let new = NewTopic { replication_factor: 2, configs: tiered.clone(), ..new_topic("new") };
+        let refusal = cluster.create_topics(vec![new], false).remove(0).result.expect_err("refused");
+        assert!(refusal.to_string().contains("no remote storage: 2;"), "{refusal}");
+
+        for (topic, broker, expected) in [("a", 1, ErrorCode::None), ("b", 2, ErrorCode::InvalidConfig)] {
+            cluster.assign(topic, &[&[broker]]);
+            let asked = ResourceSettings { resource: ConfigResource::topic(topic), settings: tiered.clone() };
+            let mut decided = cluster.controller.decide_alter_configs(&[asked], false).expect("decided");
+            cluster.append(&decided.records);
+            assert_eq!(code_of(decided.response.remove(0).1), expected);
+
+            let more = PartitionsToAdd {
+                topic: "a".to_owned(),
+                count: 2,
+                assignments: Some(vec![vec![NodeId(broker)]]),
+            };
+            let mut decided = cluster.controller.decide_create_partitions(
+                &[more],
+                true,
+                &mut no_quota,
+                &mut cluster.random(),
+            );
+            assert_eq!(code_of(decided.response.remove(0).1), expected);
+        }
+    }
+}
