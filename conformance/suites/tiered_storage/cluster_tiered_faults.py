@@ -99,6 +99,9 @@ def causes(cluster: TieredCluster, proxy: StoreProxy) -> None:
             for partition in range(30):
                 cluster.write("many", 0, 3, partition)
             await_wait(cluster, "many", "outlives-retention")
+            # Each partition makes one attempt of its own.
+            codes = lambda: [wait["code"] for wait in moves.milena(cluster, "topic", "tier", "many")[0]["waits"]]
+            await_value(lambda: codes().count("partition.tier-copy-fails"), 30, "the partitions that have failed")
             before = proxy.counts.total()
             # The time is what is measured.
             time.sleep(6)

@@ -37,7 +37,7 @@ pub struct Expiry {
 
 impl Lineage<'_> {
     /// Applies retention, and finds the segments that no reader needs. `is_complete` says that no record of the ledger was skipped as
-    /// unknown.
+    /// unknown or deleted.
     pub fn expiry(&self, log: &LeaderLog, is_complete: bool, now_ms: i64) -> Expiry {
         let log_start =
             self.retained_from(log, is_complete, now_ms).min(log.high_watermark).max(log.log_start);
@@ -59,7 +59,7 @@ impl Lineage<'_> {
         for (_, span) in spans {
             let Extent { ms, bytes: bytes_max } = log.retention;
             bytes -= span.segment.bytes;
-            let is_old = ms >= 0 && span.segment.max_timestamp_ms <= now_ms.saturating_sub(ms);
+            let is_old = ms >= 0 && span.segment.max_timestamp_ms < now_ms.saturating_sub(ms);
             if !is_old && !u64::try_from(bytes_max).is_ok_and(|bytes_max| bytes >= bytes_max) {
                 break;
             }

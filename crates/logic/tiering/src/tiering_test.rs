@@ -178,8 +178,8 @@ fn retention_counts_remote_bytes_and_those_that_are_only_local() {
         (kept(251, -1), (0, vec![])),
         (kept(250, -1), (10, vec![1])),
         (kept(0, -1), (30, vec![1, 2, 3])),
-        (kept(-1, 81), (10, vec![1])),
-        (kept(-1, 80), (20, vec![1, 2])),
+        (kept(-1, 80), (10, vec![1])),
+        (kept(-1, 79), (20, vec![1, 2])),
         (kept(150, 90), (20, vec![1, 2])),
     ] {
         assert_eq!(world.expiry([0, 20], retention), expected, "{retention:?}");

@@ -86,8 +86,14 @@ impl Log {
         }
         if kept.ms >= 0 {
             deleted += self.delete_while(&mut state, settings, now_ms, |segment, _| {
-                let age_ms = now_ms.saturating_sub(segment.largest_timestamp_ms()?);
-                Ok(age_ms > kept.ms)
+                let newest_ms = match segment.largest_timestamp_ms()? {
+                    // A timestamp in the future keeps its records in the log, but not on this disk (KAFKA-20609).
+                    future_ms if future_ms > now_ms && self.local_retention(settings).is_some() => {
+                        segment.modified_ms()?
+                    }
+                    largest_ms => largest_ms,
+                };
+                Ok(now_ms.saturating_sub(newest_ms) > kept.ms)
             })?;
         }
         flushed.map(|()| deleted)

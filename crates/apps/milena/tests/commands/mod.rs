@@ -29,6 +29,7 @@ mod several_controllers;
 mod shells;
 mod storage;
 mod terminal;
+mod tiers;
 mod txn;
 mod why;
 mod wire;

@@ -59,17 +59,22 @@ impl TieredStorage {
                 )));
             }
             let config = self.config();
-            self.copies.wait_for_backoff(config.backoff_max).await;
+            self.copies.backoff.wait(partition.id(), config.backoff_max).await;
             let _permit = self
                 .copies
                 .acquire_permit(config.copies_max, closed.bytes.min(self.segments.settings().part_bytes))
                 .await;
             let outcome = self.copy(partition, epoch, &shard, closed).await;
             if !may_copy(partition, epoch) {
-                self.copies.skip_backoff();
+                self.copies.backoff.skip();
                 return Ok(());
             }
-            self.copies.note(&outcome, config.backoff);
+            self.copies.backoff.note(
+                partition.id(),
+                outcome.as_ref().err(),
+                config.backoff,
+                config.backoff_max,
+            );
             self.counts.add(&partition.name().topic, Counted::FailedCopies, outcome.is_err().into());
             outcome?;
         }

@@ -69,7 +69,7 @@ impl TieredStorage {
                 .map_err(TierError::Leader)?
             {
                 return self
-                    .read_with_backoff(self.start_after(partition, segment, log_start))
+                    .read_with_backoff(partition, self.start_after(partition, segment, log_start))
                     .await
                     .map(Some);
             }

@@ -44,7 +44,7 @@ pub(super) struct ShardState {
     pub(super) ledger: Ledger,
     /// Whether the shard has been read to its end at least once.
     pub(super) is_loaded: bool,
-    /// Whether a record was skipped because the record could not be decoded. If so, `ledger` may lack segments.
+    /// Whether a record was skipped because it was deleted or could not be decoded. If so, `ledger` may lack segments.
     pub(super) has_unknown: bool,
     next: Offset,
 }
@@ -220,10 +220,12 @@ impl LedgerTopic {
             let batches = match self.leaders.read(shard.id, next()).await {
                 Ok(batches) => batches,
                 Err(reason) => {
-                    // Retention may have deleted the next records of the ledger; then the read continues at the log start.
+                    // The next records of the ledger may have been deleted; then the read continues at the log start.
                     let start = self.leaders.offset(shard.id, OffsetQuery::Earliest).await.ok();
                     let start = start.filter(|start| *start > next()).ok_or_else(|| failed(reason))?;
-                    shard.state_mut().next = start;
+                    tracing::warn!(code = "remote-storage", partition = %shard.id.partition, %start, "the first records of __remote_log_metadata are missing");
+                    let mut state = shard.state_mut();
+                    (state.next, state.has_unknown) = (start, true);
                     continue;
                 }
             };

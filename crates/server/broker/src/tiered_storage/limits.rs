@@ -3,11 +3,10 @@
 
 use std::time::Duration;
 
-use remote_storage::Cause;
-use tokio::sync::{Mutex, Semaphore, SemaphorePermit, watch};
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
+use tokio::time::{Instant, sleep};
 
-use crate::partition::TierError;
+use super::backoff::Backoff;
 
 /// The memory limit that all transfers of one kind (copies, deletions or reads) share. A transfer that runs alone may exceed the limit.
 const MEMORY_BYTES: u64 = 128 << 20;
@@ -21,10 +20,7 @@ pub(super) struct Limits {
     /// The throttle's debt in bytes, and the time at which the debt was computed. Each transfer adds its bytes to the debt, and the debt
     /// shrinks at the configured byte rate.
     debt: Mutex<(f64, Instant)>,
-    /// The length of the current backoff, and the time of the next attempt; `None` while the store works.
-    backoff: watch::Sender<Option<(Duration, Instant)>>,
-    /// A caller holds this lock while waiting for the backoff to end, so that only one caller makes the next attempt.
-    next_attempt: Mutex<()>,
+    pub(super) backoff: Backoff,
 }
 
 impl Default for Limits {
@@ -32,8 +28,7 @@ impl Default for Limits {
         Self {
             permits: Semaphore::new(PERMITS as usize),
             debt: Mutex::new((0.0, Instant::now())),
-            backoff: watch::Sender::new(None),
-            next_attempt: Mutex::default(),
+            backoff: Backoff::default(),
         }
     }
 }
@@ -62,67 +57,5 @@ impl Limits {
             *debt = (debt.0 - rate * (now - debt.1).as_secs_f64(), now);
             sleep(Duration::from_secs_f64((debt.0 / rate).min(RATE_CHECK_INTERVAL.as_secs_f64()))).await;
         }
-    }
-
-    /// Waits until the caller may send a request to the store. While the store fails, one attempt is allowed after each backoff, and the
-    /// backoff doubles up to `backoff_max`.
-    pub(super) async fn wait_for_backoff(&self, backoff_max: Duration) {
-        let _next = self.next_attempt.lock().await;
-        let mut backoff = self.backoff.subscribe();
-        loop {
-            let Some((length, at)) = *backoff.borrow_and_update() else { return };
-            if timeout_at(at, backoff.changed()).await.is_err() {
-                let length = length.saturating_mul(2).min(backoff_max);
-                self.backoff
-                    .send_modify(|backoff| *backoff = backoff.map(|_| (length, Instant::now() + length)));
-                return;
-            }
-        }
-    }
-
-    /// Updates the backoff after an attempt: a failure of the store starts the backoff, and a success ends the backoff. A missing or
-    /// damaged object counts as a success here, because the store has answered.
-    pub(super) fn note<T>(&self, outcome: &Result<T, TierError>, first_backoff: Duration) {
-        match outcome {
-            Err(TierError::Store(error)) if !matches!(error.cause, Cause::NotFound | Cause::Damaged) => {
-                let first = (first_backoff, Instant::now() + first_backoff);
-                self.backoff
-                    .send_if_modified(|backoff| backoff.is_none() && backoff.replace(first).is_none());
-            }
-            Ok(_) | Err(TierError::Store(_)) => {
-                _ = self.backoff.send_if_modified(|backoff| backoff.take().is_some())
-            }
-            Err(_) => self.skip_backoff(),
-        }
-    }
-
-    /// Lets the next attempt begin immediately. Called when an attempt has ended without showing whether the store works.
-    pub(super) fn skip_backoff(&self) {
-        self.backoff
-            .send_if_modified(|backoff| backoff.as_mut().map(|(_, at)| *at = Instant::now()).is_some());
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn pauses_double_and_an_attempt_that_is_given_up_costs_none() {
-        let limits = Limits::default();
-        let began = Instant::now();
-        let second = Duration::from_secs(1);
-        limits.note::<()>(&Err(Cause::Away.because("a test").into()), second);
-        let mut seconds = Vec::new();
-        for is_given_up in [false, false, true, true, false, false] {
-            limits.wait_for_backoff(4 * second).await;
-            seconds.push(began.elapsed().as_secs());
-            if is_given_up {
-                limits.skip_backoff();
-            }
-        }
-        limits.note::<()>(&Err(Cause::NotFound.because("a test").into()), second);
-        limits.wait_for_backoff(4 * second).await;
-        assert_eq!((seconds, began.elapsed().as_secs()), (vec![1, 3, 7, 7, 7, 11], 11));
     }
 }

@@ -8,7 +8,7 @@
 //! | `copy`, `removal`, `sweep` | copies segments, deletes segments, and compares the store with the ledger |
 //! | `cold` | Fetch and ListOffsets below the local log start offset |
 //! | `follower` | finds the offset at which a follower continues if the leader no longer has the follower's next records on disk |
-//! | `limits` | concurrency, byte rates, and the backoff after a failure |
+//! | `limits`, `backoff` | concurrency, byte rates, and the backoff after a failure |
 //! | `counts` | the counters for the metrics |
 //!
 //! *Invariant:* a segment is added to the ledger before any object of the segment is uploaded. The segment stays in the ledger until all of
@@ -16,6 +16,7 @@
 //! *Invariant:* a broker decides to delete a partition's segments only if the broker has read the ledger to its end after becoming the
 //! partition's leader.
 
+mod backoff;
 mod cold;
 mod copy;
 mod counts;

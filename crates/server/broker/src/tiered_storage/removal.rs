@@ -98,7 +98,7 @@ impl TieredStorage {
     ) -> Result<(), TierError> {
         let Some(first) = segments.first() else { return Ok(()) };
         let config = self.config();
-        self.removals.wait_for_backoff(config.backoff_max).await;
+        self.removals.backoff.wait(first.id.partition, config.backoff_max).await;
         let _permit = self.removals.acquire_permit(config.removals_max, 0).await;
         let deleted = async {
             for segment in unfinished {
@@ -108,7 +108,12 @@ impl TieredStorage {
         };
         let outcome = deleted.await;
         let count = segments.len() as u64;
-        self.removals.note(&outcome, config.backoff);
+        self.removals.backoff.note(
+            first.id.partition,
+            outcome.as_ref().err(),
+            config.backoff,
+            config.backoff_max,
+        );
         self.counts.add(&first.id.topic, Counted::Deletions, count);
         self.counts.add(&first.id.topic, Counted::FailedDeletions, if outcome.is_err() { count } else { 0 });
         outcome

@@ -122,6 +122,7 @@ impl Rounds {
             self.begin_work(partition, epoch, shard, due, is_sweep_due);
         }
         let image = tier.partitions.metadata().image();
+        [&tier.copies, &tier.removals, &tier.reads].iter().for_each(|limits| limits.backoff.tidy());
         tier.counts.keep(|topic| image.topics.id_of(topic).is_some());
         shards.as_ref().as_ref().is_ok_and(|shards| shards.len() == current.len())
     }
@@ -262,6 +263,10 @@ impl TieredStorage {
     /// Finds the remote segments of a partition whose remote storage is switched off, and returns them as due for deletion. `epoch` is the
     /// leader epoch in which this broker leads. Segments with a later epoch are left out, because a later leader has copied them.
     fn inspect_switched_off(partition: &Partition, epoch: LeaderEpoch, shard: &Shard) -> Option<DueWork> {
+        // An earlier release may have tiered an internal topic. Nobody has asked for the deletion of these segments.
+        if config::INTERNAL_TOPICS.contains(&&*partition.name().topic) {
+            return None;
+        }
         let state = shard.state();
         let removals: Vec<_> =
             state.ledger.tier(&partition.id()).up_to_epoch(epoch).map(|it| it.segment.clone()).collect();

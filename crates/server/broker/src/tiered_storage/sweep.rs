@@ -27,10 +27,10 @@ impl TieredStorage {
             entries.map(|entry| entry.segment.id.id).cold_collect::<BTreeSet<Uuid>>()
         };
         let any = SegmentId { topic: partition.name().topic.clone(), partition: id, id: Uuid::ZERO };
-        self.removals.wait_for_backoff(config.backoff_max).await;
+        self.removals.backoff.wait(id, config.backoff_max).await;
         let permit = self.removals.acquire_permit(config.removals_max, 0).await;
         let listed = self.segments.list(&any, &status.meter).await.map_err(TierError::from);
-        self.removals.note(&listed, config.backoff);
+        self.removals.backoff.note(id, listed.as_ref().err(), config.backoff, config.backoff_max);
         drop(permit);
         let mut listed = listed?;
         // The ledger must be read after the listing, or a segment that has just been copied would be reported as unknown. A segment is

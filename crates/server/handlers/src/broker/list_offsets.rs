@@ -9,8 +9,8 @@
 //! UNSUPPORTED_VERSION. Only the leader answers, except to debugging tools (replica
 //! −2).
 //!
-//! A search by time also looks in remote storage, for as long as the request or `remote.list.offsets.request.timeout.ms` allows: then
-//! REQUEST_TIMED_OUT.
+//! A search by time or for the largest timestamp also looks in remote storage, for as long as the request or
+//! `remote.list.offsets.request.timeout.ms` allows: then REQUEST_TIMED_OUT.
 //!
 //! Other brokers, which need CLUSTER_ACTION for it, may also ask when records were written ([`record_times`]).
 
@@ -170,7 +170,11 @@ impl Call {
     /// What remote storage has comes before what a local log has.
     async fn search_tier(&mut self, tier: &TieredStorage, timeout: Option<Duration>) {
         let of_tier = |((topic, index), search): &((usize, usize), Search)| {
-            let OffsetQuery::AtOrAfter(timestamp_ms) = search.request.query else { return None };
+            let timestamp_ms = match search.request.query {
+                OffsetQuery::AtOrAfter(timestamp_ms) => timestamp_ms,
+                OffsetQuery::MaxTimestamp => TieredStorage::MAX_TIMESTAMP,
+                _ => return None,
+            };
             let offsets = search.partition.log().offsets();
             let is_searched = self.response.topics[*topic].partitions[*index].error_code == 0;
             let visible_end = search.partition.visible_end(search.request.isolation);

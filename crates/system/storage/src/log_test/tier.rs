@@ -139,3 +139,22 @@ fn a_window_serves_whole_batches_and_notices_any_changed_bit() {
         }
     }
 }
+
+#[test]
+fn a_segment_with_a_timestamp_in_the_future_leaves_the_disk_only_if_it_is_copied() {
+    for (is_tiered, deleted) in [(true, 2), (false, 0)] {
+        let disk = SimulatedDisk::default();
+        let written_ms = NOW_MS - 60_000;
+        disk.set_now_ms(written_ms);
+        let mut place = Place::on(Disk::Simulated(disk));
+        let log = filled(&mut place);
+        let mut config = config::TopicConfig::clone(&log.config());
+        (config.remote_storage_enable, config.local_retention_bytes, config.retention_ms) =
+            (is_tiered, -2, 1000);
+        log.update_config(config.into());
+        log.update_tiered_end(|_, _| Some(Offset(10)));
+        assert_eq!(log.delete_old_segments(written_ms + 1000).expect("looked at"), 0);
+        assert_eq!(log.delete_old_segments(written_ms + 1001).expect("looked at"), deleted);
+        assert_eq!(log.log_start_offset(), Offset(0));
+    }
+}

@@ -1,19 +1,23 @@
-//! ListOffsets by timestamp in remote storage (KIP-1075): finds the first record at or after a given time.
+//! ListOffsets by timestamp in remote storage (KIP-1075): finds the first record at or after a given time, or the record with the
+//! largest timestamp (KIP-734).
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::{StreamExt, stream};
+use futures_util::future::join_all;
 use remote_storage::Index;
-use storage::{FoundOffset, copied};
+use storage::{FoundOffset, OffsetQuery, copied};
 use tiering::{Lineage, Span};
 use tokio::time::{Instant, timeout_at};
-use types::Offset;
+use types::{ColdSort, Offset};
 
 use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
+    /// As a time in [`Self::find_by_time`], asks for the first record with the largest timestamp of the whole log, as in ListOffsets.
+    pub const MAX_TIMESTAMP: i64 = -3;
+
     /// For each pair of a partition and a time in `searches`, finds the first remote record with a timestamp at or after that time. If
     /// `timeout` is `None`, `remote.list.offsets.request.timeout.ms` applies.
     ///
@@ -31,11 +35,66 @@ impl TieredStorage {
             timeout.unwrap_or(config.list_offsets_timeout).min(Duration::from_secs(u32::MAX.into()));
         let deadline = Instant::now() + timeout;
         let search = |(partition, timestamp_ms): (Arc<Partition>, i64)| async move {
-            timeout_at(deadline, self.search(&partition, timestamp_ms))
-                .await
-                .unwrap_or(Err(TierError::TimedOut))
+            let found = async {
+                match timestamp_ms {
+                    Self::MAX_TIMESTAMP => self.search_largest(&partition).await,
+                    _ => self.search(&partition, timestamp_ms).await,
+                }
+            };
+            timeout_at(deadline, found).await.unwrap_or(Err(TierError::TimedOut))
         };
-        stream::iter(searches).map(search).buffered(config.reads_max as usize).collect().await
+        // The permits for reads limit the downloads. A search that waits for its backoff holds none.
+        join_all(searches.into_iter().map(search)).await
+    }
+
+    /// Asks the store only if the ledger lists a segment whose largest timestamp is at least that of the local log.
+    async fn search_largest(&self, partition: &Arc<Partition>) -> Result<Option<FoundOffset>, TierError> {
+        let log = partition.log().clone();
+        let local = self.ports.blocking.run(move || log.find_offset(OffsetQuery::MaxTimestamp)).await;
+        let mut best = local.map_err(|error| TierError::Disk(error.to_string()))?;
+        let (offsets, epochs) = (partition.log().offsets(), partition.log().leader_epochs());
+        let shard = self.ledger.current(partition.id()).await?;
+        let mut spans: Vec<Span> = {
+            let state = shard.state();
+            let lineage = Lineage {
+                tier: state.ledger.tier(&partition.id()),
+                epochs: &epochs,
+                log_end: offsets.log_end,
+            };
+            let remote =
+                lineage.spans_from(offsets.log_start).take_while(|(from, _)| *from < offsets.local_start);
+            remote.map(|(_, span)| span).collect()
+        };
+        // The larger timestamp wins, and then the lower offset.
+        let rank = |found: Option<FoundOffset>| found.map(|it| (it.timestamp_ms, -it.offset.0));
+        let best_possible = |span: &Span| Some((span.segment.max_timestamp_ms, -span.segment.start.0));
+        spans.cold_sort_by_key(best_possible);
+        while let Some(span) = spans.pop().filter(|span| best_possible(span) > rank(best)) {
+            let found = self.read_with_backoff(partition, self.largest_in(partition, &span)).await?;
+            if rank(found) > rank(best) {
+                best = found;
+            }
+        }
+        Ok(best)
+    }
+
+    /// The first record with the largest timestamp of a span. As on the disk, the whole segment counts, even if the log starts within it.
+    async fn largest_in(
+        &self,
+        partition: &Arc<Partition>,
+        span: &Span,
+    ) -> Result<Option<FoundOffset>, TierError> {
+        // The first search finds the record, unless the log diverges from the segment before it. Then the range of times is bisected.
+        let (mut best, mut reached_ms, mut possible_ms) = (None, -1, span.segment.max_timestamp_ms);
+        let mut tried_ms = possible_ms;
+        while reached_ms < possible_ms {
+            match self.search_in(partition, span, span.segment.start, tried_ms).await? {
+                Some(found) => (best, reached_ms) = (Some(found), found.timestamp_ms),
+                None => possible_ms = tried_ms - 1,
+            }
+            tried_ms = best.map_or(0, |_| reached_ms.midpoint(possible_ms).saturating_add(1));
+        }
+        Ok(best)
     }
 
     async fn search(
@@ -63,8 +122,9 @@ impl TieredStorage {
                 spans.find(|(_, span)| span.segment.max_timestamp_ms >= timestamp_ms)
             };
             let Some((from, span)) = next else { return Ok(None) };
-            if let Some(found) =
-                self.read_with_backoff(self.search_in(partition, &span, from, timestamp_ms)).await?
+            if let Some(found) = self
+                .read_with_backoff(partition, self.search_in(partition, &span, from, timestamp_ms))
+                .await?
             {
                 return Ok(Some(found));
             }

@@ -169,11 +169,16 @@ impl Cache {
     }
 
     /// Queues a download, and returns whether the download was queued. Nothing is queued if the same download is under way or has failed
-    /// within the last 250 ms, or if `loading_max` downloads are already under way.
+    /// within the last 250 ms, or if `loading_max` downloads are already under way. Repeated downloads are counted apart from
+    /// first attempts, so that failing partitions cannot take all places.
     pub(super) fn request_download(&mut self, request: DownloadRequest, loading_max: usize) -> bool {
         let key = (request.partition.id(), request.offset);
         let is_paused = self.failures.get(&key).is_some_and(|(_, at)| at.elapsed() < RETRY_PAUSE);
-        let is_new = !is_paused && self.loading.len() < loading_max && self.loading.insert(key);
+        let is_alike =
+            |other: &&DownloadKey| self.failures.contains_key(other) == self.failures.contains_key(&key);
+        let has_room =
+            self.loading.len() < loading_max || self.loading.iter().filter(is_alike).count() < loading_max;
+        let is_new = !is_paused && has_room && self.loading.insert(key);
         self.queued.extend(is_new.then_some(request));
         is_new
     }

@@ -95,16 +95,14 @@ impl TieredStorage {
         let outcome = async {
             let span = self.span(partition, *offset).await?;
             if !self.cold.cache().has_window(&span.segment, *offset) {
-                self.read_with_backoff(self.download(
+                self.read_with_backoff(
                     partition,
-                    &span.segment,
-                    *offset,
-                    request.after.clone(),
-                ))
+                    self.download(partition, &span.segment, *offset, request.after.clone()),
+                )
                 .await?;
             }
             if request.needs_aborted && self.cold.cache().aborted(&span).is_none() {
-                self.read_with_backoff(self.load_aborted(partition, &span)).await?;
+                self.read_with_backoff(partition, self.load_aborted(partition, &span)).await?;
             }
             Ok(())
         };
@@ -129,16 +127,18 @@ impl TieredStorage {
         }
     }
 
-    /// Waits for the backoff if the store has been failing, and then runs `read`. If the store fails during `read`, a backoff starts. If
+    /// Waits for the partition's backoff, if it has one, and then runs `read`. If the store fails during `read`, a backoff starts. If
     /// the store answers, the backoff ends.
     pub(super) async fn read_with_backoff<T>(
         &self,
+        partition: &Partition,
         read: impl Future<Output = Result<T, TierError>>,
     ) -> Result<T, TierError> {
         let config = self.config();
-        self.reads.wait_for_backoff(config.backoff_max.min(PAUSE_MAX)).await;
+        let (first, pause_max) = (config.backoff.min(PAUSE_MAX), config.backoff_max.min(PAUSE_MAX));
+        self.reads.backoff.wait(partition.id(), pause_max).await;
         let outcome = read.await;
-        self.reads.note(&outcome, config.backoff.min(PAUSE_MAX));
+        self.reads.backoff.note(partition.id(), outcome.as_ref().err(), first, pause_max);
         outcome
     }
 
