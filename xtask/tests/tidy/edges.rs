@@ -142,8 +142,8 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         ],
     ),
     ("terminal", 7, &["types", "config", "io", "client"]),
-    ("internal-records", 7, &["types", "protocol"]),
     ("connection", 7, &["types", "config", "io", "net", "client", "terminal"]),
+    ("internal-records", 7, &["types", "protocol", "tiering"]),
     (
         "record-formats",
         7,
@@ -207,7 +207,6 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "record",
             "config",
             "metadata",
-            "tiering",
             "security",
             "io",
             "storage",
