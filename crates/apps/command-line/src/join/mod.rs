@@ -143,6 +143,14 @@ fn write_settings(
         facts,
         overrides: &overrides(arguments)?,
     };
+    if let Some(old) = settings_file::predecessor(&broker).filter(|_| arguments.replace.is_none()) {
+        let (id, address) = (old.id, old.address());
+        tracing::warn!(
+            "node {id} is registered at {address}, too. This broker joins as the new node {node_id}, and does not take over the replicas \
+             of node {id}. To replace a node {id} that has lost its disks: milena node drain {node_id}, stop this broker, milena node \
+             unregister {node_id}, and start it with an empty directory and --replace {id}"
+        );
+    }
     settings_file::write(&broker).map_err(|error| refused_directory(directory, &error))
 }
 

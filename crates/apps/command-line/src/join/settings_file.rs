@@ -3,6 +3,7 @@
 use std::net::{IpAddr, TcpListener};
 use std::path::Path;
 
+use client::admin::NodeDescription;
 use config::{HostPort, NodeConfig, Properties};
 use terminal::properties_file;
 use types::NodeId;
@@ -52,7 +53,25 @@ pub(super) fn write(broker: &NewBroker<'_>) -> std::io::Result<()> {
     properties_file::replace(&broker.directory.join(SETTINGS_FILE), &text(broker))
 }
 
+/// Another broker that is registered with an address that the new broker advertises. It need not be fenced: a broker that has just died
+/// counts as in service until the controller notices.
+pub(super) fn predecessor<'a>(broker: &NewBroker<'a>) -> Option<&'a NodeDescription> {
+    let (config, _) = NodeConfig::from_properties(properties(broker), "localhost").ok()?;
+    let is_local = |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+    let has_same_address = |old: &&NodeDescription| {
+        let mut same_port = config.advertised_listeners.iter().filter(|new| i32::from(new.port) == old.port);
+        same_port.any(|new| {
+            new.host.eq_ignore_ascii_case(&old.host) || (is_local(&new.host) && is_local(&old.host))
+        })
+    };
+    broker.facts.brokers.iter().filter(|old| old.id != broker.node_id).find(has_same_address)
+}
+
 fn text(broker: &NewBroker<'_>) -> String {
+    properties_file::text(FIRST_LINE.trim_start_matches("# "), &properties(broker))
+}
+
+fn properties(broker: &NewBroker<'_>) -> Properties {
     let (facts, directory) = (broker.facts, broker.directory.to_string_lossy());
     let quorum = match facts.is_quorum_static() {
         true => "controller.quorum.voters",
@@ -85,7 +104,7 @@ fn text(broker: &NewBroker<'_>) -> String {
     if let Some(port) = broker.port.filter(|_| broker.overrides.get("listeners").is_some()) {
         listen_at(port, &mut properties);
     }
-    properties_file::text(FIRST_LINE.trim_start_matches("# "), &properties)
+    properties
 }
 
 /// Puts the port of the command line into listeners that the settings name. The start reports what is wrong with them.
@@ -105,7 +124,7 @@ mod tests {
     use std::collections::BTreeSet;
     use std::path::PathBuf;
 
-    use client::admin::{ControllerDescription, ControllerListener, NodeDescription};
+    use client::admin::{ControllerDescription, ControllerListener};
     use config::Roles;
     use types::Uuid;
 
@@ -143,6 +162,29 @@ mod tests {
         };
         let properties = Properties::parse(text(&broker).as_bytes()).expect("a properties file");
         NodeConfig::from_properties(properties, "this.machine").expect("settings that start").0
+    }
+
+    #[test]
+    fn a_broker_at_the_address_of_another_one_finds_it_unless_it_replaces_it() {
+        let found = |id, advertised: &str| {
+            let facts = facts(Uuid::ZERO);
+            let mut overrides = Properties::default();
+            overrides.set("advertised.listeners", advertised);
+            let broker = NewBroker {
+                node_id: NodeId(id),
+                directory: Path::new("/d"),
+                listener: listener(facts.own_address, Some(19092)),
+                port: None,
+                facts: &facts,
+                overrides: &overrides,
+            };
+            predecessor(&broker).map(|old| old.id.0)
+        };
+        assert_eq!(found(3, "PLAINTEXT://h:1"), Some(1));
+        assert_eq!(
+            [found(1, "PLAINTEXT://h:1"), found(3, "PLAINTEXT://h:2"), found(3, "PLAINTEXT://i:1")],
+            [None; 3]
+        );
     }
 
     #[test]
