@@ -5,6 +5,7 @@
 //! subject.
 
 mod group;
+mod no_members;
 mod not_reached;
 mod partition;
 mod queue;

@@ -1,13 +1,23 @@
 //! `milena why group`.
 
 use clap::Args;
+use client::ClientError;
+use client::admin::{Admin, OffsetSpec};
+use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
+use types::ColdCollect;
+use types::measures::lag;
+use waits::{Explanation, Report};
 
 use super::report;
+use crate::any_group::Group;
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::connect::with_short_timeouts;
-use crate::{any_group, completion, missing};
+use crate::{any_group, checks, completion, missing};
+
+/// The fact that says why the lag is missing or incomplete.
+const UNKNOWN_LAG: &str = "lag is not known";
 
 #[derive(Args, Clone, Debug)]
 pub struct GroupArguments {
@@ -30,7 +40,41 @@ pub(crate) fn group(arguments: &GroupArguments, caller: &Caller<'_>) -> Result<(
         {
             any_group::add_waits_of_leaders(admin, &arguments.name, &mut answer).await?;
         }
+        // The report has no state if the coordinator is not available.
+        if answer.facts.iter().any(|fact| fact.name == "state")
+            && let Err(error) = add_lag(admin, &arguments.name, &mut answer).await
+        {
+            answer.list(UNKNOWN_LAG, [error.to_string()]);
+        }
         Ok(answer)
     })?;
     caller.show(&arguments.ask, report("group", &arguments.name, &answer))
+}
+
+/// Adds the lag of the group, which its coordinator does not know. A lag is a wait if the group has no members.
+async fn add_lag(admin: &Admin, name: &str, report: &mut Report) -> Result<(), ClientError> {
+    let group = Group::find(admin, name).await?;
+    let positions = group.positions().await?;
+    let queries = positions.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).cold_collect();
+    let ends = admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?;
+    let (mut lags, mut unknown) = (Vec::new(), Vec::new());
+    for (partition, position) in positions {
+        let end = ends.get(&partition).and_then(|listed| listed.as_ref().ok()?.offset);
+        match position.ok().and_then(|it| it.lag.or_else(|| lag(it.offset?, end?))) {
+            Some(lag) => lags.push((partition, lag)),
+            None => unknown.push(partition.to_string()),
+        }
+    }
+    if !lags.is_empty() {
+        report.number("lag", lags.iter().map(|(_, lag)| *lag).fold(0, i64::saturating_add));
+    }
+    if !unknown.is_empty() {
+        report.list(UNKNOWN_LAG, checks::named(&unknown));
+    }
+    if group.description.is_some_and(|it| it.members.is_empty()) {
+        let behind = lags.into_iter().filter(|(_, lag)| *lag > 0);
+        let waits = behind.map(|(partition, lag)| (partition, Explanation::of_group_without_members(lag)));
+        report.waits.extend(Explanation::together(waits));
+    }
+    Ok(())
 }

@@ -21,3 +21,17 @@ fn why_answers_and_refuses_as_every_verb_does() {
     node.refused(&["why", "group", "nobody"], 3, "the group nobody does not exist");
     node.refused(&["why", "group", "nobody", "-o", "jsn"], 2, "did you mean json?");
 }
+
+#[test]
+fn a_lag_without_members_is_a_wait() {
+    let node = Node::start_with(&["--ephemeral"]);
+    node.done(&["topic", "create", "t", "-p", "1"]);
+    node.ask_with_input(&["produce", "t"], b"a\nb\nc\n");
+    let why_after = |count| {
+        node.done(&["consume", "t", "-g", "g", "--from-beginning", "--count", count]);
+        node.answer(&["why", "group", "g"])
+    };
+    let told = why_after("1");
+    assert_eq!((&told["facts"]["lag"], &told["waits"][0]["code"]), (&2.into(), &"group.no-members".into()));
+    assert_eq!(why_after("2")["waits"], serde_json::json!([]));
+}
