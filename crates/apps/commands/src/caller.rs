@@ -31,6 +31,7 @@ pub struct Program<'a> {
     last_moves: &'a LastMoves,
     password: Option<Secret>,
     report: RefCell<Option<Report>>,
+    warnings: RefCell<Vec<String>>,
 }
 
 /// What a program has last moved in each cluster, so that it can undo this. A shell has a file instead.
@@ -59,7 +60,19 @@ impl<'a> Program<'a> {
         last_moves: &'a LastMoves,
         password: Option<Secret>,
     ) -> Self {
-        Self { admin, runtime, last_moves, password, report: RefCell::default() }
+        Self {
+            admin,
+            runtime,
+            last_moves,
+            password,
+            report: RefCell::default(),
+            warnings: RefCell::default(),
+        }
+    }
+
+    /// Takes the warnings that the verb would have printed, such as the number of records that it deletes.
+    pub fn take_warnings(&self) -> Vec<String> {
+        self.warnings.take()
     }
 
     /// What the verb would have printed. It may also have failed, for other items or afterwards.
@@ -82,6 +95,14 @@ impl Caller<'_> {
         match self {
             Self::Shell => arguments.ask(question),
             Self::Program(program) => block_in(program.runtime, question(program.admin)),
+        }
+    }
+
+    /// Warns of a loss of data, or of a gap in the result. A shell prints the warning at once, on standard error.
+    pub(crate) fn warn(&self, warning: String) {
+        match self {
+            Self::Shell => log_output::print(format_args!("warning: {warning}")),
+            Self::Program(program) => program.warnings.borrow_mut().push(warning),
         }
     }
 

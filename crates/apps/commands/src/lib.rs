@@ -28,6 +28,7 @@ mod duration;
 pub mod feature;
 mod fixed_completion;
 pub mod group;
+mod holders;
 pub mod key_value;
 mod last_moves;
 mod missing;

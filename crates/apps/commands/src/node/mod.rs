@@ -4,6 +4,7 @@ mod describe;
 mod disks;
 mod drain;
 mod list;
+mod only_replicas;
 mod unregister;
 
 use clap::Subcommand;

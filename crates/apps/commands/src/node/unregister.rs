@@ -2,11 +2,12 @@
 
 use clap::Args;
 use client::ClientError;
-use client::admin::{Admin, FencedBrokers, QuorumDescription};
+use client::admin::{Admin, ClusterDescription, FencedBrokers, QuorumDescription};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Report, Value, View};
 use types::{ErrorCode, NodeId};
 
+use super::only_replicas;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::{completion, missing};
@@ -22,6 +23,10 @@ pub struct UnregisterArguments {
     #[arg(long)]
     pub controller: bool,
 
+    /// On a terminal, do not ask before removing a broker that has the only complete replica of a partition.
+    #[arg(long)]
+    pub yes: bool,
+
     #[command(flatten)]
     pub change: ChangeArguments,
 }
@@ -31,10 +36,8 @@ pub(crate) fn unregister(arguments: &UnregisterArguments, caller: &Caller<'_>) -
     let had_vote = caller.ask(&arguments.change.ask, async |admin| {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
         let broker = cluster.nodes.iter().find(|known| known.id == node && !arguments.controller);
-        // Kafka also removes running brokers, which then register again, or continue without a registration.
-        if let Some(known) = broker.filter(|known| !known.is_fenced) {
-            let message = format!("node {node} is in service at {}: stop it first", known.address());
-            return Err(Failure::new(FailureClass::Refused, "in-service", message));
+        if broker.is_some() {
+            check_broker(admin, caller, &cluster, arguments).await?;
         }
         // A broker can be removed without the right to see the quorum.
         let quorum = match admin.describe_quorum().await {
@@ -86,6 +89,36 @@ pub(crate) fn unregister(arguments: &UnregisterArguments, caller: &Caller<'_>) -
         (false, false) => "node {name} {outcome}",
     };
     caller.show(&arguments.change.ask, Report::one(item, View::Sentences(view)))
+}
+
+/// Refuses a broker that runs, and tells which records the cluster gives up with a stopped one.
+async fn check_broker(
+    admin: &Admin,
+    caller: &Caller<'_>,
+    cluster: &ClusterDescription,
+    arguments: &UnregisterArguments,
+) -> Result<(), Failure> {
+    let node = NodeId(arguments.node);
+    let Some(only_replicas) = only_replicas::of(admin, node).await else {
+        return expect_stopped(cluster, node);
+    };
+    caller.warn(format!(
+        "{only_replicas}\nThese records are out of reach without node {node}. To keep them, run milena node drain {node} while the node runs"
+    ));
+    expect_stopped(cluster, node)?;
+    if arguments.yes || arguments.change.dry_run {
+        return Ok(());
+    }
+    only_replicas::confirm(caller, node)?;
+    // The node may have been started while the question was open.
+    expect_stopped(&admin.describe_cluster(FencedBrokers::Included).await?, node)
+}
+
+/// Kafka also removes running brokers, which then register again, or continue without a registration.
+fn expect_stopped(cluster: &ClusterDescription, node: NodeId) -> Result<(), Failure> {
+    let Some(running) = cluster.nodes.iter().find(|it| it.id == node && !it.is_fenced) else { return Ok(()) };
+    let message = format!("node {node} is in service at {}: stop it first", running.address());
+    Err(Failure::new(FailureClass::Refused, "in-service", message))
 }
 
 /// Why a voter cannot be removed.

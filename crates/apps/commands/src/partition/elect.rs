@@ -2,12 +2,12 @@
 
 use clap::Args;
 use client::ClientError;
-use client::admin::{Admin, ElectionType, PartitionDescription};
+use client::admin::{Admin, ElectionType, Outcomes, PartitionDescription};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::{ColdCollect, ErrorCode, TopicPartition};
 
-use super::known;
+use super::{forecast, known};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::{completion, missing, topic_partition};
@@ -42,21 +42,29 @@ pub(crate) fn elect(arguments: &ElectArguments, caller: &Caller<'_>) -> Result<(
             true => (in_need(admin, arguments.unclean).await?, Vec::new()),
             false => known::split(admin, &arguments.partitions).await?,
         };
-        if arguments.change.dry_run {
-            let items = known.iter().map(|partition| item(partition, "would be elected")).collect();
-            return Ok((items, failures));
-        }
         if known.is_empty() && !arguments.every {
             return Ok((Vec::new(), failures));
         }
         let election = if arguments.unclean { ElectionType::Unclean } else { ElectionType::Preferred };
-        let asked_for = if arguments.every { None } else { Some(known.as_slice()) };
-        let elected = admin.elect_leaders(election, asked_for).await?;
+        let is_dry = arguments.change.dry_run;
+        let mut elected = Outcomes::new();
+        if is_dry || arguments.unclean {
+            elected = forecast::elections(admin, caller, election, &known).await?;
+        }
+        if !is_dry {
+            let asked_for = if arguments.every { None } else { Some(known.as_slice()) };
+            elected = admin.elect_leaders(election, asked_for).await?;
+        }
         let (fine, others): (Vec<_>, Vec<_>) = elected.into_iter().partition(|(_, outcome)| {
             matches!(outcome, Err(ClientError::Topic { code: ErrorCode::ElectionNotNeeded, .. }))
         });
         let elected = missing::done(admin, others.into_iter().cold_collect(), &mut failures).await;
-        let elected = elected.iter().map(|(partition, ())| item(partition, "elected"));
+        if is_dry && arguments.every {
+            // The preview succeeds, so that the other elections can be confirmed.
+            failures.drain(..).for_each(|failure| caller.warn(format!("an election would fail: {failure}")));
+        }
+        let outcome = arguments.change.done("elected");
+        let elected = elected.iter().map(|(partition, ())| item(partition, &outcome));
         // With `--every`, partitions that need no election are not listed.
         let fine =
             fine.iter().filter(|_| !arguments.every).map(|(partition, _)| item(partition, "not needed"));

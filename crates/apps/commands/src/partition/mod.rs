@@ -2,6 +2,7 @@
 
 mod delete_records;
 mod elect;
+mod forecast;
 mod known;
 mod list;
 mod list_moves;

@@ -9,20 +9,20 @@ use types::{ColdCollect, Offset, TopicPartition};
 
 /// The first and last offset of each partition that is available.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Extent {
-    pub(super) begin: Offset,
-    pub(super) end: Offset,
+pub(crate) struct Extent {
+    pub(crate) begin: Offset,
+    pub(crate) end: Offset,
 }
 
 impl Extent {
     /// The number of offsets, which includes compacted records and transaction markers.
-    pub(super) fn records(self) -> i64 {
+    pub(crate) fn records(self) -> i64 {
         (self.end.0 - self.begin.0).max(0)
     }
 }
 
 /// Requests the offsets of some partitions.
-pub(super) async fn of_partitions(
+pub(crate) async fn of_partitions(
     admin: &Admin,
     partitions: impl Iterator<Item = TopicPartition>,
 ) -> Result<BTreeMap<TopicPartition, Extent>, ClientError> {

@@ -5,7 +5,7 @@ mod create;
 mod delete;
 mod describe;
 mod empty;
-mod extent;
+pub(crate) mod extent;
 mod list;
 mod replication_factor;
 mod tier;

@@ -37,7 +37,7 @@ fn partitions_are_moved_led_and_asked_for_their_producers() {
         node.refused(&["partition", "reassign", wrong, "--dry-run"], 4, code);
     }
     assert_eq!(node.done(&["partition", "list-moves"]), "");
-    assert_eq!(node.done(&["partition", "elect", "t-1", "--dry-run"]), "leader of t-1 would be elected\n");
+    assert_eq!(node.done(&["partition", "elect", "t-1", "--dry-run"]), "leader of t-1 not needed\n");
     assert_eq!(node.done(&["partition", "elect", "t-1"]), "leader of t-1 not needed\n");
     assert_eq!(node.done(&["partition", "elect", "--every"]), "");
     node.refused(&["partition", "elect", "t-9"], 3, "t has partitions 0 to 1, not 9");

@@ -115,3 +115,25 @@ fn a_terminal_shows_what_is_typed_again_when_a_password_is_not_given() {
     assert_eq!(command.wait().expect("it is ours").signal(), Some(Signal::INT.as_raw()));
     assert!(terminal.shows_what_is_typed());
 }
+
+#[test]
+fn a_person_is_asked_before_the_node_with_an_only_replica_is_unregistered() {
+    let first = Node::start();
+    let second = first.joined_by_another();
+    first.done(&["topic", "create", "t", "-p", "2", "--replication-factor", "1"]);
+    second.kill();
+    while first.answer(&["node", "list"])[1]["state"] != "fenced" {}
+    for (answer, code) in [("\n", 2), ("y\n", 0)] {
+        let mut terminal = Terminal::new();
+        let end = || Stdio::from(terminal.program.try_clone().expect("a descriptor is free"));
+        let mut command = first
+            .command(&["node", "unregister", "2"])
+            .stdin(end())
+            .stderr(end())
+            .spawn()
+            .expect("the binary runs");
+        assert!(terminal.until("[y/N] ").contains("the only complete replica of 1 partition"));
+        terminal.person.write_all(answer.as_bytes()).expect("somebody reads");
+        assert_eq!(command.wait().expect("it is ours").code(), Some(code));
+    }
+}
