@@ -19,6 +19,8 @@ pub(super) struct CheckedNode {
     pub(super) limit: LimitSource,
     /// Where clients on this machine reach it, host:port.
     pub(super) address: Option<String>,
+    /// Its settings.
+    pub(super) config: Option<NodeConfig>,
 }
 
 /// Which limit on open files applies to a node.
@@ -37,10 +39,8 @@ impl CheckedNode {
     /// The node that `arguments` name. If they name none, the one with the embedded defaults in the current directory, or the
     /// one of the Debian package.
     pub(super) fn find(arguments: &NodeArguments) -> Result<Self, Failure> {
-        let is_named =
-            arguments.config.is_some() || arguments.data_dir.is_some() || !arguments.overrides.is_empty();
         let named = Self::of(&arguments.settings()?, LimitSource::Shell);
-        if is_named || named.directories.iter().any(exists) {
+        if is_named(arguments) || named.directories.iter().any(exists) {
             return Ok(named);
         }
         let installed = installed_node::settings().transpose();
@@ -56,8 +56,14 @@ impl CheckedNode {
             directories: paths.iter().map(|path| FoundDirectory::look(path)).collect(),
             limit: running.map_or(limit, |holder| LimitSource::Process(holder.pid)),
             address: address(&settings.config),
+            config: Some(settings.config.clone()),
         }
     }
+}
+
+/// Whether the options name a node.
+pub(super) fn is_named(arguments: &NodeArguments) -> bool {
+    arguments.config.is_some() || arguments.data_dir.is_some() || !arguments.overrides.is_empty()
 }
 
 fn exists(directory: &FoundDirectory) -> bool {

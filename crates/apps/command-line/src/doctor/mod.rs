@@ -4,8 +4,10 @@ mod checked_node;
 mod clock;
 mod directories;
 mod host;
+mod listening_node;
 
 use clap::Args;
+use client::ClientError;
 use commands::arguments::AskArguments;
 use commands::checks::{self, Finding, State};
 use commands::connect::{named_servers, with_short_timeouts};
@@ -46,19 +48,33 @@ pub(crate) fn doctor(arguments: &DoctorArguments) -> Result<(), Failure> {
         found => findings.extend(directories::check(found)),
     }
     let mut unreachable = None;
+    let mut of_silent_broker = None;
     if !arguments.offline {
+        let mut is_own_cluster = checked_node::is_named(&arguments.node);
         let mut ask = arguments.ask.clone();
         if let Some(address) = node.address.filter(|_| ask.cluster.bootstrap_server.is_empty())
             && named_servers(&ask.cluster)?.is_none()
         {
             ask.cluster.bootstrap_server = vec![address];
+            is_own_cluster = true;
         }
-        match ask.ask(async |admin| Ok(checks::check(&with_short_timeouts(admin)).await?)) {
+        let checked = ask.ask(async |admin| {
+            let checked = checks::check(&with_short_timeouts(admin)).await;
+            if let Err(ClientError::Timeout { address, .. }) = &checked {
+                let settings =
+                    node.config.filter(|_| is_own_cluster).or_else(|| listening_node::settings(address));
+                of_silent_broker = Some(checks::check_silent_broker(settings.as_ref()).await);
+            }
+            Ok(checked?)
+        });
+        match checked {
             Ok(asked) => findings.extend(asked),
             Err(failure) => unreachable = Some(failure),
         }
     }
     let failures = problems(&findings).chain(unreachable).collect::<Vec<_>>();
+    // This finding only explains the missing answer, which has its own exit code.
+    findings.extend(of_silent_broker);
     findings.retain(|finding| arguments.all || finding.state > State::Skipped);
     if findings.is_empty() && failures.is_empty() {
         findings.push(Finding::new("doctor", State::Fine, "no problems found; --all shows every check"));

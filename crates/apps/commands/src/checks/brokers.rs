@@ -9,19 +9,27 @@ use types::NodeId;
 use super::finding::{Finding, State};
 use crate::reached::Reached;
 
-/// Checks the brokers of the cluster. `reached`: what this machine finds at their addresses.
-pub(super) fn check(cluster: &ClusterDescription, reached: &BTreeMap<NodeId, Reached>) -> Vec<Finding> {
+/// Checks the brokers of the cluster. `reached`: what this machine finds at their addresses. `empty`: the brokers without replicas.
+pub(super) fn check(
+    cluster: &ClusterDescription,
+    reached: &BTreeMap<NodeId, Reached>,
+    empty: &[NodeId],
+) -> Vec<Finding> {
     let addresses = cluster.nodes.iter().filter_map(|node| address(node, reached.get(&node.id)?));
-    [in_service(cluster, reached)].into_iter().chain(addresses).collect()
+    [in_service(cluster, reached, empty)].into_iter().chain(addresses).collect()
 }
 
-fn in_service(cluster: &ClusterDescription, reached: &BTreeMap<NodeId, Reached>) -> Finding {
+fn in_service(
+    cluster: &ClusterDescription,
+    reached: &BTreeMap<NodeId, Reached>,
+    empty: &[NodeId],
+) -> Finding {
     let fenced: Vec<&NodeDescription> = cluster.nodes.iter().filter(|node| node.is_fenced).collect();
     let count = words::counted(cluster.nodes.len(), "broker");
     let text = format!("cluster {} has {count}", cluster.cluster_id);
-    let Some(first) = fenced.first().map(|node| node.id) else {
+    if fenced.is_empty() {
         return Finding::new("brokers", State::Fine, text);
-    };
+    }
     let seen = fenced.iter().map(|node| {
         let found = match reached.get(&node.id) {
             Some(Reached::Silent(reason)) => format!(": {reason}"),
@@ -32,12 +40,18 @@ fn in_service(cluster: &ClusterDescription, reached: &BTreeMap<NodeId, Reached>)
         };
         format!("node {} at {}{found}", node.id, node.address())
     });
-    Finding::new("brokers", State::Problem, format!("{text}, {} not in service", fenced.len())).seen(seen).help(
-        format!(
-            "start node {first}; if its disks are permanently lost, replace it: milena start --join HOST:PORT \
-             --replace {first}"
-        ),
-    )
+    let has_left = |id: &NodeId| empty.contains(id) && reached.get(id) != Some(&Reached::Answers);
+    let ids = || fenced.iter().map(|node| node.id);
+    let start = ids().find(|id| !has_left(id)).map(|id| {
+        format!("start node {id}; if its disks are permanently lost, replace it: milena start --join HOST:PORT --replace {id}")
+    });
+    let unregister = ids().find(has_left).map(|id| {
+        format!("node {id} is stopped and has no replicas; unless it is to start again, remove it: milena node unregister {id}")
+    });
+    let help: Vec<String> = start.into_iter().chain(unregister).collect();
+    Finding::new("brokers", State::Problem, format!("{text}, {} not in service", fenced.len()))
+        .seen(seen)
+        .help(help.join("; "))
 }
 
 /// What clients find at the address that a broker advertises. A fenced broker may well be down.
@@ -88,7 +102,7 @@ mod tests {
             (NodeId(3), Reached::Silent("refused".to_owned())),
             (NodeId(4), Reached::OtherCluster("d".to_owned())),
         ]);
-        let findings = check(&cluster, &reached);
+        let findings = check(&cluster, &reached, &[NodeId(2)]);
         let told: Vec<_> = findings.iter().map(|it| (it.state, it.text.as_str())).collect();
         let expected = [
             (State::Problem, "cluster c has 4 brokers, 2 not in service"),
@@ -98,5 +112,7 @@ mod tests {
         ];
         assert_eq!(told, expected);
         assert_eq!(findings[0].evidence, ["node 2 at h:2: refused", "node 4 at h:4"]);
+        let help = findings[0].help.as_deref().unwrap_or_default();
+        assert!(help.starts_with("start node 4;") && help.ends_with("milena node unregister 2"), "{help}");
     }
 }

@@ -12,16 +12,19 @@ mod moves;
 mod new_topics;
 mod partitions;
 mod replication;
+mod silent_broker;
 
 use client::ClientError;
 use client::admin::{Admin, FencedBrokers, NodeDescription};
+use types::NodeId;
 
 use crate::connect::with_short_timeouts;
 use crate::reached::{self, Reached};
-use crate::replicas;
+use crate::{holders, replicas};
 
 pub use self::cluster_time::CLOCK_SLACK;
 pub use self::finding::{Finding, State};
+pub use self::silent_broker::check_silent_broker;
 
 /// The number of names in the evidence; the others are only counted.
 const NAMED_MAX: usize = 5;
@@ -40,12 +43,14 @@ pub async fn check(admin: &Admin) -> Result<Vec<Finding>, ClientError> {
     let apart = [with_short_timeouts(admin), with_short_timeouts(admin), with_short_timeouts(admin)];
     let (of_nodes, of_topics, of_controllers, of_groups) = tokio::join!(
         nodes(admin, &asked),
-        topics(&apart[0], cluster.nodes.len()),
+        topics(&apart[0], &cluster.nodes),
         controllers::check(&apart[1], &cluster, &asked),
         groups::check(&apart[2], &asked),
     );
-    let findings = brokers::check(&cluster, &reached).into_iter().chain(of_nodes);
-    let findings = findings.chain(or_unanswered("partitions", of_topics)).chain(of_controllers);
+    let (of_topics, empty) =
+        of_topics.unwrap_or_else(|error| (vec![Finding::unanswered("partitions", &error)], Vec::new()));
+    let findings = brokers::check(&cluster, &reached, &empty).into_iter().chain(of_nodes);
+    let findings = findings.chain(of_topics).chain(of_controllers);
     Ok(findings.chain(or_unanswered("groups", of_groups)).collect())
 }
 
@@ -61,14 +66,42 @@ async fn nodes(admin: &Admin, nodes: &[NodeDescription]) -> Vec<Finding> {
         findings.extend(or_unanswered("log-dirs", log_dirs::check(admin, node).await));
         findings.extend(logs::check(admin, node).await);
     }
-    findings
+    merged(findings)
 }
 
-async fn topics(admin: &Admin, brokers: usize) -> Result<Vec<Finding>, ClientError> {
+/// Makes one finding of those that differ only in their evidence: each leader reports a problem for its own partitions.
+fn merged(findings: Vec<Finding>) -> Vec<Finding> {
+    let mut merged: Vec<Finding> = Vec::new();
+    for next in findings {
+        match merged
+            .iter_mut()
+            .find(|it| (it.check, it.state, &it.text) == (next.check, next.state, &next.text))
+        {
+            Some(known) => {
+                // The last line says what ends the problem, and is needed once.
+                known.evidence.pop_if(|last| Some(&*last) == next.evidence.last());
+                known.evidence.extend(next.evidence);
+            }
+            None => merged.push(next),
+        }
+    }
+    merged
+}
+
+/// Checks all topics. Also returns the brokers that have no replicas.
+async fn topics(
+    admin: &Admin,
+    brokers: &[NodeDescription],
+) -> Result<(Vec<Finding>, Vec<NodeId>), ClientError> {
     let topics = replicas::of_cluster(admin).await?;
-    let mut findings = replication::check(&topics, brokers);
-    findings.extend(partitions::check(&topics));
-    Ok(findings)
+    let shares = replicas::shares(&topics);
+    let empty: Vec<NodeId> = brokers.iter().map(|it| it.id).filter(|id| !shares.contains_key(id)).collect();
+    // A broker that is empty and stopped is probably leaving, so no advice counts on it.
+    let staying = brokers.iter().filter(|it| !(it.is_fenced && empty.contains(&it.id))).count();
+    let mut findings = replication::check(&topics, staying);
+    let holdings = holders::around(admin, &partitions::offline(&topics)).await.unwrap_or_default();
+    findings.extend(partitions::check(&topics, &holdings, brokers));
+    Ok((findings, empty))
 }
 
 /// The first of them.
@@ -81,6 +114,16 @@ pub(crate) fn named(all: &[String]) -> impl Iterator<Item = String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_problem_that_several_leaders_report_is_one_finding() {
+        let found = |text, seen: &[&str]| {
+            Finding::new("logs", State::Problem, text).seen(seen.iter().map(ToString::to_string))
+        };
+        let all =
+            vec![found("a", &["t-0", "freed by"]), found("b", &["t-1"]), found("a", &["u-0", "freed by"])];
+        assert_eq!(merged(all), [found("a", &["t-0", "u-0", "freed by"]), found("b", &["t-1"])]);
+    }
 
     #[test]
     fn many_partitions_are_not_all_named() {

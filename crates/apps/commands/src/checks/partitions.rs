@@ -1,19 +1,36 @@
 //! Checks of partitions: whether they have a leader, and all their replicas.
 
+use std::collections::BTreeMap;
+
+use client::admin::NodeDescription;
 use terminal::output::words;
+use types::{NodeId, TopicPartition};
 
 use super::finding::{Finding, State};
 use super::named;
+use crate::holders::Holdings;
+use crate::moves::some_of;
 use crate::replicas::TopicReplicas;
 
-/// Checks the partitions of these topics.
-pub(super) fn check(topics: &[TopicReplicas]) -> Vec<Finding> {
+/// The partitions without a leader.
+pub(super) fn offline(topics: &[TopicReplicas]) -> Vec<TopicPartition> {
+    let mut found = Vec::new();
+    for TopicReplicas { topic, .. } in topics {
+        let offline = topic.partitions.iter().filter(|partition| partition.leader.is_none());
+        found.extend(offline.map(|partition| TopicPartition::new(topic.name.as_str(), partition.index)));
+    }
+    found
+}
+
+/// Checks the partitions of these topics. `holdings` has the partitions without a leader, and `brokers` are the registered brokers.
+pub(super) fn check(
+    topics: &[TopicReplicas],
+    holdings: &Holdings,
+    brokers: &[NodeDescription],
+) -> Vec<Finding> {
     let all = || topics.iter().flat_map(|topic| topic.topic.partitions.iter().map(move |it| (topic, it)));
     let mut findings = Vec::new();
-    let offline: Vec<String> = all()
-        .filter(|(topic, partition)| topic.counts(partition).is_offline())
-        .map(|(topic, partition)| format!("{}-{}", topic.topic.name, partition.index))
-        .collect();
+    let offline: Vec<String> = offline(topics).iter().map(ToString::to_string).collect();
     if let Some(first) = offline.first() {
         findings.push(
             Finding::new(
@@ -22,6 +39,7 @@ pub(super) fn check(topics: &[TopicReplicas]) -> Vec<Finding> {
                 counted(offline.len(), "has no leader", "have no leader"),
             )
             .seen(named(&offline))
+            .seen(holders(holdings, brokers))
             .help(format!("milena why partition {first}")),
         );
     }
@@ -49,6 +67,24 @@ pub(super) fn check(topics: &[TopicReplicas]) -> Vec<Finding> {
     findings
 }
 
+/// A line for each node that has the records of partitions without a leader. No other check names a node that was unregistered.
+fn holders(holdings: &Holdings, brokers: &[NodeDescription]) -> Vec<String> {
+    let mut by_node: BTreeMap<NodeId, Vec<String>> = BTreeMap::new();
+    for (name, held) in holdings.iter().filter(|(_, held)| held.partition.leader.is_none()) {
+        held.holders.iter().for_each(|node| by_node.entry(*node).or_default().push(name.to_string()));
+    }
+    let line = |(node, partitions): (NodeId, Vec<String>)| {
+        let is_registered = brokers.iter().any(|broker| broker.id == node);
+        let state = if is_registered {
+            ""
+        } else {
+            "; it is unregistered, and registers again when it starts with its data directories"
+        };
+        format!("node {node} has the records of {}{state}", some_of(partitions))
+    };
+    by_node.into_iter().map(line).collect()
+}
+
 fn counted(count: usize, of_one: &str, of_many: &str) -> String {
     format!("{} {}", words::counted(count, "partition"), if count == 1 { of_one } else { of_many })
 }
@@ -65,7 +101,8 @@ mod tests {
 
     #[test]
     fn partitions_without_leader_and_missing_replicas_are_separate_findings() {
-        let findings = check(&[topic(&[(Some(1), &[1, 2]), (None, &[]), (Some(2), &[2])])]);
+        let findings =
+            check(&[topic(&[(Some(1), &[1, 2]), (None, &[]), (Some(2), &[2])])], &Holdings::new(), &[]);
         let words: Vec<(State, &str)> =
             findings.iter().map(|finding| (finding.state, finding.text.as_str())).collect();
         assert_eq!(
@@ -77,7 +114,7 @@ mod tests {
         );
         assert_eq!(findings[0].help.as_deref(), Some("milena why partition t-1"));
         assert_eq!(findings[1].evidence, ["t-2: 1 of 2 replicas are in sync"]);
-        let fine = check(&[topic(&[(Some(1), &[1, 2])])]);
+        let fine = check(&[topic(&[(Some(1), &[1, 2])])], &Holdings::new(), &[]);
         assert_eq!((fine.len(), fine[0].state), (1, State::Fine));
     }
 }

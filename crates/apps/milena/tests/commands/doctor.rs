@@ -120,3 +120,29 @@ fn a_cluster_that_is_not_there_is_a_class_of_its_own() {
     let offline = run(milena().args(["doctor", "--offline"]).current_dir(directory.path()));
     assert_eq!(offline.code, Some(0), "{}", offline.err);
 }
+
+#[test]
+fn the_controllers_that_a_starting_broker_waits_for_are_named() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let [clients, one, two, three] = [(); 4].map(|()| ports::reserve().to_string());
+    let settings = format!(
+        "process.roles=broker\nnode.id=4\nlisteners=PLAINTEXT://{clients}\ncontroller.listener.names=CONTROLLER\n\
+         controller.quorum.voters=1@{one},2@{two},3@{three}\nlog.dirs=data\n"
+    );
+    std::fs::write(directory.path().join("node.properties"), settings).expect("written");
+    let mut start = milena();
+    start.args(["start", "-c", "node.properties"]).env("CLUSTER_ID", "X3KUOygVRFmkzlIMWP4DGw");
+    let mut broker = start.current_dir(directory.path()).spawn().expect("the binary runs");
+    let told = loop {
+        // Exit code 6: the broker does not listen yet.
+        let told = run(milena().args(["doctor", "-b", &clients, "--timeout", "200ms"]));
+        if told.code != Some(6) || broker.try_wait().expect("it is ours").is_some() {
+            break told;
+        }
+    };
+    broker.kill().and_then(|()| broker.wait()).expect("it is ours");
+    assert_eq!(told.code, Some(7), "{told:?}");
+    for words in [&format!("controller 3 at {three}: "), "until 2 of 3 controllers run"] {
+        assert!(told.out.contains(words), "{told:?}");
+    }
+}
