@@ -7,12 +7,12 @@ use clap::Args;
 use client::admin::Admin;
 use terminal::failure::Failure;
 use terminal::output::words;
-use types::ColdCollect;
+use types::{ColdCollect, NodeId};
 
 use crate::caller::Caller;
-use crate::moves::look::Look;
+use crate::moves::look::{Look, without};
 use crate::moves::work::Work;
-use crate::moves::{MoveArguments, carry_out, copies, refusal, some_of, stop, throttle};
+use crate::moves::{MoveArguments, carry_out, copies, refusal, some_of, stall, stop, throttle};
 
 /// The options.
 #[derive(Args, Clone, Debug)]
@@ -83,7 +83,7 @@ async fn even_out(
         }
     }
     let plan = balance::even_out(&load);
-    let work = Work { moves: plan.moves.clone(), ..Work::default() };
+    let work = Work::of_plan(&plan);
     caller.show(&arguments.change.ask, work.report(look, Some(&plan), arguments))?;
     let behind = load.partitions.iter().filter(|partition| partition.health != Health::InSync).count();
     if behind > 0 {
@@ -124,7 +124,6 @@ async fn undo(
         back.ok_or_else(|| refusal("no moves in this cluster are known here that could be undone"))?;
     back.cordons.retain(|node, _| look.reports.contains_key(node));
     let mut cancelled = stop::under_way(look);
-    let same = |a: &[_], b: &[_]| a.len() == b.len() && a.iter().all(|id| b.contains(id));
     let moves: BTreeMap<_, _> =
         back.moves.iter().map(|it| (it.partition.clone(), it.from.clone())).cold_collect();
     cancelled.moves.retain(|it| moves.get(&it.partition).is_some_and(|to| same(to, &it.to)));
@@ -132,6 +131,8 @@ async fn undo(
         .shifts
         .retain(|it| back.shifts.iter().any(|back| (back.node, &back.partition) == (it.node, &it.partition)));
     cancelled.cordons.clone_from(&back.cordons);
+    expect_way_back(admin, look, &back).await?;
+    stop::announce(admin, caller, look, &cancelled, &arguments.change).await?;
     let after_cancel;
     let look = if arguments.change.dry_run {
         look
@@ -161,6 +162,35 @@ async fn undo(
     run(admin, caller, look, back, arguments).await
 }
 
+/// Refuses an undo that would have to copy a partition without a leader, or to a broker that is not in service. The note of the last moves
+/// then stays, so that the whole undo can be repeated.
+async fn expect_way_back(admin: &Admin, look: &Look, back: &Work) -> Result<(), Failure> {
+    let load = look.load(admin).await?;
+    let now: BTreeMap<_, _> = load.partitions.iter().map(|it| (&it.name, it)).cold_collect();
+    let arrived = back.moves.iter().filter(|it| !look.reassignments.contains_key(&it.partition));
+    let of_moves = arrived.filter_map(|it| {
+        let targets = without(&it.to, &it.from);
+        let now =
+            now.get(&it.partition).filter(|now| same(&now.replicas, &it.from) && !targets.is_empty())?;
+        stall::obstacle(look, &it.partition, now.leader.is_some(), &targets)
+    });
+    let of_shifts =
+        back.shifts.iter().filter_map(|it| stall::obstacle(look, &it.partition, true, &[it.node]));
+    let obstacles: Vec<String> = of_moves.chain(of_shifts).collect();
+    if obstacles.is_empty() {
+        return Ok(());
+    }
+    Err(refusal(format!(
+        "nothing is moved back, because {}: start the missing nodes (milena doctor names them), and run the command again",
+        some_of(obstacles)
+    )))
+}
+
+/// Whether two lists have the same brokers, in any order.
+fn same(a: &[NodeId], b: &[NodeId]) -> bool {
+    a.len() == b.len() && a.iter().all(|id| b.contains(id))
+}
+
 /// Begins a plan that was shown, unless this is a dry run, and sees it to its end.
 pub(crate) async fn run(
     admin: &Admin,
@@ -169,10 +199,13 @@ pub(crate) async fn run(
     work: Work,
     arguments: &MoveArguments,
 ) -> Result<(), Failure> {
-    if arguments.change.dry_run || work.is_empty() {
+    if arguments.change.dry_run {
         return Ok(());
     }
     carry_out::begin_undoably(admin, caller, look, &work, arguments.rate()).await?;
+    if work.is_empty() {
+        return Ok(());
+    }
     let finish = async move |admin: &Admin, progress: crate::caller::Progress| {
         carry_out::finish(admin, &work, progress).await?;
         progress.tell("done; milena balance --undo moves it all back");

@@ -44,6 +44,8 @@ pub struct Partition {
     pub name: TopicPartition,
     /// The replicas, with the preferred leader first. During a reassignment, the list holds the target replicas.
     pub replicas: Vec<NodeId>,
+    /// The broker that leads the partition now; `None` if there is no leader, or if the plan need not elect preferred leaders.
+    pub leader: Option<NodeId>,
     pub health: Health,
     /// The size of the largest replica, in bytes.
     pub bytes: u64,
@@ -71,7 +73,7 @@ pub enum Health {
 impl Partition {
     /// A partition whose load is not known yet.
     pub fn new(name: TopicPartition, replicas: Vec<NodeId>, health: Health) -> Self {
-        Self { name, replicas, health, bytes: 0, rates: Rates::default(), cpu: 0.0 }
+        Self { name, replicas, leader: None, health, bytes: 0, rates: Rates::default(), cpu: 0.0 }
     }
 }
 

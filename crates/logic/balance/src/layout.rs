@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use types::{ColdCollect, NodeId};
 
 use crate::measures::{Baseline, Load, Measure};
+use crate::topic_spread::{LEADERSHIP, TopicSpread, replica_at};
 use crate::{Availability, ClusterLoad};
 
 /// The size of a move that only changes the preferred leader, relative to the size of a move that copies a replica. A move's gain is the
@@ -19,6 +20,7 @@ pub(crate) struct Layout<'a> {
     pub(crate) brokers: Vec<BrokerState>,
     /// The brokers of each partition, with the preferred leader first. `None` stands for a broker that is not registered.
     pub(crate) replicas: Vec<Vec<Option<usize>>>,
+    topics: TopicSpread,
 }
 
 /// The state of a broker while a plan is made.
@@ -74,13 +76,14 @@ impl<'a> Layout<'a> {
                 }
             }
         }
-        let shared =
-            brokers.iter().zip(&cluster.brokers).filter(|(it, of)| it.takes || leaving.contains(&of.id));
-        let total = shared.fold(Load::default(), |total, (place, _)| total + place.load);
+        let is_shared = |at: usize| brokers[at].takes || leaving.contains(&cluster.brokers[at].id);
+        let shared = (0..brokers.len()).filter(|at| is_shared(*at));
+        let total = shared.fold(Load::default(), |total, at| total + brokers[at].load);
         let takers = brokers.iter().filter(|place| place.takes).count();
+        let topics = TopicSpread::new(cluster, &replicas, &is_shared, takers);
         let baseline = Baseline::new(total, takers, &cluster.partitions, tolerance);
         brokers.iter_mut().for_each(|place| place.cost = baseline.cost(place.load));
-        Self { cluster, baseline, brokers, replicas }
+        Self { cluster, baseline, brokers, replicas, topics }
     }
 
     /// Chooses a new broker for the replica at index `position` of the partition's replica list. The choice has two steps: first the racks
@@ -96,10 +99,13 @@ impl<'a> Layout<'a> {
         };
         let from = replicas[position].map(|at| &self.brokers[at]);
         let crowding = from.map_or(0, |from| others_in(from.rack));
-        let relief = from.map_or(0.0, |from| from.cost - self.baseline.cost(from.load - weight));
+        let moved = replica_at(position);
+        let relief = from.map_or(0.0, |from| from.cost - self.baseline.cost(from.load - weight))
+            + replicas[position].map_or(0.0, |from| self.topics.relief(partition, moved, from));
         let share = self.baseline.share(weight);
         let price = (share[Measure::Replicas] + share[Measure::Size]) / 2.0;
         let bytes = self.cluster.partitions[partition].bytes;
+        let least_burden = self.topics.least_burden(partition, moved);
         let mut best: Option<Candidate> = None;
         for (broker, to) in self.brokers.iter().enumerate() {
             if to.takes && to.room >= bytes && !replicas.contains(&Some(broker)) {
@@ -107,7 +113,14 @@ impl<'a> Layout<'a> {
                 if best.is_some_and(|best| best.crowding < crowding) {
                     continue;
                 }
-                let gain = (relief + to.cost - self.baseline.cost(to.load + weight)) / price;
+                let burden = self.baseline.cost(to.load + weight) - to.cost;
+                // Most brokers are ruled out here, without the search for their counts of the topic.
+                if best.is_some_and(|best| {
+                    best.crowding == crowding && relief - burden - least_burden <= best.gain * price
+                }) {
+                    continue;
+                }
+                let gain = (relief - burden - self.topics.burden(partition, moved, broker)) / price;
                 if best.is_none_or(|best| crowding < best.crowding || gain > best.gain) {
                     best = Some(Candidate { broker, crowding, gain });
                 }
@@ -120,12 +133,16 @@ impl<'a> Layout<'a> {
     /// list, and the gain.
     pub(crate) fn best_leader(&self, partition: usize) -> Option<(usize, f64)> {
         let weight = Load::of_leadership(&self.cluster.partitions[partition]);
-        let from = &self.brokers[self.replicas[partition][0]?];
-        let relief = from.cost - self.baseline.cost(from.load - weight);
+        let leader = self.replicas[partition][0]?;
+        let from = &self.brokers[leader];
+        let relief = from.cost - self.baseline.cost(from.load - weight)
+            + self.topics.relief(partition, LEADERSHIP, leader);
         let price = ELECTION_PRICE * self.baseline.share(weight)[Measure::Leaders];
         let gains = self.replicas[partition].iter().enumerate().skip(1).filter_map(|(position, broker)| {
-            let to = Some(&self.brokers[(*broker)?]).filter(|to| to.takes)?;
-            Some((position, (relief + to.cost - self.baseline.cost(to.load + weight)) / price))
+            let broker = broker.filter(|at| self.brokers[*at].takes)?;
+            let to = &self.brokers[broker];
+            let burden = self.baseline.cost(to.load + weight) - to.cost;
+            Some((position, (relief - burden - self.topics.burden(partition, LEADERSHIP, broker)) / price))
         });
         gains.max_by(|a, b| a.1.total_cmp(&b.1))
     }
@@ -135,6 +152,7 @@ impl<'a> Layout<'a> {
     pub(crate) fn relocate(&mut self, partition: usize, position: usize, to: usize) {
         let from = self.replicas[partition][position].replace(to);
         self.shift(weight(self.cluster, partition, position), from, Some(to));
+        self.topics.shift(partition, replica_at(position), from, Some(to));
         self.brokers[to].room -= self.cluster.partitions[partition].bytes;
     }
 
@@ -144,6 +162,7 @@ impl<'a> Layout<'a> {
         let from = replicas[0];
         let to = replicas[position];
         replicas[..=position].rotate_right(1);
+        self.topics.shift(partition, LEADERSHIP, from, to);
         self.shift(Load::of_leadership(&self.cluster.partitions[partition]), from, to);
     }
 

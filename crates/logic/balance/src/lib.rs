@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `cluster_load` | the input: brokers and partitions, with what the brokers have reported |
 //! | `measures` | the quantities that are balanced, and the cost function that plans minimize |
+//! | `topic_spread` | the part of the cost that spreads each topic over the brokers |
 //! | `layout` | the replica assignment during planning, and how much a move would lower the cost |
 //! | `plan` | [`even_out`] and [`drain`] |
 //! | `disks` | which data directory gets a replica |
@@ -28,6 +29,7 @@ mod plan;
 #[cfg(test)]
 mod plan_test;
 mod throttles;
+mod topic_spread;
 
 pub use cluster_load::{Availability, Broker, ClusterLoad, Health, Partition};
 pub use continuous::{Balancer, Step};
@@ -35,6 +37,6 @@ pub use disks::Disks;
 pub use measures::{Load, Measure};
 pub use plan::{Move, Obstacle, Plan, drain, even_out};
 pub use throttles::{
-    BROKER_RATES, DIRECTORY_RATE, THROTTLED_RATES, THROTTLED_REPLICAS, ThrottleLists, has_own_rates,
-    throttled_replicas,
+    BROKER_RATES, DIRECTORY_RATE, THROTTLED_RATES, THROTTLED_REPLICAS, ThrottleLists, extended_throttle_list,
+    has_own_rates, split_throttle_list, throttled_replicas,
 };

@@ -23,7 +23,9 @@ const IMPROVEMENT_MIN: f64 = 0.05;
 pub struct Plan {
     /// The moves, sorted by the names of their partitions.
     pub moves: Vec<Move>,
-    /// The load of each broker before and after the moves.
+    /// The partitions that do not move, but whose preferred leader has to be elected, because another broker leads them.
+    pub elections: Vec<TopicPartition>,
+    /// The load of each broker before and after the moves and elections.
     pub loads: BTreeMap<NodeId, (Load, Load)>,
     /// Whether the plan spreads a partition over more racks.
     mends_racks: bool,
@@ -96,13 +98,41 @@ impl Plan {
                 Measure::ALL.into_iter().filter(|it| before[*it].abs() - after[*it].abs() >= IMPROVEMENT_MIN);
             plan.mended_distance = mended.map(|it| before[it].abs()).fold(plan.mended_distance, f64::max);
         }
+        plan.add_elections(layout);
         plan
+    }
+
+    /// Planning assumes that the preferred leaders lead. Where another broker leads, this function books the load of the leadership on that
+    /// broker, and plans an election if all replicas are in sync.
+    fn add_elections(&mut self, layout: &Layout<'_>) {
+        for (partition, planned) in layout.cluster.partitions.iter().zip(&layout.replicas) {
+            let (Some(leader), Some(&preferred)) = (partition.leader, partition.replicas.first()) else {
+                continue;
+            };
+            if leader == preferred {
+                continue;
+            }
+            let stays = self.moves.binary_search_by(|it| it.partition.cmp(&partition.name)).is_err();
+            let can_lead =
+                partition.health == Health::InSync && planned[0].is_some_and(|at| layout.brokers[at].takes);
+            if stays && can_lead {
+                self.elections.push(partition.name.clone());
+            }
+            let load = Load::of_leadership(partition);
+            for (broker, change) in [(preferred, Load::default() - load), (leader, load)] {
+                let Some((before, after)) = self.loads.get_mut(&broker) else { continue };
+                *before = *before + change;
+                if stays && !can_lead {
+                    *after = *after + change;
+                }
+            }
+        }
     }
 }
 
 /// Spreads the replicas of each partition over the racks, and evens out the load of the serving brokers (active and not cordoned). As far
-/// as possible, each of these brokers ends within 5 % of the mean load in every [`Measure`]. A partition moves only if all its replicas are
-/// in sync and on serving brokers.
+/// as possible, each of these brokers ends within 5 % of the mean load in every [`Measure`], and with its share of the replicas and leaders of
+/// each topic. A partition moves only if all its replicas are in sync and on serving brokers.
 pub fn even_out(cluster: &ClusterLoad) -> Plan {
     let mut layout = Layout::new(cluster, &[], TOLERANCE);
     let before: Vec<Load> = layout.brokers.iter().map(|place| place.load).collect();

@@ -173,3 +173,52 @@ fn a_drain_names_every_partition_that_cannot_leave() {
         [TooFewBrokers(3), Offline, Moving, Unassignable(NodeId(3)), NoRoom, Unassignable(NodeId(9))];
     assert_eq!(obstacles.into_iter().map(|(_, obstacle)| obstacle).collect::<Vec<_>>(), expected);
 }
+
+/// Adds the topic `busy`, with six partitions of this size on these brokers.
+fn add_busy_topic(cluster: &mut ClusterLoad, replicas: &[i32], bytes: u64) {
+    cluster.partitions.extend((0..6).map(|index| {
+        let replicas = replicas.iter().copied().map(NodeId).collect();
+        Partition { bytes, ..Partition::new(TopicPartition::new("busy", index), replicas, Health::InSync) }
+    }));
+}
+
+/// How many partitions of the topic `busy` each of the first three brokers leads after the plan.
+fn busy_leaders(cluster: &mut ClusterLoad, plan: &Plan) -> [usize; 3] {
+    apply(cluster, plan);
+    let busy = || cluster.partitions.iter().filter(|it| &*it.name.topic == "busy");
+    [0, 1, 2].map(|id| busy().filter(|it| it.replicas[0] == NodeId(id)).count())
+}
+
+#[test]
+fn a_busy_topic_is_spread_although_empty_partitions_even_out_the_counts() {
+    let orders: [&[i32]; 3] = [&[0, 1, 2], &[1, 2, 0], &[2, 0, 1]];
+    for (idle_factor, busy_factor) in [(1, 1), (3, 1), (3, 3)] {
+        for bytes in [100, 50_000, 1 << 30] {
+            let idle = [(0, 29), (1, 35), (2, 36)].map(|(at, count)| vec![&orders[at][..idle_factor]; count]);
+            let mut cluster = cluster(3, 0, &idle.concat());
+            add_busy_topic(&mut cluster, &orders[0][..busy_factor], bytes);
+            let plan = even_out(&cluster);
+            assert_eq!(busy_leaders(&mut cluster, &plan), [2; 3], "{idle_factor}, {busy_factor}, {bytes}");
+            assert_eq!(even_out(&cluster).moves, []);
+        }
+    }
+}
+
+#[test]
+fn a_drain_does_not_put_a_busy_topic_on_the_broker_with_the_fewest_empty_partitions() {
+    let mut cluster = cluster(4, 0, &[vec![&[0][..]; 29], vec![&[1]; 35], vec![&[2]; 36]].concat());
+    add_busy_topic(&mut cluster, &[3], 1_000);
+    let plan = drain(&cluster, &[NodeId(3)]).expect("there are brokers enough");
+    assert_eq!(busy_leaders(&mut cluster, &plan), [2; 3]);
+}
+
+#[test]
+fn a_plan_shows_who_leads_and_elects_the_preferred_leaders_that_can_lead() {
+    let mut cluster = cluster(3, 0, &[&[0, 1, 2], &[1, 2, 0], &[2, 0, 1]]);
+    cluster.partitions.iter_mut().for_each(|partition| partition.leader = Some(NodeId(0)));
+    cluster.partitions[2].health = Health::Behind;
+    let plan = even_out(&cluster);
+    let leaders = plan.loads.values().map(|(before, after)| [before, after].map(|it| it[Measure::Leaders]));
+    assert_eq!(leaders.collect::<Vec<_>>(), [[3.0, 2.0], [0.0, 1.0], [0.0, 0.0]]);
+    assert_eq!((plan.moves, plan.elections), (vec![], vec![TopicPartition::new("t", 1)]));
+}

@@ -1,6 +1,9 @@
 //! The settings that limit the rate at which moves copy records (KIP-73).
+//!
+//! A topic may have a list of throttled replicas of its own. Moves add their entries to that list with a leading zero: `03:1` is
+//! partition 3 on broker 1. Brokers read the same numbers, and whoever ends the moves can tell from the list alone which entries to remove.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use metadata::{ConfigResource, MetadataImage};
 use types::{ColdCollect, NodeId, TopicName, TopicPartition};
@@ -21,6 +24,9 @@ pub const BROKER_RATES: [&str; 3] = [THROTTLED_RATES[0], THROTTLED_RATES[1], DIR
 pub const THROTTLED_REPLICAS: [&str; 2] =
     ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
+/// The maximum length of a config value in the metadata log.
+const VALUE_BYTES_MAX: usize = 32_767;
+
 /// The entries of [`THROTTLED_REPLICAS`] by topic. An entry is `PARTITION:BROKER`.
 #[derive(Debug, Default)]
 pub struct ThrottleLists(pub BTreeMap<TopicName, [Vec<String>; 2]>);
@@ -35,8 +41,10 @@ impl ThrottleLists {
     }
 }
 
-/// The values of [`THROTTLED_REPLICAS`] for these moves, by topic. A move that copies nothing needs no throttle.
-pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTreeMap<TopicName, [String; 2]> {
+/// The entries of [`THROTTLED_REPLICAS`] for these moves, by topic. A move that copies nothing needs no throttle.
+pub fn throttled_replicas<'a>(
+    moves: impl IntoIterator<Item = &'a Move>,
+) -> BTreeMap<TopicName, [Vec<String>; 2]> {
     let mut lists = ThrottleLists::default();
     for planned in moves {
         let fetchers: Vec<NodeId> = planned.adding().collect();
@@ -44,12 +52,34 @@ pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTre
             lists.add(&planned.partition, &planned.from, &fetchers);
         }
     }
-    // A config value in the metadata log has at most 32,767 bytes. A longer list is replaced by `*`, which throttles all replicas of the
-    // topic.
-    let value = |list: Vec<String>| {
-        Some(list.join(",")).filter(|value| value.len() <= 32_767).unwrap_or_else(|| "*".to_owned())
-    };
-    lists.0.into_iter().map(|(topic, lists)| (topic, lists.map(value))).cold_collect()
+    lists.0
+}
+
+/// Adds the `entries` of moves to `list`, a value of one of the [`THROTTLED_REPLICAS`]. The list `*` has all replicas, and stays as it is.
+///
+/// If the result is too long for a config value, it is `*`. If that would replace entries of the topic's own, the result has as many of
+/// the `entries` as fit.
+pub fn extended_throttle_list(list: &str, entries: &[String]) -> String {
+    let mut extended = list.to_owned();
+    if list.trim() == "*" {
+        return extended;
+    }
+    let known: BTreeSet<&str> = list.split(',').filter_map(|entry| entry.strip_prefix('0')).cold_collect();
+    for entry in entries.iter().filter(|entry| !known.contains(entry.as_str())) {
+        let prefix = if extended.is_empty() { "0" } else { ",0" };
+        if extended.len() + prefix.len() + entry.len() > VALUE_BYTES_MAX {
+            return if split_throttle_list(list).0.is_empty() { "*".to_owned() } else { extended };
+        }
+        extended.extend([prefix, entry]);
+    }
+    extended
+}
+
+/// Splits a value of one of the [`THROTTLED_REPLICAS`] into two lists: the topic's own entries, and the entries that moves have added.
+pub fn split_throttle_list(list: &str) -> (String, String) {
+    let is_of_move = |entry: &&str| matches!(entry.as_bytes(), [b'0', b'0'..=b'9', ..]);
+    let (of_moves, own): (Vec<&str>, Vec<&str>) = list.split(',').partition(is_of_move);
+    (own.join(","), of_moves.join(","))
 }
 
 /// Whether the throttle rates in the cluster look like the ones that continuous balancing sets. They do if the cluster-wide defaults of
@@ -57,4 +87,29 @@ pub fn throttled_replicas<'a>(moves: impl IntoIterator<Item = &'a Move>) -> BTre
 pub fn has_own_rates(image: &MetadataImage, rate: u64) -> bool {
     let settings = image.configs.of(&ConfigResource::broker_defaults());
     THROTTLED_RATES.iter().all(|key| settings.get(*key) == Some(&rate.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_topics_own_list_is_as_it_was_without_the_entries_of_moves() {
+        let entries = ["0:1", "10:2"].map(str::to_owned);
+        for (own, expected) in [("", "00:1,010:2"), ("0:1, 7:3", "0:1, 7:3,00:1,010:2"), ("*", "*")] {
+            let extended = extended_throttle_list(own, &entries);
+            assert_eq!(extended, expected);
+            assert_eq!(extended_throttle_list(&extended, &entries), expected, "no entry is added twice");
+            assert_eq!(split_throttle_list(&extended).0, own);
+        }
+    }
+
+    #[test]
+    fn too_many_entries_do_not_replace_a_topics_own_list() {
+        let entries: Vec<String> = (0..9_000).map(|partition| format!("{partition}:1")).collect();
+        assert_eq!(extended_throttle_list("", &entries), "*");
+        let extended = extended_throttle_list("0:1", &entries);
+        assert!((32_000..=VALUE_BYTES_MAX).contains(&extended.len()));
+        assert_eq!(split_throttle_list(&extended).0, "0:1");
+    }
 }

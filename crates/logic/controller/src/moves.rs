@@ -3,7 +3,10 @@
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use balance::{Move, THROTTLED_RATES, THROTTLED_REPLICAS, has_own_rates, throttled_replicas};
+use balance::{
+    Move, THROTTLED_RATES, THROTTLED_REPLICAS, extended_throttle_list, has_own_rates, split_throttle_list,
+    throttled_replicas,
+};
 use metadata::{ConfigResource, ConfigResourceType, MetadataRecord};
 use protocol::records::config_record::ConfigRecord;
 use types::{ColdCollect, TopicPartition};
@@ -36,18 +39,19 @@ impl Controller {
         }
         for (topic, values) in lists {
             let topic = ConfigResource::topic(&*topic);
-            let own = THROTTLED_REPLICAS
-                .into_iter()
-                .zip(values)
-                .filter(|(key, _)| self.setting(&topic, key) != Some("*"));
-            records.extend(own.map(|(key, value)| record(&topic, key, Some(value))));
+            for (key, entries) in THROTTLED_REPLICAS.into_iter().zip(values) {
+                let before = self.setting(&topic, key).unwrap_or_default();
+                let after = extended_throttle_list(before, &entries);
+                records.extend((after != before).then(|| record(&topic, key, Some(after))));
+            }
         }
         records.extend(reassignments);
         Decision::sequence(records, begun.len())
     }
 
     /// Elects the preferred leaders of the partitions that have `moved`, and removes the throttles of their topics. If `moved`
-    /// is empty, the throttles of all topics are removed. The brokers' default rates are removed if they equal `rate`.
+    /// is empty, the throttles of all topics are removed. The brokers' default rates are removed if they equal `rate`. A topic's
+    /// own list of throttled replicas stays.
     pub fn decide_end_moves(&self, moved: &[TopicPartition], rate: u64) -> Decision<()> {
         let election = |name: &TopicPartition| {
             let topic = self.image().topics.by_name(&name.topic)?;
@@ -66,10 +70,12 @@ impl Controller {
                 && (moved.is_empty() || topics.contains(it.name.as_str()))
         };
         for topic in self.image().configs.iter().map(|(resource, _)| resource).filter(is_meant) {
-            let own = THROTTLED_REPLICAS
-                .into_iter()
-                .filter(|key| self.setting(topic, key).is_some_and(|it| it != "*"));
-            records.extend(own.map(|key| record(topic, key, None)));
+            for key in THROTTLED_REPLICAS {
+                let (own, of_moves) = split_throttle_list(self.setting(topic, key).unwrap_or_default());
+                if !of_moves.is_empty() {
+                    records.push(record(topic, key, Some(own).filter(|own| !own.is_empty())));
+                }
+            }
         }
         if has_own_rates(self.image(), rate) {
             records.extend(THROTTLED_RATES.map(|key| record(&ConfigResource::broker_defaults(), key, None)));

@@ -157,6 +157,18 @@ fn a_broker_that_joins_gets_its_share_under_a_throttle_that_is_removed() {
 }
 
 #[test]
+fn a_topic_keeps_its_own_list_of_throttled_replicas() {
+    let mut play = Play::new(3);
+    let key = balance::THROTTLED_REPLICAS[0];
+    play.cluster.set_topic_config("t", key, "0:1,5:2");
+    play.join(4);
+    play.run(40);
+    assert_ne!(play.moves, []);
+    let settings = play.cluster.controller.image().configs.of(&metadata::ConfigResource::topic("t"));
+    assert_eq!((settings[key].as_str(), play.throttles()), ("0:1,5:2", 1));
+}
+
+#[test]
 fn nothing_moves_while_it_is_off_or_a_broker_is_down() {
     let mut play = Play::new(3);
     play.join(4);

@@ -36,7 +36,7 @@ pub(crate) struct Copying {
     directory: Option<String>,
     pub(crate) is_between_directories: bool,
     pub(crate) bytes: u64,
-    copied: u64,
+    pub(crate) copied: u64,
 }
 
 impl Copying {

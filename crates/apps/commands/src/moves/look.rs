@@ -65,7 +65,8 @@ impl Look {
                     it.in_sync_replicas.len(),
                 );
                 let replicas = moving.map_or(it.replicas, |it| without(&it.replicas, &it.removing));
-                load.partitions.push(Partition::new(name, replicas, health));
+                load.partitions
+                    .push(Partition { leader: it.leader, ..Partition::new(name, replicas, health) });
             }
         }
         load.brokers.extend(self.cluster.nodes.iter().map(|node| Broker {

@@ -4,11 +4,14 @@
 //! |---|---|
 //! | `look` | the cluster as the input of a plan |
 //! | `work` | what a command changes, its reverse, and its report |
-//! | `carry_out` | begins it, and waits for its end |
+//! | `carry_out` | begins it, and ends it |
+//! | `wait` | waits for the moves, and shows their progress |
 //! | `copies` | the copies that are under way, and how long they still take |
 //! | `throttle` | the settings that limit their speed |
 //! | `cordon` | directories that get no new replicas |
+//! | `stall` | when a command stops waiting for moves that do not advance |
 //! | `stop` | cancels moves |
+//! | `unclean` | cancellations that lose records, or are refused |
 //!
 //! All moves of a plan begin at once, with requests that Apache Kafka serves, too. So the cluster has them, and they go on without the
 //! command: only the throttles are left if it is interrupted. The plans are those of the crate `balance`.
@@ -17,8 +20,11 @@ pub(crate) mod carry_out;
 pub(crate) mod copies;
 pub(crate) mod cordon;
 pub(crate) mod look;
+pub(crate) mod stall;
 pub(crate) mod stop;
 pub(crate) mod throttle;
+pub(crate) mod unclean;
+mod wait;
 pub(crate) mod work;
 
 use clap::Args;

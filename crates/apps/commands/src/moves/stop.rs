@@ -11,7 +11,7 @@ use types::{ColdCollect, ErrorCode, TopicPartition};
 use super::carry_out::{PARTITIONS_MAX, refused};
 use super::look::{Look, without};
 use super::work::{Shift, Work};
-use super::{cordon, throttle};
+use super::{cordon, throttle, unclean};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 
@@ -30,7 +30,7 @@ pub(crate) fn under_way(look: &Look) -> Work {
         let from = (*current.get(&(node, &log.partition))?).clone();
         Some(Shift { partition: log.partition.clone(), node, from, to: directory.path.clone(), bytes: 0 })
     });
-    Work { moves: moves.collect(), shifts: shifts.collect(), cordons: BTreeMap::new() }
+    Work { moves: moves.collect(), shifts: shifts.collect(), ..Work::default() }
 }
 
 /// Cancels these moves, sets these cordons, removes the throttles, and says so.
@@ -42,6 +42,7 @@ pub(crate) async fn stop(
     change: &ChangeArguments,
 ) -> Result<(), Failure> {
     uncordon_sources(look, &mut work);
+    announce(admin, caller, look, &work, change).await?;
     if !change.dry_run {
         cancel(admin, &work).await?;
         throttle::clear(admin, &Look::take(admin).await?).await?;
@@ -58,6 +59,22 @@ pub(crate) async fn stop(
         ("uncordoned", Value::list(work.cordons.into_keys())),
     ]);
     caller.show(&change.ask, Report::one(item, View::Sentences("{outcome}")))
+}
+
+/// Warns of the records that the cancellation of these moves may lose.
+///
+/// # Errors
+/// In a dry run, the cancellations that the controller would refuse.
+pub(crate) async fn announce(
+    admin: &Admin,
+    caller: &Caller<'_>,
+    look: &Look,
+    work: &Work,
+    change: &ChangeArguments,
+) -> Result<(), Failure> {
+    let cancelled = work.moves.iter().map(|it| it.partition.clone()).collect();
+    let refusals = unclean::check_cancellations(admin, caller, &look.reassignments, cancelled).await?;
+    if change.dry_run { Failure::of_all(refused(refusals)) } else { Ok(()) }
 }
 
 /// Sets the cordons, and cancels the moves.

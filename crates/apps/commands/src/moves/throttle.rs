@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use balance::{BROKER_RATES, Move, THROTTLED_REPLICAS, throttled_replicas};
+use balance::{
+    BROKER_RATES, Move, THROTTLED_REPLICAS, extended_throttle_list, split_throttle_list, throttled_replicas,
+};
 use client::ClientError;
 use client::admin::{Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
 use terminal::output::{Value, words};
@@ -42,7 +44,7 @@ impl Rate {
     }
 }
 
-/// Gives the brokers that answer this rate, and throttles the replicas of these moves. Topics that throttle all replicas stay so.
+/// Gives the brokers that answer this rate, and throttles the replicas of these moves. The replicas that a topic already lists stay.
 pub(crate) async fn set(admin: &Admin, look: &Look, moves: &[Move], rate: Rate) -> Result<(), ClientError> {
     let mut changes = rates(look, rate);
     let mut lists = throttled_replicas(moves);
@@ -51,12 +53,13 @@ pub(crate) async fn set(admin: &Admin, look: &Look, moves: &[Move], rate: Rate) 
     for (at, key) in THROTTLED_REPLICAS.into_iter().enumerate().filter(|_| !topics.is_empty()) {
         let before = admin.topic_config_values(&topics, key).await?;
         for (topic, values) in &lists {
-            // Other moves of the topic may be under way.
-            let is_shared = look.reassignments.keys().any(|it| it.topic == *topic) && values[at] != "*";
-            let operation = match before.get(&**topic).map(String::as_str) {
-                Some("*") => continue,
-                _ if is_shared => ConfigOperation::Append(values[at].clone()),
-                _ => ConfigOperation::Set(values[at].clone()),
+            let before = before.get(&**topic).map_or("", String::as_str);
+            let after = extended_throttle_list(before, &values[at]);
+            let operation = match split_throttle_list(&after) {
+                // Appending keeps the entries that another command adds at the same time.
+                (_, of_moves) if !of_moves.is_empty() => ConfigOperation::Append(of_moves),
+                _ if after == before => continue,
+                _ => ConfigOperation::Set(after),
             };
             changes
                 .entry(of_topic(topic))
@@ -67,7 +70,7 @@ pub(crate) async fn set(admin: &Admin, look: &Look, moves: &[Move], rate: Rate) 
     alter(admin, &changes).await
 }
 
-/// Removes the lists of replicas from the topics without moves, and the rates of the brokers if nothing moves at all.
+/// Removes the entries of moves from the lists of the topics that no longer move, and the rates of the brokers if nothing moves at all.
 pub(crate) async fn clear(admin: &Admin, look: &Look) -> Result<(), ClientError> {
     let is_still = look.reassignments.is_empty() && !look.logs().any(|(.., log)| log.is_future);
     let mut changes = if is_still { rates(look, Rate(None)) } else { BTreeMap::new() };
@@ -76,8 +79,13 @@ pub(crate) async fn clear(admin: &Admin, look: &Look) -> Result<(), ClientError>
     let topics: Vec<String> = topics.filter(|name| !moving.contains(name.as_str())).collect();
     for key in THROTTLED_REPLICAS.into_iter().filter(|_| !topics.is_empty()) {
         let lists = admin.topic_config_values(&topics, key).await?;
-        for (topic, _) in lists.iter().filter(|(_, list)| !["", "*"].contains(&list.as_str())) {
-            let removal = ConfigChange { name: key.to_owned(), operation: ConfigOperation::Delete };
+        for (topic, list) in &lists {
+            let operation = match split_throttle_list(list) {
+                (_, of_moves) if of_moves.is_empty() => continue,
+                (own, _) if own.is_empty() => ConfigOperation::Delete,
+                (_, of_moves) => ConfigOperation::Subtract(of_moves),
+            };
+            let removal = ConfigChange { name: key.to_owned(), operation };
             changes.entry(of_topic(topic)).or_default().push(removal);
         }
     }

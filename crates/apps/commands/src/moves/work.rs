@@ -52,6 +52,8 @@ pub(crate) struct Work {
     pub(crate) shifts: Vec<Shift>,
     /// By broker: its cordoned directories before and afterwards.
     pub(crate) cordons: BTreeMap<NodeId, [Vec<String>; 2]>,
+    /// The partitions that stay where they are, and get their preferred leaders. Elections are not undone.
+    pub(crate) elections: Vec<TopicPartition>,
 }
 
 /// A replica that gets another directory of its broker.
@@ -73,6 +75,12 @@ struct Note {
 }
 
 impl Work {
+    /// The moves and elections of a plan.
+    pub(crate) fn of_plan(plan: &Plan) -> Self {
+        Self { moves: plan.moves.clone(), elections: plan.elections.clone(), ..Self::default() }
+    }
+
+    /// Whether nothing is moved or cordoned. There may be elections.
     pub(crate) fn is_empty(&self) -> bool {
         self.moves.is_empty() && self.shifts.is_empty() && self.cordons.is_empty()
     }
@@ -111,7 +119,12 @@ impl Work {
             bytes: 0,
         });
         let cordons = cordons.into_iter().map(|(node, [before, after])| (NodeId(node), [after, before]));
-        Some(Self { moves: moves.collect(), shifts: shifts.collect(), cordons: cordons.cold_collect() })
+        Some(Self {
+            moves: moves.collect(),
+            shifts: shifts.collect(),
+            cordons: cordons.cold_collect(),
+            elections: Vec::new(),
+        })
     }
 
     /// For people, the single moves are listed only with `--dry-run`. `plan` has the loads of the brokers.
@@ -126,13 +139,20 @@ impl Work {
             (count, true) => format!("{} would move", words::counted(count, "partition")),
             (count, false) => format!("moving {}", words::counted(count, "partition")),
         };
+        let in_words = match (self.elections.len(), arguments.change.dry_run) {
+            (0, _) => outcome.clone(),
+            (count, true) => {
+                format!("{outcome}; {} would be elected", words::counted(count, "preferred leader"))
+            }
+            (count, false) => format!("{outcome}; electing {}", words::counted(count, "preferred leader")),
+        };
         let without_rates = look.reports.iter().filter(|(_, report)| plan.is_some() && report.cpu.is_none());
         let without_rates: Vec<NodeId> = without_rates.map(|(node, _)| *node).collect();
         let facts = if without_rates.is_empty() { FACTS } else { FACTS_OF_MIXED };
         let rate = arguments.rate();
         let item = Value::object([
             ("name", look.cluster.cluster_id.as_str().into()),
-            ("outcome", outcome.into()),
+            ("outcome", Value::from(outcome).in_words(in_words)),
             ("bytes", Value::bytes(received.values().sum::<u64>())),
             ("throttle", rate.value()),
             (
@@ -147,6 +167,7 @@ impl Work {
             ),
             ("brokers_without_rates", Value::list(without_rates)),
             ("brokers", Value::List(plan.iter().flat_map(|plan| &plan.loads).map(broker).collect())),
+            ("elections", Value::list(self.elections.iter().map(ToString::to_string))),
             ("moves", Value::List(self.rows().collect())),
         ]);
         let tables = if arguments.change.dry_run { &[BROKERS, MOVES][..] } else { &[BROKERS] };

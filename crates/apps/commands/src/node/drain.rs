@@ -42,7 +42,7 @@ pub(crate) fn drain(arguments: &DrainArguments, caller: &Caller<'_>) -> Result<(
             return stop::stop(admin, caller, &look, work, &moving.change).await;
         }
         let plan = plan(admin, &look, &nodes).await?;
-        let mut work = Work { moves: plan.moves.clone(), ..Work::default() };
+        let mut work = Work::of_plan(&plan);
         if cordon::is_supported(admin).await? {
             let before = nodes.iter().filter_map(|node| Some((*node, cordon::of(look.reports.get(node)?))));
             let open = before.filter(|(_, paths)| *paths != [cordon::ALL]);

@@ -12,6 +12,7 @@ use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
 use super::known;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
+use crate::moves::unclean;
 use crate::{completion, missing, topic_partition};
 
 /// The new replicas of each partition; `None` cancels the current move.
@@ -50,9 +51,12 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
         let known_moves = moves.iter().filter(|(partition, _)| known.contains(partition));
         let known_moves: Moves =
             known_moves.map(|(partition, nodes)| (partition.clone(), nodes.clone())).cold_collect();
+        let refusals = check_cancellations(admin, caller, &known_moves).await?;
         let altered = match arguments.change.dry_run {
             false => admin.alter_reassignments(&known_moves).await,
-            true => movable(admin, &known_moves).await,
+            true => {
+                movable(admin, &known_moves).await.map(|it| it.into_iter().chain(refusals).cold_collect())
+            }
         };
         let done = missing::done(admin, altered?, &mut failures).await;
         Ok((done.iter().map(|(partition, ())| item(arguments, &moves, partition)).collect(), failures))
@@ -60,6 +64,21 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
     let view = View::Sentences("partition {name} {outcome}");
     caller.show(&arguments.change.ask, Report::many(items, view))?;
     Failure::of_all(failures)
+}
+
+/// Applies [`unclean::check_cancellations`] to the cancellations among `moves`.
+async fn check_cancellations(
+    admin: &Admin,
+    caller: &Caller<'_>,
+    moves: &Moves,
+) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
+    let cancelled = moves.iter().filter(|(_, nodes)| nodes.is_none());
+    let cancelled: Vec<TopicPartition> = cancelled.map(|(partition, _)| partition.clone()).collect();
+    if cancelled.is_empty() {
+        return Ok(Outcomes::new());
+    }
+    let under_way = admin.list_reassignments(Some(&cancelled)).await?;
+    unclean::check_cancellations(admin, caller, &under_way, cancelled).await
 }
 
 /// AlterPartitionReassignments has no validation mode. For `--dry-run`, the brokers have to exist, or the move that is cancelled.
@@ -73,6 +92,9 @@ async fn movable(admin: &Admin, moves: &Moves) -> Result<Outcomes<TopicPartition
             None if under_way.contains_key(partition) => return Ok(()),
             None => (ErrorCode::NoReassignmentInProgress, "it is not being moved".to_owned()),
             Some(nodes) => match nodes.iter().find(|node| !brokers.contains(*node)) {
+                None if (1..nodes.len()).any(|at| nodes[..at].contains(&nodes[at])) => {
+                    (ErrorCode::InvalidReplicaAssignment, "a broker is named twice".to_owned())
+                }
                 None => return Ok(()),
                 Some(node) => (ErrorCode::InvalidReplicaAssignment, format!("there is no broker {node}")),
             },

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::Child;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::commands::node::{Node, milena, run};
 
@@ -113,13 +113,43 @@ fn a_drained_broker_stays_empty_and_can_leave() {
 
     first.done(&["topic", "delete", "everywhere", "--yes"]);
     await_disks(&first, &[(1, "online"), (1, "online")]);
+    first.done(&["config", "set", "topic", "t", "leader.replication.throttled.replicas=0:2,1:2"]);
+    let settings = || first.done(&["config", "describe", "topic", "t"]);
+    while !settings().contains("0:2,1:2") {}
+    let own = settings();
     let told = first.ask(&["node", "drain", "2"]);
     assert!(told.code == Some(0) && told.err.contains("node 2 is empty"), "{told:?}");
     first.done(&["topic", "create", "later", "-p", "4"]);
     await_disks(&first, &[(6, "online"), (0, "cordoned")]);
+    assert_eq!(settings(), own);
     second.stop();
+    while first.answer(&["node", "list"])[1]["state"] != "fenced" {}
+    first.refused(&["balance", "--undo"], 4, " needs node 2");
+    let found = first.ask(&["doctor"]).out;
+    assert!(found.contains("remove it: milena node unregister 2"), "{found}");
     while first.ask(&["node", "unregister", "2"]).code != Some(0) {}
     assert_eq!(records(&first, "t"), written);
+}
+
+#[test]
+fn balancing_elects_the_leaders_of_its_plan_and_is_not_undone_without_leaders() {
+    let first = Node::start();
+    first.done(&["topic", "create", "t", "-p", "2"]);
+    let second = first.joined_by_another();
+    first.done(&["partition", "reassign", "t-0=1,2", "t-1=2,1"]);
+    let await_second =
+        |field: &str, value: Value| while first.answer(&["node", "list"])[1][field] != value {};
+    await_second("in_sync_replicas", 2.into());
+    let plan = first.answer(&["balance"]);
+    assert_eq!((&plan["moves"], &plan["elections"]), (&json!([]), &json!(["t-1"])), "{plan}");
+    await_second("leaders", 1.into());
+
+    first.done(&["partition", "reassign", "t-0=1", "t-1=1"]);
+    await_second("replicas", 0.into());
+    first.done(&["balance"]);
+    second.kill();
+    await_second("state", "fenced".into());
+    first.refused(&["balance", "--undo"], 4, " has no leader");
 }
 
 #[test]
