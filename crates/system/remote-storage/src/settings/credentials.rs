@@ -149,38 +149,51 @@ fn of_web_identity(environment: Environment<'_>) -> Result<Option<Credentials>, 
 
 /// A profile that is asked for but has no keys is an error: the next source would be another identity.
 fn of_profile(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
-    let path = environment("AWS_SHARED_CREDENTIALS_FILE")
-        .or_else(|| Some(environment("HOME")? + "/.aws/credentials"));
-    let (path, named) = (path.unwrap_or_default(), environment("AWS_PROFILE"));
-    let text = match std::fs::read_to_string(&path) {
-        Err(error) if error.kind() != ErrorKind::NotFound => return Err(SettingError::new(path, error)),
-        text => text.unwrap_or_default(),
-    };
-    let heading = format!("[{}]", named.as_deref().unwrap_or("default"));
-    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
-    let lines = lines.skip_while(|line| *line != heading).skip(1).take_while(|line| !line.starts_with('['));
-    let value = |name: &str| {
-        let mut pairs = lines.clone().filter_map(|line| line.split_once('='));
-        pairs.find(|(key, _)| key.trim() == name).map(|(_, value)| value.trim().to_owned())
-    };
-    // The SDK prefers each of these entries to the keys of the same profile.
-    if let Some(name) =
-        ["role_arn", "credential_process", "sso_account_id"].iter().find(|name| value(name).is_some())
-    {
-        return Err(SettingError::new(path, format!("{heading} has {name}, which is not supported")));
-    }
-    let found = keys(
-        value,
-        ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"],
-        &format!("{heading} of {path}"),
-    );
-    if found.is_none() && (named.is_some() || lines.clone().any(|line| line.contains('='))) {
+    let named = environment("AWS_PROFILE");
+    let name = named.as_deref().unwrap_or("default");
+    let (heading, long_heading) = (format!("[{name}]"), format!("[profile {name}]"));
+    let path_of = |variable, usual| environment(variable).or_else(|| Some(environment("HOME")? + usual));
+    let path = path_of("AWS_SHARED_CREDENTIALS_FILE", "/.aws/credentials").unwrap_or_default();
+    let config_path = path_of("AWS_CONFIG_FILE", "/.aws/config").unwrap_or_default();
+    let entries = profile_entries(&path, &[&heading])?;
+    // In `config`, only the default profile may have the short heading.
+    let config_headings = [&long_heading, if name == "default" { &heading } else { &long_heading }];
+    let config_entries = profile_entries(&config_path, &config_headings)?;
+    let found =
+        [(&path, &entries), (&config_path, &config_entries)].into_iter().find_map(|(path, entries)| {
+            keys(
+                |name| entries.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone()),
+                ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"],
+                &format!("{heading} of {path}"),
+            )
+        });
+    if found.is_none() && (named.is_some() || !entries.is_empty()) {
         return Err(SettingError::new(
             path,
             format!("{heading} has no keys; profiles with roles, processes or SSO are not supported"),
         ));
     }
     Ok(found)
+}
+
+/// The entries below one of these headings; none if the file does not exist. A profile that is not supported is an error.
+fn profile_entries(path: &str, headings: &[&String]) -> Result<Vec<(String, String)>, SettingError> {
+    let text = match std::fs::read_to_string(path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => return Err(SettingError::new(path, error)),
+        text => text.unwrap_or_default(),
+    };
+    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+    let mut lines = lines.skip_while(|line| headings.iter().all(|heading| heading != line));
+    let heading = lines.next().unwrap_or_default();
+    let pairs = lines.take_while(|line| !line.starts_with('[')).filter_map(|line| line.split_once('='));
+    let entry = |(key, value): (&str, &str)| match key.trim() {
+        // The SDK prefers each of these entries to the keys of the same profile.
+        key @ ("role_arn" | "credential_process" | "sso_account_id") => {
+            Err(SettingError::new(path, format!("{heading} has {key}, which is not supported")))
+        }
+        key => Ok((key.to_owned(), value.trim().to_owned())),
+    };
+    pairs.map(entry).collect()
 }
 
 fn of_container(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {

@@ -160,6 +160,12 @@ fn no_other_identity_replaces_the_one_that_is_named() {
         .expect("written");
     assert_eq!(origin(&[&named], &others), refused("aws.credentials.file"));
     assert_eq!(origin(&[], &[("AWS_SHARED_CREDENTIALS_FILE", &file)]), Err(file.clone()));
+    assert_eq!(origin(&[], &[("AWS_CONFIG_FILE", &file)]), Err(file.clone()));
+    std::fs::write(&file, "[default]\nregion=a\n[profile b]\naws_access_key_id=a\naws_secret_access_key=b")
+        .expect("written");
+    assert_eq!(origin(&[], &[("AWS_CONFIG_FILE", &file)]), Ok("the role of this machine".to_owned()));
+    let variables = [("AWS_CONFIG_FILE", &*file), ("AWS_PROFILE", "b")];
+    assert_eq!(origin(&[], &variables), Ok(format!("keys in [b] of {file}")));
 
     let azure = |line, variables: &[_]| {
         origin(&[&format!("backend.class={AZURE}"), "azure.container.name=a", line], variables)
