@@ -139,8 +139,26 @@ impl Admin {
     }
 
     async fn describe_by_pages(&self, names: &[String], page: i32) -> Result<DescribedTopics, ClientError> {
-        let mut described: Outcomes<String, TopicDescription> = Outcomes::new();
-        let mut last_known_eligible = BTreeMap::new();
+        let mut names = names.to_vec();
+        names.cold_sort();
+        names.dedup();
+        let mut described = DescribedTopics::default();
+        // The request for each page repeats its names, so all names in one request would cost their number squared.
+        let mut batches = names.chunks(PAGE as usize);
+        // A request without names describes all topics.
+        let first = batches.next().unwrap_or_default();
+        for batch in std::iter::once(first).chain(batches) {
+            self.describe_batch(batch, page, &mut described).await?;
+        }
+        Ok(described)
+    }
+
+    async fn describe_batch(
+        &self,
+        names: &[String],
+        page: i32,
+        DescribedTopics { topics: described, last_known_eligible }: &mut DescribedTopics,
+    ) -> Result<(), ClientError> {
         let mut request = DescribeTopicPartitionsRequest {
             topics: names
                 .iter()
@@ -189,7 +207,7 @@ impl Admin {
                 ..Cursor::default()
             }));
         }
-        Ok(DescribedTopics { topics: described, last_known_eligible })
+        Ok(())
     }
 
     pub(super) async fn describe_by_metadata(
