@@ -55,7 +55,6 @@ pub struct GroupConfig {
     pub group_share_initialize_retry_interval_ms: i32,
     pub group_share_max_size: i32,
     pub group_streams_max_size: i32,
-    pub message_max_bytes: i32,
 }
 
 /// Why a group cannot have these settings.
@@ -135,7 +134,6 @@ impl GroupLayers<'_> {
             ),
             group_share_max_size: int_of_broker("group.share.max.size"),
             group_streams_max_size: int_of_broker("group.streams.max.size"),
-            message_max_bytes: int_of_broker("message.max.bytes"),
         }
     }
 

@@ -41,6 +41,6 @@ pub(crate) async fn warn_of_dropped_letters(admin: &Admin, group: &str, caller: 
         |it: QueueReport| it.waits.into_iter().find(|wait| wait.code == "group.dead-letters-are-dropped");
     if let Some(Some(wait)) = answers.into_values().flatten().map(dropped).reduce(Option::and) {
         let reason = wait.evidence.first().map_or("", String::as_str);
-        caller.advise(format_args!("warning: {}: {reason}", wait.cause));
+        caller.warn(format!("{}: {reason}", wait.cause));
     }
 }
