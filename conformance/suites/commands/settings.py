@@ -21,6 +21,9 @@ PLACES = (
     "controller.quorum.bootstrap.servers",
     "group.initial.rebalance.delay.ms",
     "queued.max.request.bytes",
+    "replica.socket.receive.buffer.bytes",
+    "socket.receive.buffer.bytes",
+    "socket.send.buffer.bytes",
 )
 BROKER = ("--entity-type", "brokers", "--entity-name", "1")
 BROKERS = ("--entity-type", "brokers", "--entity-default")

@@ -26,9 +26,10 @@ final class BrokerConfigCases {
     private static final int DELETE = 1;
     private static final int APPEND = 2;
     private static final int SUBTRACT = 3;
-    /** Settings that say where and how a broker of this comparison runs. */
+    /** Settings that say where and how a broker of this comparison runs, or whose default is a listed difference. */
     private static final List<String> PLACES = List.of("listeners", "log.dirs", "controller.quorum.bootstrap.servers",
-        "group.initial.rebalance.delay.ms", "queued.max.request.bytes");
+        "group.initial.rebalance.delay.ms", "queued.max.request.bytes", "replica.socket.receive.buffer.bytes",
+        "socket.receive.buffer.bytes", "socket.send.buffer.bytes");
     private static int marks = 5_000_000;
 
     private final Exchange exchange;

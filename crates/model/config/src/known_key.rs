@@ -53,7 +53,12 @@ pub struct KnownKey {
 }
 
 /// Defaults that are not Kafka's, and Kafka's.
-pub(crate) const OWN_DEFAULTS: &[(&str, &str)] = &[("queued.max.request.bytes", "-1")];
+pub(crate) const OWN_DEFAULTS: &[(&str, &str)] = &[
+    ("queued.max.request.bytes", "-1"),
+    ("replica.socket.receive.buffer.bytes", "65536"),
+    ("socket.receive.buffer.bytes", "102400"),
+    ("socket.send.buffer.bytes", "102400"),
+];
 
 impl KnownKey {
     /// Every key, family by family, each by name. Keys that Kafka takes only from AlterConfigs stand among the brokers'.

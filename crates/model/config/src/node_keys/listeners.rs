@@ -24,7 +24,7 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("socket.connection.setup.timeout.max.ms", Long, Some("30000"), Any),
     implemented("socket.connection.setup.timeout.ms", Long, Some("10000"), Any),
     implemented("socket.listen.backlog.size", Int, Some("50"), AtLeast(1)),
-    implemented("socket.receive.buffer.bytes", Int, Some("102400"), Any),
+    implemented("socket.receive.buffer.bytes", Int, Some("-1"), Any),
     implemented("socket.request.max.bytes", Int, Some("104857600"), AtLeast(1)),
-    implemented("socket.send.buffer.bytes", Int, Some("102400"), Any),
+    implemented("socket.send.buffer.bytes", Int, Some("-1"), Any),
 ];

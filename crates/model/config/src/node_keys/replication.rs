@@ -22,7 +22,7 @@ pub(super) const KEYS: &[NodeKey] = &[
     implemented("replica.fetch.wait.max.ms", Int, Some("500"), Any),
     implemented("replica.high.watermark.checkpoint.interval.ms", Long, Some("5000"), Any),
     implemented("replica.lag.time.max.ms", Long, Some("30000"), Any),
-    implemented("replica.socket.receive.buffer.bytes", Int, Some("65536"), Any),
+    implemented("replica.socket.receive.buffer.bytes", Int, Some("-1"), Any),
     implemented("replica.socket.timeout.ms", Int, Some("30000"), Any),
     implemented("unclean.leader.election.enable", Boolean, Some("false"), Any),
     implemented("unclean.leader.election.interval.ms", Long, Some("300000"), AtLeast(1)).with(&[Internal]),
