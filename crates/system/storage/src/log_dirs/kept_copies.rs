@@ -44,7 +44,7 @@ impl LogDirs {
         }
     }
 
-    fn rename_to_stray(&self, partition: &TopicPartition, path: &Path) {
+    pub(super) fn rename_to_stray(&self, partition: &TopicPartition, path: &Path) {
         let name = DirectoryName::marked(partition.clone(), DirectoryKind::Stray, self.entropy.bytes16());
         let to = path.with_file_name(name.to_string());
         let data = path.parent().unwrap_or(path);

@@ -323,11 +323,11 @@ impl LogDirs {
         open.moves.remove(moving.partition());
         drop(open);
         // After a failed switch, only the next start can tell which directory counts.
-        if moving.log.has_failed()
-            || error.is_some_and(MoveError::is_disk_failure)
-            || !moving.log.is_on_disk()
-        {
+        if moving.log.has_failed() || !moving.log.is_on_disk() {
             self.lock().keep(moving.partition(), moving.path.clone());
+        } else if error.is_some_and(MoveError::is_disk_failure) {
+            // The next start would continue the move, and remove from the copy what the damaged log lacks.
+            self.rename_to_stray(moving.partition(), &moving.path);
         } else {
             self.discard_copy(moving.partition(), &moving.path);
         }

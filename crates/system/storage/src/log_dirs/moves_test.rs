@@ -281,10 +281,11 @@ fn the_copy_outlives_each_failure_of_its_source() {
             node.disk.set_reads_left(None);
         },
     ];
-    for fail in failures {
+    let kinds = [DirectoryKind::Future, DirectoryKind::Future, DirectoryKind::Future, DirectoryKind::Stray];
+    for (fail, kind) in failures.into_iter().zip(kinds) {
         let node = half_moved();
         fail(&node);
-        assert_eq!((node.dirs.moves().len(), node.kinds_in("/b")), (0, vec![DirectoryKind::Future]));
+        assert_eq!((node.dirs.moves().len(), node.kinds_in("/b")), (0, vec![kind]));
     }
 }
 
