@@ -57,7 +57,6 @@ impl WriteFailure {
                 | ErrorCode::InvalidTopicException
                 | ErrorCode::InvalidConfig
                 | ErrorCode::InvalidPartitions
-                | ErrorCode::InvalidReplicationFactor
                 | ErrorCode::PolicyViolation
                 | ErrorCode::TopicAuthorizationFailed
                 | ErrorCode::ClusterAuthorizationFailed

@@ -22,7 +22,7 @@ use super::ShareGroups;
 use super::led_share_partition::LedSharePartition;
 use crate::leaders::WriteFailure;
 use batch::LetterBatch;
-use originals::Originals;
+use originals::{Originals, ReadFailure};
 
 /// The maximum number of dead letters in one batch.
 const LETTERS_MAX: i64 = 1_000;
@@ -108,10 +108,11 @@ impl ShareGroups {
         if config.errors_deadletterqueue_copy_record_enable {
             match self.originals(&source, first, end, bytes_max).await {
                 Ok(read) => (originals, end) = read,
-                Err(reason) if *failed_reads >= FAILED_READS_MAX => {
+                Err(ReadFailure::Delayed(reason)) => return Err(reason.into()),
+                Err(ReadFailure::Unreadable(reason)) if *failed_reads >= FAILED_READS_MAX => {
                     tracing::warn!(share_partition = %share_partition.key, reason, "dead letters get no copies of their records");
                 }
-                Err(reason) => {
+                Err(ReadFailure::Unreadable(reason)) => {
                     *failed_reads += 1;
                     return Err(reason.into());
                 }

@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use record::{AnyHeader, Batches, Limits};
+use remote_storage::Cause;
 use storage::IoMode;
 use types::Offset;
 
-use crate::partition::{Isolation, Partition, ReadRequest, Source};
+use crate::partition::{Isolation, Partition, PartitionReadError, ReadRequest, Source, TierError};
 use crate::share_groups::ShareGroups;
 
 /// How many bytes of the source partition are read at once, to copy the original records.
@@ -16,6 +17,27 @@ const READ_BYTES: usize = 1 << 20;
 
 /// The keys and values of the original records, by offset.
 pub(super) type Originals = BTreeMap<i64, (Option<Vec<u8>>, Option<Vec<u8>>)>;
+
+/// Why the originals were not read.
+pub(super) enum ReadFailure {
+    /// The records exist, but a download, an outage of the store or a change of the leader has to end first.
+    Delayed(String),
+    /// The segment is missing or damaged.
+    Unreadable(String),
+}
+
+impl From<PartitionReadError> for ReadFailure {
+    fn from(error: PartitionReadError) -> Self {
+        let is_unreadable = match &error {
+            PartitionReadError::Read(_) | PartitionReadError::Tier(TierError::NoSegment(_)) => true,
+            PartitionReadError::Tier(TierError::Store(error)) => {
+                matches!(error.cause, Cause::NotFound | Cause::Damaged)
+            }
+            PartitionReadError::Tier(_) | PartitionReadError::Leadership(_) => false,
+        };
+        if is_unreadable { Self::Unreadable(error.to_string()) } else { Self::Delayed(error.to_string()) }
+    }
+}
 
 impl ShareGroups {
     /// Reads the keys and values of the records in `first..end`, and stops after about `bytes_max` bytes. Records that are no longer in the
@@ -26,7 +48,7 @@ impl ShareGroups {
         first: i64,
         end: i64,
         bytes_max: usize,
-    ) -> Result<(Originals, i64), String> {
+    ) -> Result<(Originals, i64), ReadFailure> {
         let offsets = source.log().offsets();
         if first < offsets.log_start.0 || first >= offsets.log_end.0 {
             return Ok((
@@ -38,15 +60,17 @@ impl ShareGroups {
         let source = source.clone();
         let read = move || {
             let request = ReadRequest::of_consumer(Offset(first), READ_BYTES, Isolation::ReadUncommitted);
-            let read = fetch.read(&source, request, IoMode::Blocking).map_err(|error| error.to_string())?;
+            let read = fetch.read(&source, request, IoMode::Blocking)?;
             match read.records {
                 Some(region) => {
-                    Ok(decoded(region.read().map_err(|error| error.to_string())?, first, end, bytes_max))
+                    let batches =
+                        region.read().map_err(|error| ReadFailure::Unreadable(error.to_string()))?;
+                    Ok(decoded(batches, first, end, bytes_max))
                 }
                 None if read.source == Source::Local && first < read.high_watermark.0 => {
                     Ok((Originals::new(), end))
                 }
-                None => Err("the originals cannot be read yet".to_owned()),
+                None => Err(ReadFailure::Delayed("the originals cannot be read yet".to_owned())),
             }
         };
         self.parts.ports.blocking.run(read).await
@@ -78,4 +102,21 @@ fn decoded(batches: Bytes, first: i64, end: i64, bytes_max: usize) -> (Originals
         covered = covered.max(batch.last_offset().0 + 1);
     }
     (originals, end.min(covered))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_outage_of_the_store_does_not_cost_letters_their_copies() {
+        let failure =
+            |cause: Cause| ReadFailure::from(PartitionReadError::Tier(cause.because("a test").into()));
+        for cause in [Cause::Away, Cause::SlowDown, Cause::Credentials] {
+            assert!(matches!(failure(cause), ReadFailure::Delayed(_)));
+        }
+        for cause in [Cause::NotFound, Cause::Damaged] {
+            assert!(matches!(failure(cause), ReadFailure::Unreadable(_)));
+        }
+    }
 }
