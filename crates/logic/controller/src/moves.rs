@@ -26,7 +26,8 @@ impl Controller {
                 && now.isr.len() == now.replicas.len()
                 && !now.is_reassigning()
                 && it.to.iter().all(|id| self.is_active(*id))
-                && self.check_manual_assignment(&it.to, None).is_ok();
+                && self.check_manual_assignment(&it.to, None).is_ok()
+                && self.check_tiered_move(topic, now, &it.to).is_ok();
             is_safe.then(|| self.begin_reassignment(topic, it.partition.partition, now, &it.to)).flatten()
         };
         let (begun, reassignments): (Vec<&Move>, Vec<_>) =

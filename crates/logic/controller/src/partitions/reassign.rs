@@ -65,6 +65,7 @@ impl Controller {
             None => self.undo_reassignment(topic, index, partition),
             Some(replicas) => {
                 self.check_manual_assignment(replicas, None).map_err(ControllerError::InvalidAssignment)?;
+                self.check_tiered_move(topic, partition, replicas)?;
                 let settled =
                     partition.replicas.iter().filter(|it| !partition.removing_replicas.contains(it));
                 let (from, to) = (settled.count(), replicas.len());

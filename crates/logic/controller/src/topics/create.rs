@@ -140,12 +140,13 @@ impl Controller {
             return Err(ControllerError::CollidingTopicName { name, existing });
         }
         let mut overrides = self.check_topic_configs(topic)?;
+        let is_tiered = self.is_tiered(name, &overrides);
         let partitions = if topic.assignments.is_empty() {
-            self.placed_partitions(topic, random)?
+            self.placed_partitions(topic, is_tiered, random)?
         } else {
             self.assigned_partitions(topic)?
         };
-        if self.is_tiered(name, &overrides) {
+        if is_tiered {
             self.check_remote_storage(&mut partitions.iter())?;
         }
         self.keep_pair_writable(partitions[0].replicas.len(), &mut overrides);
@@ -233,6 +234,7 @@ impl Controller {
     fn placed_partitions(
         &self,
         topic: &NewTopic,
+        is_tiered: bool,
         random: Random<'_>,
     ) -> Result<Vec<PartitionImage>, ControllerError> {
         let factor = match topic.replication_factor {
@@ -245,18 +247,26 @@ impl Controller {
             count if count > 0 => count,
             count => return Err(ControllerError::InvalidPartitionCount { count }),
         };
-        self.placed(partitions.unsigned_abs() as usize, factor, random)
+        self.placed(partitions.unsigned_abs() as usize, factor, is_tiered, random)
     }
 
-    /// Partitions with `factor` replicas each, placed on the available brokers.
+    /// Partitions with `factor` replicas each, placed on the available brokers. A tiered topic gets only brokers with remote
+    /// storage, if there are enough.
     pub(super) fn placed(
         &self,
         partitions: usize,
         factor: i16,
+        is_tiered: bool,
         random: Random<'_>,
     ) -> Result<Vec<PartitionImage>, ControllerError> {
         let cannot = |reason| ControllerError::CannotReplicate { factor, reason };
-        let placed = place(&self.usable_brokers(factor), partitions, factor, random).map_err(cannot)?;
+        let mut usable = self.usable_brokers(factor);
+        let lacking = if is_tiered { self.brokers_without_remote_storage() } else { Vec::new() };
+        if usable.iter().filter(|it| !lacking.contains(&it.id)).count() >= usize::from(factor.unsigned_abs())
+        {
+            usable.retain(|it| !lacking.contains(&it.id));
+        }
+        let placed = place(&usable, partitions, factor, random).map_err(cannot)?;
         let new = |replicas| self.new_partition(replicas).ok_or(cannot(PlacementError::NoActiveBroker));
         placed.into_iter().map(new).collect()
     }

@@ -90,13 +90,14 @@ impl Controller {
         let staying =
             |it: &PartitionImage| it.replicas.iter().filter(|id| !it.removing_replicas.contains(id)).count();
         let factor = topic.partitions.values().next().map_or(1, |partition| staying(partition));
+        let is_tiered = self.topic_config(topic).remote_storage_enable;
         let partitions = match &wanted.assignments {
             Some(assignments) => self
                 .assigned_additions(assignments, present, factor)
                 .map_err(ControllerError::InvalidAssignment)?,
-            None => self.placed(added, i16::try_from(factor).unwrap_or(i16::MAX), random)?,
+            None => self.placed(added, i16::try_from(factor).unwrap_or(i16::MAX), is_tiered, random)?,
         };
-        if self.topic_config(topic).remote_storage_enable {
+        if is_tiered {
             self.check_remote_storage(&mut partitions.iter())?;
         }
         budget.take(&wanted.topic, added)?;

@@ -1,7 +1,8 @@
 //! A topic is tiered only on brokers that have remote storage. Any other broker would not serve its partitions.
 
 use config::TopicOverrides;
-use metadata::{NO_REMOTE_STORAGE, PartitionImage};
+use metadata::{NO_REMOTE_STORAGE, PartitionImage, TopicImage};
+use types::NodeId;
 
 use crate::{Controller, ControllerError};
 
@@ -12,17 +13,38 @@ impl Controller {
             && self.topic_layers().resolve_topic(topic, overrides).remote_storage_enable
     }
 
+    pub(super) fn brokers_without_remote_storage(&self) -> Vec<NodeId> {
+        let brokers = self.image().cluster.brokers();
+        brokers.filter(|it| it.supported_features.contains_key(NO_REMOTE_STORAGE)).map(|it| it.id).collect()
+    }
+
     /// Checks the brokers of a tiered topic's partitions. The error names all brokers without remote storage.
     pub(crate) fn check_remote_storage(
         &self,
         partitions: &mut dyn Iterator<Item = &PartitionImage>,
     ) -> Result<(), ControllerError> {
-        let brokers = self.image().cluster.brokers();
-        let lacking: Vec<_> = brokers
-            .filter(|it| it.supported_features.contains_key(NO_REMOTE_STORAGE))
-            .map(|it| it.id)
-            .collect();
-        if !partitions.flat_map(|partition| partition.replicas.iter()).any(|id| lacking.contains(id)) {
+        self.check_tiered_replicas(&mut partitions.flat_map(|partition| partition.replicas.iter()))
+    }
+
+    /// Checks the brokers that a move to `target` adds to a partition, if its topic is tiered.
+    pub(crate) fn check_tiered_move(
+        &self,
+        topic: &TopicImage,
+        partition: &PartitionImage,
+        target: &[NodeId],
+    ) -> Result<(), ControllerError> {
+        if !self.topic_config(topic).remote_storage_enable {
+            return Ok(());
+        }
+        self.check_tiered_replicas(&mut target.iter().filter(|id| !partition.replicas.contains(id)))
+    }
+
+    fn check_tiered_replicas(
+        &self,
+        replicas: &mut dyn Iterator<Item = &NodeId>,
+    ) -> Result<(), ControllerError> {
+        let lacking = self.brokers_without_remote_storage();
+        if replicas.filter(|id| lacking.contains(id)).count() == 0 {
             return Ok(());
         }
         let ids = lacking.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
@@ -37,11 +59,12 @@ impl Controller {
 #[cfg(test)]
 mod tests {
     use metadata::{ConfigResource, VersionRange};
-    use types::{ErrorCode, NodeId};
+    use types::{ErrorCode, PartitionIndex};
 
     use super::*;
     use crate::configs::ResourceSettings;
     use crate::fixture::{Cluster, code_of, new_topic, no_quota};
+    use crate::partitions::reassign::Reassignment;
     use crate::topics::create::NewTopic;
     use crate::topics::create_partitions::PartitionsToAdd;
 
@@ -57,6 +80,20 @@ mod tests {
         let new = NewTopic { replication_factor: 2, configs: tiered.clone(), ..new_topic("new") };
         let refusal = cluster.create_topics(vec![new], false).remove(0).result.expect_err("refused");
         assert!(refusal.to_string().contains("no remote storage: 2;"), "{refusal}");
+        let new =
+            NewTopic { partitions: 8, replication_factor: 1, configs: tiered.clone(), ..new_topic("new") };
+        cluster
+            .create_topics(vec![new], false)
+            .remove(0)
+            .result
+            .expect("all partitions are placed on broker 1");
+        let moved = Reassignment {
+            topic: "new".into(),
+            partition: PartitionIndex(0),
+            replicas: Some(vec![NodeId(2)]),
+        };
+        let mut decided = cluster.controller.decide_reassign(&[moved], true);
+        assert_eq!(code_of(decided.response.remove(0)), ErrorCode::InvalidConfig);
 
         for (topic, broker, expected) in [("a", 1, ErrorCode::None), ("b", 2, ErrorCode::InvalidConfig)] {
             cluster.assign(topic, &[&[broker]]);
