@@ -154,7 +154,9 @@ fn of_profile(environment: Environment<'_>) -> Result<Option<Credentials>, Setti
     let (heading, long_heading) = (format!("[{name}]"), format!("[profile {name}]"));
     let path_of = |variable, usual| environment(variable).or_else(|| Some(environment("HOME")? + usual));
     let path = path_of("AWS_SHARED_CREDENTIALS_FILE", "/.aws/credentials").unwrap_or_default();
-    let config_path = path_of("AWS_CONFIG_FILE", "/.aws/config").unwrap_or_default();
+    // A service often may not enter its home directory.
+    let is_visible = |path: &String| std::fs::metadata(path).is_ok();
+    let config_path = path_of("AWS_CONFIG_FILE", "/.aws/config").filter(is_visible).unwrap_or_default();
     let entries = profile_entries(&path, &[&heading])?;
     // In `config`, only the default profile may have the short heading.
     let config_headings = [&long_heading, if name == "default" { &heading } else { &long_heading }];
