@@ -43,7 +43,9 @@ pub(crate) async fn of_deleting_records(
     names: &[String],
 ) -> Result<Outcomes<String, TopicDescription>, ClientError> {
     let mut topics = described_with_right(admin, names, DELETE).await?;
-    refuse(&mut topics, ErrorCode::InvalidTopicException, INTERNAL, &|topic| topic.is_internal);
+    refuse(&mut topics, ErrorCode::InvalidTopicException, INTERNAL, &|topic| {
+        config::INTERNAL_TOPICS.contains(&&*topic.name)
+    });
     let policies = admin.topic_config_values(names, "cleanup.policy").await.unwrap_or_default();
     let reason = "cleanup.policy is compact; records can be deleted only if it also has delete";
     refuse(&mut topics, ErrorCode::PolicyViolation, reason, &|topic| {

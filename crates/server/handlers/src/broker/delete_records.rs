@@ -25,7 +25,6 @@ use types::{ErrorCode, Offset, PartitionIndex};
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::doubled;
 use crate::broker::common::errors;
-use crate::common::internal_topics;
 use crate::exchange::{self, Handled};
 
 /// The `offset` that means the high watermark.
@@ -146,7 +145,7 @@ async fn delete(
     let partition = partitions
         .find(&key, PartitionIndex(asked.partition_index))
         .map_err(|error| errors::lookup_error(&error))?;
-    if internal_topics::is_internal(topic) {
+    if config::INTERNAL_TOPICS.contains(&topic) {
         return Err(ErrorCode::InvalidTopicException);
     }
     let offset = (asked.offset != HIGH_WATERMARK).then_some(Offset(asked.offset));
