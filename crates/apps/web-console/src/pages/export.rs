@@ -31,7 +31,7 @@ pub(crate) fn lines(visit: &Visit) -> Result<Response, Failure> {
 
 pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
     let fields = ChosenFields::parse(visit.query.text("show"))?;
-    if !fields.paths().is_empty() {
+    if visit.query.has("columns") && !fields.paths().is_empty() {
         return table_of_fields(visit, &fields);
     }
     // Excel needs the byte-order mark to read UTF-8.

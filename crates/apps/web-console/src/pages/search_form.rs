@@ -64,7 +64,7 @@ pub(super) fn of(visit: &Visit) -> Markup {
                         div {
                             a href={ (path) ".jsonl" (exported) } { "JSON lines" }
                             a href={ (path) ".csv" (exported.clone().without("show")) } { "CSV" }
-                            @if query.has("show") { a href={ (path) ".csv" (exported) } { "CSV of the JSON fields" } }
+                            @if query.has("show") { a href={ (path) ".csv" (exported.clone().with("columns", "on")) } { "CSV of the JSON fields" } }
                         }
                     }
                 }

@@ -127,6 +127,8 @@ pub(crate) fn partitions(visit: &Visit) -> Result<Page, Failure> {
             .chain(visit.change("Delete old records", "delete-records", &given))
             .collect()
     };
+    // The table of partitions needs nothing of the sample, so its file is complete.
+    page.is_partial &= visit.query.text("csv") != "partitions";
     page.heading("Partitions");
     page.table(
         visit,

@@ -130,7 +130,8 @@ fn keys_are_read_as_numbers_and_rows_and_exports_show_chosen_fields_and_hits() {
     assert_eq!(visitor.api("/topics/t/records?key-as=integer&key=256")["records"][0]["key"], "256");
     assert!(visitor.get("/topics/t/records?show=a.b").body.contains("a.b: </span>5 </code></summary>"));
     assert!(visitor.get("/topics/t/records?text=needle").body.contains("xxx<mark>Needle</mark>"));
-    let table = visitor.get("/topics/t/records.csv?key-as=integer&show=a.b,key,none").body;
+    assert!(visitor.get("/topics/t/records.csv?show=key").body.contains(",value,headers,"), "as released");
+    let table = visitor.get("/topics/t/records.csv?columns=on&key-as=integer&show=a.b,key,none").body;
     assert!(
         table.contains(",timestamp,key,a.b,value.key,none,key_base64\n")
             && table.ends_with("Z,256,5,'=1,,\n"),
