@@ -158,7 +158,7 @@ pub(super) fn alter(
     caller.ask(&arguments.ask, async |admin| {
         expect_broker(admin, &resource).await?;
         refuse_slips(admin, &resource, &changes).await?;
-        loss::warn_of_settings(admin, caller, &resource, &changes).await?;
+        loss::warn_of_settings(admin, caller, std::slice::from_ref(&resource), &changes).await?;
         let is_about_letters = resource.resource_type == ResourceType::Group
             && changes.iter().any(|change| change.name.starts_with("errors.deadletterqueue."));
         let changes = BTreeMap::from([(resource.clone(), changes)]);

@@ -1,10 +1,12 @@
 //! Finds the partitions that lose records by a change of settings, and warns of the loss.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use client::ClientError;
 use client::admin::{Admin, ConfigChange, ConfigEntry, ConfigResource, ConfigSource, Effect, ResourceType};
 use io::Clock;
+use tokio::time::timeout;
 use types::{NodeId, TopicPartition};
 
 use super::measure::{self, PartitionCut};
@@ -16,11 +18,32 @@ use crate::refusals;
 /// The number of topics whose settings are in memory at the same time.
 const TOPICS_AT_ONCE: usize = 100;
 
-/// Warns if `changes` of a topic, of a broker or of all brokers delete existing records. A change that the cluster refuses gets no warning.
+/// The time for all topics of a command together: a broker that does not answer delays the count of each one.
+const COUNTING_TIME_MAX: Duration = Duration::from_secs(30);
+
+/// Warns if `changes` of topics, of a broker or of all brokers delete existing records. A change that the cluster refuses gets no warning.
 ///
 /// # Errors
 /// If the cluster does not answer the validation of the changes.
 pub(crate) async fn warn_of_settings(
+    admin: &Admin,
+    caller: &Caller<'_>,
+    resources: &[ConfigResource],
+    changes: &[ConfigChange],
+) -> Result<(), ClientError> {
+    let each = async {
+        for resource in resources {
+            warn_of_resource(admin, caller, resource, changes).await?;
+        }
+        Ok(())
+    };
+    timeout(COUNTING_TIME_MAX, each).await.unwrap_or_else(|_| {
+        caller.warn("this change can delete records, and not all were counted in time".to_owned());
+        Ok(())
+    })
+}
+
+async fn warn_of_resource(
     admin: &Admin,
     caller: &Caller<'_>,
     resource: &ConfigResource,

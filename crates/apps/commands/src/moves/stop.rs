@@ -64,7 +64,7 @@ pub(crate) async fn stop(
 /// Warns of the records that the cancellation of these moves may lose.
 ///
 /// # Errors
-/// In a dry run, the cancellations that the controller would refuse.
+/// In a dry run, if the controller would refuse all cancellations and there is nothing else to do.
 pub(crate) async fn announce(
     admin: &Admin,
     caller: &Caller<'_>,
@@ -74,7 +74,13 @@ pub(crate) async fn announce(
 ) -> Result<(), Failure> {
     let cancelled = work.moves.iter().map(|it| it.partition.clone()).collect();
     let refusals = unclean::check_cancellations(admin, caller, &look.reassignments, cancelled).await?;
-    if change.dry_run { Failure::of_all(refused(refusals)) } else { Ok(()) }
+    let failures: Vec<Failure> = refused(refusals).filter(|_| change.dry_run).collect();
+    if failures.len() == work.moves.len() && work.shifts.is_empty() && work.cordons.is_empty() {
+        return Failure::of_all(failures);
+    }
+    // The preview succeeds, so that the other cancellations can be confirmed.
+    failures.iter().for_each(|failure| caller.warn(format!("a cancellation would fail: {failure}")));
+    Ok(())
 }
 
 /// Sets the cordons, and cancels the moves.

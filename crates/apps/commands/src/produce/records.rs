@@ -53,11 +53,13 @@ impl<'a> Records<'a> {
 
     /// Looks for mistakes before any record is taken: in the whole of files, and in the first row or object of a pipe.
     pub(super) async fn check(&mut self) -> Result<(), Failure> {
-        match self.again()? {
-            Some(mut all) => while all.next_chunk().await?.is_some() {},
-            // Any line is a record, and the first line may come much later.
-            None if matches!(self.form, Form::Lines(_)) => {}
-            None => self.first = self.next_chunk().await?,
+        if self.is_repeatable {
+            // This pass closes the files before they are opened again: there may be hundreds.
+            while self.next_chunk().await?.is_some() {}
+            *self = self.again()?.expect("the input is repeatable");
+        } else if !matches!(self.form, Form::Lines(_)) {
+            // Lines need no check: any line is a record, and the first line may come much later.
+            self.first = self.next_chunk().await?;
         }
         Ok(())
     }

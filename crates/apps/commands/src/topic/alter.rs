@@ -68,10 +68,8 @@ pub(crate) fn alter(arguments: &AlterArguments, caller: &Caller<'_>) -> Result<(
             failures = carry_out(arguments, admin, Effect::ValidateOnly).await?;
         }
         if failures.is_empty() {
-            for name in &arguments.topics {
-                let topic = ConfigResource::new(ResourceType::Topic, name);
-                loss::warn_of_settings(admin, caller, &topic, &changes(arguments)).await?;
-            }
+            let topics = arguments.topics.iter().map(|name| ConfigResource::new(ResourceType::Topic, name));
+            loss::warn_of_settings(admin, caller, &Vec::from_iter(topics), &changes(arguments)).await?;
             failures = carry_out(arguments, admin, arguments.change.effect()).await?;
         }
         let outcome = arguments.change.done("altered");
