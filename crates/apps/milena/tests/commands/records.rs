@@ -22,7 +22,8 @@ fn consume(node: &Node, words: &[&str]) -> String {
 }
 
 fn node() -> Node {
-    let node = Node::start();
+    // The first member of a group does not wait for others on an ephemeral node.
+    let node = Node::start_with(&["--ephemeral"]);
     node.done(&["topic", "create", "t", "-p", "2"]);
     node
 }
