@@ -7,12 +7,10 @@ from collections.abc import Iterator
 from harness import processes
 from harness.clients import wire
 from harness.costs import rounds
-from harness.costs.throughput import RECORD_BYTES, Figure, Load, made
+from harness.costs.throughput import RECORD_BYTES, UNPAUSED, Figure, Load, made
 from harness.nodes.brokers import Node
 
 SHARES = 8
-# With librdkafka's defaults, a consumer whose queue is full pauses for a second: the rate would count these pauses.
-CONSUMER = ("-X", "queued.min.messages=10000000", "-X", "queued.max.messages.kbytes=2000000", "-X", "fetch.wait.max.ms=10")
 
 
 def measured(broker: type[Node], megabytes: int) -> Iterator[Figure]:
@@ -29,7 +27,7 @@ def of_topic(node: Node, partitions: int, megabytes: int) -> Iterator[Figure]:
     wire.create_topic(node.port, topic, partitions, {})
     for share in range(SHARES):
         load.fill(topic, share % partitions, records_each)
-    load.options = CONSUMER
+    load.options = UNPAUSED
     rates = []
 
     def cost(_: int) -> float:

@@ -17,6 +17,8 @@ PARTITIONS = 3
 # Different records for a codec: more than a batch has.
 VALUES = 1000
 PRODUCER = ("batch.size=100000", "linger.ms=5", "acks=all", "buffer.memory=67108864")
+# With librdkafka's defaults, a consumer whose queue is full pauses for a second: a rate would count these pauses.
+UNPAUSED = ("-X", "queued.min.messages=10000000", "-X", "queued.max.messages.kbytes=2000000", "-X", "fetch.wait.max.ms=10")
 # What each kind of load adds to the words of its figures.
 KINDS = {"plain": "", "lz4": " with lz4", "tls": " with TLS"}
 VERBS = ("produce", "consume")

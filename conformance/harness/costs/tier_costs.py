@@ -82,6 +82,7 @@ def transfers(cluster: TieredCluster, records: int, has_tls: bool) -> Iterator[F
 def one_round(cluster: TieredCluster, topic: str, records: int) -> dict[str, float]:
     assert isinstance(cluster.store, Bucket), "the measured store is a server of S3"
     node, load, server = cluster.broker(1), throughput.Load(cluster), cluster.store.server
+    load.options = throughput.UNPAUSED
     written(cluster, topic, records)
     found = {"local seconds": timed(lambda: load.consume(topic, records))}
     before = server.served()
