@@ -11,8 +11,7 @@ use crate::commands::node::{Node, milena, signal};
 
 /// A node with two records in the topic `t`.
 fn node() -> Node {
-    // The first member of a group does not wait for others on an ephemeral node.
-    let node = Node::start_with(&["--ephemeral"]);
+    let node = Node::start();
     node.done(&["topic", "create", "t", "-p", "1"]);
     let told = node.ask_with_input(&["produce", "t"], b"one\ntwo\n");
     assert_eq!(told.code, Some(0), "{}", told.err);

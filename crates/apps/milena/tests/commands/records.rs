@@ -22,8 +22,7 @@ fn consume(node: &Node, words: &[&str]) -> String {
 }
 
 fn node() -> Node {
-    // The first member of a group does not wait for others on an ephemeral node.
-    let node = Node::start_with(&["--ephemeral"]);
+    let node = Node::start();
     node.done(&["topic", "create", "t", "-p", "2"]);
     node
 }
