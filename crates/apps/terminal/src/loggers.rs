@@ -17,7 +17,7 @@ const LOGGERS: &[(&str, &[&str])] = &[
     ("kafka.log", &["broker::log_maintenance", "broker::log_sync_driver", "storage::log_dirs"]),
     ("kafka.network", &["net"]),
     ("kafka.raft", &["quorum"]),
-    ("kafka.server", &["broker", "handlers", "web", "node", "command_line"]),
+    ("kafka.server", &["broker", "cloud_storage", "handlers", "web", "node", "command_line"]),
     ("kafka.server.metadata", &["broker::metadata_applier"]),
     ("org.apache.kafka", &[]),
     ("org.apache.kafka.clients", &["client"]),
