@@ -34,6 +34,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("telemetry", 2, &["types", "config", "security"]),
     ("tiering", 2, &["types", "protocol", "config", "replication"]),
     ("boxed", 3, &[]),
+    ("crc-fast", 3, &[]),
     ("io", 3, &["types", "boxed"]),
     ("net", 3, &["types", "protocol", "metrics", "security", "quota", "io"]),
     ("web", 3, &["types", "io", "security", "net"]),
