@@ -20,6 +20,7 @@ mod synced;
 mod throttled;
 mod tier;
 mod traffic;
+mod turnstile;
 mod written;
 
 use std::hint::spin_loop;
@@ -52,6 +53,7 @@ pub use traffic::{Traffic, TrafficCounts};
 
 use high_watermark::TRIES;
 use refusal::Refusals;
+use turnstile::Turnstile;
 
 /// One partition on this broker.
 #[derive(Debug)]
@@ -71,6 +73,7 @@ pub struct Partition {
     has_sync_failed: AtomicBool,
     refusals: Refusals,
     traffic: Traffic,
+    pub(crate) turnstile: Turnstile,
     /// Made when it is first needed.
     tier: OnceLock<Box<TierStatus>>,
     /// The high watermark when this broker last stopped leading; −1: it never has.
@@ -102,6 +105,7 @@ impl Partition {
             has_sync_failed: AtomicBool::new(false),
             refusals: Refusals::default(),
             traffic: Traffic::default(),
+            turnstile: Turnstile::default(),
             tier: OnceLock::new(),
             committed_as_leader: AtomicI64::new(-1),
             is_truncation_incomplete,

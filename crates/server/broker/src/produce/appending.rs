@@ -30,7 +30,7 @@ pub struct Appends {
 pub enum Appending {
     /// They are there, or refused.
     Done(Appends),
-    /// Another thread works on them. What is not appended when this is dropped is not appended any more.
+    /// They queue at a crowded partition, or another thread works on them. What is not appended when this is dropped is not appended any more.
     UnderWay(Pin<Box<dyn Future<Output = Appends> + Send>>),
 }
 
@@ -85,6 +85,26 @@ impl Appending {
 }
 
 impl ProduceService {
+    /// As [`Self::append`], for a request of the connection with this id. A request for a single partition first queues there if the
+    /// partition is crowded.
+    pub fn append_in_turn(
+        self: &Arc<Self>,
+        connection: u64,
+        entries: Vec<ProduceEntry>,
+        acks: i16,
+    ) -> Appending {
+        match &entries[..] {
+            [entry] if entry.partition.turnstile.arrive(connection, || self.clock.now_ms()) => {
+                let service = self.clone();
+                Appending::UnderWay(Box::pin(async move {
+                    entries[0].partition.turnstile.pass().await;
+                    service.append(entries, acks).finished().await
+                }))
+            }
+            _ => self.append(entries, acks),
+        }
+    }
+
     /// Appends every entry, in order. Later requests see the effects once that is done.
     pub fn append(self: &Arc<Self>, entries: Vec<ProduceEntry>, acks: i16) -> Appending {
         let mut appends = Appends::with_capacity(entries.len());

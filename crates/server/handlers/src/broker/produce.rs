@@ -46,7 +46,7 @@ const TOPIC_IDS_SINCE: i16 = 13;
 pub(crate) enum Handling<'a> {
     /// Its records are appended, or refused.
     Done(Handled),
-    /// Its transaction has to be verified first, or another thread appends its records.
+    /// Its transaction has to be verified first, its partition is crowded, or another thread appends its records.
     Pending(Pin<Box<dyn Future<Output = Handled> + Send + 'a>>),
 }
 
@@ -185,6 +185,6 @@ impl Call<'_> {
     }
 
     fn append(&mut self) -> Appending {
-        self.produce.append(std::mem::take(&mut self.entries), self.acks)
+        self.produce.append_in_turn(self.request.connection.id, std::mem::take(&mut self.entries), self.acks)
     }
 }
