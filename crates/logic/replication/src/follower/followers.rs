@@ -13,6 +13,8 @@ use super::{FetchPlan, FetchPosition, FetchSession, LocalLog};
 const SYNC_WAIT_MAX: Duration = Duration::from_millis(20);
 /// How long the leader may wait for records of these others: what has been synced meanwhile is told with the next fetch.
 const WAIT_WITHOUT_SYNCING: Duration = Duration::from_millis(5);
+/// A replica that catches up syncs after this many appends. More would make one sync so long that it delays those of other logs.
+const UNSYNCED_APPENDS_MAX: u8 = 8;
 
 /// Partitions that follow one leader.
 #[derive(Clone, Debug, Default)]
@@ -41,6 +43,8 @@ struct Follower {
     leader_high_watermark: Option<Offset>,
     /// Left out of requests until the quota allows more (KIP-73).
     is_held_back: bool,
+    /// The appends since the whole log was last synced.
+    unsynced_appends: u8,
 }
 
 impl Follower {
@@ -49,9 +53,13 @@ impl Follower {
         self.leader_high_watermark.is_none_or(|high_watermark| self.log.log_end < high_watermark)
     }
 
-    /// Whether it has records that do not count yet, and that a fetch would claim.
+    /// Whether the next fetch has to wait for a sync, because the leader would count records that are not synced.
+    ///
+    /// A fetch below the leader's high watermark acknowledges nothing, and cannot bring the replica into the ISR.
     fn is_syncing(&self) -> bool {
+        let is_catching_up = self.leader_high_watermark > Some(self.log.log_end);
         self.log.replicated_end < self.log.log_end
+            && !(is_catching_up && self.unsynced_appends < UNSYNCED_APPENDS_MAX)
     }
 }
 
@@ -99,15 +107,26 @@ impl Followers {
         self.session.is_fetched(id)
     }
 
+    /// Whether the partition is not fetched until the driver has synced its log and called [`Followers::synced`].
+    pub fn awaits_sync(&self, id: &TopicIdPartition) -> bool {
+        self.followers.get(id).is_some_and(Follower::is_syncing)
+    }
+
     /// A partition follows from here on, or in a new epoch of its leader.
     pub fn follow(&mut self, id: TopicIdPartition, leader_epoch: LeaderEpoch, log: LocalLog) {
         let state = match log.last_epoch {
             None if log.high_watermark < log.log_end => State::Truncating,
             _ => State::Fetching,
         };
-        let (leader_high_watermark, is_held_back) = (None, false);
-        let follower =
-            Follower { leader_epoch, log, state, delayed_until: None, leader_high_watermark, is_held_back };
+        let follower = Follower {
+            leader_epoch,
+            log,
+            state,
+            delayed_until: None,
+            leader_high_watermark: None,
+            is_held_back: false,
+            unsynced_appends: 0,
+        };
         self.set(id, follower);
     }
 
@@ -204,6 +223,11 @@ impl Followers {
     /// Records have been appended to the partition; `log` is its new state.
     pub fn advance(&mut self, id: TopicIdPartition, log: LocalLog) {
         self.session.note_served(id);
+        if let Some(follower) = self.followers.get_mut(&id) {
+            let was_synced = follower.log.replicated_end == follower.log.log_end;
+            follower.unsynced_appends =
+                if was_synced { 1 } else { follower.unsynced_appends.saturating_add(1) };
+        }
         self.resume(id, log);
     }
 

@@ -171,3 +171,20 @@ fn a_log_that_was_not_synced_when_its_node_ended_is_fetched_after_a_sync() {
     followers.synced(id(0), log(10));
     assert_eq!(fetch(&mut followers, 0), (vec![(0, 10)], vec![]));
 }
+
+#[test]
+fn a_replica_that_catches_up_syncs_each_eighth_append_and_before_it_reports_the_high_watermark() {
+    let mut followers = following(1);
+    let mut synced = vec![10];
+    for end in 11..=31 {
+        assert_eq!(fetch(&mut followers, 0).0, [(0, end - 1)]);
+        followers.note_high_watermark(&id(0), Offset(30));
+        followers.advance(id(0), LocalLog { replicated_end: Offset(synced[synced.len() - 1]), ..log(end) });
+        if followers.awaits_sync(&id(0)) {
+            assert_eq!(followers.next(seconds(0)), Next::Wait(None));
+            followers.synced(id(0), log(end));
+            synced.push(end);
+        }
+    }
+    assert_eq!(synced, [10, 18, 26, 30, 31]);
+}

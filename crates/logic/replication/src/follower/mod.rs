@@ -4,7 +4,7 @@
 //! [`Followers::next`] names and reports what came of it, with the state of the local log after each change.
 //!
 //! A fetch tells the leader what the follower has. So a partition is not fetched while records of its log are not synced yet, if only
-//! synced records count; the others go on.
+//! synced records count; the others go on. A replica below the leader's high watermark syncs less often.
 
 mod fetch_session;
 mod followers;

@@ -332,7 +332,10 @@ impl Copies {
                 if self.troubles.remove(&id).is_some() {
                     tracing::info!(partition = %partition.name(), "the partition follows its leader again");
                 }
-                done(&mut self.followers, id, synced_log(&partition));
+                done(&mut self.followers, id, partition.local_log());
+                if self.followers.awaits_sync(&id) {
+                    partition.ask_for_sync();
+                }
             }
             // The news is on its way here.
             Err(FollowError::NotFollowing(_)) => self.followers.fenced(id),
