@@ -15,7 +15,8 @@ tls         the same as `cpu` through TLS; and for a new connection with a whole
             in rounds of 2,000
 produce, produce-lz4, produce-tls, consume, consume-lz4, consume-tls
             one figure of these three alone
-librdkafka  CPU-seconds for a gigabyte that kcat produces through TLS: records of 1 KB, acks=1, librdkafka's defaults otherwise
+librdkafka  CPU-seconds for a gigabyte that kcat produces through TLS: records of 1 KB, acks=1, librdkafka's defaults otherwise;
+            and those of a bare loop that only receives, decrypts and appends
 cold        CPU-seconds and rate for N megabytes that kcat consumes after they were evicted from the page cache, with one
             partition and with eight
 crowded     the 99th percentile of a producer's latency, alone and while 200 connections send single records to another partition
@@ -96,6 +97,7 @@ from harness.costs import (
     slopes,
     throughput,
     tier_costs,
+    tls_floor,
 )
 from harness.nodes import brokers, kafka
 
@@ -143,6 +145,8 @@ def tls(kind, megabytes):
 def librdkafka(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.Figure]:
     """What encryption costs with the large requests of librdkafka."""
     yield from throughput.of_librdkafka(kind, megabytes)
+    if kind is brokers.Milena:
+        yield from tls_floor.measured(megabytes)
 
 
 def cold(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.Figure]:

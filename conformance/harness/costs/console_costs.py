@@ -46,7 +46,11 @@ def measured() -> Iterator[Figure]:
         yield "memory of the console while nobody looks", memory_above(node, plain), "MB"
         yield "search for a text, per second of the node's CPU time", search(node), "MB"
         yield "99th percentile of a client's waits while somebody looks", disturbance(node), "times"
+    # New nodes, so that both have done the same work when their memory is compared.
+    with brokers.Milena() as plain, Watched() as node:
         for each in (plain, node):
+            wire.create_topic(each.port, "searched", 4, {})
+            kcat.produce(each, "searched", [b"x" * RECORD_BYTES] * 1_000)
             fill(each)
         yield f"the same memory with {TOPICS:,} topics and {GROUPS:,} groups", memory_above(node, plain, 55), "MB"
         for title, path in (("first page", ""), ("list of topics", "/topics?topics-sort=-lag"), ("list of groups", "/groups")):

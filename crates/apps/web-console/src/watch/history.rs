@@ -95,8 +95,8 @@ impl History {
         flows.sort_by_cached_key(weight);
         flows.truncate(max);
         let kept: BTreeMap<Subject, Flow> = flows.into_iter().cold_collect();
-        // A subject that is missing from this sample keeps its history, as far as the limit `max` allows. The subject may return soon: for
-        // example, groups are missing while their coordinator restarts.
+        // Subjects that are missing from this sample keep their histories while fewer than `max` are kept, because they may return soon.
+        // For example, groups are missing while their coordinator restarts.
         let mut room = max - kept.len();
         self.0.retain(|subject, _| {
             !is_of_kind(subject)
