@@ -108,7 +108,7 @@ impl<T: Credential> State<T> {
             false => self.renewal.join_next().await,
         };
         let Some(ended) = ended else { return };
-        // The library panics at a token in a file that cannot be a header.
+        // The library panics at a token that cannot be a header.
         let (outcome, at) = ended.unwrap_or_else(|_| (Err(no_header()), Instant::now()));
         self.since = at;
         if outcome.is_err() {

@@ -106,11 +106,29 @@ async fn sts_may_have_the_address_of_the_store() {
     let keys = "<R><AssumeRoleWithWebIdentityResult><Credentials><SessionToken>t</SessionToken><SecretAccessKey>s</SecretAccessKey>
         <AccessKeyId>a</AccessKeyId><Expiration>2999-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleWithWebIdentityResult></R>";
     let (url, requests) = serve(vec![answer(200, keys), OBJECT.to_owned()]).await;
+    std::fs::write(&file, "a.b\r\n").expect("written");
     let role =
         [("AWS_ROLE_ARN", "kafka"), ("AWS_WEB_IDENTITY_TOKEN_FILE", file.path().to_str().expect("UTF-8"))];
     get(&*bucket(&url, &role)).await.expect("read");
     assert!(targets(&requests)[0].starts_with("POST /?Action=AssumeRoleWithWebIdentity"));
+    assert!(targets(&requests)[0].ends_with("&WebIdentityToken=a.b"), "the line end is not sent");
     assert_eq!(values(&requests, "x-amz-security-token"), ["", "t"]);
+}
+
+#[tokio::test]
+async fn the_token_of_a_pod_may_end_with_a_line_feed_and_is_read_for_each_renewal() {
+    let file = tempfile::NamedTempFile::new().expect("a temporary file");
+    let (issuer, requests) = serve(issued("t").split_off(2)).await;
+    let pod = [
+        ("AWS_CONTAINER_CREDENTIALS_FULL_URI", issuer.as_str()),
+        ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", file.path().to_str().expect("UTF-8")),
+    ];
+    let store = bucket(&serve(vec![OBJECT.to_owned()]).await.0, &pod);
+    for (token, expected) in [("a\nb", Err(Cause::Credentials)), ("a.b\n", Ok("ok".into()))] {
+        std::fs::write(&file, token).expect("written");
+        assert_eq!(get(&*store).await.map_err(|it| it.cause), expected);
+    }
+    assert_eq!(values(&requests, "authorization"), ["a.b"]);
 }
 
 #[tokio::test]

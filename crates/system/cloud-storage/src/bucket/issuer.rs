@@ -22,14 +22,31 @@ const PLAIN_ANSWERS: [&str; 2] = ["/api/token", "/security-credentials/"];
 pub(super) struct IssuerTransport {
     pub(super) tls: Option<ClientTls>,
     pub(super) proxy: ProxySettings,
+    /// The file with the token of an EKS pod, which is sent as the header `Authorization`.
+    pub(super) pod_token_file: Option<String>,
 }
 
 impl IssuerTransport {
+    /// Gives the request its token without the line end that the token's file may have.
+    fn correct_token(&self, request: &mut HttpRequest) -> Result<(), StoreError> {
+        if let Some(path) = &self.pod_token_file {
+            let token = std::fs::read_to_string(path)
+                .map_err(|error| Cause::Credentials.because(format!("{path}: {error}")))?;
+            request.headers_mut().insert("authorization", token.trim().parse().map_err(|_| no_header())?);
+        }
+        if request.uri().query().is_some_and(|query| query.contains("WebIdentityToken=")) {
+            let url = request.uri().to_string().replace("%0A", "").replace("%0D", "");
+            *request.uri_mut() = url.parse().map_err(|_| no_header())?;
+        }
+        Ok(())
+    }
+
     async fn exchange(
         &self,
         address: &HttpAddress,
-        request: HttpRequest,
+        mut request: HttpRequest,
     ) -> Result<HttpResponse, StoreError> {
+        self.correct_token(&mut request)?;
         let tls = address
             .has_tls
             .then(|| self.tls.clone().ok_or_else(|| Cause::Other.because("it is not expected to use TLS")));

@@ -39,7 +39,7 @@ impl Service {
         let tls = needs_tls.then(|| ClientTls::new(settings.tls.clone(), clock.clone())).transpose();
         let tls = tls.map_err(|error| SettingError::new("the trusted certificates", error))?;
         let transport = Transport::new(settings, tls.clone())?;
-        let issuer = IssuerTransport { tls, proxy: settings.proxy.clone() };
+        let issuer = IssuerTransport { tls, proxy: settings.proxy.clone(), pod_token_file: None };
         let (name, opened) = match &settings.cloud {
             Cloud::S3(settings) => ("S3", s3(settings, transport, issuer, clock)),
             Cloud::Gcs(settings) => (settings.credentials_setting.as_str(), gcs(settings, transport, issuer)),
@@ -69,9 +69,12 @@ fn retry_at_issuer(transport: &Transport) -> RetryConfig {
 fn s3(
     settings: &S3Settings,
     mut transport: Transport,
-    issuer: IssuerTransport,
+    mut issuer: IssuerTransport,
     clock: &Clock,
 ) -> object_store::Result<Service> {
+    if let Credentials::Pod { token_file, .. } = &settings.credentials {
+        issuer.pod_token_file = Some(token_file.clone());
+    }
     let builder = AmazonS3Builder::new().with_bucket_name(&settings.name).with_region(&settings.region);
     let source = builder.clone().with_http_connector(issuer).with_retry(retry_at_issuer(&transport));
     let source = with_credentials(source, &settings.credentials);
@@ -120,9 +123,10 @@ fn with_credentials(builder: AmazonS3Builder, credentials: &Credentials) -> Amaz
             (Name::StsEndpoint, Some(sts)),
         ],
         Credentials::Task { path } => &[(Name::ContainerCredentialsRelativeUri, Some(path))],
-        Credentials::Pod { url, token_file } => &[
+        Credentials::Pod { url, .. } => &[
             (Name::ContainerCredentialsFullUri, Some(url)),
-            (Name::ContainerAuthorizationTokenFile, Some(token_file)),
+            // The library panics at a token with a line feed, so it gets an empty one, which the transport replaces.
+            (Name::ContainerAuthorizationTokenFile, Some("/dev/null")),
         ],
         Credentials::Instance { endpoint } => {
             &[(Name::MetadataEndpoint, endpoint.as_deref().map(|it| it.trim_end_matches('/')))]
