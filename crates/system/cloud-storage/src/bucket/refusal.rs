@@ -45,6 +45,11 @@ const CODES: &[(Cause, &[&str])] = &[
 pub(super) fn of_answer(status: u16, body: &[u8], region: Option<&str>) -> StoreError {
     let body = String::from_utf8_lossy(body);
     let element = |name| elements(&body, name).next();
+    // Azure has one code for wrong keys and for a wrong time.
+    if element("AuthenticationErrorDetail").is_some_and(|it| it.starts_with("Request date header too")) {
+        return Cause::Clock
+            .because("Azure allows 15 minutes; set the clock of this machine, for example with NTP");
+    }
     let by_code = element("Code").and_then(|code| CODES.iter().find(|(_, codes)| codes.contains(&code)));
     let by_status = match status {
         301 => Cause::WrongRegion,

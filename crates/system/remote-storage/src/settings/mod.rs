@@ -149,10 +149,12 @@ impl StoreSettings {
             }
         };
         let prefix = plug_in.get(PREFIX).unwrap_or_default()[place.root().len()..].to_owned();
+        if prefix.starts_with('/') && place.root().is_empty() {
+            let advice = "it may begin with a slash only in S3 and GCS; remove the slash, and move existing objects to the new prefix";
+            return Err(plug_in.wrong(PREFIX, advice));
+        }
         if prefix.len() > PREFIX_BYTES_MAX || Key::new(format!("{prefix}topic")).is_none() {
-            let rule = format!(
-                "it may have {PREFIX_BYTES_MAX} bytes, no parts that are empty, . or .., and a slash at its beginning only in S3 and GCS"
-            );
+            let rule = format!("it may have {PREFIX_BYTES_MAX} bytes, and no parts that are empty, . or ..");
             return Err(plug_in.wrong(PREFIX, rule));
         }
         Ok(Self {
