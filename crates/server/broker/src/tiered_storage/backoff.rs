@@ -2,6 +2,9 @@
 //!
 //! Each partition has its own pause, so a partition that has not failed never waits. Partitions whose last failure looked like an *outage*
 //! of the whole store also share a pause, after which only one of them makes an attempt. Any other answer of the store ends the outage.
+//!
+//! What looks like an outage may be a few partitions that the store always refuses. The partition that began to fail last is the most likely
+//! to succeed, so it does not wait for the shared pause.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,6 +22,8 @@ const REMEMBERED: Duration = Duration::from_secs(3600);
 #[derive(Debug, Default)]
 pub(super) struct Backoff {
     failed: Mutex<BTreeMap<TopicIdPartition, Failure>>,
+    /// The partition that was the last to join the outage.
+    newest: Mutex<Option<TopicIdPartition>>,
     /// The shared pause; `None` unless there is an outage.
     outage: watch::Sender<Option<Pause>>,
     /// A caller holds this lock while waiting for the shared pause to end, so that only one caller makes the next attempt.
@@ -52,7 +57,7 @@ impl Backoff {
     pub(super) async fn wait(&self, id: TopicIdPartition, length_max: Duration) {
         let Some(failure) = self.failed.lock().get(&id).copied() else { return };
         sleep_until(failure.pause.until).await;
-        if !failure.is_outage {
+        if !failure.is_outage || *self.newest.lock() == Some(id) {
             return;
         }
         let _next = self.next_attempt.lock().await;
@@ -85,7 +90,9 @@ impl Backoff {
                     Some(last) => last.pause.doubled(length_max),
                 };
                 let is_outage = !matches!(error.cause, Cause::Denied | Cause::Other);
-                failed.insert(id, Failure { pause, is_outage });
+                if failed.insert(id, Failure { pause, is_outage }).is_none() && is_outage {
+                    *self.newest.lock() = Some(id);
+                }
                 is_outage
             }
             None | Some(TierError::Store(_)) => {
@@ -113,7 +120,7 @@ impl Backoff {
 
 #[cfg(test)]
 mod tests {
-    use futures_util::future::join_all;
+    use futures_util::future::{join, join_all};
     use types::{PartitionIndex, Uuid};
 
     use super::*;
@@ -129,7 +136,7 @@ mod tests {
         began.elapsed().as_secs()
     }
 
-    /// The same for four partitions at once; the shortest wait is first.
+    /// Makes an attempt for each of four partitions at once, and returns the seconds that they have waited, in ascending order.
     async fn attempts(backoff: &Backoff, cause: Option<Cause>) -> Vec<u64> {
         let mut seconds = join_all((0..4).map(|index| attempt(backoff, index, cause))).await;
         seconds.sort_unstable();
@@ -152,10 +159,29 @@ mod tests {
     async fn in_an_outage_failed_partitions_take_turns_and_resume_together() {
         let backoff = Backoff::default();
         assert_eq!(attempts(&backoff, Some(Cause::Away)).await, [0; 4]);
-        assert_eq!(attempts(&backoff, Some(Cause::Away)).await, [1, 3, 7, 11]);
+        assert_eq!(attempt(&backoff, 8, Some(Cause::Away)).await, 0);
         assert_eq!(attempt(&backoff, 9, Some(Cause::Away)).await, 0);
+        assert_eq!(attempts(&backoff, Some(Cause::Away)).await, [1, 3, 7, 11]);
         backoff.skip();
-        assert_eq!(attempt(&backoff, 9, Some(Cause::Away)).await, 1, "only its own pause is left");
+        assert_eq!(attempt(&backoff, 8, Some(Cause::Away)).await, 0, "the shared pause has ended");
         assert_eq!(attempts(&backoff, None).await, [4; 4]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn partitions_that_always_get_server_errors_do_not_lengthen_the_pause_of_another() {
+        for cause in [Some(Cause::Away), Some(Cause::SlowDown)] {
+            let backoff = Backoff::default();
+            for _ in 0..4 {
+                attempts(&backoff, cause).await;
+            }
+            let other = async {
+                [
+                    attempt(&backoff, 9, cause).await,
+                    attempt(&backoff, 9, cause).await,
+                    attempt(&backoff, 9, None).await,
+                ]
+            };
+            assert_eq!(join(attempts(&backoff, cause), other).await.1, [0, 1, 2]);
+        }
     }
 }

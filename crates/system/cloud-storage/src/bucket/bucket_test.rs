@@ -11,7 +11,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use types::Mutex;
 
-use super::transport::{FAILURES_IN_A_ROW_MAX, RETRIES_MAX};
+use super::failures::{FAILURES_IN_A_ROW_MAX, RETRIES_MAX};
 use super::*;
 use crate::open_store;
 
@@ -105,6 +105,13 @@ async fn each_refusal_has_its_cause_and_only_transient_ones_are_repeated() {
         (refusal(404, "NoSuchBucket"), Cause::NoBucket),
         (answer(404, "<html>"), Cause::Other),
         (refusal(403, "RequestTimeTooSkewed"), Cause::Clock),
+        (
+            answer(
+                403,
+                "<Code>AuthenticationFailed</Code><AuthenticationErrorDetail>Request date header too old",
+            ),
+            Cause::Clock,
+        ),
         (refusal(400, "ExpiredToken"), Cause::Credentials),
         (refusal(403, "Unheard"), Cause::Denied),
         (refusal(503, "SlowDown"), Cause::SlowDown),

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `services` | the library's client for each cloud |
 //! | `transport`, `refusal` | its requests over the program's HTTP, and what their answers mean |
+//! | `failures` | whether a failed attempt is repeated |
 //! | `corrections` | what is changed in these requests and answers |
 //! | `credentials`, `issuer` | the latest good credentials, and the requests for new ones |
 //! | `signer` | the signature of each attempt for S3 |
@@ -17,6 +18,7 @@ mod bucket_test;
 mod corrections;
 mod credentials;
 mod deletions;
+mod failures;
 #[cfg(test)]
 mod identity_test;
 mod issuer;
@@ -76,8 +78,8 @@ impl Bucket {
 
 type Body = BoxStream<'static, object_store::Result<Bytes>>;
 
-/// The next piece of a download; empty at its end.
-async fn gather(body: &mut Body) -> object_store::Result<Bytes> {
+/// The next frames of a download, and their total size, which is 0 at its end.
+async fn gather(body: &mut Body) -> object_store::Result<(Vec<Bytes>, usize)> {
     let (mut frames, mut bytes) = (Vec::new(), 0);
     while bytes < PIECE_BYTES
         && let Some(frame) = body.try_next().await?
@@ -85,7 +87,7 @@ async fn gather(body: &mut Body) -> object_store::Result<Bytes> {
         bytes += frame.len();
         frames.push(frame);
     }
-    Ok(frames.concat().into())
+    Ok((frames, bytes))
 }
 
 fn path(key: &Key) -> Path {
@@ -126,16 +128,16 @@ impl ObjectStore for Bucket {
         let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
         let body = async move { objects.get_opts(&path, options).await.map(GetResult::into_stream) };
         let next = move |(mut body, key, read): (Body, Key, u64)| async move {
-            let gather = async move { gather(&mut body).await.map(|piece| (body, piece)) };
-            let (body, piece) = self.apart.run(gather).await?;
-            match read + piece.len() as u64 {
-                read if read > wanted || read < wanted && piece.is_empty() => {
+            let gather = async move { gather(&mut body).await.map(|gathered| (body, gathered)) };
+            let (body, (frames, bytes)) = self.apart.run(gather).await?;
+            match read + bytes as u64 {
+                read if read > wanted || read < wanted && bytes == 0 => {
                     Err(Cause::Other.because(format!("{key}: {read} of {wanted} bytes were read")))
                 }
-                read => Ok((!piece.is_empty()).then_some((piece, (body, key, read)))),
+                read => Ok((bytes > 0).then_some((stream::iter(frames).map(Ok), (body, key, read)))),
             }
         };
-        stream::try_unfold((body.try_flatten_stream().fuse().boxed(), key, 0), next).boxed()
+        stream::try_unfold((body.try_flatten_stream().fuse().boxed(), key, 0), next).try_flatten().boxed()
     }
 
     async fn delete(&self, keys: &[Key]) -> Result<(), StoreError> {

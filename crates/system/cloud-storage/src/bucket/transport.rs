@@ -4,7 +4,6 @@
 //! *Invariant:* these requests go only to the bucket, and never to a link-local address. No redirect is followed.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -17,17 +16,15 @@ use object_store::client::{
 use object_store::{BackoffConfig, ClientOptions, RetryConfig};
 use remote_storage::settings::BucketSettings;
 use remote_storage::{READ_BYTES_MAX, SettingError, StoreError};
+use types::Mutex;
 use web::client::{Client, HttpAddress, Pool, Reach};
 
 use super::corrections::{correct_answer, correct_request};
+use super::failures::{Failures, RETRIES_MAX};
 use super::refusal::{self, header, is_transient, to_repeat, to_report, unanswered};
 use super::signer::Signer;
 
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-pub(super) const RETRIES_MAX: usize = 3;
-/// After so many failed attempts without a success between them, the store is taken to be down, and nothing is repeated until a request
-/// succeeds. Retries then add no load, and the pauses of the broker apply at once.
-pub(super) const FAILURES_IN_A_ROW_MAX: usize = 32;
 
 #[derive(Clone, Debug)]
 pub(super) struct Transport {
@@ -39,7 +36,7 @@ pub(super) struct Transport {
     pub(super) signer: Option<Arc<Signer>>,
     /// With these rules, the library also continues a download that has broken off.
     pub(super) retry: RetryConfig,
-    failures_in_a_row: Arc<AtomicUsize>,
+    failures: Arc<Mutex<Failures>>,
 }
 
 impl Transport {
@@ -60,7 +57,7 @@ impl Transport {
         let backoff =
             BackoffConfig { init_backoff: *retry_backoff, max_backoff: 10 * *retry_backoff, base: 4.0 };
         let retry = RetryConfig { backoff, max_retries: RETRIES_MAX, retry_timeout: cloud.retry_timeout() };
-        Ok(Self { pool, address, root, signer: None, retry, failures_in_a_row: Arc::default() })
+        Ok(Self { pool, address, root, signer: None, retry, failures: Arc::default() })
     }
 
     /// Returns the answer, whatever its status, with the refusal that this status means.
@@ -82,9 +79,8 @@ impl Transport {
         Ok((HttpResponse::from_parts(head, content.into()), refusal))
     }
 
-    fn note_failure(&self, error: StoreError) -> HttpError {
-        let repeats = is_transient(&error)
-            && self.failures_in_a_row.fetch_add(1, Ordering::Relaxed) < FAILURES_IN_A_ROW_MAX;
+    fn note_failure(&self, path: &str, error: StoreError) -> HttpError {
+        let repeats = is_transient(&error) && self.failures.lock().note(path);
         if repeats { to_repeat(error) } else { to_report(error) }
     }
 }
@@ -101,9 +97,11 @@ impl HttpService for Transport {
             )),
             None => None,
         };
-        let (answer, refusal) = self.exchange(request).await.map_err(|error| self.note_failure(error))?;
+        let uri = request.uri().clone();
+        let (answer, refusal) =
+            self.exchange(request).await.map_err(|error| self.note_failure(uri.path(), error))?;
         let Some(refusal) = refusal else {
-            self.failures_in_a_row.store(0, Ordering::Relaxed);
+            *self.failures.lock() = Failures::default();
             return Ok(answer);
         };
         if let Some((signer, signed)) = signed
@@ -114,7 +112,7 @@ impl HttpService for Transport {
         {
             return Err(to_repeat(refusal));
         }
-        Err(self.note_failure(refusal))
+        Err(self.note_failure(uri.path(), refusal))
     }
 }
 
