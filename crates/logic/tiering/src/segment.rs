@@ -39,6 +39,15 @@ pub struct RemoteSegment {
 }
 
 impl RemoteSegment {
+    /// Estimates the timestamp of the record at `offset`, as if the segment had been written at an even rate since `previous_ms`, the largest
+    /// timestamp of the previous segment. Without an earlier `previous_ms`, the estimate is this segment's largest timestamp.
+    pub fn estimated_time_ms(&self, offset: Offset, previous_ms: Option<i64>) -> i64 {
+        let last_ms = self.max_timestamp_ms;
+        let lasted_ms = previous_ms.filter(|ms| (0..last_ms).contains(ms)).map_or(0, |ms| last_ms - ms);
+        let later_share = (self.end.0 - 1 - offset.0) as f64 / (self.end.0 - self.start.0) as f64;
+        last_ms - (lasted_ms as f64 * later_share) as i64
+    }
+
     /// The leader epoch of the record at `offset`; `None` below the log start that the copying broker had.
     pub fn epoch_at(&self, offset: Offset) -> Option<LeaderEpoch> {
         self.epochs.iter().rev().find(|(_, start)| *start <= offset).map(|(epoch, _)| *epoch)

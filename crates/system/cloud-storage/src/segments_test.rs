@@ -122,6 +122,7 @@ async fn every_format_gives_back_every_range_and_index_and_leaves_nothing() {
         for Range { start, end } in [0..1, 0..300, 299..301, 600..900, 950..5000, 1000..1001] {
             let pieces = segments.read(&open, start..end, &meter).try_collect::<Vec<_>>().await;
             let read = pieces.expect("read").concat();
+            assert_eq!(start + read.len() as u64, open.read_end(end), "{settings:?}");
             assert!(
                 read.len() as u64 >= end.min(1000) - start && batches()[start as usize..].starts_with(&read),
                 "{settings:?}"

@@ -51,7 +51,7 @@ impl Broker {
         directories::write(partitions, page);
         groups::write(&positions.known, page);
         if content.partitions {
-            positions.write(partitions, &image, page);
+            positions.write(self, &image, page);
         }
         groups::write_activity(self.groups(), page);
         groups::write_share_sessions(self.share_groups(), page);

@@ -12,7 +12,6 @@ use types::{Offset, TopicIdPartition, TopicPartition};
 
 use super::remote_offsets::RemoteOffsets;
 use crate::coordinators::groups::KnownGroups;
-use crate::partitions::Partitions;
 use crate::{Broker, Peers};
 
 /// The offsets of groups of all kinds, and what other brokers know about their partitions.
@@ -66,7 +65,8 @@ impl GroupPositions {
         }))
     }
 
-    pub(super) fn write(&self, partitions: &Partitions, image: &MetadataImage, page: &mut Page) {
+    pub(super) fn write(&self, broker: &Broker, image: &MetadataImage, page: &mut Page) {
+        let (partitions, tier) = (broker.partitions(), broker.tiered_storage().map(Arc::as_ref));
         for Position { group_id, partition, offset, done_after } in self.all() {
             let index = partition.partition.to_string();
             let labels = [group_id, &*partition.topic, &*index];
@@ -84,7 +84,7 @@ impl GroupPositions {
             page.add(&exported::GROUP_LAG, &labels, lag);
             let age_ms = || {
                 let written_ms = match here {
-                    Some(here) => here.written_ms(offset)?,
+                    Some(here) => here.written_ms(offset, tier)?,
                     None => self.remote.written_ms(partition, offset)?,
                 };
                 Some(partitions.clock().now_ms().saturating_sub(written_ms).max(0))

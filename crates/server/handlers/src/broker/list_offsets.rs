@@ -92,7 +92,8 @@ pub(crate) fn handle(
     let timeout = u64::try_from(body.timeout_ms).ok().filter(|ms| *ms > 0).map(Duration::from_millis);
     let tier = tier.cloned();
     Ok(Answer::Later(Box::pin(async move {
-        let mut call = blocking.run(move || call.searched()).await;
+        let for_times = tier.clone();
+        let mut call = blocking.run(move || call.searched(for_times.as_deref())).await;
         if let Some(tier) = tier {
             call.search_tier(&tier, timeout).await;
         }
@@ -143,16 +144,17 @@ impl Call {
         match search {
             Err(error) => partitions[place.1].error_code = error.code(),
             Ok(search) if search.reads_the_log() => self.searches.push((place, search)),
-            Ok(search) => self.answer(place, &search),
+            Ok(search) => self.answer(place, &search, None),
         }
     }
 
-    fn answer(&mut self, (topic, partition): (usize, usize), search: &Search) {
+    fn answer(&mut self, (topic, partition): (usize, usize), search: &Search, tier: Option<&TieredStorage>) {
         let response = &mut self.response.topics[topic].partitions[partition];
         match search.partition.find_offset(&search.request) {
             Ok(Some(found)) => {
                 set(response, Some(found), self.version);
-                let times_ms = search.times_of.iter().map(|offset| search.partition.written_ms(*offset));
+                let times_ms =
+                    search.times_of.iter().map(|offset| search.partition.written_ms(*offset, tier));
                 response.unknown_tagged_fields = record_times::answer(times_ms);
             }
             Ok(None) => {}
@@ -161,9 +163,9 @@ impl Call {
     }
 
     /// With the answers of the local logs. May wait for a disk.
-    fn searched(mut self) -> Self {
+    fn searched(mut self, tier: Option<&TieredStorage>) -> Self {
         let searches = std::mem::take(&mut self.searches);
-        searches.iter().for_each(|(place, search)| self.answer(*place, search));
+        searches.iter().for_each(|(place, search)| self.answer(*place, search, tier));
         Self { searches, ..self }
     }
 

@@ -34,6 +34,15 @@ struct Layout {
     transform: Transform,
 }
 
+impl OpenSegment {
+    /// The byte position at which [`RemoteSegments::read`] stops for a range that ends at `end`.
+    pub fn read_end(&self, end: u64) -> u64 {
+        let transformed = self.layout.as_ref().filter(|layout| !layout.transform.is_none());
+        end.next_multiple_of(transformed.map_or(1, |layout| layout.chunks.original_bytes))
+            .min(self.segment.bytes)
+    }
+}
+
 impl RemoteSegments {
     /// Reads the manifest of a segment, if it has one.
     ///

@@ -117,8 +117,9 @@ fn a_window_serves_whole_batches_and_notices_any_changed_bit() {
         log.segment_copy(log.segments_to_copy().expect("listed")[0]).expect("read").expect("it is there");
     let bytes = copy.batches.read().expect("read");
     let window = |bytes: &[u8]| {
-        let mut file = log.window_file()?;
-        file.append(bytes)?;
+        let mut file = log.window_file(50)?;
+        file.append(&[bytes[30..40].to_vec().into(), bytes[40..].to_vec().into()])?;
+        assert!(!file.prepend(&bytes[..51])? && file.prepend(&bytes[..30])?);
         file.verify(Offset(0), |_| Some(LeaderEpoch(0)))
     };
     let cut = window(&bytes[..bytes.len() - 1]).expect("intact");

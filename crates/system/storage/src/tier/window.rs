@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 
 use ::io::{DiskFile, FileRegion};
+use bytes::Bytes;
 use record::checksum::Checksum;
 use types::{LeaderEpoch, Offset};
 
@@ -22,7 +23,9 @@ pub struct WindowFile {
     file: DiskFile,
     /// The directory of the log, for errors.
     path: PathBuf,
-    length: u64,
+    /// The positions of the content in the file. Before `start`, the file has a hole.
+    start: u64,
+    end: u64,
 }
 
 /// Whole batches with right checksums, and the beginning of the next one.
@@ -31,20 +34,21 @@ pub struct Window {
     file: WindowFile,
     /// The last offsets of some batches, and their positions.
     marks: Vec<(Offset, u64)>,
-    whole_bytes: u64,
+    /// The position in the file after the last whole batch.
+    whole_end: u64,
     offsets: Range<Offset>,
     surprises: Option<u32>,
 }
 
 impl Log {
-    /// An empty file on the disk of this log.
+    /// An empty file on the disk of this log, with `room_bytes` in front of its content for [`WindowFile::prepend`].
     ///
     /// # Errors
     /// If the disk fails.
-    pub fn window_file(&self) -> Result<WindowFile, LogError> {
+    pub fn window_file(&self, room_bytes: u64) -> Result<WindowFile, LogError> {
         let path = self.path();
         let file = self.directory.disk.unnamed_file(&path, DELETED).map_err(LogError::io(&path))?;
-        Ok(WindowFile { file, path, length: 0 })
+        Ok(WindowFile { file, path, start: room_bytes, end: room_bytes })
     }
 }
 
@@ -53,10 +57,22 @@ impl WindowFile {
     ///
     /// # Errors
     /// If the disk fails.
-    pub fn append(&mut self, bytes: &[u8]) -> Result<(), LogError> {
-        self.file.append(&mut [IoSlice::new(bytes)], self.length).map_err(LogError::io(&self.path))?;
-        self.length += bytes.len() as u64;
+    pub fn append(&mut self, pieces: &[Bytes]) -> Result<(), LogError> {
+        let mut slices: Vec<_> = pieces.iter().map(|piece| IoSlice::new(piece)).collect();
+        self.file.append(&mut slices, self.end).map_err(LogError::io(&self.path))?;
+        self.end += pieces.iter().map(|piece| piece.len() as u64).sum::<u64>();
         Ok(())
+    }
+
+    /// Adds the bytes of the segment that come before the content. Returns `false` if there is no room for them.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn prepend(&mut self, bytes: &[u8]) -> Result<bool, LogError> {
+        let Some(start) = self.start.checked_sub(bytes.len() as u64) else { return Ok(false) };
+        self.file.append(&mut [IoSlice::new(bytes)], start).map_err(LogError::io(&self.path))?;
+        self.start = start;
+        Ok(true)
     }
 
     /// Verifies the batches. `anchor` is expected to be the first or the last offset of the first one, and `epoch_at` tells the expected
@@ -69,14 +85,16 @@ impl WindowFile {
         anchor: Offset,
         epoch_at: impl Fn(Offset) -> Option<LeaderEpoch>,
     ) -> Result<Window, LogError> {
-        let (mut marks, mut whole_bytes, mut offsets) = (Vec::<(Offset, u64)>::new(), 0, anchor..anchor);
+        let (mut marks, mut whole_end, mut offsets) =
+            (Vec::<(Offset, u64)>::new(), self.start, anchor..anchor);
         let mut surprises: Option<Checksum> = None;
-        let mut scan = self.scan(0..self.length, CHECK_BYTES);
+        let mut scan = self.scan(self.start..self.end, CHECK_BYTES);
         while let Some(located @ Located { header, position }) = scan.next()? {
-            if !scan.is_intact(&located)? || position > 0 && header.base_offset < offsets.end {
+            if !scan.is_intact(&located)? || position > self.start && header.base_offset < offsets.end {
                 return Err(LogError::corrupt(&self.path, position, "a damaged batch"));
             }
-            let is_next = header.base_offset == offsets.end || position == 0 && header.last_offset == anchor;
+            let is_next =
+                header.base_offset == offsets.end || position == self.start && header.last_offset == anchor;
             if !is_next || epoch_at(header.base_offset).is_some_and(|epoch| epoch.0 != header.leader_epoch) {
                 let digest = surprises.get_or_insert_with(|| Checksum::of_magic(2));
                 digest.update(&header.base_offset.0.to_be_bytes());
@@ -86,10 +104,10 @@ impl WindowFile {
                 marks.push((header.last_offset, position));
             }
             offsets = offsets.start.min(header.base_offset)..header.next_offset();
-            whole_bytes = position + header.size;
+            whole_end = position + header.size;
         }
         let surprises = surprises.map(|digest| digest.get());
-        Ok(Window { file: self, marks, whole_bytes, offsets, surprises })
+        Ok(Window { file: self, marks, whole_end, offsets, surprises })
     }
 
     fn scan(&self, range: Range<u64>, read_bytes: usize) -> HeaderScan<'_> {
@@ -105,12 +123,17 @@ impl Window {
 
     /// Bytes in its file.
     pub fn bytes(&self) -> u64 {
-        self.file.length
+        self.file.end - self.file.start
     }
 
     /// Those of its whole batches.
     pub fn whole_bytes(&self) -> u64 {
-        self.whole_bytes
+        self.whole_end - self.file.start
+    }
+
+    /// The bytes of the window up to the end of a region that [`Self::read`] has returned.
+    pub fn bytes_through(&self, region: &FileRegion) -> u64 {
+        region.position + region.length as u64 - self.file.start
     }
 
     /// A digest of the offsets and epochs that were not expected; `None` if all were. No checksum covers them, and compaction leaves gaps:
@@ -124,8 +147,8 @@ impl Window {
     /// # Errors
     /// If the disk fails.
     pub fn rest(&self) -> Result<Vec<u8>, LogError> {
-        let mut rest = vec![0; (self.file.length - self.whole_bytes) as usize];
-        self.file.file.read_exact_at(&mut rest, self.whole_bytes).map_err(LogError::io(&self.file.path))?;
+        let mut rest = vec![0; (self.file.end - self.whole_end) as usize];
+        self.file.file.read_exact_at(&mut rest, self.whole_end).map_err(LogError::io(&self.file.path))?;
         Ok(rest)
     }
 
@@ -145,7 +168,7 @@ impl Window {
         (bytes_max, whole_first_batch): (usize, bool),
         io_mode: IoMode,
     ) -> Result<Option<FileRegion>, LogError> {
-        let end = self.find(offsets.end, io_mode)?.map_or(self.whole_bytes, |after| after.position);
+        let end = self.find(offsets.end, io_mode)?.map_or(self.whole_end, |after| after.position);
         let Some(first) = self.find(offsets.start, io_mode)?.filter(|first| first.position < end) else {
             return Ok(None);
         };
@@ -181,6 +204,9 @@ impl Window {
 
     fn scan_from(&self, offset: Offset) -> HeaderScan<'_> {
         let before = &self.marks[..self.marks.partition_point(|(marked, _)| *marked <= offset)];
-        self.file.scan(before.last().map_or(0, |(_, position)| *position)..self.whole_bytes, LOOKUP_BYTES)
+        self.file.scan(
+            before.last().map_or(self.file.start, |(_, position)| *position)..self.whole_end,
+            LOOKUP_BYTES,
+        )
     }
 }

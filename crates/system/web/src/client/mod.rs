@@ -163,7 +163,7 @@ async fn exchange(
     stream: Box<dyn Stream>,
     request: Request<Full<Bytes>>,
 ) -> Result<Response<Bytes>, RequestError> {
-    let (mut sender, connection) = handshake(stream).await?;
+    let (mut sender, connection) = handshake(stream, HEAD_BYTES_MAX).await?;
     let answer = async {
         let (head, body) = sender.send_request(request).await.map_err(malformed)?.into_parts();
         // The caller has a timeout for all of this, and needs no body to refuse a redirect.
@@ -183,17 +183,15 @@ async fn exchange(
     }
 }
 
+/// `buffer_bytes` limits the head of an answer, and each read of its body.
 async fn handshake<B>(
     stream: Box<dyn Stream>,
+    buffer_bytes: usize,
 ) -> Result<(http1::SendRequest<B>, http1::Connection<TokioIo<Box<dyn Stream>>, B>), RequestError>
 where
     B: Body<Data = Bytes, Error: Error + Send + Sync> + 'static,
 {
-    http1::Builder::new()
-        .max_buf_size(HEAD_BYTES_MAX)
-        .handshake(TokioIo::new(stream))
-        .await
-        .map_err(malformed)
+    http1::Builder::new().max_buf_size(buffer_bytes).handshake(TokioIo::new(stream)).await.map_err(malformed)
 }
 
 fn malformed(error: hyper::Error) -> RequestError {

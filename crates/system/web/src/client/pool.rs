@@ -13,6 +13,8 @@ use types::Mutex;
 
 use super::{Client, Content, HttpAddress, RequestError, handshake, malformed};
 
+/// The largest read from a connection. Downloads need fewer system calls with large reads.
+const BUFFER_BYTES: usize = 256 << 10;
 const IDLE_CONNECTIONS_MAX: usize = 16;
 /// Gateways forget silent connections without telling anybody.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(15);
@@ -55,7 +57,7 @@ where
             Some(answered) => answered,
             None => {
                 let (mut sender, connection) =
-                    handshake(self.client.connect_in_time(&self.address).await?).await?;
+                    handshake(self.client.connect_in_time(&self.address).await?, BUFFER_BYTES).await?;
                 // It ends with its sender. If it fails, the answer does, too, and names the error.
                 io::spawn(connection);
                 (sender.send_request(request).await.map_err(malformed)?, sender)

@@ -11,6 +11,7 @@ use tiering::{Lineage, Span};
 use tokio::time::{Instant, timeout_at};
 use types::{ColdSort, Offset};
 
+use super::cache::LoadedWindow;
 use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
@@ -142,14 +143,18 @@ impl TieredStorage {
         let decode = |content: &[u8]| copied::offset_before(content, segment.start, timestamp_ms);
         let permit = self.reads.acquire_permit(self.config().reads_max, 0).await;
         let mut offset = from.max(self.index(partition, segment, Index::Times, decode).await?);
-        let mut after = None;
+        let mut after: Option<Arc<LoadedWindow>> = None;
         drop(permit);
         while offset < *end {
             // The search goes through the cache, because the consumer is likely to fetch from the found offset next.
             let entry = self.cold.cache().window(segment, offset);
             let loaded = match entry {
                 Some(loaded) => loaded,
-                None => self.download(partition, segment, offset, after.take()).await?,
+                None => {
+                    let window_bytes =
+                        self.window_bytes_after(after.as_ref().map_or(0, |it| it.window_bytes));
+                    self.download(partition, segment, offset, after.take(), window_bytes).await?
+                }
             };
             let searched = loaded.clone();
             if let Some(found) =

@@ -7,8 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use remote_storage::OpenSegment;
-use storage::{AbortedTransaction, SparseIndex, Window};
+use storage::{AbortedTransaction, SparseIndex, Window, WindowFile};
 use tiering::{RemoteSegment, Span};
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 use types::{ColdCollect, Offset, TopicIdPartition, Uuid};
 
@@ -19,7 +20,7 @@ const WINDOWS_MAX: usize = 256;
 const SEGMENTS_MAX: usize = 1024;
 /// The lower bound for the cache's size limit: a smaller setting is raised to this value. In a smaller cache, two readers would evict each
 /// other's windows.
-const BYTES_MIN: u64 = 128 << 20;
+pub(super) const BYTES_MIN: u64 = 128 << 20;
 /// How long a window or the information about a segment stays in the cache after its last use.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a window stays in the cache after a reader has reached the window's end. Other readers of the same offsets can use the window
@@ -41,6 +42,24 @@ pub(super) struct LoadedWindow {
     pub(super) window_bytes: u64,
     /// Whether the window was downloaded as read-ahead for a reader of the previous window.
     pub(super) is_sequential: bool,
+    /// When the window's verification ended.
+    pub(super) verified: Instant,
+}
+
+impl LoadedWindow {
+    /// Whether the record at `offset` in `segment` is the first one after this window, in the same segment.
+    pub(super) fn is_continued_by(&self, segment: &RemoteSegment, offset: Offset) -> bool {
+        self.segment == segment.id.id && self.offsets.end == offset
+    }
+}
+
+/// The running or finished download of a byte range that is not a window yet.
+#[derive(Debug)]
+pub(super) struct Prefetch {
+    pub(super) end: u64,
+    pub(super) began: Instant,
+    /// The file, and the byte position in the segment at which the file ends. The channel closes if the download fails.
+    pub(super) result: oneshot::Receiver<(WindowFile, u64)>,
 }
 
 /// A request to download the window that contains `offset`.
@@ -76,6 +95,8 @@ type DownloadKey = (TopicIdPartition, Offset);
 pub(super) struct Cache {
     /// The windows, by segment id and end offset.
     windows: BTreeMap<(Uuid, Offset), CacheEntry>,
+    /// The prefetches, by segment id and first byte position.
+    pub(super) prefetches: BTreeMap<(Uuid, u64), Prefetch>,
     segments: BTreeMap<Uuid, (SegmentInfo, Instant)>,
     loading: BTreeSet<DownloadKey>,
     /// The requested downloads that no task has started yet. Each of them also has an entry in `loading`.
@@ -92,6 +113,11 @@ impl Cache {
 
     pub(super) fn has_window(&mut self, segment: &RemoteSegment, offset: Offset) -> bool {
         self.entry_at(segment, offset).is_some()
+    }
+
+    /// Like [`Self::window`], but does not keep the window in the cache any longer.
+    pub(super) fn peek(&mut self, segment: &RemoteSegment, offset: Offset) -> Option<Arc<LoadedWindow>> {
+        self.entry_at(segment, offset).map(|entry| entry.loaded.clone())
     }
 
     /// The window that contains `offset`. The call restarts the window's idle timeout.
@@ -137,7 +163,16 @@ impl Cache {
     }
 
     pub(super) fn bytes(&self) -> u64 {
-        self.windows.values().map(|entry| entry.loaded.window.bytes()).sum()
+        self.windows.values().map(|entry| entry.loaded.window.bytes()).sum::<u64>() + self.prefetched_bytes()
+    }
+
+    pub(super) fn prefetched_bytes(&self) -> u64 {
+        self.prefetches.iter().map(|((_, start), prefetch)| prefetch.end - start).sum()
+    }
+
+    /// Removes and returns the prefetches whose readers have not come.
+    pub(super) fn expire_prefetches(&mut self) -> Vec<Prefetch> {
+        self.prefetches.extract_if(.., |_, it| it.began.elapsed() >= IDLE_TIMEOUT).map(|(_, it)| it).collect()
     }
 
     /// Removes the entries that have timed out, and returns the removed windows.

@@ -1,12 +1,14 @@
 //! Downloads parts of segments (*windows*) and indexes. Data with a wrong checksum is downloaded again, and data without a checksum is
 //! confirmed by a second download.
 
+use std::ops::Range;
 use std::sync::Arc;
 
-use futures_util::TryStreamExt;
+use futures_util::StreamExt;
 use remote_storage::{Cause, Index, OpenSegment};
-use storage::{LogError, SparseIndex};
+use storage::{LogError, SparseIndex, WindowFile};
 use tiering::RemoteSegment;
+use tokio::time::Instant;
 use types::Offset;
 
 use super::cache::{LoadedWindow, SegmentInfo};
@@ -23,6 +25,8 @@ const WINDOW_BYTES_MAX: u64 = 32 << 20;
 /// 3. The download has unexpected offsets or leader epochs. No checksum covers these fields, so the data needs confirmation.
 /// 4. The download has the same offsets and epochs as the third, and is accepted.
 const ATTEMPTS: usize = 4;
+/// The most pieces of a download that one system call writes.
+const PIECES_PER_WRITE_MAX: usize = 128;
 
 fn damaged(segment: &RemoteSegment, reason: impl std::fmt::Display) -> TierError {
     Cause::Damaged
@@ -35,35 +39,45 @@ fn is_damage(error: &TierError) -> bool {
 }
 
 impl TieredStorage {
-    /// Downloads a window that contains `offset`, and adds the window to the cache. `after` is the reader's previous window, if any. In
-    /// that case the new window is up to twice as large as the previous one. The previous window may end in the middle of a batch; the new
-    /// window then begins with a copy of that incomplete batch.
+    /// The size of the window that follows one of `previous_bytes`, which is 0 for a reader's first window.
+    pub(super) fn window_bytes_after(&self, previous_bytes: u64) -> u64 {
+        let config = self.config();
+        let bytes_max = self.cold.cache().fair_window_bytes(config.cache_bytes).min(config.fetch_rate);
+        (2 * previous_bytes).min(bytes_max).clamp(WINDOW_BYTES_MIN, WINDOW_BYTES_MAX)
+    }
+
+    /// Downloads a window that contains `offset`, and adds the window to the cache. `after` is the reader's previous window, if any. The
+    /// previous window may end in the middle of a batch; the new window then begins with a copy of that incomplete batch.
     pub(super) async fn download(
         &self,
         partition: &Arc<Partition>,
         segment: &Arc<RemoteSegment>,
         offset: Offset,
         after: Option<Arc<LoadedWindow>>,
+        window_bytes: u64,
     ) -> Result<Arc<LoadedWindow>, TierError> {
         let config = self.config();
         let is_sequential = after.is_some();
-        let window_bytes_max = self.cold.cache().fair_window_bytes(config.cache_bytes).min(config.fetch_rate);
-        let window_bytes = after
-            .as_ref()
-            .map_or(0, |after| 2 * after.window_bytes)
-            .min(window_bytes_max)
-            .clamp(WINDOW_BYTES_MIN, WINDOW_BYTES_MAX);
+        let keep = |loaded| {
+            let loaded = Arc::new(LoadedWindow { is_sequential, ..loaded });
+            let evicted = self.cold.cache().insert(loaded.clone(), config.cache_bytes);
+            self.close(evicted);
+            loaded
+        };
+        let mut after = after.filter(|after| after.is_continued_by(segment, offset));
+        // The prefetch may still wait for a permit, so no permit is held here.
+        if let Some(after) = &after
+            && let Some(loaded) = self.prefetched(segment, after.clone(), window_bytes).await
+        {
+            return Ok(keep(loaded));
+        }
         let _permit = self.reads.acquire_permit(config.reads_max, window_bytes.min(segment.bytes)).await;
-        let mut after = after.filter(|after| after.segment == segment.id.id && after.offsets.end == offset);
         let mut surprises = None;
         let mut failure = damaged(segment, "each download has other offsets or epochs");
         for _ in 0..ATTEMPTS {
             match self.download_once(partition, segment, offset, after.take(), window_bytes).await {
                 Ok(loaded) if [None, surprises].contains(&loaded.window.surprises()) => {
-                    let loaded = Arc::new(LoadedWindow { is_sequential, ..loaded });
-                    let evicted = self.cold.cache().insert(loaded.clone(), config.cache_bytes);
-                    self.close(evicted);
-                    return Ok(loaded);
+                    return Ok(keep(loaded));
                 }
                 Ok(loaded) => surprises = loaded.window.surprises(),
                 Err(error) if is_damage(&error) => failure = error,
@@ -83,7 +97,6 @@ impl TieredStorage {
         mut window_bytes: u64,
     ) -> Result<LoadedWindow, TierError> {
         let open = self.open(partition, segment).await?;
-        let meter = &partition.tier().meter;
         let (mut position, anchor) = match &after {
             Some(after) => (after.next_position, offset),
             // If `offset` is the segment's first offset, or the segment is small, the download begins at byte 0. That is cheaper than
@@ -93,46 +106,77 @@ impl TieredStorage {
         };
         let log = partition.log().clone();
         let begin = move || {
-            let mut file = log.window_file()?;
+            let mut file = log.window_file(0)?;
             let rest = after.map(|after| after.window.rest()).transpose()?;
-            file.append(&rest.unwrap_or_default()).map(|()| file)
+            file.append(&[rest.unwrap_or_default().into()]).map(|()| file)
         };
         let mut file = self.ports.blocking.run(begin).await?;
         loop {
-            self.reads
-                .throttle(window_bytes.min(segment.bytes - position), || self.config().fetch_rate)
-                .await;
-            let mut pieces = self.segments.read(&open, position..position + window_bytes, meter);
-            while let Some(piece) = pieces.try_next().await? {
-                position += piece.len() as u64;
-                file = self.ports.blocking.run(move || file.append(&piece).map(|()| file)).await?;
+            let range = position..(position + window_bytes).min(segment.bytes);
+            (file, position) = self.transfer(partition, &open, range, file).await?;
+            let mut loaded = self.verify(segment, file, anchor, position, window_bytes).await?;
+            if position >= segment.bytes || loaded.offsets.end > offset {
+                loaded.offsets.start = loaded.offsets.start.min(offset);
+                return Ok(loaded);
             }
-            let expected = segment.clone();
-            let verify = move || file.verify(anchor, |offset| expected.epoch_at(offset));
-            let window = self.ports.blocking.run(verify).await.map_err(|error| match error {
-                LogError::Corrupt { reason, .. } => damaged(segment, reason),
-                error => error.into(),
-            })?;
-            let is_last = position >= segment.bytes;
-            let found = window.offsets();
-            if is_last && window.whole_bytes() < window.bytes() {
-                return Err(damaged(segment, "it ends within a batch"));
-            }
-            if is_last || found.end > offset {
-                let offsets = found.start.min(offset)..if is_last { segment.end } else { found.end };
-                let segment = segment.id.id;
-                return Ok(LoadedWindow {
-                    window,
-                    segment,
-                    offsets,
-                    next_position: position,
-                    window_bytes,
-                    is_sequential: false,
-                });
-            }
-            file = window.into_file();
+            file = loaded.window.into_file();
             window_bytes = (2 * window_bytes).min(WINDOW_BYTES_MAX);
         }
+    }
+
+    /// Appends a byte range of a segment to `file`. Returns the file, and the position in the segment at which the file now ends.
+    pub(super) async fn transfer(
+        &self,
+        partition: &Partition,
+        open: &OpenSegment,
+        range: Range<u64>,
+        mut file: WindowFile,
+    ) -> Result<(WindowFile, u64), TierError> {
+        self.reads.throttle(range.end - range.start, || self.config().fetch_rate).await;
+        let mut position = range.start;
+        // `ready_chunks` polls until the store has to wait, so the next pieces are received while these are written.
+        let mut arrived =
+            self.segments.read(open, range, &partition.tier().meter).ready_chunks(PIECES_PER_WRITE_MAX);
+        while let Some(pieces) = arrived.next().await {
+            let pieces = pieces.into_iter().collect::<Result<Vec<_>, _>>()?;
+            position += pieces.iter().map(|piece| piece.len() as u64).sum::<u64>();
+            file = self.ports.blocking.run(move || file.append(&pieces).map(|()| file)).await?;
+        }
+        Ok((file, position))
+    }
+
+    /// Verifies a downloaded file, which begins with the batch at the offset `anchor`, and ends at `next_position` in the segment.
+    pub(super) async fn verify(
+        &self,
+        segment: &Arc<RemoteSegment>,
+        file: WindowFile,
+        anchor: Offset,
+        next_position: u64,
+        window_bytes: u64,
+    ) -> Result<LoadedWindow, TierError> {
+        let expected = segment.clone();
+        let verify = move || file.verify(anchor, |offset| expected.epoch_at(offset));
+        let window = self.ports.blocking.run(verify).await.map_err(|error| match error {
+            LogError::Corrupt { reason, .. } => damaged(segment, reason),
+            error => error.into(),
+        })?;
+        let mut offsets = window.offsets();
+        if next_position >= segment.bytes {
+            if window.whole_bytes() < window.bytes() {
+                return Err(damaged(segment, "it ends within a batch"));
+            }
+            offsets.end = segment.end;
+        }
+        let (segment, verified) = (segment.id.id, Instant::now());
+        Ok(LoadedWindow {
+            window,
+            segment,
+            offsets,
+            next_position,
+            window_bytes,
+            verified,
+            is_sequential: false,
+        })
     }
 
     /// Downloads an index of a segment, and parses the index with `decode`.

@@ -76,7 +76,7 @@ impl TieredStorage {
         else {
             return Ok(Some(end).filter(|end| *end <= visible_end));
         };
-        let is_next_due = self.cold.cache().note_read(&loaded, region.position + region.length as u64);
+        let is_next_due = self.cold.cache().note_read(&loaded, loaded.window.bytes_through(&region));
         if is_next_due && end < partition.log().offsets().local_start {
             self.request_download(download_at(end, Some(loaded)));
         }

@@ -7,18 +7,23 @@
 //! | `fetch` | answers a Fetch from the cache, and requests downloads |
 //! | `cache` | the windows, and the manifests and indexes of their segments |
 //! | `download` | downloads windows and indexes |
+//! | `prefetch` | downloads a second range at the same time, for a fast reader |
 //! | `aborted` | finds the aborted transactions of a remote segment |
 //! | `by_time` | ListOffsets by timestamp |
+//! | `written` | the time of the record at an offset, for the lag of groups |
 
 mod aborted;
 mod by_time;
 mod cache;
 mod download;
 mod fetch;
+mod prefetch;
+mod written;
 
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
+use futures_util::future::join;
 use io::TaskSet;
 use tiering::{Lineage, Span};
 use tokio::sync::Notify;
@@ -39,6 +44,7 @@ const TIDY_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(super) struct ColdReads {
     cache: Mutex<Cache>,
+    times: Mutex<written::RecordTimes>,
     download_requested: Notify,
 }
 
@@ -64,6 +70,9 @@ pub async fn run(tier: Arc<TieredStorage>) {
             _ = ticks.tick() => {
                 let expired = tier.cold.cache().expire();
                 tier.close(expired);
+                let unused = tier.cold.cache().expire_prefetches();
+                tier.close(unused);
+                tier.cold.times.lock().expire();
             }
             () = tier.cold.download_requested.notified() => {
                 for request in tier.cold.cache().take_queued() {
@@ -91,16 +100,24 @@ impl TieredStorage {
     }
 
     async fn load(self: Arc<Self>, request: DownloadRequest) {
+        let window_bytes = self.window_bytes_after(request.after.as_ref().map_or(0, |it| it.window_bytes));
+        let planned = self.plan_prefetch(&request, window_bytes);
+        let partition = request.partition.clone();
+        join(self.load_window(request, window_bytes), self.prefetch(&partition, planned, window_bytes)).await;
+    }
+
+    async fn load_window(&self, request: DownloadRequest, window_bytes: u64) {
         let DownloadRequest { partition, offset, .. } = &request;
         let outcome = async {
             let span = self.span(partition, *offset).await?;
             if !self.cold.cache().has_window(&span.segment, *offset) {
                 self.read_with_backoff(
                     partition,
-                    self.download(partition, &span.segment, *offset, request.after.clone()),
+                    self.download(partition, &span.segment, *offset, request.after.clone(), window_bytes),
                 )
                 .await?;
             }
+            self.note_time(&span.segment, *offset).await;
             if request.needs_aborted && self.cold.cache().aborted(&span).is_none() {
                 self.read_with_backoff(partition, self.load_aborted(partition, &span)).await?;
             }
@@ -142,10 +159,10 @@ impl TieredStorage {
         outcome
     }
 
-    /// Drops windows on a blocking thread, because closing a large file can be slow.
-    fn close(&self, windows: Vec<Arc<cache::LoadedWindow>>) {
-        if !windows.is_empty() {
-            self.ports.blocking.spawn(move || drop(windows));
+    /// Drops windows or prefetches on a blocking thread, because closing a large file can be slow.
+    fn close(&self, files: Vec<impl Send + 'static>) {
+        if !files.is_empty() {
+            self.ports.blocking.spawn(move || drop(files));
         }
     }
 }
