@@ -53,6 +53,11 @@ pub enum TierWait {
         /// Their number.
         segments: u64,
     },
+    /// `__remote_log_metadata` has lost records, and does not list all segments that are only in remote storage.
+    Unlisted {
+        /// The first offset that is in no listed segment.
+        offset: i64,
+    },
     /// Objects in the directory of the partition belong to no known segment.
     Strays {
         /// Their size.
@@ -123,6 +128,14 @@ impl From<&TierWait> for Explanation {
                     "{segments} segments lack objects; has the bucket a rule that deletes them, or has key.prefix changed?"
                 ),
                 "the objects, from a backup; or `milena partition delete-records` up to their end",
+            ),
+            TierWait::Unlisted { offset } => Self::of(
+                "partition.tier-ledger-incomplete",
+                "__remote_log_metadata has lost records, so consumers cannot read some segments in remote storage; their objects are kept",
+                format!(
+                    "no listed segment has offset {offset}; has that topic had remote.storage.enable=true, or a retention?"
+                ),
+                "the lost segments of that topic, which brokers do not restore from remote storage; or `milena partition delete-records`",
             ),
             TierWait::Strays { bytes } => Self::of(
                 "partition.tier-stray-objects",

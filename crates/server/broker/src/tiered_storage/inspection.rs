@@ -70,8 +70,12 @@ impl TieredStorage {
         };
         let state = shard.state();
         let tier = state.ledger.tier(&partition.id());
-        let Expiry { log_start, segments } = Lineage { tier, epochs: &epochs, log_end: offsets.log_end }
-            .expiry(&leader, !state.has_unknown, now_ms);
+        let lineage = Lineage { tier, epochs: &epochs, log_end: offsets.log_end };
+        let Expiry { log_start, segments } = lineage.expiry(&leader, !state.has_unknown, now_ms);
+        let unlisted = state
+            .has_unknown
+            .then(|| lineage.covered_until(log_start))
+            .filter(|end| *end < offsets.local_start);
         let stored: Amount =
             tier.entries().filter(|it| it.finished.is_some()).map(|it| it.segment.bytes).sum();
         drop(state);
@@ -91,22 +95,24 @@ impl TieredStorage {
         let to_copy = closed.iter().map(|segment| segment.bytes).sum();
         let requests = status.meter.requests();
         let monthly_cost = requests.monthly_cost(status.since.elapsed(), stored.bytes, self.config().prices);
+        let mut waits =
+            closed.first().map_or_else(Vec::new, |first| self.waits(partition, first, to_copy, copies));
+        waits.extend(unlisted.map(|offset| TierWait::Unlisted { offset: offset.0 }));
         status.set_summary(TierSummary {
             stored,
             to_copy,
             to_delete: segments.iter().map(|segment| segment.bytes).sum(),
             requests,
             monthly_cost: (monthly_cost * 1e6).round() as u64,
-            waits: closed
-                .first()
-                .map_or_else(Vec::new, |first| self.waits(partition, first, to_copy, copies)),
+            waits,
         });
         Ok(DueWork { copies, removals: segments, is_switched_off: false, has_new_start })
     }
 
-    /// Explains why closed segments are not copied yet. `first` is the oldest of these segments. It is normal for a closed segment to wait
-    /// until the next inspection. Warnings about retention and disk space are therefore added only if the wait is longer: if `first` was
-    /// already due for copying at the previous inspection.
+    /// The waits that `milena why` shows for the closed segments that are not copied yet. `first` is the oldest of these segments.
+    ///
+    /// The warnings about retention and disk space are added only if the copy of `first` is late, which means that it was already due at
+    /// the previous inspection. Otherwise every newly closed segment could cause a warning.
     fn waits(
         &self,
         partition: &Partition,

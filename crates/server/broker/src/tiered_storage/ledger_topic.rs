@@ -223,7 +223,7 @@ impl LedgerTopic {
                     // The next records of the ledger may have been deleted; then the read continues at the log start.
                     let start = self.leaders.offset(shard.id, OffsetQuery::Earliest).await.ok();
                     let start = start.filter(|start| *start > next()).ok_or_else(|| failed(reason))?;
-                    tracing::warn!(code = "remote-storage", partition = %shard.id.partition, %start, "the first records of __remote_log_metadata are missing");
+                    tracing::warn!(code = "remote-storage", partition = %shard.id.partition, %start, "the first records of __remote_log_metadata are missing, and are not restored if that topic was tiered: the segments that they list stay in remote storage, but cannot be read; `milena doctor` names the partitions");
                     let mut state = shard.state_mut();
                     (state.next, state.has_unknown) = (start, true);
                     continue;
