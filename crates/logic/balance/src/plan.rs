@@ -29,9 +29,8 @@ pub struct Plan {
     pub loads: BTreeMap<NodeId, (Load, Load)>,
     /// Whether the plan spreads a partition over more racks.
     mends_racks: bool,
-    /// The largest imbalance that the plan corrects, as it was before the moves. An imbalance is the difference between a broker's load and
-    /// the mean, divided by the mean. It counts as corrected if the plan reduces it by at least [`IMPROVEMENT_MIN`]. For example, if the
-    /// plan takes one broker from 40 % to 38 % above the mean, and another from 30 % to 10 %, the value is 0.3.
+    /// The largest distance of a broker's load from the mean before the moves: 0.3 is 30 % above or below the mean. Only distances that the
+    /// plan reduces by at least [`IMPROVEMENT_MIN`] count.
     mended_distance: f64,
 }
 

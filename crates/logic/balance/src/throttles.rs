@@ -1,7 +1,7 @@
 //! The settings that limit the rate at which moves copy records (KIP-73).
 //!
 //! A topic may have a list of throttled replicas of its own. Moves add their entries to that list with a leading zero: `03:1` is
-//! partition 3 on broker 1. Brokers read the same numbers, and whoever ends the moves can tell from the list alone which entries to remove.
+//! partition 3 on broker 1. Brokers ignore the zero. It tells the command or the controller that ends the moves which entries to remove.
 
 use std::collections::{BTreeMap, BTreeSet};
 

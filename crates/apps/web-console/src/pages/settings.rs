@@ -114,7 +114,7 @@ pub(super) fn add(page: &mut Page, visit: &Visit, resource: &'static str, name: 
     Ok(())
 }
 
-/// A synonym of the form `KEY=VALUE (SOURCE)`, of which the page shows only the value.
+/// Shortens a synonym for display: `log.retention.hours=168 (SOURCE)` is shown as `7 days`. JSON keeps the whole text.
 fn synonym(synonym: &Value) -> Value {
     let plain = synonym.plain();
     let Some((key, value)) = plain.rsplit_once(" (").and_then(|(setting, _)| setting.split_once('=')) else {

@@ -114,8 +114,8 @@ impl Search {
         true
     }
 
-    /// Completes the current window (range of offsets) of `partition`, once the reader has reached the window's end. The window's matching
-    /// records then compete for a place on the page.
+    /// Call this when the reader has reached the end of the current window (range of offsets) of `partition`. Offers the window's matching
+    /// records to the page, and chooses the width of the next window.
     pub(super) fn finish(&mut self, partition: i32) {
         let Some(state) = self.partitions.get_mut(&partition).filter(|state| !state.is_closed) else {
             return;

@@ -87,7 +87,8 @@ impl StreamsGroup {
         }
     }
 
-    /// The layout that the next heartbeat would use.
+    /// Returns the group's cached layout, or else computes one from the topics in `cluster`, without caching it. Returns `None` if the
+    /// group has no topology, or the computation fails.
     pub(super) fn layout_in(&self, cluster: &ClusterView) -> Option<Arc<Layout>> {
         self.layout.clone().or_else(|| Layout::of(self.topology.as_ref()?, cluster).ok().map(Arc::new))
     }

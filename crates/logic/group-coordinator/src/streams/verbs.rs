@@ -80,9 +80,11 @@ impl Groups {
         }
     }
 
-    /// Creates the group when its first member joins. The group id has to be unused, or belong to an empty classic group, whose committed
-    /// offsets are then kept. Returns `None` if no group was created. Otherwise returns the result of `admit`: the heartbeat is validated
-    /// here already, so that a refused heartbeat creates no group.
+    /// Creates a streams group for a joining member, if the group id is unused or belongs to an empty classic group. The committed offsets
+    /// of that classic group are kept.
+    ///
+    /// The heartbeat is validated first, so that a refused heartbeat creates no group. Returns the result of that validation, or `None` if
+    /// there is no group to create.
     fn create_streams_group(
         &mut self,
         request: &StreamsHeartbeat,

@@ -69,8 +69,8 @@ struct Racks {
 }
 
 struct Rack {
-    /// The rack's tag values, one for each tag in `streams.rack.aware.assignment.tags`. The values are replaced by numbers: for example,
-    /// all racks with `zone=a` have the same number at the position of `zone`. All racks that lack a tag also share a number for it.
+    /// One number for each tag in `streams.rack.aware.assignment.tags`. Two racks have the same number for a tag if they have the same
+    /// value for it, or if both lack the tag.
     values: Vec<usize>,
     processes: Vec<usize>,
 }
