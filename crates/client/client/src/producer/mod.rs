@@ -50,7 +50,7 @@ use std::sync::Arc;
 
 use io::Task;
 use tokio::time::{Instant, timeout_at};
-use types::PartitionIndex;
+use types::{ErrorCode, PartitionIndex};
 
 use crate::error::ClientError;
 use crate::metadata::TopicMetadata;
@@ -233,7 +233,17 @@ impl Producer {
     ) -> Result<Arc<TopicMetadata>, ClientError> {
         let time_limit = self.config.max_block;
         let found = self.client.topic_within(record.topic, AutoCreate::Allowed, time_limit);
-        self.in_time(deadline, found).await.map_err(|error| error.with_missing_operation("WRITE"))
+        let denied = match self.in_time(deadline, found).await {
+            Err(error) if error.code() == Some(ErrorCode::TopicAuthorizationFailed) => error,
+            found => return found,
+        };
+        // Brokers send the same code to a user who may not see the topic, and to one who may not create it.
+        // Only the second user is told that the topic is missing.
+        let existing = self.client.topic_within(record.topic, AutoCreate::Forbidden, time_limit);
+        self.in_time(deadline, existing).await.map_err(|error| {
+            let is_missing = error.code() == Some(ErrorCode::UnknownTopicOrPartition);
+            denied.with_missing_operation(if is_missing { "CREATE" } else { "WRITE" })
+        })
     }
 
     async fn in_time<T>(

@@ -109,6 +109,19 @@ async fn without_a_producer_id_senders_are_told_why() {
 }
 
 #[tokio::test]
+async fn a_denied_topic_needs_create_only_if_it_is_known_to_be_missing() {
+    let denied = ErrorCode::TopicAuthorizationFailed;
+    for (without_creation, right) in [(ErrorCode::UnknownTopicOrPartition, "CREATE"), (denied, "WRITE")] {
+        let broker = Broker::start().await;
+        broker.state().on_metadata = [denied, without_creation].into();
+        let producer = producer(&broker, ProducerConfig::default());
+        let sent = producer.send(ProducerRecord { topic: "t", ..ProducerRecord::default() }).await;
+        let error = sent.map(drop).expect_err("it is denied");
+        assert!(error.code() == Some(denied) && error.to_string().contains(right), "{error}");
+    }
+}
+
+#[tokio::test]
 async fn what_cannot_be_sent_is_refused_at_once() {
     let broker = Broker::start().await;
     let config = ProducerConfig { max_request_size: 1000, ..ProducerConfig::default() };
