@@ -1,22 +1,15 @@
 //! Reading topics as a member of a group.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use client::consumer::{Consumer, ConsumerConfig, PartitionRecords};
 use client::{ClientError, NetworkClient};
-use io::Blocking;
 use record_formats::printer::{Printer, Stop};
 use terminal::failure::Failure;
 use terminal::stop_signals::StopSignals;
-use tokio::time::timeout;
 use types::{Offset, TopicPartition};
 
-use super::ConsumeArguments;
-use super::reading;
-
-/// How long the current records may take to be printed after a signal.
-const PRINT_TIME_MAX: Duration = Duration::from_secs(1);
+use super::{ConsumeArguments, member, reading};
 
 /// Reads the partitions that the group assigns to this member, until everything is printed or a signal comes, and then leaves the
 /// group.
@@ -34,13 +27,7 @@ pub(super) async fn print_records(
     consumer.subscribe(partitions.iter().map(|partition| partition.topic.clone()))?;
     let ended = read(&consumer, ends.as_ref(), &mut signals, printer).await;
     // Commits what was printed and leaves the group, so that the other members do not have to wait for the end of the session.
-    let closed = tokio::select! {
-        biased;
-        () = signals.stop_at_once() => return Err(Stop::Interrupted),
-        closed = consumer.close() => closed,
-    };
-    ended?;
-    Ok(closed?)
+    member::leave(&mut signals, ended, consumer.close()).await
 }
 
 async fn read(
@@ -72,8 +59,6 @@ async fn read(
 }
 
 /// Prints records, and commits only the offsets of printed ones. `None` after a signal.
-///
-/// Another thread writes the output, so that the member can leave its group if nothing reads the output.
 async fn print(
     consumer: &Consumer,
     records: PartitionRecords,
@@ -83,18 +68,13 @@ async fn print(
 ) -> Result<Option<Printer>, Stop> {
     let (partition, position, next_position) =
         (records.partition.clone(), records.position, records.next_position);
-    let mut printing = Blocking::Threads.spawn(move || {
+    let printing = member::print(signals, move || {
         let printed = printer.print(&records, end);
         (printer, printed)
     });
-    let (done, is_stopping) = tokio::select! {
-        biased;
-        done = &mut printing => (Some(done), false),
-        () = signals.stop() => (timeout(PRINT_TIME_MAX, &mut printing).await.ok(), true),
-    };
+    let (done, is_stopping) = printing.await;
     let (printer, printed) = match done {
-        Some(Ok((printer, printed))) => (Some(printer), printed),
-        Some(Err(error)) => std::panic::resume_unwind(error.into_panic()),
+        Some((printer, printed)) => (Some(printer), printed),
         // It is not known how many of the records were read, so the group reads them again.
         None => (None, Ok(position)),
     };

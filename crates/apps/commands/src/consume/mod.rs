@@ -1,6 +1,7 @@
 //! `milena consume TOPIC...`: prints the records of topics, one on each line.
 
 mod group;
+mod member;
 mod partitions;
 mod reading;
 mod share;

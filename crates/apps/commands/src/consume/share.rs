@@ -8,14 +8,13 @@ use client::consumer::IsolationLevel;
 use client::settings::ClientKind;
 use client::share_consumer::{AcknowledgeType, ShareConsumer, ShareConsumerConfig};
 use client::{ClientError, NetworkClient};
-use io::Blocking;
 use record_formats::printer::{Printer, Stop};
 use terminal::failure::Failure;
 use terminal::stop_signals::StopSignals;
 use tokio::time::timeout;
 use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
 
-use super::{ConsumeArguments, reading};
+use super::{ConsumeArguments, member, reading};
 use crate::connect;
 
 /// The options that choose records, or another kind of group. In a share group, the group's settings choose for all members.
@@ -38,9 +37,6 @@ const POLL_RECORDS_MAX: u64 = 500;
 /// How often `--exit-at-end` asks for the group's offsets while no records come.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
-/// How long the current records may take to be printed after a signal.
-const PRINT_TIME_MAX: Duration = Duration::from_secs(1);
-
 /// For `--exit-at-end`: the end of each partition when the command began.
 type Ends = BTreeMap<TopicPartition, Option<Offset>>;
 
@@ -57,13 +53,7 @@ pub(super) async fn print_records(
     let mut consumer = ShareConsumer::new(&client, config);
     consumer.subscribe(partitions.into_iter().map(|partition| partition.topic));
     let ended = work(&mut consumer, &admin, ends.as_ref(), &mut signals, printer).await;
-    let closed = tokio::select! {
-        biased;
-        () = signals.stop_at_once() => return Err(Stop::Interrupted),
-        closed = consumer.close() => closed,
-    };
-    ended?;
-    Ok(closed?)
+    member::leave(&mut signals, ended, consumer.close()).await
 }
 
 fn configure(
@@ -110,19 +100,12 @@ async fn work(
             records = next => records.map_err(explained)?,
         };
         let Some(mut records) = records else { break };
-        // Another thread writes the output, so that the member can leave its group if nothing reads the output.
-        let mut printing = Blocking::Threads.spawn(move || {
+        let printing = member::print(signals, move || {
             let ended = printer.print_locked(&mut records);
             (printer, records, ended)
         });
-        let (done, is_stopping) = tokio::select! {
-            biased;
-            done = &mut printing => (Some(done), false),
-            () = signals.stop() => (timeout(PRINT_TIME_MAX, &mut printing).await.ok(), true),
-        };
-        let Some(done) = done else { break };
-        let (returned, printed, ended) =
-            done.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
+        let (done, is_stopping) = printing.await;
+        let Some((returned, printed, ended)) = done else { break };
         printed.iter().try_for_each(|record| consumer.acknowledge(record, AcknowledgeType::Accept))?;
         if is_stopping || ended.is_err() {
             return ended;
