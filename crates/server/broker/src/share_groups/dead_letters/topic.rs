@@ -3,7 +3,7 @@
 use config::{GroupConfig, TopicConfig};
 use metadata::{ConfigResource, MetadataImage};
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
-use types::{PartitionIndex, TopicIdPartition};
+use types::{ErrorCode, PartitionIndex, TopicIdPartition};
 
 use crate::leaders::WriteFailure;
 use crate::share_groups::ShareGroups;
@@ -99,14 +99,22 @@ impl ShareGroups {
             self.parts.creation.create(vec![topic], None).await?.into_iter().find_map(|(_, refused)| refused);
         match (self.parts.leaders.partitions.metadata().image().topics.by_name(name), refused) {
             (Some(_), _) => Ok(()),
-            (None, Some((code, message))) => {
-                let reason =
-                    format!("the topic {name} is not created: {code} {}", message.unwrap_or_default());
-                Err(WriteFailure::of_code(code, reason))
-            }
+            (None, Some((code, message))) => Err(creation_failure(name, code, &message.unwrap_or_default())),
             (None, None) => Err("the new topic is not known here yet".into()),
         }
     }
+}
+
+/// Decides whether a creation that the controller has refused is tried again.
+///
+/// INVALID_REPLICATION_FACTOR has two causes, which only its message tells apart. If all brokers are fenced, the failure ends by itself. If
+/// too few brokers are registered, it does not: stopped brokers are counted already.
+fn creation_failure(name: &str, code: ErrorCode, message: &str) -> WriteFailure {
+    let reason = format!("the topic {name} is not created: {code} {message}");
+    if code == ErrorCode::InvalidReplicationFactor && message.contains("are registered") {
+        return WriteFailure::Refused(reason);
+    }
+    WriteFailure::of_code(code, reason)
 }
 
 /// The size of the largest uncompressed batch that a topic takes.
