@@ -1,18 +1,19 @@
 //! `milena group in-flight`. Locks are only in the memory of the partitions' leaders, and Kafka has no request for them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
-use client::admin::GroupMember;
+use client::admin::{Admin, GroupMember, Outcomes};
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::{ColdCollect, ColdSort};
-use waits::{FlightState, RecordsInFlight};
+use types::{ColdCollect, ColdSort, NodeId};
+use waits::{FlightState, QueueReport, RecordsInFlight};
 
 use crate::any_group::{Group, GroupType};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::connect::with_short_timeouts;
+use crate::moves::some_of;
 use crate::{by_broker, completion, missing};
 
 const FACTS: &[Column] = &[column("records in flight", "records"), column("not listed", "unlisted_records")];
@@ -42,11 +43,14 @@ pub struct InFlightArguments {
 
 pub(crate) fn in_flight(arguments: &InFlightArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let name = &arguments.group;
-    let (group, answers) =
+    let (group, answers, unavailable) =
         caller.ask(&arguments.ask, async |admin| match Group::find(admin, name).await?.description {
             None => Err(missing::group(admin, name).await),
             Some(group) if GroupType::of(&group) == GroupType::Share => {
-                Ok((group, with_short_timeouts(admin).why_share_group(name).await?))
+                let admin = with_short_timeouts(admin);
+                let answers = admin.why_share_group(name).await?;
+                let unavailable = unavailable(&admin, &group.members, &answers).await;
+                Ok((group, answers, unavailable))
             }
             Some(group) => Err(Failure::unparsed(format!(
                 "{name} is a {} group: only share groups lock records",
@@ -59,11 +63,18 @@ pub(crate) fn in_flight(arguments: &InFlightArguments, caller: &Caller<'_>) -> R
     )?;
     ranges.cold_sort_by(|one, other| one.partition.cmp(&other.partition));
     let members = group.members.iter().map(|member| (&*member.member_id, member)).cold_collect();
+    if !unavailable.is_empty() {
+        caller.warn(format!(
+            "the records in flight of {} are missing: no leader has reported them",
+            some_of(&unavailable)
+        ));
+    }
     let item = Value::object([
         ("name", name.as_str().into()),
         ("records", (ranges.iter().map(count).sum::<i64>() + unlisted).into()),
         ("unlisted_records", unlisted.into()),
         ("in_flight", Value::list(ranges.iter().map(|records| range(records, &members)))),
+        ("missing", Value::list(unavailable)),
     ]);
     let facts = if unlisted == 0 { &FACTS[..1] } else { FACTS };
     caller
@@ -72,6 +83,34 @@ pub(crate) fn in_flight(arguments: &InFlightArguments, caller: &Caller<'_>) -> R
         caller.advise("brokers know the delivery counts of open records only while the group has members");
     }
     Failure::of_all(failures)
+}
+
+/// The names of the partitions in the members' topics whose leaders are not among the `answers`. A topic that cannot be described is named
+/// as a whole.
+async fn unavailable(
+    admin: &Admin,
+    members: &[GroupMember],
+    answers: &Outcomes<NodeId, QueueReport>,
+) -> Vec<String> {
+    let assigned = members.iter().flat_map(|member| &member.assignment);
+    let names: BTreeSet<String> = assigned.map(|(topic, _)| topic.clone()).cold_collect();
+    let names = Vec::from_iter(names);
+    if names.is_empty() {
+        return names;
+    }
+    let Ok(topics) = admin.describe_topics(&names).await else { return names };
+    let has_answered = |leader| answers.get(&leader).is_some_and(Result::is_ok);
+    let mut unavailable = Vec::new();
+    for (name, topic) in topics {
+        match topic {
+            Ok(topic) => {
+                let silent = topic.partitions.iter().filter(|it| !it.leader.is_some_and(has_answered));
+                unavailable.extend(silent.map(|it| format!("{name}-{}", it.index.0)));
+            }
+            Err(_) => unavailable.push(name),
+        }
+    }
+    unavailable
 }
 
 fn count(records: &RecordsInFlight) -> i64 {

@@ -18,11 +18,12 @@ use std::time::Duration;
 
 use ::terminal::cluster_failure::failure;
 use ::terminal::failure::Failure;
-use ::terminal::output::{Report, Value, View};
+use ::terminal::output::{Report, Value, View, words};
 use clap::Args;
 use client::admin::Admin;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
+use types::NodeId;
 
 use self::controls::{Controls, Reaction, Tab};
 use self::table::Table;
@@ -30,6 +31,9 @@ use self::terminal::Terminal;
 use super::arguments::AskArguments;
 use super::connect::with_short_timeouts;
 use super::duration;
+use crate::by_broker;
+use crate::caller::Caller;
+use crate::reached::Reached;
 use crate::snapshot::{Scope, Snapshot};
 
 /// Options of `milena top`.
@@ -57,12 +61,13 @@ pub fn top(arguments: &TopArguments) -> Result<(), Failure> {
     if arguments.once {
         let [before, after] = arguments.ask.ask(async |admin| {
             let admin = with_short_timeouts(admin);
-            let before = look(arguments, &admin).await?;
+            let before = look(arguments, &admin, &BTreeMap::new()).await?;
             sleep(arguments.interval).await;
-            let after = Snapshot::take(&admin, scope(arguments), &before.silent).await?;
+            let after = look(arguments, &admin, &before.silent).await?;
             Ok([before, after])
         })?;
         report(&before, &after).print(&arguments.ask.output.output)?;
+        gaps(&after).iter().for_each(|gap| Caller::Shell.warn(format!("the figures lack {gap}")));
         return after.problem.map_or(Ok(()), |error| Err(error.into()));
     }
     if !io::stdout().is_terminal() || !io::stdin().is_terminal() {
@@ -73,8 +78,17 @@ pub fn top(arguments: &TopArguments) -> Result<(), Failure> {
     arguments.ask.ask(async |admin| follow(arguments, &with_short_timeouts(admin)).await)
 }
 
-async fn look(arguments: &TopArguments, admin: &Admin) -> Result<Snapshot, Failure> {
-    Ok(Snapshot::take(admin, scope(arguments), &BTreeMap::new()).await?)
+async fn look(
+    arguments: &TopArguments,
+    admin: &Admin,
+    silent: &BTreeMap<NodeId, Reached>,
+) -> Result<Snapshot, Failure> {
+    let mut snapshot = Snapshot::take(admin, scope(arguments), silent).await?;
+    let answering = admin.excluding_brokers(snapshot.silent.keys().copied());
+    // Silent and fenced brokers are not asked for their groups.
+    snapshot.lacks_groups |= !snapshot.silent.is_empty()
+        || by_broker::without_coordinator(&answering, by_broker::GROUPS).await.is_some();
+    Ok(snapshot)
 }
 
 fn scope(arguments: &TopArguments) -> Scope {
@@ -84,13 +98,31 @@ fn scope(arguments: &TopArguments) -> Scope {
 
 /// What is not known of the cluster, and why.
 fn problem_of(snapshot: &Snapshot) -> Option<String> {
-    snapshot.problem.as_ref().map(|error| failure(error).to_string())
+    match (&snapshot.problem, unavailable(snapshot)) {
+        (Some(error), _) => Some(failure(error).to_string()),
+        (None, parts) => (!parts.is_empty()).then(|| format!("missing: {}", parts.join(", "))),
+    }
+}
+
+/// The parts of the cluster that have not answered, and that the rows and sums therefore lack.
+fn unavailable(snapshot: &Snapshot) -> Vec<String> {
+    let count = snapshot.partitions.values().filter(|partition| partition.end.is_none()).count();
+    let partitions = (count > 0).then(|| words::counted(count, "unavailable partition"));
+    let groups = snapshot.lacks_groups.then(|| "any groups of unavailable coordinators".to_owned());
+    partitions.into_iter().chain(groups).collect()
+}
+
+/// The unavailable parts, and the groups beyond the limit of the scope.
+fn gaps(snapshot: &Snapshot) -> Vec<String> {
+    let (mut gaps, shown, all) = (unavailable(snapshot), snapshot.groups.len(), snapshot.group_count);
+    gaps.extend((shown < all).then(|| format!("{} of {all} groups", all - shown)));
+    gaps
 }
 
 /// Updates the screen until the user quits.
 async fn follow(arguments: &TopArguments, admin: &Admin) -> Result<(), Failure> {
     let mut controls = Controls::default();
-    let mut after = look(arguments, admin).await?;
+    let mut after = look(arguments, admin, &BTreeMap::new()).await?;
     let mut before = after.clone();
     // Without this, the signal would end the process and not restore the terminal.
     let mut terminate =
@@ -100,7 +132,7 @@ async fn follow(arguments: &TopArguments, admin: &Admin) -> Result<(), Failure> 
     loop {
         let next = async {
             sleep(arguments.interval).await;
-            look(arguments, admin).await
+            look(arguments, admin, &BTreeMap::new()).await
         };
         tokio::pin!(next);
         let taken = loop {
@@ -141,6 +173,7 @@ fn report(before: &Snapshot, after: &Snapshot) -> Report {
         ("groups", groups),
         ("group_count", after.group_count.into()),
         ("nodes", nodes),
+        ("missing", Value::list(gaps(after))),
     ]);
     Report::one(item, View::Texts(vec![texts]))
 }

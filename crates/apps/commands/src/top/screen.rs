@@ -32,14 +32,16 @@ pub(super) fn render(
 ) -> Vec<String> {
     controls.sorted_by = controls.sorted_by.min(table.columns.len() - 1);
     let shown = arranged(table, controls);
-    let room = size.rows.saturating_sub(FRAME_ROWS);
+    // A problem may last long, so it has its own line above the keys.
+    let room = size.rows.saturating_sub(FRAME_ROWS + usize::from(problem.is_some()));
     controls.scrolled = controls.scrolled.min(shown.rows.len().saturating_sub(room));
     let mut laid_out = shown.lines().into_iter();
     let titles = laid_out.next().unwrap_or_default();
     let mut lines = vec![head(controls.tab, snapshot), titles];
     lines.extend(laid_out.skip(controls.scrolled).take(room));
-    lines.resize(size.rows.saturating_sub(1).max(2), String::new());
-    lines.push(problem.map_or_else(|| foot(controls, table, shown.rows.len()), one_line));
+    lines.resize(2 + room, String::new());
+    lines.extend(problem.map(one_line));
+    lines.push(foot(controls, table, shown.rows.len()));
     lines.truncate(size.rows);
     lines.iter().map(|line| harmless(line, size.columns)).collect()
 }
@@ -134,6 +136,15 @@ mod tests {
             "q quit  / filter  <- -> sort  r reverse   2 rows by TOPIC, rising",
         ];
         assert_eq!(drawn("", SIZE), expected);
+    }
+
+    #[test]
+    fn missing_parts_are_named_above_the_keys() {
+        let (before, after) = looks();
+        let (table, problem) = (Table::of(Tab::Topics, &before, &after), super::super::problem_of(&after));
+        let lines = render(&table, &mut Controls::default(), &after, problem.as_deref(), SIZE);
+        assert_eq!(lines[4], "missing: 1 unavailable partition");
+        assert!(lines[5].starts_with("q quit"), "{lines:?}");
     }
 
     #[test]

@@ -29,7 +29,10 @@ pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
     let mut page = groups::page_of_type(visit, "share")?.0;
     let mut result = visit.run(&Command::new("group in-flight").argument(visit.query.text("name")));
     let is_of_kafka = |failure: &mut Failure| failure.each().iter().all(|(code, _)| *code == "not-milena");
-    page.is_partial = result.failure.is_some();
+    page.is_partial = result.failure.is_some() || !result.warnings.is_empty();
+    if let (None, Some(warning)) = (&result.failure, result.warnings.first()) {
+        page.html(html! { p.finding.bad { strong { "Warning: " } (warning) "." } });
+    }
     if result.failure.take_if(is_of_kafka).is_some() {
         page.html(html! {
             p.finding {
