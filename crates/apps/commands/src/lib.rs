@@ -44,6 +44,7 @@ pub mod quota;
 pub mod reached;
 pub mod refusals;
 mod replicas;
+mod rights;
 pub mod security;
 mod separator;
 pub mod snapshot;

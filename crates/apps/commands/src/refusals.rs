@@ -11,15 +11,11 @@ use client::admin::{
 use client::producer::Acks;
 use record_formats::sending::TopicRules;
 use terminal::failure::{Failure, FailureClass};
-use types::{ErrorCode, PartitionIndex};
+use types::{ErrorCode, NodeId, PartitionIndex};
 
 use crate::connect::with_short_timeouts;
 use crate::replicas::{MIN_IN_SYNC, TopicReplicas, Trouble};
-
-/// An ACL operation: its name, and its code in Kafka's protocol.
-type Right = (&'static str, u32);
-const WRITE: Right = ("WRITE", 4);
-const DELETE: Right = ("DELETE", 6);
+use crate::rights::{self, DELETE, Right, WRITE};
 
 const INTERNAL: &str = "it is an internal topic, whose records only the brokers change";
 
@@ -103,6 +99,11 @@ async fn controller_setting(admin: &Admin, key: &str) -> Option<String> {
     let leader = admin.describe_quorum().await.ok()?.leader;
     let brokers = admin.describe_cluster(FencedBrokers::Excluded).await.ok()?.nodes;
     let id = brokers.iter().find(|broker| broker.id == leader)?.id;
+    broker_setting(admin, id, key).await
+}
+
+/// A setting of a broker; `None` if it cannot be read.
+pub(crate) async fn broker_setting(admin: &Admin, id: NodeId, key: &str) -> Option<String> {
     value(&settings(admin, ConfigResource::new(ResourceType::Broker, id.to_string())).await?, key)
         .map(str::to_owned)
 }
@@ -113,13 +114,10 @@ async fn described_with_right(
     names: &[String],
     right: Right,
 ) -> Result<Outcomes<String, TopicDescription>, ClientError> {
-    let (operation, code) = right;
     let mut topics = admin.describe_topics(names).await?;
-    let allowed = admin.authorized_topic_operations(names).await.unwrap_or_default();
-    let reason = format!("this user does not have the right {operation} on the topic");
-    refuse(&mut topics, ErrorCode::TopicAuthorizationFailed, &reason, &|topic| {
-        allowed.get(&topic.name).is_some_and(|operations| operations & (1 << code) == 0)
-    });
+    for (name, error) in rights::denied_topics(admin, names, right).await {
+        topics.insert(name, Err(error));
+    }
     Ok(topics)
 }
 

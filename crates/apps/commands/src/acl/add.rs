@@ -12,7 +12,7 @@ use super::report::{fields, text};
 use super::resource::ResourceArguments;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::completion;
+use crate::{completion, rights};
 
 #[derive(Args, Clone, Debug)]
 #[command(group(clap::ArgGroup::new("needed").args(["topics", "groups", "transactional_ids", "of_cluster"]).required(true).multiple(true)))]
@@ -70,8 +70,10 @@ pub(crate) fn add(
             Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => {
                 Err(Failure::from(error).with("authorizer.class.name is not set"))
             }
-            _ => Ok(()),
+            _ => Ok(rights::on_cluster(admin, rights::ALTER).await?),
         })?;
+    } else {
+        rights::alter_if_reachable(caller, &change.ask)?;
     }
     let outcome = change.done("added");
     caller.show(&change.ask, report(&added, &outcome))?;

@@ -11,6 +11,7 @@ use super::resource::ResourceArguments;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::completion;
+use crate::rights;
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {
@@ -37,6 +38,9 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
     };
     let change = &arguments.change;
     let deleted = caller.ask(&change.ask, async |admin| {
+        if change.dry_run {
+            rights::on_cluster(admin, rights::ALTER).await?;
+        }
         let mut deleted = Vec::new();
         for mut filter in arguments.resources.filters(|kind| arguments.resources.pattern_type(kind)) {
             filter.principal = Some(arguments.principal.clone());

@@ -10,7 +10,7 @@ use types::{ColdCollect, ErrorCode};
 use crate::any_group::Described;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{any_group, completion, missing};
+use crate::{any_group, completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {
@@ -25,10 +25,19 @@ pub struct DeleteArguments {
 pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let (names, failures) = caller.ask(&arguments.change.ask, async |admin| {
         let outcomes = match arguments.change.dry_run {
-            false => admin.delete_groups(&arguments.groups).await,
-            true => any_group::describe(admin, &arguments.groups).await.map(deletable),
+            false => admin.delete_groups(&arguments.groups).await?,
+            true => {
+                let mut outcomes = deletable(any_group::describe(admin, &arguments.groups).await?);
+                // A coordinator that has not answered is not waited for again.
+                for (name, outcome) in
+                    outcomes.iter_mut().filter(|(_, it)| !it.as_ref().is_err_and(ClientError::is_retriable))
+                {
+                    *outcome = rights::on_group(admin, name, rights::DELETE).await.and(outcome.clone());
+                }
+                outcomes
+            }
         };
-        Ok(missing::settle(admin, outcomes?).await)
+        Ok(missing::settle(admin, outcomes).await)
     })?;
     let outcome = arguments.change.done("deleted");
     let items = names

@@ -10,7 +10,7 @@ use types::{ColdCollect, ErrorCode, TopicPartition};
 use crate::any_group::{Group, GroupType};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing};
+use crate::{completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteOffsetsArguments {
@@ -40,7 +40,16 @@ pub(crate) fn delete_offsets(arguments: &DeleteOffsetsArguments, caller: &Caller
         let partitions = committed.into_keys();
         let outcomes = match arguments.change.dry_run {
             true => {
-                partitions.map(|it| (it.clone(), deletable(found.description.as_ref(), &it))).cold_collect()
+                rights::on_group(admin, group, rights::DELETE).await?;
+                let denied = rights::denied_topics(admin, &arguments.topics, rights::READ).await;
+                let verdict = |partition: &TopicPartition| match denied
+                    .iter()
+                    .find(|(topic, _)| **topic == *partition.topic)
+                {
+                    Some((_, error)) => Err(error.clone()),
+                    None => deletable(found.description.as_ref(), partition),
+                };
+                partitions.map(|it| (it.clone(), verdict(&it))).cold_collect()
             }
             false => found.delete_offsets(partitions.collect()).await?,
         };

@@ -15,6 +15,7 @@ use super::wait::wait;
 use super::work::Work;
 use super::{cordon, some_of};
 use crate::caller::{Caller, Progress};
+use crate::rights;
 
 /// The partitions in one request to the controller: its records have to fit into one batch.
 pub(super) const PARTITIONS_MAX: usize = 1_000;
@@ -38,7 +39,7 @@ pub(crate) async fn begin(admin: &Admin, look: &Look, work: &Work, rate: Rate) -
     for (node, [_, paths]) in &work.cordons {
         cordon::set(admin, *node, paths).await?;
     }
-    if !work.shifts.is_empty() || work.moves.iter().any(|it| it.adding().next().is_some()) {
+    if copies_records(work) {
         throttle::set(admin, look, &work.moves, rate).await?;
     }
     elect(admin, &work.elections).await?;
@@ -57,6 +58,22 @@ pub(crate) async fn begin(admin: &Admin, look: &Look, work: &Work, rate: Rate) -
     }
     Failure::of_all(refusals)
         .map_err(|failure| failure.with("other moves may have begun: milena balance --wait, or --undo"))
+}
+
+/// For a dry run: fails if this user lacks a right on the cluster that is needed to begin or to cancel this work.
+pub(crate) async fn check_rights(admin: &Admin, work: &Work) -> Result<(), Failure> {
+    // Cordons and throttles are settings of brokers.
+    if !work.cordons.is_empty() || copies_records(work) {
+        rights::on_cluster(admin, rights::ALTER_CONFIGS).await?;
+    }
+    if !(work.moves.is_empty() && work.shifts.is_empty() && work.elections.is_empty()) {
+        rights::on_cluster(admin, rights::ALTER).await?;
+    }
+    Ok(())
+}
+
+fn copies_records(work: &Work) -> bool {
+    !work.shifts.is_empty() || work.moves.iter().any(|it| it.adding().next().is_some())
 }
 
 /// Elects the preferred leaders. A preferred leader that is not in sync is no error: the controller elects it later.

@@ -8,12 +8,13 @@ use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 use types::{ColdCollect, ErrorCode, TopicPartition};
 
-use super::carry_out::{PARTITIONS_MAX, refused};
+use super::carry_out::{PARTITIONS_MAX, check_rights, refused};
 use super::look::{Look, without};
 use super::work::{Shift, Work};
 use super::{cordon, throttle, unclean};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
+use crate::rights;
 
 /// All that moves in a cluster. The sizes are not filled in.
 pub(crate) fn under_way(look: &Look) -> Work {
@@ -42,12 +43,12 @@ pub(crate) async fn stop(
     change: &ChangeArguments,
 ) -> Result<(), Failure> {
     uncordon_sources(look, &mut work);
-    announce(admin, caller, look, &work, change).await?;
+    let refused_count = announce(admin, caller, look, &work, change).await?;
     if !change.dry_run {
         cancel(admin, &work).await?;
         throttle::clear(admin, &Look::take(admin).await?).await?;
     }
-    let count = work.moves.len() + work.shifts.len();
+    let count = work.moves.len() + work.shifts.len() - refused_count;
     let mut outcome = format!("{} {}", words::counted(count, "move"), change.done("cancelled"));
     for node in work.cordons.keys() {
         outcome += &format!("; directories of node {node} {}", change.done("uncordoned"));
@@ -61,26 +62,31 @@ pub(crate) async fn stop(
     caller.show(&change.ask, Report::one(item, View::Sentences("{outcome}")))
 }
 
-/// Warns of the records that the cancellation of these moves may lose.
+/// Warns of the records that the cancellation of these moves may lose. Returns the number of cancellations that a dry run expects to fail.
 ///
 /// # Errors
-/// In a dry run, if the controller would refuse all cancellations and there is nothing else to do.
+/// In a dry run, if a right is missing, or if the controller would refuse all cancellations and there is nothing else to do.
 pub(crate) async fn announce(
     admin: &Admin,
     caller: &Caller<'_>,
     look: &Look,
     work: &Work,
     change: &ChangeArguments,
-) -> Result<(), Failure> {
+) -> Result<usize, Failure> {
+    if change.dry_run {
+        check_rights(admin, work).await?;
+        // Throttles are removed even if nothing moves.
+        rights::on_cluster(admin, rights::ALTER_CONFIGS).await?;
+    }
     let cancelled = work.moves.iter().map(|it| it.partition.clone()).collect();
     let refusals = unclean::check_cancellations(admin, caller, &look.reassignments, cancelled).await?;
     let failures: Vec<Failure> = refused(refusals).filter(|_| change.dry_run).collect();
     if failures.len() == work.moves.len() && work.shifts.is_empty() && work.cordons.is_empty() {
-        return Failure::of_all(failures);
+        return Failure::of_all(failures).map(|()| 0);
     }
     // The preview succeeds, so that the other cancellations can be confirmed.
     failures.iter().for_each(|failure| caller.warn(format!("a cancellation would fail: {failure}")));
-    Ok(())
+    Ok(failures.len())
 }
 
 /// Sets the cordons, and cancels the moves.

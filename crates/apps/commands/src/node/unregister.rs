@@ -10,7 +10,7 @@ use types::{ErrorCode, NodeId};
 use super::only_replicas;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing};
+use crate::{completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct UnregisterArguments {
@@ -60,6 +60,7 @@ pub(crate) fn unregister(arguments: &UnregisterArguments, caller: &Caller<'_>) -
         };
         let is_known = broker.is_some() || removed_vote.is_some();
         if is_dry {
+            rights::on_cluster(admin, rights::ALTER).await?;
             return if is_known { Ok(removed_vote.is_some()) } else { Err(missing::broker(node, &cluster)) };
         }
         if let Some(directory) = removed_vote {

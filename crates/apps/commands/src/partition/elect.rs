@@ -10,7 +10,7 @@ use types::{ColdCollect, ErrorCode, TopicPartition};
 use super::{forecast, known};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing, topic_partition};
+use crate::{completion, missing, rights, topic_partition};
 
 #[derive(Args, Clone, Debug)]
 pub struct ElectArguments {
@@ -47,6 +47,9 @@ pub(crate) fn elect(arguments: &ElectArguments, caller: &Caller<'_>) -> Result<(
         }
         let election = if arguments.unclean { ElectionType::Unclean } else { ElectionType::Preferred };
         let is_dry = arguments.change.dry_run;
+        if is_dry {
+            rights::on_cluster(admin, rights::ALTER).await?;
+        }
         let mut elected = Outcomes::new();
         if is_dry || arguments.unclean {
             elected = forecast::elections(admin, caller, election, &known).await?;

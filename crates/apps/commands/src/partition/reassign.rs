@@ -13,7 +13,7 @@ use super::known;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::moves::unclean;
-use crate::{completion, missing, topic_partition};
+use crate::{completion, missing, rights, topic_partition};
 
 /// The new replicas of each partition; `None` cancels the current move.
 type Moves = BTreeMap<TopicPartition, Option<Vec<NodeId>>>;
@@ -55,6 +55,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
         let altered = match arguments.change.dry_run {
             false => admin.alter_reassignments(&known_moves).await,
             true => {
+                rights::on_cluster(admin, rights::ALTER).await?;
                 movable(admin, &known_moves).await.map(|it| it.into_iter().chain(refusals).cold_collect())
             }
         };

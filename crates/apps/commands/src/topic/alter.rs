@@ -105,7 +105,13 @@ async fn carry_out(
         missing::done(admin, altered, &mut failures).await;
     }
     if let Some(factor) = arguments.replication_factor {
-        let altered = replication_factor::alter(admin, &arguments.topics, factor.into(), effect);
+        let altered = replication_factor::alter(
+            admin,
+            &arguments.topics,
+            factor.into(),
+            effect,
+            arguments.change.dry_run,
+        );
         failures.extend(altered.await?);
     }
     Ok(failures)

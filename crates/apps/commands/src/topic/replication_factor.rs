@@ -6,7 +6,7 @@ use client::admin::{Admin, Effect, FencedBrokers, NodeDescription, PartitionDesc
 use terminal::failure::{Failure, FailureClass};
 use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
 
-use crate::missing;
+use crate::{missing, rights};
 
 /// Gives each partition of the topics `factor` replicas. New ones are copied in the background.
 pub(super) async fn alter(
@@ -14,6 +14,7 @@ pub(super) async fn alter(
     topics: &[String],
     factor: usize,
     effect: Effect,
+    is_dry_run: bool,
 ) -> Result<Vec<Failure>, Failure> {
     let cluster = admin.describe_cluster(FencedBrokers::Excluded).await?;
     if cluster.nodes.len() < factor {
@@ -34,6 +35,9 @@ pub(super) async fn alter(
                 moves.insert(TopicPartition::new(name.as_str(), partition.index), Some(replicas));
             }
         }
+    }
+    if is_dry_run && !moves.is_empty() {
+        rights::on_cluster(admin, rights::ALTER).await?;
     }
     if effect == Effect::Apply && !moves.is_empty() {
         let altered = admin.alter_reassignments(&moves).await?;

@@ -7,7 +7,7 @@ use types::{Offset, TopicPartition};
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing, topic_partition};
+use crate::{completion, missing, rights, topic_partition};
 
 #[derive(Args, Clone, Debug)]
 pub struct AbortArguments {
@@ -37,7 +37,9 @@ pub(crate) fn abort(arguments: &AbortArguments, caller: &Caller<'_>) -> Result<(
                 let message = format!("{partition} has no open transaction that begins at {start_offset}");
                 Failure::not_found("no-transaction", message)
             })?;
-        if !change.dry_run {
+        if change.dry_run {
+            rights::on_cluster(admin, rights::ALTER_OR_CLUSTER_ACTION).await?;
+        } else {
             let outcomes = admin.abort_transaction(partition, &producer).await?;
             Failure::of_all(missing::settle(admin, outcomes).await.1)?;
         }

@@ -8,7 +8,7 @@ use types::ColdCollect;
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing};
+use crate::{completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {
@@ -25,6 +25,9 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
     let (deleted, failures) = caller.ask(&change.ask, async |admin| {
         let described = admin.describe_scram_credentials(Some(&arguments.users)).await?;
         let (found, mut failures) = missing::settle(admin, described).await;
+        if change.dry_run && !found.is_empty() {
+            rights::on_cluster(admin, rights::ALTER).await?;
+        }
         if change.dry_run || found.is_empty() {
             return Ok((found.into_iter().map(|(user, _)| user).collect(), failures));
         }

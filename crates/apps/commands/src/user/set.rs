@@ -14,7 +14,7 @@ use terminal::output::{Report, Value, View};
 use super::password;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, missing};
+use crate::{completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {
@@ -75,7 +75,9 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
         password: Some(ScramPassword { text: text.clone(), iterations: arguments.iterations }),
     };
     let change = &arguments.change;
-    if !change.dry_run {
+    if change.dry_run {
+        rights::alter_if_reachable(caller, &change.ask)?;
+    } else {
         let written = (arguments.client_config.as_deref())
             .map(|path| client_config::write(path, arguments, text.reveal()))
             .transpose()?;

@@ -83,9 +83,8 @@ impl Admin {
     /// If no broker answers; CLUSTER_AUTHORIZATION_FAILED.
     #[io::boxed]
     pub async fn describe_cluster(&self, fenced: FencedBrokers) -> Result<ClusterDescription, ClientError> {
-        let endpoint_type = if self.client.config().asks_controllers { OF_CONTROLLERS } else { OF_BROKERS };
         let request = |fenced| DescribeClusterRequest {
-            endpoint_type,
+            endpoint_type: self.endpoint_type(),
             include_fenced_brokers: fenced == FencedBrokers::Included,
             ..DescribeClusterRequest::default()
         };
@@ -114,6 +113,28 @@ impl Admin {
             controller: Some(NodeId(answer.controller_id)).filter(|node| node.0 >= 0),
             nodes,
         })
+    }
+
+    /// Returns the operations that this user may perform on the cluster (KIP-430), or `None` if the broker
+    /// omits them. Bit `n` is set if the ACL operation with Kafka's code `n` is allowed. No bit is set for a
+    /// user without the right DESCRIBE on the cluster.
+    ///
+    /// # Errors
+    /// If no broker answers, or the brokers are too old for the request.
+    #[io::boxed]
+    pub async fn authorized_cluster_operations(&self) -> Result<Option<u32>, ClientError> {
+        let request = DescribeClusterRequest {
+            endpoint_type: self.endpoint_type(),
+            include_cluster_authorized_operations: true,
+            ..DescribeClusterRequest::default()
+        };
+        let answer = self.ask(Target::Any, &request, |answer| answer.error_code).await?;
+        whole(DescribeClusterRequest::API, answer.error_code)?;
+        Ok(u32::try_from(answer.cluster_authorized_operations).ok())
+    }
+
+    fn endpoint_type(&self) -> i8 {
+        if self.client.config().asks_controllers { OF_CONTROLLERS } else { OF_BROKERS }
     }
 }
 

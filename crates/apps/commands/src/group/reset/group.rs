@@ -12,7 +12,7 @@ use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
 use super::ResetArguments;
 use super::target::{Known, Target};
 use crate::any_group::Group;
-use crate::missing;
+use crate::{holders, missing, rights};
 
 /// The options that apply to every group.
 pub(super) struct Reset<'a> {
@@ -29,6 +29,8 @@ pub(super) struct Outcome {
     pub(super) moves: Vec<Move>,
     /// Groups with members: they have a plan, but cannot be reset.
     pub(super) active: Vec<String>,
+    /// The errors that missing rights would cause if the plan were executed.
+    pub(super) denials: Vec<Failure>,
     pub(super) failures: Vec<Failure>,
 }
 
@@ -76,6 +78,14 @@ impl Reset<'_> {
             let altered = found.alter_offsets(offsets.cold_collect()).await?;
             let altered = missing::done(self.admin, altered, &mut outcome.failures).await;
             done = altered.into_iter().map(|(partition, ())| partition).cold_collect();
+        }
+        if !self.arguments.execute && !plan.is_empty() {
+            let of_group = rights::on_group(self.admin, group, rights::READ).await.err();
+            let topics = holders::topic_names(&Vec::from_iter(plan.keys().cloned()));
+            let of_topics = rights::denied_topics(self.admin, &topics, rights::READ).await;
+            outcome.denials.extend(
+                of_group.into_iter().chain(of_topics.into_iter().map(|(_, error)| error)).map(Failure::from),
+            );
         }
         outcome.active.extend((is_active && !plan.is_empty()).then(|| group.to_owned()));
         outcome.moves.extend(known.into_iter().map(|(partition, known)| Move {

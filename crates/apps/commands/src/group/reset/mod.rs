@@ -117,7 +117,7 @@ pub struct ResetArguments {
     #[arg(long, conflicts_with = "dry_run")]
     pub execute: bool,
 
-    /// Only show the plan, as without --execute.
+    /// Only show the plan, and fail if this user lacks a right to execute it.
     #[arg(long)]
     pub dry_run: bool,
 
@@ -127,7 +127,7 @@ pub struct ResetArguments {
 
 pub(crate) fn reset(arguments: &ResetArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let target = target(arguments)?;
-    let Outcome { moves, active, failures } = caller.ask(&arguments.ask, async |admin| {
+    let Outcome { moves, active, denials, mut failures } = caller.ask(&arguments.ask, async |admin| {
         let named = scope::partitions(arguments, admin).await?;
         let target = match &arguments.to_group {
             Some(other) => offsets_of(other, &named, arguments, admin).await?,
@@ -148,6 +148,12 @@ pub(crate) fn reset(arguments: &ResetArguments, caller: &Caller<'_>) -> Result<(
         }
         Ok(outcome)
     })?;
+    if arguments.dry_run || matches!(caller, Caller::Program(_)) {
+        failures.extend(denials);
+    } else {
+        // A user who may only describe a group can still export its offsets.
+        denials.iter().for_each(|denial| caller.warn(format!("--execute would fail: {denial}")));
+    }
     let is_plan = !arguments.execute && failures.is_empty() && moves.iter().any(|it| it.new.is_some());
     let view = match arguments.export {
         true => View::Texts(vec![exported(arguments, &moves)]),

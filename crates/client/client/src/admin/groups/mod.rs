@@ -1,6 +1,7 @@
 //! Groups: lists, describes and deletes them; removes members; lists, changes and deletes their committed offsets.
 
 mod alter_offsets;
+mod authorized;
 mod coordinator;
 mod delete;
 mod delete_offsets;

@@ -1,0 +1,74 @@
+//! Checks the rights of this user for a dry run, with the authorized operations that brokers report (KIP-430).
+//!
+//! Rights that cannot be read cause no refusal: the request itself decides then.
+
+use client::ClientError;
+use client::admin::Admin;
+use terminal::failure::Failure;
+use types::ErrorCode;
+
+use crate::arguments::AskArguments;
+use crate::caller::Caller;
+use crate::connect::with_short_timeouts;
+
+/// The ACL operation that a request needs.
+#[derive(Clone, Copy)]
+pub(crate) struct Right {
+    name: &'static str,
+    /// Bit `n` is set if the operation with Kafka's code `n` is sufficient.
+    bits: u32,
+}
+
+pub(crate) const READ: Right = Right { name: "READ", bits: 1 << 3 };
+pub(crate) const WRITE: Right = Right { name: "WRITE", bits: 1 << 4 };
+pub(crate) const DELETE: Right = Right { name: "DELETE", bits: 1 << 6 };
+pub(crate) const ALTER: Right = Right { name: "ALTER", bits: 1 << 7 };
+pub(crate) const ALTER_OR_CLUSTER_ACTION: Right = Right { bits: ALTER.bits | 1 << 9, ..ALTER };
+pub(crate) const ALTER_CONFIGS: Right = Right { name: "ALTER_CONFIGS", bits: 1 << 11 };
+
+impl Right {
+    fn check(self, allowed: Option<u32>, subject: String, code: ErrorCode) -> Result<(), ClientError> {
+        if allowed.is_none_or(|allowed| allowed & self.bits != 0) {
+            return Ok(());
+        }
+        Err(ClientError::Topic { subject, code, message: None }.with_missing_operation(self.name))
+    }
+}
+
+/// The topics on which this user lacks the right, each with its error.
+#[io::boxed]
+pub(crate) async fn denied_topics(
+    admin: &Admin,
+    names: &[String],
+    right: Right,
+) -> Vec<(String, ClientError)> {
+    let topics = admin.authorized_topic_operations(names).await.unwrap_or_default().into_iter();
+    let denied = topics.filter_map(|(name, allowed)| {
+        let checked =
+            right.check(Some(allowed), format!("topic {name}"), ErrorCode::TopicAuthorizationFailed);
+        Some((name, checked.err()?))
+    });
+    denied.collect()
+}
+
+/// Fails if this user lacks the right on the group.
+#[io::boxed]
+pub(crate) async fn on_group(admin: &Admin, group: &str, right: Right) -> Result<(), ClientError> {
+    let allowed = admin.authorized_group_operations(group).await.unwrap_or_default();
+    right.check(allowed, format!("group {group}"), ErrorCode::GroupAuthorizationFailed)
+}
+
+/// Fails if this user lacks the right on the cluster. Brokers report no rights to a user without DESCRIBE, which ALTER implies.
+#[io::boxed]
+pub(crate) async fn on_cluster(admin: &Admin, right: Right) -> Result<(), ClientError> {
+    let allowed = admin.authorized_cluster_operations().await.unwrap_or_default();
+    right.check(allowed, "the change would be refused".to_owned(), ErrorCode::ClusterAuthorizationFailed)
+}
+
+/// Checks ALTER on the cluster for a dry run that also works without a cluster.
+pub(crate) fn alter_if_reachable(caller: &Caller<'_>, ask: &AskArguments) -> Result<(), Failure> {
+    match caller.ask(ask, async |admin| Ok(on_cluster(&with_short_timeouts(admin), ALTER).await?)) {
+        Err(failure) if failure.is_denied() => Err(failure),
+        _ => Ok(()),
+    }
+}
