@@ -7,7 +7,7 @@ use client::AutoCreate;
 use client::admin::{Admin, Effect, NewTopic, TopicDescription};
 use client::producer::{Producer, ProducerRecord};
 use terminal::failure::Failure;
-use types::{ErrorCode, TopicPartition};
+use types::{ErrorCode, Offset, TopicPartition};
 
 use super::journal::{Journal, Receipt};
 use super::letter::TOPIC_LENGTH_MAX;
@@ -21,6 +21,8 @@ pub(super) struct Receipts {
     topic_id: String,
     replicas: Option<i16>,
     group: String,
+    /// The offset after the last record that the journal includes.
+    pub(super) end: i64,
     /// What the receipts say that were read or written so far.
     pub(super) journal: Journal,
 }
@@ -34,23 +36,26 @@ impl Receipts {
             topic_id: letters.id.to_string(),
             replicas,
             group: group.to_owned(),
+            end: 0,
             journal: Journal::default(),
         }
     }
 
-    /// Fills the journal. Records that are no receipts are ignored.
+    /// Adds the new receipts to the journal. Records that are no receipts are ignored.
     pub(super) async fn read(&mut self, admin: &Admin, reader: &mut Reader) -> Result<(), Failure> {
         if log::find_topic(admin, &self.partition.topic).await?.is_none() {
             return Ok(());
         }
         let mut left = log::extent(admin, &self.partition).await?;
+        left.start = left.start.max(self.end);
         while let Some(record) = reader.first(&self.partition, left.clone()).await? {
             left.start = record.offset + 1;
             let receipt = serde_json::from_slice::<Receipt>(&record.value.unwrap_or_default()).ok();
             if let Some(receipt) = receipt.filter(|it| it.topic_id == self.topic_id) {
-                self.journal.replay(receipt, &self.group);
+                self.journal.replay(record.offset, receipt, &self.group);
             }
         }
+        self.end = self.end.max(left.end);
         Ok(())
     }
 
@@ -78,19 +83,24 @@ impl Receipts {
     }
 
     /// Writes a receipt, and replays it. A dry run has no `producer`, and only replays it.
+    ///
+    /// Returns false if another run has written in between. The receipt is then not replayed: [`Self::read`] replays all in their order.
     pub(super) async fn write(
         &mut self,
         receipt: Receipt,
         producer: Option<&Producer>,
-    ) -> Result<(), Failure> {
+    ) -> Result<bool, Failure> {
         let receipt = Receipt { topic_id: self.topic_id.clone(), group: Some(self.group.clone()), ..receipt };
         if let Some(producer) = producer {
             let value = serde_json::to_vec(&receipt).expect("it has only texts and numbers");
             let (topic, partition) = (&*self.partition.topic, Some(self.partition.partition));
             let record = ProducerRecord { topic, partition, value: Some(&value), ..Default::default() };
-            producer.send(record).await?.wait().await?;
+            if producer.send(record).await?.wait().await?.offset != Some(Offset(self.end)) {
+                return Ok(false);
+            }
         }
-        self.journal.replay(receipt, &self.group);
-        Ok(())
+        self.journal.replay(self.end, receipt, &self.group);
+        self.end += 1;
+        Ok(true)
     }
 }

@@ -105,7 +105,14 @@ impl Sending<'_> {
                 Err(error) => results.push((partition, batch, Fate::Refused(error))),
             }
         }
-        self.write(Receipt { announced: announced.clone(), ..Receipt::default() }).await?;
+        let began_at = Some(self.began_at);
+        self.write(Receipt { announced: announced.clone(), began_at, ..Receipt::default() }).await?;
+        let open = &self.letters.receipts.journal.open;
+        if !announced.is_empty() && !open.iter().any(|batch| batch.producer_id == producer_id) {
+            let text =
+                "another run is sending the same letters back: run the command again when it has ended";
+            return Err(Failure::runtime("not-sent-back", text));
+        }
         let sent =
             announced.iter().zip(ready).map(|(it, batch)| (it.destination(), self.send(it, &batch), batch));
         for (partition, fate, batch) in Vec::from_iter(sent) {

@@ -72,10 +72,13 @@ pub(crate) fn send_back(arguments: &SendBackArguments, caller: &Caller<'_>) -> R
         let producer =
             Producer::new(admin.client().clone(), config, io::Clock::System, connection::entropy()?);
         let sending = async {
+            let letters = Letters::open(admin, &arguments.which, &mut of_letters).await?;
             let mut sending = Sending {
                 arguments,
                 admin,
-                letters: Letters::open(admin, &arguments.which, &mut of_letters).await?,
+                warn: &|warning| caller.warn(warning),
+                began_at: letters.receipts.end,
+                letters,
                 originals: Originals::of_group(admin, &arguments.which.group, &mut of_originals).await?,
                 to: None,
                 producer: (!arguments.change.dry_run).then_some(&producer),
@@ -102,6 +105,9 @@ pub(crate) fn send_back(arguments: &SendBackArguments, caller: &Caller<'_>) -> R
 struct Sending<'a> {
     arguments: &'a SendBackArguments,
     admin: &'a Admin,
+    warn: &'a dyn Fn(String),
+    /// The end of the topic of receipts when this run began.
+    began_at: i64,
     letters: Letters<'a>,
     originals: Originals<'a>,
     /// The topic of `--to`.
@@ -206,7 +212,13 @@ impl Sending<'_> {
     }
 
     async fn write(&mut self, receipt: Receipt) -> Result<(), Failure> {
-        self.letters.receipts.write(receipt, self.producer).await
+        if self.letters.receipts.write(receipt, self.producer).await? {
+            return Ok(());
+        }
+        let mut reader = Reader::new(self.admin, self.arguments.change.ask.cluster.timeout);
+        let read = self.letters.receipts.read(self.admin, &mut reader).await;
+        reader.close().await;
+        read
     }
 }
 

@@ -1,14 +1,15 @@
 //! Takes over from interrupted runs.
 //!
-//! Whoever may write receipts may have written an announcement. So an announcement only lends its producer id to records that this run
-//! would send to the same topic anyway.
+//! Any user with the right WRITE on the topic of receipts can forge an announcement. So a run uses an announced producer id only for records
+//! that it would send to the same topic anyway.
 
-use client::admin::Admin;
+use client::admin::{Admin, FencedBrokers};
 use client::consumer::IsolationLevel::ReadUncommitted;
 use client::producer::repeatable::Fate;
 use terminal::failure::Failure;
 
 use super::{Sending, identify};
+use crate::connect::with_short_timeouts;
 use crate::group::dead_letters::batches::{Entry, bytes_of};
 use crate::group::dead_letters::journal::{Announcement, Receipt, Remedy, Trace};
 use crate::group::dead_letters::letter::Letter;
@@ -16,6 +17,9 @@ use crate::group::dead_letters::letter_set::LetterSet;
 use crate::group::dead_letters::log::{self, KEPT_BYTES_MAX, Reader};
 use crate::group::dead_letters::outcomes::Outcome;
 use crate::group::dead_letters::verdict::Obstacle;
+use crate::refusals;
+
+const EXPIRATION: &str = "producer.id.expiration.ms";
 
 impl Sending<'_> {
     /// Settles the open batches with chosen letters, and learns which records interrupted runs have sent. Returns the letters of the
@@ -69,13 +73,20 @@ impl Sending<'_> {
             searched.or_else(|failure| if failure.is_denied() { Ok(Trace::Hidden) } else { Err(failure) })?;
         let written = Receipt { letters: batch.letters.clone(), ..Receipt::default() };
         let unsent = Receipt { unsent: batch.letters.clone(), ..Receipt::default() };
-        match batch.remedy(trace, io::Clock::System.now_ms()) {
+        let expiration_ms = if trace == Trace::Hidden { expiration_ms(self.admin).await } else { None };
+        match batch.remedy(trace, io::Clock::System.now_ms(), expiration_ms) {
             Remedy::Confirm => return Ok(Some(written)),
             Remedy::Withdraw => return Ok(Some(unsent)),
             Remedy::Report => return Ok(None),
             Remedy::Repeat => {}
         }
         let Some(entries) = self.rebuild(&batch).await? else { return Ok(None) };
+        if trace == Trace::Hidden && expiration_ms.is_none() {
+            let partition = batch.destination();
+            (self.warn)(format!(
+                "an unconfirmed batch is repeated in {partition}; it may be doubled if {EXPIRATION}, which cannot be read, is below an hour"
+            ));
+        }
         let fate =
             if self.arguments.change.dry_run { Fate::Written } else { self.send(&batch, &entries).await };
         match fate {
@@ -108,6 +119,15 @@ impl Sending<'_> {
     }
 }
 
+/// The lowest `producer.id.expiration.ms` of the brokers in service; `None` if none of them tells it to this user.
+async fn expiration_ms(admin: &Admin) -> Option<u64> {
+    let (admin, mut values) = (with_short_timeouts(admin), Vec::new());
+    for broker in admin.describe_cluster(FencedBrokers::Excluded).await.ok()?.nodes {
+        values.extend(refusals::broker_setting(&admin, broker.id, EXPIRATION).await);
+    }
+    values.iter().filter_map(|value| value.parse().ok()).min()
+}
+
 /// Looks for the producer id of a batch in the records that its partition has got since the announcement.
 async fn search(admin: &Admin, reader: &mut Reader, batch: &Announcement) -> Result<Trace, Failure> {
     if log::find_topic(admin, &batch.topic).await?.is_none_or(|it| it.id.to_string() != batch.topic_id) {
@@ -116,13 +136,17 @@ async fn search(admin: &Admin, reader: &mut Reader, batch: &Announcement) -> Res
     let partition = batch.destination();
     let start = log::extent(admin, &partition).await?.start;
     let mut left = batch.offset_min.max(start)..log::end_of(admin, &partition, ReadUncommitted).await?;
+    // Compaction leaves gaps in the offsets. So do transaction markers, which a reader cannot tell from removed records.
+    let mut has_gap = false;
     while let Some(record) = reader.first(&partition, left.clone()).await? {
         if record.producer_id == Some(batch.producer_id) {
             return Ok(Trace::Found);
         }
+        has_gap |= batch.fits_into(left.start..record.offset);
         left.start = record.offset + 1;
     }
+    has_gap |= batch.fits_into(left);
     // Retention may have deleted records during the search.
     let is_complete = log::extent(admin, &partition).await?.start <= batch.offset_min;
-    Ok(if is_complete { Trace::Absent } else { Trace::Hidden })
+    Ok(if is_complete && !has_gap { Trace::Absent } else { Trace::Hidden })
 }
