@@ -23,6 +23,7 @@ mod moves;
 mod node;
 mod pipes;
 pub(crate) mod ports;
+mod previews;
 mod queues;
 mod records;
 mod settings;

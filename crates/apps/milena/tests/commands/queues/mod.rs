@@ -4,7 +4,7 @@ mod consume;
 mod dead_letters;
 mod interruptions;
 mod refused_letters;
-mod worker;
+pub(super) mod worker;
 
 use std::io::Write;
 use std::net::TcpStream;

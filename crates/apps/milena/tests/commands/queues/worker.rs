@@ -14,10 +14,10 @@ use crate::commands::wire::Wire;
 
 pub(super) const ACCEPT: i8 = 1;
 pub(super) const RELEASE: i8 = 2;
-pub(super) const REJECT: i8 = 3;
+pub(crate) const REJECT: i8 = 3;
 
 /// A session for the partition `jobs-0`.
-pub(super) struct Worker {
+pub(crate) struct Worker {
     wire: Wire,
     group: &'static str,
     topic_id: Uuid,
@@ -25,14 +25,14 @@ pub(super) struct Worker {
 }
 
 impl Worker {
-    pub(super) fn of(node: &Node, group: &'static str) -> Self {
+    pub(crate) fn of(node: &Node, group: &'static str) -> Self {
         let topic_id =
             node.done(&["topic", "describe", "jobs", "-o", "template={id}"]).trim().parse().expect("an id");
         Self { wire: Wire::to(&node.bootstrap), group, topic_id, epoch: 0 }
     }
 
     /// Acknowledges records, and then locks exactly `count` others.
-    pub(super) fn fetch(&mut self, said: &[(RangeInclusive<i64>, i8)], count: i32) {
+    pub(crate) fn fetch(&mut self, said: &[(RangeInclusive<i64>, i8)], count: i32) {
         let answer = self.ask(said, count);
         let partitions = || answer.responses.iter().flat_map(|topic| &topic.partitions);
         let locked: i64 = partitions()
