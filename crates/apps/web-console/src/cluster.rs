@@ -145,9 +145,9 @@ impl Cluster {
         })
     }
 
-    /// Logs in at the cluster, trying each SASL mechanism in turn. PLAIN comes last. Without TLS it exposes the password on the network, so
-    /// a password that was refused with SCRAM is then retried with PLAIN only on request: if `allows_plain` is true, or the settings choose
-    /// PLAIN.
+    /// Logs in at the cluster, trying SCRAM first and PLAIN last. PLAIN without TLS exposes the password on the network. So if the cluster
+    /// has refused the password with SCRAM, PLAIN is tried in only three cases: the connection uses TLS, the settings choose PLAIN, or
+    /// `allows_plain` is true.
     ///
     /// # Errors
     /// If the cluster refuses all mechanisms, or does not answer. A refusal does not tell whether the user exists.

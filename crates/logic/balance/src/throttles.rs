@@ -57,8 +57,8 @@ pub fn throttled_replicas<'a>(
 
 /// Adds the `entries` of moves to `list`, a value of one of the [`THROTTLED_REPLICAS`]. The list `*` has all replicas, and stays as it is.
 ///
-/// If the result is too long for a config value, it is `*`. If that would replace entries of the topic's own, the result has as many of
-/// the `entries` as fit.
+/// If the combined list is too long for a config value, the function returns `*`. The exception is a `list` with entries of the topic's
+/// own: these entries are kept, and only as many of the new `entries` are added as fit.
 pub fn extended_throttle_list(list: &str, entries: &[String]) -> String {
     let mut extended = list.to_owned();
     if list.trim() == "*" {

@@ -1,8 +1,9 @@
 //! How evenly each topic is spread over the brokers, as a part of the cost that plans minimize.
 //!
-//! The totals of the brokers do not show this: empty partitions can even out the counts while one broker has all partitions of the only
-//! busy topic. So the replicas and the preferred leaders of each topic are counted for each broker, and a count that is off the mean has a
-//! cost. The cost grows with the topic's share of the cluster's load, so that busy topics are spread first, and idle topics make room.
+//! Equal totals per broker do not mean that each topic is spread evenly. For example, one broker may have all partitions of the only busy
+//! topic, while the other brokers have as many empty partitions. So each topic's replicas and preferred leaders are counted per broker, and
+//! a count that is off the mean has a cost. The cost grows with the topic's share of the cluster's load, so that busy topics are spread
+//! first, and idle topics make room.
 
 use std::collections::BTreeMap;
 
@@ -53,8 +54,8 @@ struct Target {
 }
 
 impl TopicSpread {
-    /// Counts the `replicas` of each partition. The replicas on the brokers for which `is_shared` holds are to be divided among `takers`
-    /// brokers.
+    /// Counts each topic's replicas and preferred leaders per broker. `replicas` lists the brokers of each partition. A topic's target
+    /// counts only the replicas on brokers that pass `is_shared`, divided by `takers`, the number of brokers that may get replicas.
     pub(crate) fn new(
         cluster: &ClusterLoad,
         replicas: &[Vec<Option<usize>>],
@@ -95,12 +96,12 @@ impl TopicSpread {
         spread
     }
 
-    /// How much the cost falls if `broker` gives up `moved` of a partition. The result is negative if the cost rises.
+    /// How much the cost falls if `broker` gives up a partition's replica, leadership or both (`moved`). Negative if the cost rises.
     pub(crate) fn relief(&self, partition: usize, moved: Counts, broker: usize) -> f64 {
         -self.burden(partition, moved.map(|count| -count), broker)
     }
 
-    /// How much the cost rises if `broker` gets `moved` of a partition. The result is negative if the cost falls.
+    /// How much the cost rises if `broker` gets a partition's replica, leadership or both (`moved`). Negative if the cost falls.
     pub(crate) fn burden(&self, partition: usize, moved: Counts, broker: usize) -> f64 {
         let topic = &self.topics[self.topic_of[partition]];
         topic.rise(topic.find(broker).map_or([0, 0], |at| topic.counts[at].1), moved)
@@ -111,7 +112,8 @@ impl TopicSpread {
         self.topics[self.topic_of[partition]].rise([0, 0], moved)
     }
 
-    /// Records that `moved` of a partition goes from one broker to another. `None` stands for a broker that is not registered.
+    /// Updates the counts when a partition's replica, leadership or both (`moved`) go to another broker. `None` stands for a broker that is
+    /// not registered.
     pub(crate) fn shift(&mut self, partition: usize, moved: Counts, from: Option<usize>, to: Option<usize>) {
         let topic = &mut self.topics[self.topic_of[partition]];
         for (broker, sign) in [(from, -1), (to, 1)] {

@@ -55,11 +55,13 @@ fn invalid_value(change: &Change, values: &Query, message: &str) -> Option<Strin
         let text = values.text(field.name);
         !matches!(field.kind, Kind::Fixed) && !text.is_empty() && (text == assigned || text.contains(value))
     };
-    // A common setting, such as `retention.ms`, has its own field beside the field for all other settings.
+    // Finds the form field that holds the invalid value. A setting such as `retention.ms` may have a field of its own, so the field with
+    // the setting's name is tried first.
     let field = (named(change, key).filter(holds_value))
         .or_else(|| of_option(change, argument.split(' ').next()?))
         .or_else(|| change.fields.iter().find(holds_value))?;
-    let (label, reason) = (field.label, reason.trim_start_matches(':').trim());
+    let label = field.label;
+    let reason = reason.trim_start_matches(':').trim();
     Some(match (field.kind, reason.split_once(" is not in ")) {
         _ if value.is_empty() => format!("{label} is missing"),
         (Kind::Number, Some(_)) => format!("{label} cannot be {value}"),

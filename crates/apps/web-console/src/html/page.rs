@@ -133,8 +133,8 @@ impl Page {
         self.data(format!("{}_count", table.key), table.count.unwrap_or(table.rows.len()));
     }
 
-    /// Adds a table with `count` rows, and builds only the rows that are shown. `row` builds the row with an index, and `field` one field of
-    /// that row, for sorting.
+    /// Adds a table with `count` rows, but builds only the rows that are shown. `row(index)` builds a whole row. `field(index, name)`
+    /// returns a single field, so that the table can be sorted without building its rows.
     pub(crate) fn long_table(
         &mut self,
         visit: &Visit,

@@ -34,8 +34,9 @@ pub(crate) fn rows<'a>(
     request: &SearchRequest,
     records: impl IntoIterator<Item = &'a Found>,
 ) -> Markup {
-    let (topic, search) = (visit.parts.text("topic"), request.filter.text());
-    // The page of a record decodes and marks the record as its row does.
+    let topic = visit.parts.text("topic");
+    let search = request.filter.text();
+    // The link to a record keeps these URL parameters, so that the record's page uses the same formats and marks the same search text.
     let kept = ["text", "key-as", "value-as"]
         .iter()
         .fold(Query::default(), |kept, name| kept.with(name, visit.query.text(name)));

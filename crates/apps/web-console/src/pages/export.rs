@@ -120,9 +120,11 @@ fn export(
     // and the failure has to be reported before the download begins.
     reader
         .read(&ranges, &mut |event| Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop }))?;
-    let (id, mut chunk) = (reader.id, Vec::from(head));
+    let id = reader.id;
+    let mut chunk = Vec::from(head);
     let send = move |visit: &Visit, sink: &Sink| {
-        let (topic, failed) = (visit.topic()?, |error| Failure::output(&error));
+        let topic = visit.topic()?;
+        let failed = |error| Failure::output(&error);
         Reader::of_log(visit, request.isolation_level)?.without_gaps().read(&ranges, &mut |happened| {
             if let Event::Record(partition, record) = happened
                 && request.filter.wants(partition, record)

@@ -19,7 +19,8 @@ use crate::visit::{Visit, topic_path};
 /// How long a search runs before the console sends the page. The page's script then continues the search through an event stream.
 pub(super) const PAGE_TIME: Duration = Duration::from_secs(1);
 
-/// A search that has read some records, but fewer than this, may exceed [`PAGE_TIME`], so that one large record does not use up its time.
+/// Once a search has read its first record, the search may run past [`PAGE_TIME`] until it has read this many records. Otherwise one large
+/// record could use up all the time.
 const PAGE_READ_MIN: u64 = 16;
 
 /// The limits of one search: its duration, and the bytes read. At either limit, the search stops and offers a link to continue.

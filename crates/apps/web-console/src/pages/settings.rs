@@ -123,7 +123,8 @@ fn synonym(synonym: &Value) -> Value {
     synonym.clone().in_words(setting_value::in_words(key, value).unwrap_or_else(|| value.to_owned()))
 }
 
-/// The default of a topic's setting that brokers have in minutes or hours. Brokers do not list such settings among the synonyms.
+/// The default of a topic setting, if the matching broker setting is given in minutes or hours. Brokers omit such broker settings from the
+/// list of synonyms.
 fn default_of_broker(visit: &Visit, key: &str) -> Option<String> {
     let synonyms = TopicKey::find(key).filter(|it| it.broker_synonyms.len() > 1)?.broker_synonyms;
     let figures = visit.sample().ok()?.figures.clone().ok()?;

@@ -127,7 +127,7 @@ pub(crate) fn partitions(visit: &Visit) -> Result<Page, Failure> {
             .chain(visit.change("Delete old records", "delete-records", &given))
             .collect()
     };
-    // The table of partitions needs nothing of the sample, so its file is complete.
+    // The table of partitions does not use the sample, so the table's CSV export is complete even without a sample.
     page.is_partial &= visit.query.text("csv") != "partitions";
     page.heading("Partitions");
     page.table(

@@ -7,7 +7,7 @@ use terminal::failure::Failure;
 
 const FIELDS_MAX: usize = 32;
 
-/// The most names in a path. A value is read once for each name.
+/// The maximum number of names in a field's path. The JSON value is scanned once for each name.
 const DEPTH_MAX: usize = 16;
 
 /// Paths such as `id`, `customer.name` and `lines.0.price`.

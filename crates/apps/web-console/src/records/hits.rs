@@ -1,4 +1,5 @@
-//! The surroundings of a searched text in a record. They are cut from the whole record, because a page keeps only its beginning.
+//! Excerpts around the places where a record contains the search text. The excerpts are cut from the original record, because a page's copy
+//! of the record may be truncated.
 
 use record::RecordView;
 use record_formats::text_search::TextSearch;

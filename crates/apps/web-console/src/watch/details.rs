@@ -14,7 +14,7 @@ use super::{Figures, TopicFigures};
 
 const SCOPE: Scope = Scope { internal: true, groups_max: 10_000 };
 
-/// The figures that follow `before`.
+/// Requests the cluster's current figures. `before` holds the figures of the previous sample.
 pub(super) async fn figures(admin: &Admin, before: &Figures, depth: Depth) -> Result<Figures, ClientError> {
     let mut survey = Survey::begin(admin, SCOPE, &BTreeMap::new()).await?;
     let topics = Vec::with_capacity(before.topics.len());

@@ -125,8 +125,8 @@ impl Figures {
         self.log(partition)?.end
     }
 
-    /// Adds the topics of a page, whose names come after all earlier names. Returns the figures of these topics. They have the log start
-    /// offsets and the cleanup policies of `before`.
+    /// Adds the topics of one page of a survey, and returns their figures. Pages must be added in the order of the topic names. The log
+    /// start offsets and the cleanup policies are copied from the previous figures, `before`.
     pub(super) fn add_page(&mut self, before: &Self, page: &Partitions, now: Instant) -> &mut [TopicFigures] {
         let first = self.topics.len();
         for partitions in Vec::from_iter(page).chunk_by(|one, next| one.0.topic == next.0.topic) {

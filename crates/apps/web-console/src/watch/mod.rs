@@ -61,7 +61,7 @@ pub(crate) struct Sample {
     /// The findings of `milena doctor`. In an outage, the findings take longer to collect than the figures. Until new findings arrive,
     /// this field holds those of the previous sample.
     pub(crate) findings: Option<Arc<[Finding]>>,
-    /// When the sample began that has collected the findings.
+    /// The start time of the sample that collected the findings.
     pub(crate) checked_at: Instant,
     /// The round-trip time of a DescribeCluster request, in milliseconds.
     pub(crate) latency_ms: Option<f64>,
@@ -290,7 +290,8 @@ impl Sampler<'_> {
     }
 }
 
-/// Measures the latency of a DescribeCluster request, in milliseconds, and requests the figures that follow `before`.
+/// Measures the latency of a DescribeCluster request, in milliseconds, and requests the cluster's current figures. `before` holds the
+/// figures of the previous sample.
 async fn measure(admin: &Admin, before: &Figures, depth: Depth) -> Result<(f64, Figures), ClientError> {
     // An open connection stays authenticated after a password change, so only a new connection shows whether the cluster still accepts the
     // login. The first request opens that connection; only the second request is timed.

@@ -263,7 +263,8 @@ impl TieredStorage {
     /// Finds the remote segments of a partition whose remote storage is switched off, and returns them as due for deletion. `epoch` is the
     /// leader epoch in which this broker leads. Segments with a later epoch are left out, because a later leader has copied them.
     fn inspect_switched_off(partition: &Partition, epoch: LeaderEpoch, shard: &Shard) -> Option<DueWork> {
-        // An earlier release may have tiered an internal topic. Nobody has asked for the deletion of these segments.
+        // The remote segments of an internal topic are kept. An earlier release of Milena may have copied such segments, and no user has
+        // asked to delete them.
         if config::INTERNAL_TOPICS.contains(&&*partition.name().topic) {
             return None;
         }

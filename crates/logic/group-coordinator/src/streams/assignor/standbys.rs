@@ -101,8 +101,8 @@ impl Racks {
         })
     }
 
-    /// How similar the rack is to the places where the task already is. For each process that has the task, every tag in which that process
-    /// and the rack have the same value counts as 1.
+    /// Counts the tag values that `rack` shares with the processes that already have the task. For example, if two of these processes are
+    /// in the rack's zone and no other tag matches, the result is 2.
     fn overlap(&self, rack: usize, placement: &TaskPlacement) -> usize {
         let pairs = placement.placed.iter().flat_map(|process| {
             self.all[self.of_process[*process]].values.iter().zip(&self.all[rack].values)

@@ -30,8 +30,8 @@ const LETTERS_MAX: i64 = 1_000;
 /// The pause before a failed write of dead letters is retried.
 const RETRY_BACKOFF: Duration = Duration::from_secs(1);
 
-/// After so many failed reads of the originals, their letters are written without copies. A damaged or missing segment never becomes
-/// readable, and the headers of a letter still name the original.
+/// How often reading the original records may fail. After that, the dead letters are written without the original keys and values, because
+/// a damaged or missing segment never becomes readable. A letter's headers still identify the original record.
 const FAILED_READS_MAX: u32 = 60;
 
 /// The records that a write has dealt with.
@@ -132,8 +132,8 @@ impl ShareGroups {
         }
     }
 
-    /// Tries each letter of a refused batch alone, and then without its copy, so that one bad letter costs no other letter. For example,
-    /// a compacted topic takes only the letters with keys.
+    /// Retries the dead letters of a refused batch one by one, so that one bad letter does not block the others. A letter that is refused
+    /// again is retried without the original key and value. For example, a compacted topic takes only the letters with keys.
     async fn append_singly(
         &self,
         destination: TopicIdPartition,

@@ -11,7 +11,8 @@ use crate::share_groups::ShareGroups;
 /// The topic setting that allows share groups to write dead letters to the topic.
 const ENABLE: &str = "errors.deadletterqueue.group.enable";
 
-/// No uncompressed batch with a dead letter is smaller: the batch header and the fixed texts of the letter's headers need more.
+/// A lower bound for the size of an uncompressed batch with one dead letter. The batch header and the fixed texts in the letter's headers
+/// already exceed this size.
 const BATCH_BYTES_MIN: i32 = 200;
 
 impl ShareGroups {
@@ -107,8 +108,8 @@ impl ShareGroups {
 
 /// Decides whether a creation that the controller has refused is tried again.
 ///
-/// INVALID_REPLICATION_FACTOR has two causes, which only its message tells apart. If all brokers are fenced, the failure ends by itself. If
-/// too few brokers are registered, it does not: stopped brokers are counted already.
+/// INVALID_REPLICATION_FACTOR has two causes, and only the error message tells them apart. If all brokers are fenced, the failure is
+/// temporary. If too few brokers are registered, the failure is permanent, because stopped brokers already count as registered.
 fn creation_failure(name: &str, code: ErrorCode, message: &str) -> WriteFailure {
     let reason = format!("the topic {name} is not created: {code} {message}");
     if code == ErrorCode::InvalidReplicationFactor && message.contains("are registered") {

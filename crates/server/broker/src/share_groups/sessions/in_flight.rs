@@ -12,7 +12,8 @@ use crate::share_groups::ShareGroups;
 /// up to one extra range for each partition.
 const LISTED_MAX: usize = 5_000;
 
-/// Why letters are dropped although the settings look right. The leader's own words may name a topic that the client must not see.
+/// The reason that a report gives if dead letters are dropped although the settings look right. The report does not quote the actual error,
+/// which may name a topic that the client must not see.
 const REFUSED: &str = "the last letters were refused; the log of the partition's leader says why";
 
 /// A snapshot of a share partition's records in flight, with the reasons why deliveries wait.

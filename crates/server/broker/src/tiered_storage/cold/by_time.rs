@@ -16,7 +16,8 @@ use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
 
 impl TieredStorage {
-    /// As a time in [`Self::find_by_time`], asks for the first record with the largest timestamp of the whole log, as in ListOffsets.
+    /// The special timestamp that makes [`Self::find_by_time`] find the first record with the largest timestamp of the whole log.
+    /// ListOffsets uses the same value.
     pub const MAX_TIMESTAMP: i64 = -3;
 
     /// For each pair of a partition and a time in `searches`, finds the first remote record with a timestamp at or after that time. If
@@ -44,16 +45,18 @@ impl TieredStorage {
             };
             timeout_at(deadline, found).await.unwrap_or(Err(TierError::TimedOut))
         };
-        // The permits for reads limit the downloads. A search that waits for its backoff holds none.
+        // Each download needs a read permit, which limits the concurrent downloads. A search holds no permit during its backoff.
         join_all(searches.into_iter().map(search)).await
     }
 
-    /// Asks the store only if the ledger lists a segment whose largest timestamp is at least that of the local log.
+    /// Finds the first record with the largest timestamp in the whole log. The local log is searched first. A remote segment is skipped if
+    /// all its timestamps are below the largest local timestamp.
     async fn search_largest(&self, partition: &Arc<Partition>) -> Result<Option<FoundOffset>, TierError> {
         let log = partition.log().clone();
         let local = self.ports.blocking.run(move || log.find_offset(OffsetQuery::MaxTimestamp)).await;
         let mut best = local.map_err(|error| TierError::Disk(error.to_string()))?;
-        let (offsets, epochs) = (partition.log().offsets(), partition.log().leader_epochs());
+        let offsets = partition.log().offsets();
+        let epochs = partition.log().leader_epochs();
         let shard = self.ledger.current(partition.id()).await?;
         let mut spans: Vec<Span> = {
             let state = shard.state();
@@ -85,8 +88,11 @@ impl TieredStorage {
         partition: &Arc<Partition>,
         span: &Span,
     ) -> Result<Option<FoundOffset>, TierError> {
-        // The first search finds the record, unless the log diverges from the segment before it. Then the range of times is bisected.
-        let (mut best, mut reached_ms, mut possible_ms) = (None, -1, span.segment.max_timestamp_ms);
+        // The first attempt searches for the segment's largest timestamp. That attempt finds nothing if this replica's log diverges from
+        // the segment before the record with that timestamp. The loop then does a binary search over the timestamps.
+        let mut best = None;
+        let mut reached_ms = -1;
+        let mut possible_ms = span.segment.max_timestamp_ms;
         let mut tried_ms = possible_ms;
         while reached_ms < possible_ms {
             match self.search_in(partition, span, span.segment.start, tried_ms).await? {

@@ -115,7 +115,7 @@ impl Cache {
         self.entry_at(segment, offset).is_some()
     }
 
-    /// Like [`Self::window`], but does not keep the window in the cache any longer.
+    /// The window that contains `offset`. Unlike [`Self::window`], this call does not restart the window's idle timeout.
     pub(super) fn peek(&mut self, segment: &RemoteSegment, offset: Offset) -> Option<Arc<LoadedWindow>> {
         self.entry_at(segment, offset).map(|entry| entry.loaded.clone())
     }
@@ -170,7 +170,7 @@ impl Cache {
         self.prefetches.iter().map(|((_, start), prefetch)| prefetch.end - start).sum()
     }
 
-    /// Removes and returns the prefetches whose readers have not come.
+    /// Removes and returns the prefetches that no reader has used in time.
     pub(super) fn expire_prefetches(&mut self) -> Vec<Prefetch> {
         self.prefetches.extract_if(.., |_, it| it.began.elapsed() >= IDLE_TIMEOUT).map(|(_, it)| it).collect()
     }

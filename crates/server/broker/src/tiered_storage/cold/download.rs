@@ -167,7 +167,8 @@ impl TieredStorage {
             }
             offsets.end = segment.end;
         }
-        let (segment, verified) = (segment.id.id, Instant::now());
+        let segment = segment.id.id;
+        let verified = Instant::now();
         Ok(LoadedWindow {
             window,
             segment,

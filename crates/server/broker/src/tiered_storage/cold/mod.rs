@@ -152,7 +152,8 @@ impl TieredStorage {
         read: impl Future<Output = Result<T, TierError>>,
     ) -> Result<T, TierError> {
         let config = self.config();
-        let (first, pause_max) = (config.backoff.min(PAUSE_MAX), config.backoff_max.min(PAUSE_MAX));
+        let first = config.backoff.min(PAUSE_MAX);
+        let pause_max = config.backoff_max.min(PAUSE_MAX);
         self.reads.backoff.wait(partition.id(), pause_max).await;
         let outcome = read.await;
         self.reads.backoff.note(partition.id(), outcome.as_ref().err(), first, pause_max);

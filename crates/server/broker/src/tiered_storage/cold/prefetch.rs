@@ -32,8 +32,8 @@ pub(super) struct PlannedPrefetch {
 }
 
 impl TieredStorage {
-    /// Decides whether to prefetch the range after the window of `request`, which has `window_bytes`. All prefetches together take at most
-    /// half of the cache.
+    /// Decides whether to prefetch the byte range that follows the requested window. `window_bytes` is the size of that window. All
+    /// prefetches together take at most half of the cache.
     pub(super) fn plan_prefetch(
         &self,
         request: &DownloadRequest,
@@ -64,7 +64,8 @@ impl TieredStorage {
         if start >= segment.bytes || prefetches.contains_key(&(after.segment, start)) {
             return None;
         }
-        let (end, (sender, result)) = (open.read_end(start + bytes), oneshot::channel());
+        let end = open.read_end(start + bytes);
+        let (sender, result) = oneshot::channel();
         prefetches.insert((after.segment, start), Prefetch { end, began: Instant::now(), result });
         Some(PlannedPrefetch { open, range: start..end, result: sender })
     }

@@ -1,7 +1,8 @@
 //! When the record at an offset in remote storage was written, for the lag of groups in seconds.
 //!
-//! The page of metrics never waits for the store. If the record is not in the cache, its time is estimated from the ledger. If the same
-//! offset is asked for again, its group stands still: the record is then downloaded once, and its exact time is remembered.
+//! A scrape of the metrics never waits for the store. If the record is not in the cache, the record's time is estimated from the ledger. A
+//! second lookup of the same offset means that the group has not advanced. The record is then downloaded once, and its exact time is
+//! remembered.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +22,7 @@ use crate::tiered_storage::TieredStorage;
 const REMEMBERED: Duration = Duration::from_secs(600);
 const OFFSETS_MAX: usize = 1 << 16;
 
-/// The offsets that were asked for, by segment id. Each has its record's timestamp if that is known, and the time of the last question.
+/// The offsets that were looked up, by segment id. Each entry holds the record's timestamp, if known, and the time of the last lookup.
 #[derive(Debug, Default)]
 pub(super) struct RecordTimes(BTreeMap<(Uuid, Offset), (Option<i64>, Instant)>);
 
@@ -70,7 +71,8 @@ impl TieredStorage {
         Some(segment.estimated_time_ms(offset, previous.map(|span| span.segment.max_timestamp_ms)))
     }
 
-    /// Remembers the time of a record that was just downloaded, if it was asked for. The window may be gone by the next question.
+    /// After a download, remembers the record's timestamp if the record's offset was looked up before. The downloaded window may leave the
+    /// cache before the next lookup.
     pub(super) async fn note_time(&self, segment: &RemoteSegment, offset: Offset) {
         let key = (segment.id.id, offset);
         let is_asked = self.cold.times.lock().0.contains_key(&key);
