@@ -27,6 +27,20 @@ const SOURCES: [(&str, Source); 6] = [
     ("InstanceProfileCredentialsProvider", of_instance),
 ];
 
+/// Variables that choose an identity, each with the property of Java that the SDK prefers to the variable.
+const PROPERTIES: [(&str, &str); 10] = [
+    ("AWS_PROFILE", "aws.profile"),
+    ("AWS_SHARED_CREDENTIALS_FILE", "aws.sharedCredentialsFile"),
+    ("AWS_CONFIG_FILE", "aws.configFile"),
+    ("AWS_ROLE_ARN", "aws.roleArn"),
+    ("AWS_ROLE_SESSION_NAME", "aws.roleSessionName"),
+    ("AWS_WEB_IDENTITY_TOKEN_FILE", "aws.webIdentityTokenFile"),
+    ("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "aws.containerCredentialsPath"),
+    ("AWS_CONTAINER_CREDENTIALS_FULL_URI", "aws.containerCredentialsFullUri"),
+    ("AWS_EC2_METADATA_DISABLED", "aws.disableEc2Metadata"),
+    ("AWS_EC2_METADATA_SERVICE_ENDPOINT", "aws.ec2MetadataServiceEndpoint"),
+];
+
 /// The credentials for S3, or where they are fetched.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the names say it")]
@@ -102,8 +116,7 @@ impl Credentials {
                 format!("only the providers in {PACKAGE}* for variables, files and roles are supported"),
             ));
         }
-        // Secrets of Kubernetes often end with a line feed.
-        let set = |name: &str| Some(environment(name)?.trim().to_owned()).filter(|value| !value.is_empty());
+        let set = |name: &str| setting(environment, name);
         let mut sources = SOURCES.iter().filter(|(name, _)| only.is_none_or(|only| only == *name));
         let found = sources.find_map(|(_, source)| source(&set).transpose());
         found.unwrap_or_else(|| {
@@ -113,6 +126,16 @@ impl Credentials {
             ))
         })
     }
+}
+
+/// The value of a variable, or that of its property in `KAFKA_OPTS`.
+fn setting(environment: Environment<'_>, variable: &str) -> Option<String> {
+    let options = environment(java_options::VARIABLE).unwrap_or_default();
+    let property =
+        PROPERTIES.iter().find(|it| it.0 == variable).and_then(|it| system_property(&options, it.1));
+    let value = property.map(str::to_owned).or_else(|| environment(variable))?;
+    // Secrets of Kubernetes often end with a line feed.
+    Some(value.trim().to_owned()).filter(|value| !value.is_empty())
 }
 
 /// `names` are those of the id, the secret and the token of a session.
@@ -184,10 +207,11 @@ fn profile_entries(path: &str, headings: &[&String]) -> Result<Vec<(String, Stri
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(SettingError::new(path, error)),
         text => text.unwrap_or_default(),
     };
-    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
-    let mut lines = lines.skip_while(|line| headings.iter().all(|heading| heading != line));
+    let lines = text.trim_start_matches('\u{feff}').lines().map(plain_line);
+    let mut lines = lines.skip_while(|line| headings.iter().all(|heading| *heading != line));
     let heading = lines.next().unwrap_or_default();
-    let pairs = lines.take_while(|line| !line.starts_with('[')).filter_map(|line| line.split_once('='));
+    let lines = Vec::from_iter(lines.take_while(|line| !line.starts_with('[')));
+    let pairs = lines.iter().filter_map(|line| line.split_once('='));
     let entry = |(key, value): (&str, &str)| match key.trim() {
         // The SDK prefers each of these entries to the keys of the same profile.
         key @ ("role_arn" | "credential_process" | "sso_account_id") => {
@@ -196,6 +220,16 @@ fn profile_entries(path: &str, headings: &[&String]) -> Result<Vec<(String, Stri
         key => Ok((key.to_owned(), value.trim().to_owned())),
     };
     pairs.map(entry).collect()
+}
+
+/// A line of a profile file without its comment. A heading also loses its needless spaces.
+fn plain_line(line: &str) -> String {
+    let line = line.trim();
+    if let Some((name, _)) = line.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+        return format!("[{}]", Vec::from_iter(name.split_whitespace()).join(" "));
+    }
+    let comment = [" #", " ;", "\t#", "\t;"].iter().filter_map(|mark| line.find(mark)).min();
+    line[..comment.unwrap_or(line.len())].to_owned()
 }
 
 fn of_container(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {

@@ -167,6 +167,11 @@ fn no_other_identity_replaces_the_one_that_is_named() {
     assert_eq!(origin(&[], &[("AWS_CONFIG_FILE", &file)]), Ok("the role of this machine".to_owned()));
     let variables = [("AWS_CONFIG_FILE", &*file), ("AWS_PROFILE", "b")];
     assert_eq!(origin(&[], &variables), Ok(format!("keys in [b] of {file}")));
+    std::fs::write(&file, "[ profile  b ] # production\naws_access_key_id=a ; new\naws_secret_access_key=b")
+        .expect("written");
+    let options = format!("-Daws.profile=b -Daws.configFile={file}");
+    let variables = [("KAFKA_OPTS", &*options), ("AWS_PROFILE", "c")];
+    assert_eq!(origin(&[], &variables), Ok(format!("keys in [b] of {file}")));
 
     let azure = |line, variables: &[_]| {
         origin(&[&format!("backend.class={AZURE}"), "azure.container.name=a", line], variables)
