@@ -39,6 +39,8 @@ pub enum ControllerError {
     TopicAuthorization,
     #[error("topics are not deleted here: delete.topic.enable is false")]
     TopicDeletionDisabled,
+    #[error("it lists the remote segments of topics with remote.storage.enable=true, such as {tiered}")]
+    LedgerInUse { tiered: types::TopicName },
 
     #[error(
         "the request would write more than {allowed} records to the metadata log at once; \
@@ -218,6 +220,7 @@ impl ControllerError {
             Self::TooManyPartitions { .. }
             | Self::NoRoomForPartitions { .. }
             | Self::TooManyRecords { .. }
+            | Self::LedgerInUse { .. }
             | Self::CoordinatorPartitionCount { .. } => ErrorCode::PolicyViolation,
             Self::QuotaExceeded { .. } => ErrorCode::ThrottlingQuotaExceeded,
             Self::InvalidPartitionCount { .. }

@@ -1,4 +1,5 @@
 //! A topic is tiered only on brokers that have remote storage. Any other broker would not serve its partitions.
+//! While a topic is tiered, the ledger of remote segments cannot be deleted.
 
 use config::TopicOverrides;
 use metadata::{NO_REMOTE_STORAGE, PartitionImage, TopicImage};
@@ -37,6 +38,15 @@ impl Controller {
             return Ok(());
         }
         self.check_tiered_replicas(&mut target.iter().filter(|id| !partition.replicas.contains(id)))
+    }
+
+    /// Fails if `name` is the ledger and a topic is tiered: the records that only the store has would be lost.
+    pub(super) fn check_ledger_deletion(&self, name: &str) -> Result<(), ControllerError> {
+        if name != types::REMOTE_LOG_METADATA_TOPIC {
+            return Ok(());
+        }
+        let tiered = self.image().topics.iter().find(|topic| self.topic_config(topic).remote_storage_enable);
+        tiered.map_or(Ok(()), |topic| Err(ControllerError::LedgerInUse { tiered: topic.name.clone() }))
     }
 
     fn check_tiered_replicas(
