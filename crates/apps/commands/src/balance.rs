@@ -200,7 +200,7 @@ pub(crate) async fn run(
     arguments: &MoveArguments,
 ) -> Result<(), Failure> {
     if arguments.change.dry_run {
-        return carry_out::check_rights(admin, &work).await;
+        return carry_out::preview(admin, &work, arguments.rate()).await;
     }
     carry_out::begin_undoably(admin, caller, look, &work, arguments.rate()).await?;
     if work.is_empty() {

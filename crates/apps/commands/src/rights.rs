@@ -2,6 +2,8 @@
 //!
 //! Rights that cannot be read cause no refusal: the request itself decides then.
 
+use std::collections::BTreeMap;
+
 use client::ClientError;
 use client::admin::Admin;
 use terminal::failure::Failure;
@@ -51,6 +53,11 @@ pub(crate) async fn denied_topics(
     denied.collect()
 }
 
+/// Fails if this user lacks the right on one of these topics.
+pub(crate) async fn on_topics(admin: &Admin, names: &[String], right: Right) -> Result<(), ClientError> {
+    denied_topics(admin, names, right).await.into_iter().next().map_or(Ok(()), |(_, error)| Err(error))
+}
+
 /// Fails if this user lacks the right on the group.
 #[io::boxed]
 pub(crate) async fn on_group(admin: &Admin, group: &str, right: Right) -> Result<(), ClientError> {
@@ -58,11 +65,21 @@ pub(crate) async fn on_group(admin: &Admin, group: &str, right: Right) -> Result
     right.check(allowed, format!("group {group}"), ErrorCode::GroupAuthorizationFailed)
 }
 
-/// Fails if this user lacks the right on the cluster. Brokers report no rights to a user without DESCRIBE, which ALTER implies.
+/// Fails if this user lacks the right on the cluster.
 #[io::boxed]
 pub(crate) async fn on_cluster(admin: &Admin, right: Right) -> Result<(), ClientError> {
-    let allowed = admin.authorized_cluster_operations().await.unwrap_or_default();
+    let mut allowed = admin.authorized_cluster_operations().await.unwrap_or_default();
+    // Brokers report no rights at all to a user without DESCRIBE on the cluster.
+    if allowed == Some(0) && !is_alter_denied(admin).await {
+        allowed = None;
+    }
     right.check(allowed, "the change would be refused".to_owned(), ErrorCode::ClusterAuthorizationFailed)
+}
+
+/// Asks the controller to move no partition, which needs ALTER on the cluster.
+async fn is_alter_denied(admin: &Admin) -> bool {
+    let answer = admin.alter_reassignments(&BTreeMap::new()).await;
+    answer.is_err_and(|error| error.code() == Some(ErrorCode::ClusterAuthorizationFailed))
 }
 
 /// Checks ALTER on the cluster for a dry run that also works without a cluster.

@@ -45,7 +45,7 @@ fn in_service(
     let start = ids().find(|id| !has_left(id)).map(|id| {
         format!("start node {id}; if its disks are permanently lost, replace it: milena start --join HOST:PORT --replace {id}")
     });
-    let unregister = ids().find(has_left).map(|id| {
+    let unregister = ids().filter(has_left).map(|id| {
         format!("node {id} is stopped and has no replicas; unless it is to start again, remove it: milena node unregister {id}")
     });
     let help: Vec<String> = start.into_iter().chain(unregister).collect();

@@ -74,9 +74,10 @@ pub(crate) async fn announce(
     change: &ChangeArguments,
 ) -> Result<usize, Failure> {
     if change.dry_run {
-        check_rights(admin, work).await?;
+        check_rights(admin, work, throttle::Rate(None)).await?;
         // Throttles are removed even if nothing moves.
         rights::on_cluster(admin, rights::ALTER_CONFIGS).await?;
+        throttle::check_right_to_clear(admin, &work.moves).await?;
     }
     let cancelled = work.moves.iter().map(|it| it.partition.clone()).collect();
     let refusals = unclean::check_cancellations(admin, caller, &look.reassignments, cancelled).await?;

@@ -12,6 +12,7 @@ use types::{ColdCollect, ErrorCode, NodeId};
 
 use super::look::Look;
 use crate::config::value;
+use crate::rights;
 
 /// Bytes a second; `None`: as fast as possible.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,6 +91,20 @@ pub(crate) async fn clear(admin: &Admin, look: &Look) -> Result<(), ClientError>
         }
     }
     alter(admin, &changes).await
+}
+
+/// For a dry run: fails if this user may not remove the entries of these moves from the lists of their topics.
+pub(super) async fn check_right_to_clear(admin: &Admin, moves: &[Move]) -> Result<(), ClientError> {
+    let topics = Vec::from_iter(throttled_replicas(moves).keys().map(ToString::to_string));
+    for (topic, denial) in rights::denied_topics(admin, &topics, rights::ALTER_CONFIGS).await {
+        for key in THROTTLED_REPLICAS {
+            let lists = admin.topic_config_values(std::slice::from_ref(&topic), key).await?;
+            if lists.values().any(|list| !split_throttle_list(list).1.is_empty()) {
+                return Err(denial);
+            }
+        }
+    }
+    Ok(())
 }
 
 /// The rate with this key that each of these brokers works by.

@@ -50,7 +50,7 @@ pub(crate) fn drain(arguments: &DrainArguments, caller: &Caller<'_>) -> Result<(
         }
         caller.show(&moving.change.ask, work.report(&look, Some(&plan), moving))?;
         if moving.change.dry_run {
-            return carry_out::check_rights(admin, &work).await;
+            return carry_out::preview(admin, &work, moving.rate()).await;
         }
         carry_out::begin_undoably(admin, caller, &look, &work, moving.rate()).await?;
         let (nodes, rate) = (nodes.clone(), moving.rate());

@@ -13,7 +13,7 @@ use super::known;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::moves::unclean;
-use crate::{completion, missing, rights, topic_partition};
+use crate::{completion, missing, refusals, rights, topic_partition};
 
 /// The new replicas of each partition; `None` cancels the current move.
 type Moves = BTreeMap<TopicPartition, Option<Vec<NodeId>>>;
@@ -49,8 +49,12 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
             return Ok((Vec::new(), failures));
         }
         let known_moves = moves.iter().filter(|(partition, _)| known.contains(partition));
-        let known_moves: Moves =
+        let mut known_moves: Moves =
             known_moves.map(|(partition, nodes)| (partition.clone(), nodes.clone())).cold_collect();
+        for (partition, refusal) in refusals::of_moving(admin, &known_moves).await? {
+            known_moves.remove(&partition);
+            failures.extend(refusal.err().map(Failure::from));
+        }
         let refusals = check_cancellations(admin, caller, &known_moves).await?;
         let altered = match arguments.change.dry_run {
             false => admin.alter_reassignments(&known_moves).await,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 use client::ClientError;
+use client::admin::Admin;
 use client::consumer::{Consumer, ConsumerConfig};
 use client::producer::{Producer, ProducerConfig, ProducerRecord};
 use terminal::failure::{Failure, FailureClass};
@@ -17,7 +18,7 @@ use super::partitions;
 use super::payload::Payloads;
 use crate::arguments::ChangeArguments;
 use crate::delivery_arguments::DeliveryArguments;
-use crate::{completion, connect, duration};
+use crate::{completion, connect, duration, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct E2eArguments {
@@ -51,7 +52,10 @@ pub(crate) fn e2e(arguments: &E2eArguments) -> Result<(), Failure> {
     connection::block_on(&connection::runtime()?, async {
         let partitions = partitions(&client, &arguments.topic).await?;
         if arguments.change.dry_run {
-            return dry_run::print(&arguments.topic, arguments.count, &arguments.change.ask.output.output);
+            let (admin, acks) = (Admin::new(client), arguments.delivery.acks());
+            rights::on_topics(&admin, std::slice::from_ref(&arguments.topic), rights::READ).await?;
+            return dry_run::preview(&admin, &arguments.topic, arguments.count, acks, &arguments.change)
+                .await;
         }
         let consumer = Consumer::new(&client, ConsumerConfig::default());
         consumer.assign_at(consumer.end_offsets(&partitions).await?)?;

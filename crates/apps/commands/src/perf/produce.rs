@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clap::Args;
 use client::ClientError;
+use client::admin::Admin;
 use client::producer::{Delivery, Producer, ProducerConfig, ProducerRecord};
 use io::Task;
 use record_formats::sending::UnderWay;
@@ -63,7 +64,9 @@ pub(crate) fn produce(arguments: &ProduceArguments) -> Result<(), Failure> {
     connection::block_on(&connection::runtime()?, async {
         if arguments.change.dry_run {
             missing::expect_topic(&client, &arguments.topic).await?;
-            return dry_run::print(&arguments.topic, arguments.count, &arguments.change.ask.output.output);
+            let (admin, acks) = (Admin::new(client), arguments.delivery.acks());
+            return dry_run::preview(&admin, &arguments.topic, arguments.count, acks, &arguments.change)
+                .await;
         }
         // The metadata request is not part of the measurement.
         if !missing::exists_for_writer(&client, &arguments.topic).await? {

@@ -3,7 +3,7 @@
 use clap::Args;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
-use types::ColdCollect;
+use types::{ColdCollect, ErrorCode, REMOTE_LOG_METADATA_TOPIC};
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -45,6 +45,12 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
             return Err(Failure::usage("yes", words));
         }
         let expected = refusals::of_deleting_topics(admin, &topics).await?;
+        // Kafka's controller would delete the ledger, although tiered topics need it.
+        if let Some(Err(error)) = expected.get(REMOTE_LOG_METADATA_TOPIC)
+            && error.code() == Some(ErrorCode::PolicyViolation)
+        {
+            return Err(Failure::from(error.clone()).with("no topic is deleted"));
+        }
         loss::warn_of_deletion(admin, caller, &Vec::from_iter(expected.values().flatten())).await;
         let outcomes = match arguments.change.dry_run {
             false => admin.delete_topics(&topics).await?,

@@ -6,7 +6,7 @@ use client::admin::{Admin, Effect, FencedBrokers, NodeDescription, PartitionDesc
 use terminal::failure::{Failure, FailureClass};
 use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
 
-use crate::{missing, rights};
+use crate::{missing, refusals, rights};
 
 /// Gives each partition of the topics `factor` replicas. New ones are copied in the background.
 pub(super) async fn alter(
@@ -36,6 +36,7 @@ pub(super) async fn alter(
             }
         }
     }
+    refusals::of_moving(admin, &moves).await?.into_values().collect::<Result<(), _>>()?;
     if is_dry_run && !moves.is_empty() {
         rights::on_cluster(admin, rights::ALTER).await?;
     }

@@ -1,8 +1,10 @@
 //! `milena txn abort`.
 
 use clap::Args;
+use client::admin::OffsetSpec;
+use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
-use terminal::output::{Report, Value, View};
+use terminal::output::{Report, Value, View, words};
 use types::{Offset, TopicPartition};
 
 use crate::arguments::ChangeArguments;
@@ -37,6 +39,13 @@ pub(crate) fn abort(arguments: &AbortArguments, caller: &Caller<'_>) -> Result<(
                 let message = format!("{partition} has no open transaction that begins at {start_offset}");
                 Failure::not_found("no-transaction", message)
             })?;
+        let end = [(partition.clone(), OffsetSpec::Latest)].into();
+        let ends = admin.list_offsets(&end, IsolationLevel::ReadUncommitted).await.unwrap_or_default();
+        let amount = match ends.into_values().flatten().find_map(|it| it.offset) {
+            Some(Offset(end)) => format!("at most {}", words::counted(end.abs_diff(*start_offset), "record")),
+            None => "an unknown number of records".to_owned(),
+        };
+        caller.warn(format!("{partition}: the abort hides {amount} from read_committed consumers for good"));
         if change.dry_run {
             rights::on_cluster(admin, rights::ALTER_OR_CLUSTER_ACTION).await?;
         } else {

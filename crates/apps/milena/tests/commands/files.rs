@@ -143,3 +143,12 @@ fn settings_of_clients_have_kafkas_names() {
     );
     node.refused(&["produce", "t", "-X", "lingr.ms=0"], 2, "linger.ms");
 }
+
+#[test]
+fn the_json_lines_of_kcat_are_records() {
+    let node = Node::start_with(&["--ephemeral"]);
+    let line = br#"{"topic":"t","partition":0,"offset":1,"tstype":"create","ts":7,"broker":1,"key":"k","payload":"v"}"#;
+    node.done(&["topic", "create", "copy", "-c", "retention.ms=-1"]);
+    assert_eq!(node.ask_with_input(&["produce", "copy", "--json"], line).code, Some(0));
+    assert_eq!(node.done(&["consume", "copy", "--exit-at-end", "-f", "%k %s %T"]), "k v 7");
+}

@@ -167,3 +167,16 @@ fn a_directory_is_the_same_node_however_it_is_named_and_without_its_settings() {
     std::fs::remove_file(data.join("server.properties")).expect("it has one");
     is_second(&start(&["--override", &named]));
 }
+
+#[test]
+fn a_new_broker_at_the_address_of_a_lost_one_says_how_to_replace_it() {
+    let first = Node::start();
+    let port = ports::reserve().port().to_string();
+    let join = |name: &str| {
+        let words = ["start", "--join", &first.bootstrap, "--port", &port, "--data-dir"];
+        Node::start_by(milena().args(words).arg(first.directory().join(name)))
+    };
+    join("lost").stop();
+    let new = join("new");
+    assert!(new.start_log.contains("an empty directory and --replace 2"), "{}", new.start_log);
+}

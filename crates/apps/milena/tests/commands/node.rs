@@ -16,6 +16,8 @@ pub(crate) struct Node {
     pub(crate) console: Option<String>,
     /// host:port of its page of metrics, if it has one.
     pub(crate) metrics: Option<String>,
+    /// Its log until it was ready.
+    pub(crate) start_log: String,
 }
 
 /// The result of a command.
@@ -109,21 +111,23 @@ impl Node {
         let (announced, address) = std::sync::mpsc::channel();
         std::thread::spawn(move || {
             let (mut bootstrap, mut console, mut metrics) = (String::new(), None, None);
+            let mut log = String::new();
             for line in stderr.lines().map_while(Result::ok) {
+                log.extend([line.as_str(), "\n"]);
                 match line.trim_start().split_once("  ") {
                     Some(("clients" | "brokers", address)) => bootstrap = address.to_owned(),
                     Some(("console", link)) => console = Some(link.to_owned()),
                     Some(("metrics", link)) => metrics = link.split('/').nth(2).map(str::to_owned),
                     // The last line of the announcement. The receiver may be gone.
                     Some(("cluster", _)) => {
-                        drop(announced.send((bootstrap.clone(), console.take(), metrics.take())))
+                        drop(announced.send((bootstrap.clone(), console.take(), metrics.take(), log.clone())))
                     }
                     _ => {}
                 }
             }
         });
-        let (bootstrap, console, metrics) = address.recv().expect("the node starts");
-        Self { child, directory, bootstrap, console, metrics }
+        let (bootstrap, console, metrics, start_log) = address.recv().expect("the node starts");
+        Self { child, directory, bootstrap, console, metrics, start_log }
     }
 
     /// Stops it cleanly.

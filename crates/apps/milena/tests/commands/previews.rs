@@ -18,6 +18,11 @@ const SMALL: [&str; 6] = [
     "--override=min.insync.replicas=1",
 ];
 
+const AUTHORIZER: [&str; 2] = [
+    "--override=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "--override=allow.everyone.if.no.acl.found=true",
+];
+
 fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()
 }
@@ -47,17 +52,64 @@ fn queue(options: &[&str]) -> Node {
     node
 }
 
+/// Writes a dead letter for the record of [`queue`] to the topic `dlq`.
+fn write_letter(node: &Node) {
+    let headers = [("group", "workers"), ("topic", "jobs"), ("partition", "0"), ("offset", "0")]
+        .map(|(key, value)| json!({"key": format!("__dlq.errors.{key}"), "value": value}));
+    let letter = json!({"value": null, "headers": headers}).to_string();
+    assert_eq!(node.ask_with_input(&words("produce dlq --json"), letter.as_bytes()).code, Some(0));
+}
+
+/// Checks that a command is denied, and that its dry run names the missing right.
+fn both_refused(node: &Node, line: &str, right: &str) {
+    let dry = format!("{} --dry-run", line.trim_end_matches(" --execute"));
+    node.refused(&words(&dry), 5, &format!("the right {right}"));
+    node.refused(&words(line), 5, "AUTHORIZATION_FAILED");
+}
+
+#[test]
+fn a_dry_run_needs_no_right_to_describe_the_cluster() {
+    let node = queue(&AUTHORIZER);
+    all_done(&node, &["acl allow ANONYMOUS all --cluster", "acl deny ANONYMOUS describe --cluster"]);
+    all_done(&node, &["acl allow ann read --topic t --dry-run", "acl deny ANONYMOUS alter --cluster"]);
+    both_refused(&node, "acl allow ann read --topic t", "ALTER on the cluster");
+}
+
+#[test]
+fn a_dry_run_that_would_send_records_checks_the_rights_on_their_topics() {
+    let node = queue(&AUTHORIZER);
+    write_letter(&node);
+    let send_back = "group send-back workers --all --from dlq";
+    all_done(&node, &[&format!("{send_back} --dry-run"), "acl allow ANONYMOUS read --topic dlq.sent-back"]);
+    assert!(!node.done(&words("topic list")).contains("sent-back"));
+    all_done(&node, &["acl allow ANONYMOUS all --cluster", "acl deny ANONYMOUS create --cluster"]);
+    both_refused(&node, send_back, "CREATE");
+    all_done(&node, &["acl allow ANONYMOUS all --topic *", "acl deny ANONYMOUS write --topic jobs"]);
+    for line in [send_back, "perf produce jobs --count 1"] {
+        both_refused(&node, line, "WRITE on the topic");
+    }
+    all_done(&node, &["acl deny ANONYMOUS write --topic dlq.sent-back"]);
+    node.refused(&words(&format!("{send_back} --dry-run")), 5, "no receipts can be written");
+    all_done(&node, &["acl deny ANONYMOUS read --topic dlq"]);
+    both_refused(&node, "perf e2e dlq --count 1", "READ on the topic");
+}
+
+#[test]
+fn a_dry_run_of_throttled_moves_checks_the_rights_on_their_topics() {
+    let node = queue(&AUTHORIZER);
+    let _second = node.joined_with(&AUTHORIZER);
+    all_done(
+        &node,
+        &["acl allow ANONYMOUS all --topic jobs", "acl deny ANONYMOUS alter-configs --topic jobs"],
+    );
+    node.done(&words("node drain 1 --throttle off --dry-run"));
+    both_refused(&node, "node drain 1", "ALTER_CONFIGS on the topic");
+}
+
 #[test]
 fn a_dry_run_lacks_the_same_rights_as_its_command() {
-    let node = queue(&[
-        "--override=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        "--override=allow.everyone.if.no.acl.found=true",
-    ]);
-    let refused = |line: &str, right: &str| {
-        let dry = format!("{} --dry-run", line.trim_end_matches(" --execute"));
-        node.refused(&words(&dry), 5, &format!("the right {right}"));
-        node.refused(&words(line), 5, "AUTHORIZATION_FAILED");
-    };
+    let node = queue(&AUTHORIZER);
+    let refused = |line: &str, right: &str| both_refused(&node, line, right);
     all_done(
         &node,
         &[
@@ -143,10 +195,7 @@ fn a_queue_does_not_wait_for_a_topic_that_needs_more_brokers() {
 #[test]
 fn runs_of_send_back_at_the_same_time_send_a_record_once() {
     let node = queue(&[]);
-    let headers = [("group", "workers"), ("topic", "jobs"), ("partition", "0"), ("offset", "0")]
-        .map(|(key, value)| json!({"key": format!("__dlq.errors.{key}"), "value": value}));
-    let letter = json!({"value": null, "headers": headers}).to_string();
-    assert_eq!(node.ask_with_input(&words("produce dlq --json"), letter.as_bytes()).code, Some(0));
+    write_letter(&node);
     let send_back = words("group send-back workers --all --from dlq");
     std::thread::scope(|scope| {
         for _ in 0..4 {

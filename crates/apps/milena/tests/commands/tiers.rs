@@ -20,6 +20,7 @@ fn tiered_node(place: &Path) -> Node {
         "remote.log.storage.system.enable=true",
         "remote.log.storage.manager.class.name=org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
         &directory,
+        "rsm.config.harmless=1",
         "rlmm.config.remote.log.metadata.topic.num.partitions=1",
         "remote.log.manager.task.interval.ms=20",
         "log.retention.check.interval.ms=20",
@@ -161,4 +162,57 @@ fn the_broker_refuses_to_delete_records_of_the_ledger() {
     // Kafka's command sends the request without checks of its own.
     let told = node.ask(&["kafka", "delete-records", "--offset-json-file", file.to_str().expect("UTF-8")]);
     assert!(told.out.contains("InvalidTopicException"), "{}{}", told.out, told.err);
+}
+
+#[test]
+fn the_ledger_is_deleted_only_when_no_topic_is_tiered() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let node = tiered_node(place.path());
+    assert_eq!(node.ask_with_input(&words("produce t"), b"x\n").code, Some(0));
+    move_to_store(&node);
+    let reason = "remote.storage.enable=true, such as t";
+    node.refused(&words("topic delete __remote_log_metadata --dry-run"), 4, reason);
+    node.refused(&words("topic delete t __remote_log_metadata"), 4, reason);
+    // Kafka's command sends the request without checks of its own.
+    let told = node.ask(&words("kafka topics --delete --topic __remote_log_metadata"));
+    assert!(told.code == Some(1) && told.out.contains(reason), "{told:?}");
+    assert_eq!(node.done(&words("consume t --exit-at-end")), "x\n");
+    node.done(&words("topic delete t"));
+    node.done(&words("topic delete __remote_log_metadata"));
+}
+
+#[test]
+fn no_command_and_no_preview_puts_a_tiered_partition_on_a_broker_without_a_store() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let node = tiered_node(place.path());
+    node.done(&words("topic create t -p 4 -r 1 -c remote.storage.enable=true"));
+    let _plain = node.joined_by_another();
+    node.refused(&words("topic create u -r 2 -c remote.storage.enable=true"), 4, "no remote storage: 2");
+    for line in ["partition reassign t-0=2", "topic alter t --replication-factor 2", "balance"] {
+        for line in [&format!("{line} --dry-run"), line] {
+            node.refused(&words(line), 4, "broker 2 has remote.log.storage.system.enable=false");
+        }
+    }
+    assert!(!node.done(&words("config describe topic t")).contains("throttled"));
+}
+
+#[test]
+fn a_node_without_a_store_starts_with_an_internal_topic_that_is_set_to_be_tiered() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let node = tiered_node(place.path());
+    node.done(&words("topic create __consumer_offsets -p 1 -c remote.storage.enable=true"));
+    assert_eq!(node.ask_with_input(&words("produce t"), b"a\nb\n").code, Some(0));
+    node.done(&words("group reset g --topic=t --to-offset=1 --execute"));
+    node.stop();
+    let node = Node::start_on(&place.path().join("data"));
+    assert_eq!(node.done(&words("consume t --group g --exit-at-end")), "b\n");
+    assert!(node.ask(&["doctor"]).out.contains("remote.storage.enable"));
+}
+
+#[test]
+fn a_setting_of_the_plug_in_without_effect_is_named_at_the_start() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let node = tiered_node(place.path());
+    let is_warning = |line: &str| line.contains("has no effect") && line.contains("rsm.config.harmless");
+    assert!(node.start_log.lines().any(is_warning), "{}", node.start_log);
 }

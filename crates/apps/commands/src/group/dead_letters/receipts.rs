@@ -5,13 +5,14 @@
 
 use client::AutoCreate;
 use client::admin::{Admin, Effect, NewTopic, TopicDescription};
-use client::producer::{Producer, ProducerRecord};
+use client::producer::{Acks, Producer, ProducerRecord};
 use terminal::failure::Failure;
 use types::{ErrorCode, Offset, TopicPartition};
 
 use super::journal::{Journal, Receipt};
 use super::letter::TOPIC_LENGTH_MAX;
 use super::log::{self, Reader};
+use crate::refusals;
 
 const SUFFIX: &str = ".sent-back";
 
@@ -59,8 +60,8 @@ impl Receipts {
         Ok(())
     }
 
-    /// Creates their topic if it is missing.
-    pub(super) async fn create_topic(&self, admin: &Admin) -> Result<(), Failure> {
+    /// Creates their topic if it is missing. With [`Effect::ValidateOnly`], checks that this user could create the topic, or write to it.
+    pub(super) async fn prepare_topic(&self, admin: &Admin, effect: Effect) -> Result<(), Failure> {
         let name = &self.partition.topic;
         if log::find_topic(admin, name).await?.is_none() {
             let configs = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
@@ -71,13 +72,16 @@ impl Receipts {
                 configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
                 ..NewTopic::default()
             };
-            let refused =
-                admin.create_topics(&[topic], Effect::Apply).await?.into_values().find_map(Result::err);
+            let refused = admin.create_topics(&[topic], effect).await?.into_values().find_map(Result::err);
             refused
                 .filter(|error| error.code() != Some(ErrorCode::TopicAlreadyExists))
                 .map_or(Ok(()), Err)?;
-            // Waits until the brokers know it.
-            admin.client().topic(name, AutoCreate::Allowed).await?;
+            if effect == Effect::Apply {
+                // Waits until the brokers know it.
+                admin.client().topic(name, AutoCreate::Allowed).await?;
+            }
+        } else if effect == Effect::ValidateOnly {
+            refusals::of_writing(admin, name, Some(self.partition.partition), Acks::All).await?;
         }
         Ok(())
     }

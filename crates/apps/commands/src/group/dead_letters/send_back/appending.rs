@@ -4,7 +4,7 @@ use client::ClientError;
 use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
 use client::producer::repeatable::{self, Fate};
-use client::producer::{Codec, Compression, HeaderRef};
+use client::producer::{Acks, Codec, Compression, HeaderRef};
 use terminal::failure::Failure;
 use types::{ColdCollect, ErrorCode, ProducerId, TopicPartition};
 
@@ -12,6 +12,7 @@ use super::Sending;
 use crate::group::dead_letters::batches::{Batches, Entry, letters_of};
 use crate::group::dead_letters::journal::{Announcement, Receipt};
 use crate::group::dead_letters::outcomes::Outcome;
+use crate::refusals;
 
 impl Sending<'_> {
     /// Sends records, and notes the outcomes of their letters.
@@ -19,12 +20,15 @@ impl Sending<'_> {
     /// # Errors
     /// If a receipt is not written, or the fate of a batch is unknown. Also if a broker is silent: each further batch would wait for it.
     pub(super) async fn append(&mut self, entries: Vec<Entry>) -> Result<(), Failure> {
-        if entries.is_empty() || self.arguments.change.dry_run {
-            self.note_sent(entries);
+        if entries.is_empty() {
             return Ok(());
         }
         self.prepare().await.map_err(|it| it.about("nothing is sent, because no receipts can be written"))?;
         let (mut batches, mut ended) = (Batches::new(entries, self.to.as_ref()), Ok(()));
+        if self.arguments.change.dry_run {
+            self.preview(batches).await;
+            return Ok(());
+        }
         while ended.is_ok()
             && let Some(first) = batches.take_first()
         {
@@ -56,9 +60,21 @@ impl Sending<'_> {
         ended
     }
 
+    /// For a dry run: notes the outcomes that the rights of this user and the state of the partitions predict.
+    async fn preview(&mut self, mut batches: Batches) {
+        while let Some(first) = batches.take_first() {
+            for (TopicPartition { topic, partition }, batch) in first {
+                match refusals::of_writing(self.admin, &topic, Some(partition), Acks::All).await {
+                    Ok(_) => self.note_sent(batch),
+                    Err(refusal) => self.note_unsent(&batch, &Err(refusal)),
+                }
+            }
+        }
+    }
+
     async fn prepare(&mut self) -> Result<(), Failure> {
         if !self.is_prepared {
-            self.letters.receipts.create_topic(self.admin).await?;
+            self.letters.receipts.prepare_topic(self.admin, self.arguments.change.effect()).await?;
             self.write(Receipt::default()).await?;
             self.is_prepared = true;
         }
