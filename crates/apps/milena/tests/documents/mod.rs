@@ -92,14 +92,17 @@ fn every_block_says_what_it_is() {
 #[test]
 fn what_the_pages_show_is_what_the_program_does() {
     let mut blocks = 0;
-    for (page, fences) in pages::by_page(|fence| fence.is_run() && fence.page != production::PAGE) {
-        let mut session = Session::new(&page);
-        for fence in fences {
-            session.run(&fence);
-            blocks += 1;
+    // Each page has its own folder and nodes, and mostly waits.
+    std::thread::scope(|scope| {
+        for (page, fences) in pages::by_page(|fence| fence.is_run() && fence.page != production::PAGE) {
+            blocks += fences.len();
+            scope.spawn(move || {
+                let mut session = Session::new(&page);
+                fences.iter().for_each(|fence| session.run(fence));
+                session.end();
+            });
         }
-        session.end();
-    }
+    });
     assert!(blocks >= 5, "the pages have blocks to run");
 }
 
