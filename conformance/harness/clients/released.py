@@ -17,14 +17,14 @@ from harness import processes
 from harness.nodes import brokers, kafka
 
 # The commits that were released.
-COMMITS = ["53bd3a0", "71c85848"]
+COMMITS = ["53bd3a0", "71c85848", "7240ed5a"]
 WAYS = ["path", "git"]
 # What programs may depend on: the packages of the libraries by both names, and those that released examples also use.
 PACKAGES = ["client", "embedded", "io", "milena-client", "milena-embedded", "record", "types"]
 # The client program of the conformance suites, as it was released.
 PROGRAM = "conformance/clients/milena"
 # Which files of a release are programs of users, besides the blocks of its documents.
-EXAMPLES = re.compile(r"crates/(client|embedded|milena-client|milena-embedded)/examples/\w+\.rs")
+EXAMPLES = re.compile(r"crates/(\w+/)?(client|embedded|milena-client|milena-embedded)/examples/\w+\.rs")
 # A program in a document.
 BLOCK = re.compile(r"^```rust\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 # In cargo's directory, so that `cargo clean` removes it. The profile keeps it small.

@@ -29,6 +29,10 @@ class StoreProxy(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Forwarder)
         self.behind, self.url = port, f"http://127.0.0.1:{self.server_port}"
         self.fault: str | None = None
+        # The fault hits only requests that name `key`, whose range begins at `first_byte` or later, and only so many.
+        self.key, self.first_byte = "", 0
+        self.faults_left: int | None = None
+        self.lock = threading.Lock()
         self.counts: collections.Counter[str] = collections.Counter()
         # Requests with `held` in their paths wait while `free` is not set, and set `holds`.
         self.held, self.free, self.holds = "", threading.Event(), threading.Event()
@@ -47,12 +51,21 @@ class StoreProxy(http.server.ThreadingHTTPServer):
         """Brokers are killed in the middle of their requests."""
 
     @contextlib.contextmanager
-    def failing(self, fault: str) -> Iterator[None]:
-        self.fault = fault
+    def failing(self, fault: str, key: str = "", first_byte: int = 0, times: int | None = None) -> Iterator[None]:
+        self.key, self.first_byte, self.faults_left, self.fault = key, first_byte, times, fault
         try:
             yield
         finally:
             self.fault = None
+
+    def fault_at(self, keys: str, first_byte: int) -> str | None:
+        """The fault of the next request, which is about these keys, and whose range begins at this byte."""
+        with self.lock:
+            if self.fault is None or self.key not in keys or first_byte < self.first_byte or self.faults_left == 0:
+                return None
+            if self.faults_left is not None:
+                self.faults_left -= 1
+            return self.fault
 
     @contextlib.contextmanager
     def holding(self, held: str = "partNumber=2") -> Iterator[None]:
@@ -77,7 +90,9 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
         if proxy.held in self.path and not proxy.free.is_set():
             proxy.holds.set()
             proxy.free.wait()
-        fault = proxy.fault
+        first_byte = int(self.headers.get("Range", "").removeprefix("bytes=").partition("-")[0] or 0)
+        # DeleteObjects has its keys in the content.
+        fault = proxy.fault_at(body.decode() if "?delete" in self.path else self.path, first_byte)
         self.close_connection |= fault in ("away", "unanswered", "cut")
         if fault == "away":
             return

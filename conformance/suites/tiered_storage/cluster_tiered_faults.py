@@ -46,6 +46,8 @@ def run(world: Any) -> None:
         with case("the cluster starts, and all was tried"), made as cluster:
             causes(cluster, proxy)
             interrupted(cluster, proxy)
+            one_topic_refused(cluster, proxy)
+            prefetches(cluster, proxy)
             sweeps(cluster)
             endures(cluster, proxy, random.Random(seed), 60 * minutes)
 
@@ -149,6 +151,37 @@ def interrupted(cluster: TieredCluster, proxy: StoreProxy) -> None:
                 true(kcat.consume(cluster, topic) == values, "the records are the same")
             await_value(lambda: len(cluster.objects(topic)), 0 if topic == "deleted" else 3, "the number of objects")
             await_value(lambda: [key for key in cluster.store.keys() if ".uploads" in key], [], "the parts of uploads")
+
+
+def one_topic_refused(cluster: TieredCluster, proxy: StoreProxy) -> None:
+    with case("while the store refuses the objects of one topic, those of another are copied, read and deleted"):
+        filled(cluster, "refused", [1])
+        with proxy.failing("denied", key="refused-"):
+            cluster.write("refused", 6, 9)
+            await_wait(cluster, "refused", "copy-fails")
+            cluster.delete_records("refused", 2)
+            filled(cluster, "served", [1])
+            cluster.is_read("served", 0, 6)
+            cluster.delete_topic("served")
+            cluster.await_empty("served")
+            equal(len(cluster.objects("refused")), 3 * 5, "the objects of the refused topic")
+        cluster.await_offsets("refused", 2, 8, 7, 9)
+        cluster.is_read("refused", 2, 9)
+
+
+def prefetches(cluster: TieredCluster, proxy: StoreProxy) -> None:
+    """A fast reader's windows have 1, 2, 4 and 8 MiB. The ranges after them are prefetched."""
+    values = records(0, 42_000)
+    for fault in ("denied", "cut", "flipped"):
+        with case(f"{fault}, once and far into a segment: a fast reader gets every record"):
+            cluster.tiered_topic(topic := f"long-{fault}", [[1]], internal_segment_bytes=36 << 20)
+            kcat.produce(cluster, topic, values)
+            processes.wait_until(lambda: cluster.offset(topic, -4) > 0, SECONDS, "the segment is moved", pause=0.1)
+            with proxy.failing(fault, first_byte=14 << 20, times=1):
+                true(kcat.consume(cluster, topic) == values, "the records are the same")
+                equal(proxy.faults_left, 0, "the faults that hit no download")
+            cluster.delete_topic(topic)
+            cluster.await_empty(topic)
 
 
 def sweeps(cluster: TieredCluster) -> None:

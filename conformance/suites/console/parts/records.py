@@ -1,4 +1,4 @@
-"""Reading records: pages, filters, exports, broken_export, long searches, saved searches, decoding, and time zones."""
+"""Reading records: pages, filters, exports, long searches, saved searches, decoding, and time zones."""
 
 import base64
 import csv
@@ -56,7 +56,7 @@ def search(tab: Tab, topic: str, fields: dict) -> int:
 
 
 def play(tab: Tab, cluster: stock.Brokers) -> None:
-    for part in (paging, filters, exports, long_searches, saved_searches):
+    for part in (paging, filters, exports, broken_export, long_searches, saved_searches):
         part(tab, cluster)
     with tab.case("keys in MessagePack and values in CBOR are shown and searched as JSON"):
         encoded = lambda data: base64.b64encode(data).decode()

@@ -4,20 +4,24 @@ import re
 import urllib.parse
 
 from harness.checks import equal, true
-from harness.clients.browser import Tab
+from harness.clients.browser import Tab, expect
 from harness.nodes import consoles
 from suites.console.parts import stock
 
 ORDERS = 120
 # A path, a pattern for the text of its page, and a field of its JSON.
 PAGES = [
-    ("", r"Busiest topics.*orders.*furthest behind.*billing", "findings"),
+    ("", r"Latency.*Busiest topics.*orders.*furthest behind.*billing", "findings"),
     ("/topics", r"orders\s+in sync\s+3\s", "topics"),
     ("/topics/orders", rf"Records\s+{ORDERS}\s.*billing\s+Empty\s+{ORDERS - 15}\s", "partitions"),
     ("/topics/orders/records", r"50 records, newest first.*order-\d+", "records"),
     ("/topics/orders/records/0/0", r'order-\d+.*source\s+shop.*"amount": \d+', "record"),
     ("/topics/orders/partitions/0", r"What orders-0 waits for", "errors"),
-    ("/topics/orders/settings", r"Actions\s+retention\.ms\n[^\n]*\s+1 day\s+topic\s+retention\s+7 days.*no limit", "settings"),
+    (
+        "/topics/orders/settings",
+        r"Default\s+Actions\s+retention\.ms\n[^\n]*\s+1 day\s+topic\s+retention\s+7 days.*no limit",
+        "settings",
+    ),
     ("/topics/orders/producers", r"orders-0\s+\d+", "producers"),
     ("/topics/orders/tier", r"Tiered\s+no", "tier"),
     ("/topics/orders/access", r"User:ann", "acls"),
@@ -66,6 +70,16 @@ def play(tab: Tab, console: consoles.Console) -> None:
             tab.follow("Records", tab.main.get_by_role("columnheader"))
             counts = list(map(int, tab.column("Partitions", "Records")))
             equal((sum(counts), counts), (ORDERS, sorted(counts, reverse=is_descending)), "the records of the partitions")
+    with tab.case("charts have a scale, common settings come first, and rare filters are folded away"):
+        tab.open("")
+        expect(tab.main.locator(".scale").first).to_be_visible()
+        tab.open("/topics/orders/settings")
+        first = [row[0].split()[0] for row in tab.cells()[:3]]
+        equal(first, ["retention.ms", "retention.bytes", "cleanup.policy"], "the first settings")
+        tab.open("/topics/orders/records")
+        expect(tab.main.get_by_label("Until")).to_be_visible()
+        expect(tab.field("Header")).to_have_count(1)
+        expect(tab.field("Header")).to_be_hidden()
     with tab.case("settings are limited to a category"):
         tab.open("/topics/orders/settings")
         tab.field("Category").select_option("retention")
