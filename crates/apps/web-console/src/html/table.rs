@@ -41,7 +41,8 @@ pub(crate) struct Table<'a> {
     /// Whether the table shows all rows in their given order, without paging or sorting. The response to a POST needs such a table, because
     /// a link cannot repeat the POST with another page number or sort order.
     pub(crate) is_fixed: bool,
-    /// The number of all rows, if `rows` are only those that [`Self::shown`] has chosen.
+    /// The total number of rows on all pages, if `rows` holds only the current page (see [`Self::shown`]). `None` if `rows` holds the whole
+    /// table.
     pub(crate) count: Option<usize>,
 }
 
@@ -72,8 +73,8 @@ impl<'a> Table<'a> {
         Self { is_fixed: true, ..self }
     }
 
-    /// The indexes of the rows on the page that the URL parameters choose, among `count` rows. `field` returns a field of the row with an
-    /// index.
+    /// Sorts the table's `count` rows, and returns the indexes of the rows on the current page. The URL parameters choose the sort order and
+    /// the page. `field(index, key)` returns the field `key` of row `index`.
     pub(super) fn shown(
         &self,
         visit: &Visit,

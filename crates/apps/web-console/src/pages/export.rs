@@ -1,5 +1,5 @@
-//! Exports all records that match a search, as a file of JSON lines or CSV. An export that would lack a record fails: before the
-//! download begins with an error, and later with a reset of the connection.
+//! Exports all records that match a search, as a file of JSON lines or CSV. An export fails rather than omit a record. If the download has
+//! not begun, the client gets an error response. Otherwise the connection is reset.
 
 use std::io;
 

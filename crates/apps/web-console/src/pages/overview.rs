@@ -63,9 +63,8 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         lists(&mut page, visit, figures);
     }
     if let Some(((id, _), node)) = visit.cluster.settings.node.as_ref().zip(sample.node)
-        // The node's figures come from this process, so no ACL protects them. The page must therefore check for itself that the user may
-        // describe the cluster. The broker's size serves as the proof: a user's sample includes the size only if the user has that
-        // permission.
+        // The node's figures come from this process and bypass the ACLs, so the page must check that the user may describe the cluster. A
+        // user's sample includes the total size of the broker's replicas (`flow.size`) only if the user has that permission.
         && sample.figures.as_ref().is_ok_and(|it| it.nodes.get(id).is_some_and(|(_, flow)| flow.size.is_some()))
     {
         page.heading(&format!("Node {id}, in which this console runs"));

@@ -68,8 +68,8 @@ pub(crate) fn topology(visit: &Visit) -> Result<Page, Failure> {
         Ok(Some(StoredTopologyDescription::Failed)) => {
             Err("The coordinator could not read their description.")
         }
-        // The two errors also mean that there is no description. They occur if the broker is older than Kafka 4.4, because the client then
-        // cannot encode the request for a topology description.
+        // `UnsupportedApi` and `Malformed` mean that there is no topology description. The client returns these errors when it cannot encode
+        // the request for a broker older than Kafka 4.4.
         Ok(_) | Err(ClientError::UnsupportedApi { .. } | ClientError::Malformed { .. }) => Err(
             "The coordinator has no description of them. Members of Kafka Streams 4.4 send one; brokers of Apache Kafka need a plug-in to keep it.",
         ),

@@ -75,7 +75,8 @@ impl SearchRequest {
         })
     }
 
-    /// The copy of a record for a list, if the record matches.
+    /// Copies a record for the list of search results, truncating long keys, values and headers. Returns `None` if the record does not match
+    /// the search's filter.
     pub(crate) fn matched(&self, partition: i32, record: &RecordView<'_>) -> Option<Found> {
         let field = |json: Option<&str>| json.map(|json| Part::of(json.as_bytes(), FIELD_BYTES_MAX));
         self.filter.wants(partition, record).then(|| Found {

@@ -22,7 +22,8 @@ pub(crate) struct Deliveries {
     pub(crate) partition: TopicPartition,
     /// How many records are in each of three states, in this order: locked, released for another delivery, and waiting for a dead letter.
     pub(crate) records: [i64; 3],
-    /// The first offset ranges of records in flight. A report lists a limited number of ranges, and each partition gets an equal share.
+    /// The offset ranges of this partition's records in flight. The list may be cut short, because a report's limit on ranges is divided
+    /// equally among the partitions.
     listed: Vec<RecordsInFlight>,
     pub(crate) waits: Vec<QueueWait>,
 }
