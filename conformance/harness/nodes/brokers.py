@@ -246,9 +246,19 @@ def archived_classes():
         node = Oracle()
         node.jvm = [*kafka.TOOL_JVM, "-Xmx1G", f"-XX:ArchiveClassesAtExit={fresh}"]
         with node:
+            archive_client_classes(node)
             node.stop()
         fresh.replace(archive)
     return f"-XX:SharedArchiveFile={archive}"
+
+
+def archive_client_classes(node: Node) -> None:
+    """Writes `kafka.CLIENT_CLASSES` with a tool that has an admin client, a producer and a consumer."""
+    fresh = kafka.CLIENT_CLASSES.with_suffix(f".{os.getpid()}")
+    jvm = [*kafka.TOOL_JVM, f"-XX:ArchiveClassesAtExit={fresh}"]
+    load = ("--topic", "t", "--num-records", 1, "--producer-acks", "all", "--record-size", 1)
+    processes.run(kafka.java(kafka.TOOLS["kafka-e2e-latency"], "--bootstrap-server", node.bootstrap, *load, jvm=jvm), seconds=300)
+    fresh.replace(kafka.CLIENT_CLASSES)
 
 
 KINDS = {"milena": Milena, "oracle": Oracle}

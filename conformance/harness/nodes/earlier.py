@@ -6,7 +6,7 @@ import pathlib
 from harness import processes
 from harness.nodes import brokers, kafka
 
-# The last release. It has the feature levels of this version of Kafka.
+# The second release. It has the feature levels of this version of Kafka.
 COMMIT, KAFKA_VERSION = "71c85848", "4.3.1"
 TREE = kafka.CACHES / f"milena-{COMMIT}"
 SECONDS_TO_BUILD = 3600

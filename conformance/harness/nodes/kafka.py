@@ -29,6 +29,8 @@ CACHE = CACHES / f"milena-kafka-{VERSION}"
 # Programs in conformance/java that use Kafka's inner classes, which differ between versions: they get those of the newest.
 OF_NEWEST = ["wire", "ControllerScenarios"]
 TOOL_JVM = ["-Xmx256M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto"]
+# The classes of Kafka's clients as an archive, with which a tool starts faster. brokers.py writes it.
+CLIENT_CLASSES = CACHE / "clients.jsa"
 
 # Kafka's command names and their classes.
 TOOLS = {
@@ -99,7 +101,8 @@ def jars(version: str = VERSION) -> pathlib.Path:
         processes.run(["mvn", "--quiet", "--batch-mode", "--file", str(HERE / "kafka/pom.xml"), *goal], seconds=900)
         if set(directory.glob("*.jar")) != before:
             # Java refuses an archive of classes (brokers.py) that was written with another class path.
-            (cache / "classes.jsa").unlink(missing_ok=True)
+            for archive in cache.glob("*.jsa"):
+                archive.unlink()
         complete.touch()
     return directory
 
@@ -111,7 +114,11 @@ def jars_for(classes: pathlib.Path, version: str = VERSION) -> pathlib.Path:
 
 def java(main, *arguments, jvm=TOOL_JVM, classes=None, version=VERSION):
     """The command line that runs a class with Kafka's jars (and a directory of further classes) on its path."""
-    path = f"{jars(version)}/*" if classes is None else f"{classes}:{jars_for(classes, version)}/*"
+    libraries = jars(version) if classes is None else jars_for(classes, version)
+    # Java uses an archive only if the path begins with the jars from which the archive was written.
+    path = f"{libraries}/*" if classes is None else f"{libraries}/*:{classes}"
+    if jvm is TOOL_JVM and libraries.parent == CACHE and CLIENT_CLASSES.exists():
+        jvm = [*jvm, f"-XX:SharedArchiveFile={CLIENT_CLASSES}"]
     logging = f"-Dlog4j2.configurationFile={HERE / 'kafka/log4j2.yaml'}"
     return [
         "java",
