@@ -101,9 +101,10 @@ def faults(server, cluster, disks, crowded):
     fires("ScrapeProblem", third.kill)
     for name in ("FencedBrokers", "OfflinePartitions", "UnderReplicatedPartitions", "UnderMinIsrPartitionCount"):
         fires(name)
+    # Only leaders report waits. Those of `orders` have too few replicas in sync until the third node is back.
+    fires("PartitionNeedsAttention")
     fires("NodeRestarts", lambda: restart(server, third))
     fires("OfflineLogDirectoryCount", disks.lose)
-    fires("PartitionNeedsAttention")
     fires("KafkaRunningOutOfSpace", crowded.fill)
     fires("ConsumerGroupLag", lambda: lag(cluster))
     fires("AbnormalControllerState", cluster.controllers[0].kill)

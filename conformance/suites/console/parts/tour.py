@@ -104,10 +104,10 @@ def without_script(tab: Tab) -> None:
             visit(tab, path, pattern)
     with tab.case("without JavaScript, a search works, and no button is seen that would need it"):
         tab.open("/topics/orders/records")
-        tab.summary("Filters").click()
         tab.fill({"Key": "order-7"})
         tab.press("Search")
         equal([row[3] for row in tab.cells()], ["order-7"], "the keys")
+        tab.summary("Filters").click()
         equal(tab.page.get_by_role("button").all_inner_texts(), ["Log out", "Search", "Apply the filters"], "the buttons")
 
 
