@@ -14,6 +14,16 @@ def text(word: str) -> bytes:
     return struct.pack(">h", len(word)) + word.encode()
 
 
+def varint(number: int) -> bytes:
+    """An unsigned number, seven bits in each byte."""
+    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
+
+
+def compact(word: bytes) -> bytes:
+    """A string as flexible versions have it."""
+    return varint(len(word) + 1) + word
+
+
 class RawClient:
     """One connection, which may have TLS and may log in by PLAIN."""
 

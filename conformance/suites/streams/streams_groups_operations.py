@@ -2,16 +2,21 @@
 
 import contextlib
 import pathlib
+import struct
 from collections.abc import Callable
 from typing import Any
 
 from harness import processes
 from harness.checks import case, equal, titled, true
-from harness.clients.streams import OFFSETS, PARTITIONS, SECONDS, Application, StreamsCluster
+from harness.clients.raw_client import RawClient, compact, varint
+from harness.clients.streams import OFFSETS, SECONDS, Application, StreamsCluster
 from harness.nodes import kafka, moves
 
 MILENA_ONLY = "tests drains, balancing and a full disk of Milena's brokers"
 GROUP = "counter"
+STREAMS_GROUP_HEARTBEAT = 88
+# Names of subtopologies, with 600 kB in all.
+LONG_NAMES = [b"%02d" % number * 15_000 for number in range(20)]
 SETTINGS = {"offsets.topic.num.partitions": 1, "auto.leader.rebalance.enable": "false", "min.insync.replicas": 1}
 FACTORS = ("default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor")
 
@@ -21,7 +26,7 @@ def run(_world: Any) -> None:
     play("beside Kafka", StreamsCluster(["milena", "oracle"], ["milena"], overrides=SETTINGS), hands_over_warm_up)
     cluster = StreamsCluster(["milena"] * 2, (), overrides=SETTINGS | dict.fromkeys(FACTORS, 1))
     moves.on_small_disk(cluster.broker(2))
-    play("a small disk", cluster, full_disk, small_batches)
+    play("a small disk", cluster, full_disk, large_assignment)
 
 
 def play(title: str, cluster: StreamsCluster, *scenarios: Callable[[Application], None]) -> None:
@@ -103,21 +108,22 @@ def full_disk(application: Application) -> None:
         application.counts_on()
 
 
-def small_batches(application: Application) -> None:
-    limit = lambda size: application.tool(
-        "kafka-configs", "--alter", "--topic", OFFSETS, "--add-config", f"max.message.bytes={size}"
-    )
-    application.configure("streams.session.timeout.ms=10000")
-    application.settled()
-    with case("an assignment that does not fit into a batch is refused with the name of the limit"):
-        limit(300)
-        application.configure("streams.num.standby.replicas=1")
-        processes.wait_until(application.failures, SECONDS, "a refusal", pause=0.2)
-        true("max.message.bytes" in (failure := application.failures()[0]), failure)
-    with case("with a higher limit, the application goes on where it was"):
-        application.close()
-        limit(1_000_000)
-        for name in "cd":
-            application.start(name)
-        equal(sum(len(it.standby) for it in application.settled().values()), PARTITIONS, "the number of standby tasks")
-        application.counts_on()
+def large_assignment(application: Application) -> None:
+    with RawClient(application.coordinator().port) as client:
+        with case("an assignment that does not fit into a batch is refused with the name of the limit, and other groups go on"):
+            processes.wait_until(lambda: b"max.message.bytes" in join_large_group(client), SECONDS, "a refusal", pause=0.2)
+            application.counts_on()
+        with case("with a higher limit, the member gets its tasks"):
+            application.tool("kafka-configs", "--alter", "--topic", OFFSETS, "--add-config", "max.message.bytes=4000000")
+            processes.wait_until(lambda: LONG_NAMES[-1] in join_large_group(client), SECONDS, "the tasks", pause=0.2)
+
+
+def join_large_group(client: RawClient) -> bytes:
+    """The answer to a first heartbeat. The topology fits into a batch; the assignment has each of its names twice."""
+    empty_list, null, no_tags = b"\1", b"\0", b"\0"
+    member = compact(b"large") + compact(b"member") + struct.pack(">ii", 0, 0) + null * 2 + struct.pack(">i", 60_000)
+    parts = [compact(name) + varint(2) + compact(b"words") + empty_list * 5 + no_tags for name in LONG_NAMES]
+    topology = struct.pack(">bi", 1, 0) + varint(len(parts) + 1) + b"".join(parts) + no_tags
+    # No tasks, the process, no endpoint, no tags of the client, no offsets, and no shutdown.
+    rest = empty_list * 3 + compact(b"process") + b"\xff" + empty_list + null * 2 + b"\0"
+    return client.ask(STREAMS_GROUP_HEARTBEAT, 0, no_tags + member + topology + rest + no_tags)
