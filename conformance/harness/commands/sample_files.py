@@ -19,6 +19,7 @@ import re
 import struct
 from collections.abc import Iterable, Iterator
 
+from harness.clients import raw_client
 from harness.nodes import kafka
 
 CRATES = kafka.HERE.parent / "crates"
@@ -207,10 +208,7 @@ def sized(content: bytes) -> bytes:
 
 
 def varint(number: int) -> bytes:
-    rest, encoded = number << 1 ^ number >> 63, b""
-    while rest > 0x7F:
-        rest, encoded = rest >> 7, encoded + bytes([rest & 0x7F | 0x80])
-    return encoded + bytes([rest])
+    return raw_client.varint(number << 1 ^ number >> 63)
 
 
 def crc32c(content: bytes) -> int:
