@@ -33,6 +33,9 @@ def run(world: Any) -> None:
     play("an unclean election", TieredCluster([world.target] * 3, (world.target,), overrides=LENIENT_LEDGER), diverges)
     if world.target == "milena":
         play("a broker leaves", TieredCluster(["milena"] * 4), shrinks)
+        of_kafka = TieredCluster(["oracle"] * 2)
+        of_kafka.broker(2).settings["remote.log.storage.system.enable"] = "false"
+        play("a broker of Kafka without a store", of_kafka, lacks_store)
         with Seaweed({"kafka": ["Read", "Write", "List"]}) as server, StoreProxy(server.ports["s3.port"]) as proxy:
             play("a small disk", with_small_disk(Bucket(server, proxy.url)), fills, proxy)
 
@@ -63,6 +66,22 @@ def changes_hands(cluster: TieredCluster, target: str) -> None:
             equal(kcat.consume(cluster, "transacted"), committed * start, "the committed records")
             cluster.write("t", end, end := end + 3)
             cluster.await_offsets("t", start, end - 1, end - 2, end)
+
+
+def lacks_store(cluster: TieredCluster) -> None:
+    """Kafka's controller accepts all of these requests, so only the commands can refuse them."""
+    filled(cluster, "t", [1])
+    for words, reason in [
+        ("partition reassign t-0=2", "broker 2 has remote.log.storage.system.enable=false"),
+        ("node drain 1", "t: tiered, and too few other brokers"),
+        ("topic delete __remote_log_metadata", "remote.storage.enable=true, such as t"),
+    ]:
+        with case(f"milena {words} is refused"):
+            line, environment = moves.command(cluster, *words.split())
+            done = processes.finish(line, environment=environment)
+            true(done.returncode == 4 and reason in done.stderr.decode(), f"{done.returncode}: {done.stderr!r}")
+    with case("the topic is still read"):
+        cluster.is_read("t", 0, 6)
 
 
 class SecuredTieredCluster(SecuredCluster, TieredCluster):

@@ -13,6 +13,8 @@ use crate::caller::Caller;
 use crate::moves::look::{Look, without};
 use crate::moves::work::Work;
 use crate::moves::{MoveArguments, carry_out, copies, refusal, some_of, stall, stop, throttle};
+use crate::refusals;
+use crate::tiering::HAS_STORE;
 
 /// The options.
 #[derive(Args, Clone, Debug)]
@@ -68,7 +70,7 @@ async fn even_out(
         let count = words::counted(look.reassignments.len(), "partition");
         return Err(refusal(format!("the moves of {count} are under way: milena balance --wait, or --stop")));
     }
-    let load = look.load(admin).await?;
+    let load = look.load_for_plan(admin).await?;
     let is_missed = |id| load.partitions.iter().any(|partition| partition.replicas.contains(&id));
     let down = load
         .brokers
@@ -85,6 +87,10 @@ async fn even_out(
     let plan = balance::even_out(&load);
     let work = Work::of_plan(&plan);
     caller.show(&arguments.change.ask, work.report(look, Some(&plan), arguments))?;
+    let without_store = some_of(load.brokers.iter().filter(|it| it.lacks_store).map(|it| it.id));
+    if !without_store.is_empty() {
+        caller.warn(format!("node {without_store} gets no tiered partition, because of {HAS_STORE}=false"));
+    }
     let behind = load.partitions.iter().filter(|partition| partition.health != Health::InSync).count();
     if behind > 0 {
         caller.advise(format!(
@@ -162,17 +168,20 @@ async fn undo(
     run(admin, caller, look, back, arguments).await
 }
 
-/// Refuses an undo that would have to copy a partition without a leader, or to a broker that is not in service. The note of the last moves
-/// then stays, so that the whole undo can be repeated.
+/// Refuses an undo that would have to copy a partition without a leader, or to a broker that is not in service or lacks the store. The
+/// note of the last moves then stays, so that the whole undo can be repeated.
 async fn expect_way_back(admin: &Admin, look: &Look, back: &Work) -> Result<(), Failure> {
     let load = look.load(admin).await?;
     let now: BTreeMap<_, _> = load.partitions.iter().map(|it| (&it.name, it)).cold_collect();
-    let arrived = back.moves.iter().filter(|it| !look.reassignments.contains_key(&it.partition));
-    let of_moves = arrived.filter_map(|it| {
-        let targets = without(&it.to, &it.from);
-        let now =
-            now.get(&it.partition).filter(|now| same(&now.replicas, &it.from) && !targets.is_empty())?;
-        stall::obstacle(look, &it.partition, now.leader.is_some(), &targets)
+    let arrived = Vec::from_iter(back.moves.iter().filter(|it| {
+        !look.reassignments.contains_key(&it.partition)
+            && now.get(&it.partition).is_some_and(|now| same(&now.replicas, &it.from))
+    }));
+    let targets = arrived.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).cold_collect();
+    refusals::of_moving(admin, &targets).await?.into_values().collect::<Result<(), _>>()?;
+    let of_moves = arrived.iter().filter_map(|it| {
+        let targets = Some(without(&it.to, &it.from)).filter(|targets| !targets.is_empty())?;
+        stall::obstacle(look, &it.partition, now[&it.partition].leader.is_some(), &targets)
     });
     let of_shifts =
         back.shifts.iter().filter_map(|it| stall::obstacle(look, &it.partition, true, &[it.node]));
@@ -200,7 +209,7 @@ pub(crate) async fn run(
     arguments: &MoveArguments,
 ) -> Result<(), Failure> {
     if arguments.change.dry_run {
-        return carry_out::preview(admin, &work, arguments.rate()).await;
+        return carry_out::check_rights(admin, &work, arguments.rate()).await;
     }
     carry_out::begin_undoably(admin, caller, look, &work, arguments.rate()).await?;
     if work.is_empty() {

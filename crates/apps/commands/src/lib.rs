@@ -48,6 +48,7 @@ mod rights;
 pub mod security;
 mod separator;
 pub mod snapshot;
+mod tiering;
 pub mod top;
 pub mod topic;
 mod topic_partition;

@@ -16,6 +16,7 @@ use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, REMOTE_LOG_METADATA_
 use crate::connect::with_short_timeouts;
 use crate::replicas::{MIN_IN_SYNC, TopicReplicas, Trouble};
 use crate::rights::{self, DELETE, Right, WRITE};
+use crate::tiering::{Tiering, tiered_among};
 
 const INTERNAL: &str = "it is an internal topic, whose records only the brokers change";
 
@@ -32,7 +33,7 @@ pub(crate) async fn of_deleting_topics(
     }
     if topics.contains_key(REMOTE_LOG_METADATA_TOPIC) {
         let all = Vec::from_iter(admin.list_topics().await?.into_iter().map(|topic| topic.name));
-        if let Some(tiered) = tiered(admin, &all).await.first() {
+        if let Some(tiered) = tiered_among(admin, &all).await.first() {
             let reason = format!(
                 "it lists the remote segments of topics with remote.storage.enable=true, such as {tiered}"
             );
@@ -50,47 +51,26 @@ pub(crate) async fn of_moving(
     admin: &Admin,
     moves: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
 ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
-    const KEY: &str = "remote.log.storage.system.enable";
     let names: BTreeSet<String> = moves.keys().map(|it| it.topic.to_string()).cold_collect();
-    let tiered = tiered(admin, &Vec::from_iter(names)).await;
-    let mut refusals = Outcomes::new();
-    if tiered.is_empty() {
+    let names = Vec::from_iter(names);
+    let running = admin.describe_cluster(FencedBrokers::Excluded).await?.nodes;
+    let mut targets = Vec::from_iter(running.iter().map(|broker| broker.id));
+    targets.retain(|id| moves.values().flatten().any(|to| to.contains(id)));
+    let (tiering, mut refusals) = (Tiering::read(admin, &names, targets).await, Outcomes::new());
+    if tiering.without_store.is_empty() {
         return Ok(refusals);
     }
-    let mut lacking = Vec::new();
-    for broker in admin.describe_cluster(FencedBrokers::Excluded).await?.nodes {
-        let is_target = moves.values().flatten().any(|to| to.contains(&broker.id));
-        if is_target
-            && broker_setting(&with_short_timeouts(admin), broker.id, KEY).await.as_deref() == Some("false")
-        {
-            lacking.push(broker.id);
-        }
-    }
-    for topic in admin.describe_topics(&tiered).await?.into_values().flatten() {
+    for topic in admin.describe_topics(&names).await?.into_values().flatten() {
         for now in &topic.partitions {
             let partition = TopicPartition::new(topic.name.as_str(), now.index);
-            let Some(Some(to)) = moves.get(&partition) else { continue };
-            if let Some(id) = lacking.iter().find(|id| to.contains(id) && !now.replicas.contains(id)) {
-                let subject = partition.to_string();
-                let message = Some(format!("the topic is tiered, and broker {id} has {KEY}=false"));
-                refusals.insert(
-                    partition,
-                    Err(ClientError::Topic { subject, code: ErrorCode::InvalidConfig, message }),
-                );
+            if let Some(Some(to)) = moves.get(&partition)
+                && let Err(refusal) = tiering.check(&partition, &now.replicas, to)
+            {
+                refusals.insert(partition, Err(refusal));
             }
         }
     }
     Ok(refusals)
-}
-
-/// The topics among `names` that are known to be tiered.
-async fn tiered(admin: &Admin, names: &[String]) -> Vec<String> {
-    if names.is_empty() {
-        return Vec::new();
-    }
-    let mut values = admin.topic_config_values(names, "remote.storage.enable").await.unwrap_or_default();
-    values.retain(|name, value| value == "true" && !config::INTERNAL_TOPICS.contains(&name.as_str()));
-    values.into_keys().collect()
 }
 
 /// Describes the topics in which DeleteRecords is allowed, and has the expected errors for the others.

@@ -25,6 +25,7 @@ fn cluster(used: u64) -> ClusterLoad {
         rack: Some(format!("rack-{}", id % 3)),
         availability: Availability::Serving,
         room: u64::MAX,
+        lacks_store: false,
     };
     let partition = |number: u64| {
         let replicas = (0..3).map(|at| NodeId((3 * below(used / 3) + (number + at) % 3) as i32)).collect();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use metadata::MetadataImage;
+use metadata::{ConfigResource, MetadataImage, NO_REMOTE_STORAGE};
 use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
 use types::{NodeId, TopicPartition};
 
@@ -24,6 +24,8 @@ pub struct Broker {
     pub availability: Availability,
     /// The maximum number of bytes that a plan may move to the broker.
     pub room: u64,
+    /// Whether the broker is known to have no remote storage. Such a broker gets no tiered partition.
+    pub lacks_store: bool,
 }
 
 /// Whether a broker can get replicas.
@@ -47,6 +49,8 @@ pub struct Partition {
     /// The broker that leads the partition now; `None` if there is no leader, or if the plan need not elect preferred leaders.
     pub leader: Option<NodeId>,
     pub health: Health,
+    /// Whether the topic has `remote.storage.enable=true`.
+    pub is_tiered: bool,
     /// The size of the largest replica, in bytes.
     pub bytes: u64,
     /// The bytes per second that are written to the partition and read from it. `bytes_in` is the highest rate among the replicas, and
@@ -70,10 +74,24 @@ pub enum Health {
     Offline,
 }
 
+/// Whether a topic with this `value` of `remote.storage.enable` is tiered. The setting has no effect on internal topics.
+pub fn is_tiered(topic: &str, value: &str) -> bool {
+    value.trim().eq_ignore_ascii_case("true") && !config::INTERNAL_TOPICS.contains(&topic)
+}
+
 impl Partition {
     /// A partition whose load is not known yet.
     pub fn new(name: TopicPartition, replicas: Vec<NodeId>, health: Health) -> Self {
-        Self { name, replicas, leader: None, health, bytes: 0, rates: Rates::default(), cpu: 0.0 }
+        Self {
+            name,
+            replicas,
+            leader: None,
+            health,
+            is_tiered: false,
+            bytes: 0,
+            rates: Rates::default(),
+            cpu: 0.0,
+        }
     }
 }
 
@@ -101,13 +119,17 @@ impl ClusterLoad {
                 (true, true) => Availability::Serving,
             },
             room: u64::MAX,
+            lacks_store: broker.supported_features.contains_key(NO_REMOTE_STORAGE),
         });
         let partitions = image.topics.iter().flat_map(|topic| {
-            topic.partitions.iter().map(|(index, it)| {
+            let setting = image.configs.of(&ConfigResource::topic(&*topic.name)).get("remote.storage.enable");
+            let is_tiered = setting.is_some_and(|value| is_tiered(&topic.name, value));
+            topic.partitions.iter().map(move |(index, it)| {
                 let health =
                     Health::of(it.leader.is_some(), it.is_reassigning(), it.replicas.len(), it.isr.len());
                 let staying = it.replicas.iter().copied().filter(|id| !it.removing_replicas.contains(id));
-                Partition::new(TopicPartition::new(topic.name.clone(), *index), staying.collect(), health)
+                let name = TopicPartition::new(topic.name.clone(), *index);
+                Partition { is_tiered, ..Partition::new(name, staying.collect(), health) }
             })
         });
         Self { brokers: brokers.collect(), partitions: partitions.collect() }

@@ -69,21 +69,42 @@ impl<'a> Layout<'a> {
                 .unwrap_or(at),
         };
         let mut brokers: Vec<BrokerState> = cluster.brokers.iter().enumerate().map(place).collect();
+        let is_shared = Vec::from_iter(
+            brokers.iter().zip(&cluster.brokers).map(|(place, it)| place.takes || leaving.contains(&it.id)),
+        );
+        let mut tiered = Load::default();
         for (partition, of_partition) in replicas.iter().enumerate() {
             for (position, broker) in of_partition.iter().enumerate() {
                 if let Some(broker) = *broker {
-                    brokers[broker].load = brokers[broker].load + weight(cluster, partition, position);
+                    let weight = weight(cluster, partition, position);
+                    brokers[broker].load = brokers[broker].load + weight;
+                    if cluster.partitions[partition].is_tiered && is_shared[broker] {
+                        tiered = tiered + weight;
+                    }
                 }
             }
         }
-        let is_shared = |at: usize| brokers[at].takes || leaving.contains(&cluster.brokers[at].id);
-        let shared = (0..brokers.len()).filter(|at| is_shared(*at));
+        let shared = (0..brokers.len()).filter(|at| is_shared[*at]);
         let total = shared.fold(Load::default(), |total, at| total + brokers[at].load);
         let takers = brokers.iter().filter(|place| place.takes).count();
-        let topics = TopicSpread::new(cluster, &replicas, &is_shared, takers);
-        let baseline = Baseline::new(total, takers, &cluster.partitions, tolerance);
+        let topics = TopicSpread::new(cluster, &replicas, &|at| is_shared[at], takers);
+        // Only brokers with a store share the tiered load, so they may be unable to come down to the mean of all brokers.
+        let with_store =
+            brokers.iter().zip(&cluster.brokers).filter(|(place, it)| place.takes && !it.lacks_store);
+        let mean = total.shared_by(takers).with(tiered.shared_by(with_store.count()), f64::max);
+        let baseline = Baseline::new(mean, &cluster.partitions, tolerance);
         brokers.iter_mut().for_each(|place| place.cost = baseline.cost(place.load));
         Self { cluster, baseline, brokers, replicas, topics }
+    }
+
+    /// Whether the broker takes replicas, and has none of this partition.
+    pub(crate) fn is_free(&self, broker: usize, partition: usize) -> bool {
+        self.brokers[broker].takes && !self.replicas[partition].contains(&Some(broker))
+    }
+
+    /// False for a tiered partition and a broker without remote storage.
+    pub(crate) fn can_serve(&self, broker: usize, partition: usize) -> bool {
+        !(self.cluster.partitions[partition].is_tiered && self.cluster.brokers[broker].lacks_store)
     }
 
     /// Chooses a new broker for the replica at index `position` of the partition's replica list. The choice has two steps: first the racks
@@ -108,7 +129,7 @@ impl<'a> Layout<'a> {
         let least_burden = self.topics.least_burden(partition, moved);
         let mut best: Option<Candidate> = None;
         for (broker, to) in self.brokers.iter().enumerate() {
-            if to.takes && to.room >= bytes && !replicas.contains(&Some(broker)) {
+            if to.room >= bytes && self.is_free(broker, partition) && self.can_serve(broker, partition) {
                 let crowding = others_in(to.rack) - crowding;
                 if best.is_some_and(|best| best.crowding < crowding) {
                     continue;
@@ -139,7 +160,7 @@ impl<'a> Layout<'a> {
             + self.topics.relief(partition, LEADERSHIP, leader);
         let price = ELECTION_PRICE * self.baseline.share(weight)[Measure::Leaders];
         let gains = self.replicas[partition].iter().enumerate().skip(1).filter_map(|(position, broker)| {
-            let broker = broker.filter(|at| self.brokers[*at].takes)?;
+            let broker = broker.filter(|at| self.brokers[*at].takes && self.can_serve(*at, partition))?;
             let to = &self.brokers[broker];
             let burden = self.baseline.cost(to.load + weight) - to.cost;
             Some((position, (relief - burden - self.topics.burden(partition, LEADERSHIP, broker)) / price))

@@ -31,7 +31,7 @@ mod plan_test;
 mod throttles;
 mod topic_spread;
 
-pub use cluster_load::{Availability, Broker, ClusterLoad, Health, Partition};
+pub use cluster_load::{Availability, Broker, ClusterLoad, Health, Partition, is_tiered};
 pub use continuous::{Balancer, Step};
 pub use disks::Disks;
 pub use measures::{Load, Measure};

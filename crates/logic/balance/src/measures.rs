@@ -63,7 +63,13 @@ impl Load {
         Self([0.0, 0.0, 0.0, 1.0, partition.rates.bytes_out as f64 + to_followers, partition.cpu])
     }
 
-    fn with(self, other: Self, combine: impl Fn(f64, f64) -> f64) -> Self {
+    /// The part of this load that each of so many brokers gets.
+    pub(crate) fn shared_by(self, brokers: usize) -> Self {
+        Self(self.0.map(|total| total / brokers.max(1) as f64))
+    }
+
+    /// Combines two loads, measure by measure.
+    pub(crate) fn with(self, other: Self, combine: impl Fn(f64, f64) -> f64) -> Self {
         Self(std::array::from_fn(|at| combine(self.0[at], other.0[at])))
     }
 }
@@ -105,9 +111,8 @@ pub(crate) struct Baseline {
 }
 
 impl Baseline {
-    /// Computes the baseline. `total` is the load to distribute, and `brokers` is the number of brokers that share this load.
-    pub(crate) fn new(total: Load, brokers: usize, partitions: &[Partition], tolerance: f64) -> Self {
-        let mean = Load(total.0.map(|total| total / brokers.max(1) as f64));
+    /// Computes the baseline for brokers that should each have the load `mean`.
+    pub(crate) fn new(mean: Load, partitions: &[Partition], tolerance: f64) -> Self {
         let noise = Load(Measure::ALL.map(Measure::noise));
         let scale = mean.with(noise, |mean, noise| 1.0 / mean.max(noise / TOLERANCE));
         let whole =

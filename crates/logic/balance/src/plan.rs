@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use types::{NodeId, TopicPartition};
+use types::{ColdSort, NodeId, TopicPartition};
 
 use crate::layout::Layout;
 use crate::measures::{Load, Measure, TOLERANCE};
@@ -59,6 +59,8 @@ pub enum Obstacle {
     Unassignable(NodeId),
     /// No eligible broker has enough free disk space for the replica.
     NoRoom,
+    /// The partition is tiered, and too few of the other brokers have remote storage.
+    NoStore,
 }
 
 impl Move {
@@ -88,7 +90,7 @@ impl Plan {
             (to != *from).then(|| Move { partition: partition.name.clone(), from: from.clone(), to, bytes })
         });
         let mut moves: Vec<Move> = changed.collect();
-        moves.sort_by(|a, b| a.partition.cmp(&b.partition));
+        moves.cold_sort_by(|a, b| a.partition.cmp(&b.partition));
         let mut plan = Self { moves, mends_racks, ..Self::default() };
         for ((broker, place), before) in brokers.iter().zip(&layout.brokers).zip(before) {
             plan.loads.insert(broker.id, (*before, place.load));
@@ -104,7 +106,7 @@ impl Plan {
     /// Planning assumes that the preferred leaders lead. Where another broker leads, this function books the load of the leadership on that
     /// broker, and plans an election if all replicas are in sync.
     fn add_elections(&mut self, layout: &Layout<'_>) {
-        for (partition, planned) in layout.cluster.partitions.iter().zip(&layout.replicas) {
+        for (index, partition) in layout.cluster.partitions.iter().enumerate() {
             let (Some(leader), Some(&preferred)) = (partition.leader, partition.replicas.first()) else {
                 continue;
             };
@@ -112,8 +114,9 @@ impl Plan {
                 continue;
             }
             let stays = self.moves.binary_search_by(|it| it.partition.cmp(&partition.name)).is_err();
-            let can_lead =
-                partition.health == Health::InSync && planned[0].is_some_and(|at| layout.brokers[at].takes);
+            let can_lead = partition.health == Health::InSync
+                && layout.replicas[index][0]
+                    .is_some_and(|at| layout.brokers[at].takes && layout.can_serve(at, index));
             if stays && can_lead {
                 self.elections.push(partition.name.clone());
             }
@@ -142,7 +145,8 @@ pub fn even_out(cluster: &ClusterLoad) -> Plan {
     let mut movable: Vec<usize> = (0..cluster.partitions.len()).filter(may_move).collect();
     // The partitions are sorted by partition index and then by topic. This order gives a new broker some partitions of every topic, instead
     // of all partitions of a few topics.
-    movable.sort_by_key(|at| (cluster.partitions[*at].name.partition, &cluster.partitions[*at].name.topic));
+    movable
+        .cold_sort_by_key(|at| (cluster.partitions[*at].name.partition, &cluster.partitions[*at].name.topic));
     let mut mends_racks = false;
     for (round, gain_min) in GAINS.into_iter().enumerate() {
         loop {
@@ -177,12 +181,12 @@ pub fn drain(cluster: &ClusterLoad, leaving: &[NodeId]) -> Result<Plan, Vec<(Top
     let before: Vec<Load> = layout.brokers.iter().map(|place| place.load).collect();
     let is_concerned = |at: &usize| cluster.partitions[*at].replicas.iter().any(|id| leaving.contains(id));
     let mut concerned: Vec<usize> = (0..cluster.partitions.len()).filter(is_concerned).collect();
-    concerned.sort_by_key(|at| std::cmp::Reverse(cluster.partitions[*at].bytes));
+    concerned.cold_sort_by_key(|at| std::cmp::Reverse(cluster.partitions[*at].bytes));
     let obstacle =
         |at: &usize| Some((cluster.partitions[*at].name.clone(), leave(&mut layout, *at, leaving).err()?));
     let mut obstacles: Vec<_> = concerned.iter().filter_map(obstacle).collect();
     if !obstacles.is_empty() {
-        obstacles.sort();
+        obstacles.cold_sort();
         return Err(obstacles);
     }
     let had_leader_there = |at: &&usize| leaving.contains(&cluster.partitions[**at].replicas[0]);
@@ -209,10 +213,12 @@ fn leave(layout: &mut Layout<'_>, at: usize, leaving: &[NodeId]) -> Result<(), O
     }
     let positions: Vec<usize> =
         (0..partition.replicas.len()).filter(|it| leaving.contains(&partition.replicas[*it])).collect();
-    let is_free =
-        |broker: &usize| layout.brokers[*broker].takes && !layout.replicas[at].contains(&Some(*broker));
-    if (0..brokers.len()).filter(is_free).count() < positions.len() {
+    let free = || (0..brokers.len()).filter(|broker| layout.is_free(*broker, at));
+    if free().count() < positions.len() {
         return Err(Obstacle::TooFewBrokers(partition.replicas.len()));
+    }
+    if free().filter(|broker| layout.can_serve(*broker, at)).count() < positions.len() {
+        return Err(Obstacle::NoStore);
     }
     for position in positions {
         let to = layout.best_broker(at, position).ok_or(Obstacle::NoRoom)?;

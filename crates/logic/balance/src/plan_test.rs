@@ -24,6 +24,7 @@ fn cluster(brokers: i32, racks: i32, partitions: &[&[i32]]) -> ClusterLoad {
         rack: (racks > 0).then(|| format!("rack-{}", id % racks)),
         availability: Availability::Serving,
         room: u64::MAX,
+        lacks_store: false,
     };
     let partition = |(index, replicas): (i32, &&[i32])| {
         Partition::new(
@@ -221,4 +222,27 @@ fn a_plan_shows_who_leads_and_elects_the_preferred_leaders_that_can_lead() {
     let leaders = plan.loads.values().map(|(before, after)| [before, after].map(|it| it[Measure::Leaders]));
     assert_eq!(leaders.collect::<Vec<_>>(), [[3.0, 2.0], [0.0, 1.0], [0.0, 0.0]]);
     assert_eq!((plan.moves, plan.elections), (vec![], vec![TopicPartition::new("t", 1)]));
+}
+
+#[test]
+fn a_broker_without_a_store_gets_only_partitions_that_are_not_tiered() {
+    let mut cluster = cluster(3, 0, &[&[0][..]; 12]);
+    cluster.brokers[1].lacks_store = true;
+    cluster.partitions[..8].iter_mut().for_each(|partition| partition.is_tiered = true);
+    for plan in [even_out(&cluster), drain(&cluster, &[NodeId(0)]).expect("broker 2 has a store")] {
+        let arriving = plan.moves.iter().filter(|it| it.to == [NodeId(1)]);
+        let indexes = Vec::from_iter(arriving.map(|it| it.partition.partition.0));
+        assert!(indexes.len() >= 3 && indexes.iter().all(|index| *index >= 8), "{indexes:?}");
+    }
+    cluster.brokers[2].lacks_store = true;
+    let obstacles = (0..8).map(|index| (TopicPartition::new("t", index), Obstacle::NoStore));
+    assert_eq!(drain(&cluster, &[NodeId(0)]), Err(obstacles.collect()));
+}
+
+#[test]
+fn an_empty_broker_without_a_store_does_not_unbalance_the_others() {
+    let mut cluster = cluster(5, 0, &[&[0][..], &[1], &[2], &[3]].repeat(25));
+    cluster.brokers[4].lacks_store = true;
+    cluster.partitions.iter_mut().for_each(|partition| partition.is_tiered = true);
+    assert_eq!(even_out(&cluster).moves, []);
 }

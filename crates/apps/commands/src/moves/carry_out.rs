@@ -15,7 +15,7 @@ use super::wait::wait;
 use super::work::Work;
 use super::{cordon, some_of};
 use crate::caller::{Caller, Progress};
-use crate::{refusals, rights};
+use crate::rights;
 
 /// The partitions in one request to the controller: its records have to fit into one batch.
 pub(super) const PARTITIONS_MAX: usize = 1_000;
@@ -28,7 +28,6 @@ pub(crate) async fn begin_undoably(
     work: &Work,
     rate: Rate,
 ) -> Result<(), Failure> {
-    check_targets(admin, work).await?;
     if !work.is_empty() {
         caller.keep_moves(&look.cluster.cluster_id, work.note());
     }
@@ -61,23 +60,8 @@ pub(crate) async fn begin(admin: &Admin, look: &Look, work: &Work, rate: Rate) -
         .map_err(|failure| failure.with("other moves may have begun: milena balance --wait, or --undo"))
 }
 
-/// For a dry run: fails if [`begin_undoably`] would be refused.
-pub(crate) async fn preview(admin: &Admin, work: &Work, rate: Rate) -> Result<(), Failure> {
-    check_targets(admin, work).await?;
-    check_rights(admin, work, rate).await
-}
-
-/// Fails if a broker cannot take one of its new replicas.
-async fn check_targets(admin: &Admin, work: &Work) -> Result<(), Failure> {
-    let moves = work.moves.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).cold_collect();
-    let refusal = refused(refusals::of_moving(admin, &moves).await?).next();
-    refusal.map_or(Ok(()), |it| {
-        Err(it.with("nothing moves: give that broker the settings of the store, or drain it first"))
-    })
-}
-
 /// For a dry run: fails if this user lacks a right that is needed to begin this work at this rate, or to cancel it.
-pub(super) async fn check_rights(admin: &Admin, work: &Work, rate: Rate) -> Result<(), Failure> {
+pub(crate) async fn check_rights(admin: &Admin, work: &Work, rate: Rate) -> Result<(), Failure> {
     // Cordons and throttles are settings of brokers.
     if !work.cordons.is_empty() || copies_records(work) {
         rights::on_cluster(admin, rights::ALTER_CONFIGS).await?;

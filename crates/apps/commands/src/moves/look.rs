@@ -10,6 +10,7 @@ use types::load::{BrokerLoad, DirectoryLoad, ReplicaLoad};
 use types::{NodeId, TopicPartition};
 
 use crate::missing;
+use crate::tiering::Tiering;
 
 /// What the brokers have, and what is being moved.
 pub(crate) struct Look {
@@ -77,8 +78,20 @@ impl Look {
                 false => Availability::Down,
             },
             room: u64::MAX,
+            lacks_store: false,
         }));
         load.add_reports(&self.reports);
+        Ok(load)
+    }
+
+    /// Like [`Self::load`], and also marks the tiered partitions and the brokers without a store.
+    pub(crate) async fn load_for_plan(&self, admin: &Admin) -> Result<ClusterLoad, ClientError> {
+        let mut load = self.load(admin).await?;
+        let mut names = Vec::from_iter(load.partitions.iter().map(|it| it.name.topic.to_string()));
+        names.dedup();
+        let tiering = Tiering::read(admin, &names, self.reports.keys().copied().collect()).await;
+        load.partitions.iter_mut().for_each(|it| it.is_tiered = tiering.topics.contains(&*it.name.topic));
+        load.brokers.iter_mut().for_each(|it| it.lacks_store = tiering.without_store.contains(&it.id));
         Ok(load)
     }
 }

@@ -1,6 +1,7 @@
 //! Cancels moves. What has arrived stays where it is.
 
 use std::collections::BTreeMap;
+use std::iter::once;
 
 use balance::Move;
 use client::admin::Admin;
@@ -107,7 +108,7 @@ pub(crate) async fn cancel(admin: &Admin, work: &Work) -> Result<(), Failure> {
         failures.extend(refused(outcomes));
     }
     for Shift { partition, node, from, .. } in &work.shifts {
-        let back: BTreeMap<TopicPartition, String> = [(partition.clone(), from.clone())].into();
+        let back: BTreeMap<TopicPartition, String> = once((partition.clone(), from.clone())).cold_collect();
         failures.extend(refused(admin.alter_replica_log_dirs(*node, &back).await?));
     }
     Failure::of_all(failures)

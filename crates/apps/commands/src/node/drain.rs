@@ -15,6 +15,7 @@ use crate::moves::look::Look;
 use crate::moves::throttle::Rate;
 use crate::moves::work::Work;
 use crate::moves::{MoveArguments, carry_out, cordon, refusal, some_of, stop};
+use crate::tiering::HAS_STORE;
 
 #[derive(Args, Clone, Debug)]
 pub struct DrainArguments {
@@ -50,7 +51,7 @@ pub(crate) fn drain(arguments: &DrainArguments, caller: &Caller<'_>) -> Result<(
         }
         caller.show(&moving.change.ask, work.report(&look, Some(&plan), moving))?;
         if moving.change.dry_run {
-            return carry_out::preview(admin, &work, moving.rate()).await;
+            return carry_out::check_rights(admin, &work, moving.rate()).await;
         }
         carry_out::begin_undoably(admin, caller, &look, &work, moving.rate()).await?;
         let (nodes, rate) = (nodes.clone(), moving.rate());
@@ -106,7 +107,7 @@ fn leaving(look: &Look, nodes: &[NodeId]) -> Work {
 }
 
 async fn plan(admin: &Admin, look: &Look, nodes: &[NodeId]) -> Result<Plan, Failure> {
-    let load = look.load(admin).await?;
+    let load = look.load_for_plan(admin).await?;
     // One that was unregistered too early may still be named by partitions.
     let is_named = |node: &&NodeId| load.partitions.iter().any(|partition| partition.replicas.contains(node));
     nodes.iter().filter(|node| !is_named(node)).try_for_each(|node| look.expect_broker(*node))?;
@@ -130,6 +131,7 @@ fn cannot_leave(obstacles: &[(TopicPartition, Obstacle)]) -> String {
             Obstacle::Moving => "another move is under way; milena balance --wait".to_owned(),
             Obstacle::Unassignable(node) => format!("node {node} has a replica, and is cordoned or unregistered; drain it, too"),
             Obstacle::NoRoom => "no other broker has room; milena node disks".to_owned(),
+            Obstacle::NoStore => format!("tiered, and too few other brokers have {HAS_STORE}=true"),
         };
         format!("\n  {}: {why}", some_of(topics))
     });

@@ -6,7 +6,8 @@ use client::admin::{Admin, Effect, FencedBrokers, NodeDescription, PartitionDesc
 use terminal::failure::{Failure, FailureClass};
 use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
 
-use crate::{missing, refusals, rights};
+use crate::tiering::Tiering;
+use crate::{missing, rights};
 
 /// Gives each partition of the topics `factor` replicas. New ones are copied in the background.
 pub(super) async fn alter(
@@ -27,16 +28,18 @@ pub(super) async fn alter(
     let (described, mut failures) = missing::settle(admin, admin.describe_topics(topics).await?).await;
     let mut placement = Placement::new(&cluster.nodes);
     described.iter().flat_map(|(_, topic)| &topic.partitions).for_each(|it| placement.note(it));
+    let tiering = Tiering::read(admin, topics, cluster.nodes.iter().map(|node| node.id).collect()).await;
     let mut moves = BTreeMap::new();
     for (name, topic) in &described {
         for partition in &topic.partitions {
-            let replicas = placement.replicas(partition, factor);
+            let replicas = placement.replicas(partition, factor, tiering.unfit_for(name));
             if replicas != partition.replicas {
-                moves.insert(TopicPartition::new(name.as_str(), partition.index), Some(replicas));
+                let name = TopicPartition::new(name.as_str(), partition.index);
+                tiering.check(&name, &partition.replicas, &replicas)?;
+                moves.insert(name, Some(replicas));
             }
         }
     }
-    refusals::of_moving(admin, &moves).await?.into_values().collect::<Result<(), _>>()?;
     if is_dry_run && !moves.is_empty() {
         rights::on_cluster(admin, rights::ALTER).await?;
     }
@@ -68,8 +71,8 @@ impl Placement {
     }
 
     /// The new replicas of the partition. Existing ones keep their order, and so the preferred leader. If there are too many,
-    /// replicas that are not in sync are removed first, and then the last ones.
-    fn replicas(&mut self, partition: &PartitionDescription, factor: usize) -> Vec<NodeId> {
+    /// replicas that are not in sync are removed first, and then the last ones. An `unfit` broker is chosen only if no other is left.
+    fn replicas(&mut self, partition: &PartitionDescription, factor: usize, unfit: &[NodeId]) -> Vec<NodeId> {
         let mut replicas = partition.replicas.clone();
         while replicas.len() > factor {
             let is_behind = |node: &NodeId| !partition.in_sync_replicas.contains(node);
@@ -81,7 +84,7 @@ impl Placement {
             let others = self.racks.iter().filter(|(node, _)| !replicas.contains(node));
             let next = others.min_by_key(|(node, rack)| {
                 let is_used = rack.as_ref().is_some_and(|rack| used.contains(rack));
-                (is_used, self.replicas.get(*node).copied().unwrap_or(0), **node)
+                (unfit.contains(node), is_used, self.replicas.get(*node).copied().unwrap_or(0), **node)
             });
             let Some((node, _)) = next else { break };
             let node = *node;
@@ -118,7 +121,7 @@ mod tests {
         let topic = fixture::topic(1, &partitions).topic;
         let mut placement = Placement::new(&brokers(racks));
         topic.partitions.iter().for_each(|partition| placement.note(partition));
-        let altered = topic.partitions.iter().map(|partition| placement.replicas(partition, factor));
+        let altered = topic.partitions.iter().map(|partition| placement.replicas(partition, factor, &[]));
         altered.map(|replicas| replicas.into_iter().map(|node| node.0).collect()).collect()
     }
 
@@ -134,6 +137,13 @@ mod tests {
     fn another_rack_is_preferred_to_a_broker_with_fewer_replicas() {
         let racks = [(1, Some("a")), (2, Some("a")), (3, Some("b"))];
         assert_eq!(altered(&racks, 2, &[(&[1], &[1]), (&[3], &[3]), (&[1], &[1])]), [[1, 3], [3, 2], [1, 3]]);
+    }
+
+    #[test]
+    fn a_broker_that_cannot_serve_the_topic_is_passed_over() {
+        let mut placement = Placement::new(&brokers(&[(1, Some("a")), (2, Some("b")), (3, Some("a"))]));
+        let topic = fixture::topic(1, &[(None, &[1], &[1])]).topic;
+        assert_eq!(placement.replicas(&topic.partitions[0], 2, &[NodeId(2)]), [1, 3].map(NodeId));
     }
 
     #[test]

@@ -22,6 +22,8 @@ fn tiered_node(place: &Path) -> Node {
         &directory,
         "rsm.config.harmless=1",
         "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+        // Otherwise the controller moves the ledger when a broker joins, and `balance` refuses to run meanwhile.
+        "milena.replicate.on.growth=false",
         "remote.log.manager.task.interval.ms=20",
         "log.retention.check.interval.ms=20",
         "log.initial.task.delay.ms=0",
@@ -187,12 +189,17 @@ fn no_command_and_no_preview_puts_a_tiered_partition_on_a_broker_without_a_store
     let node = tiered_node(place.path());
     node.done(&words("topic create t -p 4 -r 1 -c remote.storage.enable=true"));
     let _plain = node.joined_by_another();
+    wait_until("node 2 serves", &|| node.answer(&words("node list"))[1]["state"] == "in service");
     node.refused(&words("topic create u -r 2 -c remote.storage.enable=true"), 4, "no remote storage: 2");
-    for line in ["partition reassign t-0=2", "topic alter t --replication-factor 2", "balance"] {
+    for line in ["partition reassign t-0=2", "topic alter t --replication-factor 2"] {
         for line in [&format!("{line} --dry-run"), line] {
             node.refused(&words(line), 4, "broker 2 has remote.log.storage.system.enable=false");
         }
     }
+    node.refused(&words("node drain 1"), 4, "t: tiered, and too few other brokers have");
+    let told = node.ask(&words("balance --dry-run -o json"));
+    assert!(told.code == Some(0) && told.err.contains("node 2 gets no tiered partition"), "{told:?}");
+    assert!(!told.out.contains("\"t-"), "{told:?}");
     assert!(!node.done(&words("config describe topic t")).contains("throttled"));
 }
 

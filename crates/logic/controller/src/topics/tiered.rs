@@ -97,6 +97,8 @@ mod tests {
             .remove(0)
             .result
             .expect("all partitions are placed on broker 1");
+        let load = balance::ClusterLoad::of_image(cluster.controller.image());
+        assert_eq!(balance::even_out(&load).moves, []);
         let moved = Reassignment {
             topic: "new".into(),
             partition: PartitionIndex(0),
