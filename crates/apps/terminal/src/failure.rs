@@ -116,6 +116,11 @@ impl Failure {
         self.class
     }
 
+    /// The code of the first error.
+    pub fn code(&self) -> &'static str {
+        self.code
+    }
+
     /// The code and the message of this error, and of the further ones.
     pub fn each(&self) -> Vec<(&'static str, &str)> {
         let others = self.others.iter().flat_map(Self::each);

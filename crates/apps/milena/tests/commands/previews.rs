@@ -95,13 +95,42 @@ fn a_dry_run_that_would_send_records_checks_the_rights_on_their_topics() {
 }
 
 #[test]
+fn a_dry_run_of_send_back_knows_which_records_are_too_large() {
+    let node = queue(&[]);
+    write_letter(&node);
+    node.done(&words("topic create small -c max.message.bytes=64"));
+    let line = "group send-back workers --all --from dlq --to small";
+    for line in [&format!("{line} --dry-run"), line] {
+        node.refused(&words(line), 4, "MESSAGE_TOO_LARGE");
+    }
+}
+
+#[test]
+fn a_dry_run_of_a_cancellation_checks_the_right_to_remove_throttles() {
+    let node = queue(&AUTHORIZER);
+    node.joined_with(&AUTHORIZER).stop();
+    all_done(
+        &node,
+        &[
+            "partition reassign jobs-0=2",
+            "config set topic jobs follower.replication.throttled.replicas=00:2",
+            "balance --stop --dry-run",
+            "acl allow ANONYMOUS all --topic jobs",
+            "acl deny ANONYMOUS alter-configs --topic jobs",
+        ],
+    );
+    both_refused(&node, "balance --stop", "ALTER_CONFIGS on the topic");
+}
+
+#[test]
 fn a_dry_run_of_throttled_moves_checks_the_rights_on_their_topics() {
     let node = queue(&AUTHORIZER);
-    let _second = node.joined_with(&AUTHORIZER);
     all_done(
         &node,
         &["acl allow ANONYMOUS all --topic jobs", "acl deny ANONYMOUS alter-configs --topic jobs"],
     );
+    let _second = node.joined_with(&AUTHORIZER);
+    until(&node, "node list -o template={name}:{state}", "2:in service");
     node.done(&words("node drain 1 --throttle off --dry-run"));
     both_refused(&node, "node drain 1", "ALTER_CONFIGS on the topic");
 }

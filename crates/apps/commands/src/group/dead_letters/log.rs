@@ -1,6 +1,7 @@
 //! Reads records by their offsets.
 
 use std::collections::VecDeque;
+use std::iter::once;
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use client::producer::Codec;
 use client::{AutoCreate, ClientError};
 use record_formats::for_each_record;
 use terminal::failure::{Failure, FailureClass};
-use types::{ErrorCode, Offset, TopicPartition};
+use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
 
 /// The memory for records that are read ahead: a small batch may be huge after decompression.
 pub(super) const KEPT_BYTES_MAX: usize = 16 << 20;
@@ -71,7 +72,7 @@ async fn offset(
     level: IsolationLevel,
 ) -> Result<i64, ClientError> {
     let listed = admin
-        .list_offsets(&[(partition.clone(), spec)].into(), level)
+        .list_offsets(&once((partition.clone(), spec)).cold_collect(), level)
         .await?
         .into_values()
         .next()

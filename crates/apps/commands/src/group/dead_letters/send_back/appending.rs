@@ -4,13 +4,15 @@ use client::ClientError;
 use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
 use client::producer::repeatable::{self, Fate};
-use client::producer::{Acks, Codec, Compression, HeaderRef};
+use client::producer::{Acks, Codec, Compression, HeaderRef, ProducerRecord};
+use record_formats::sending::TopicRules;
 use terminal::failure::Failure;
 use types::{ColdCollect, ErrorCode, ProducerId, TopicPartition};
 
 use super::Sending;
 use crate::group::dead_letters::batches::{Batches, Entry, letters_of};
 use crate::group::dead_letters::journal::{Announcement, Receipt};
+use crate::group::dead_letters::log::Record;
 use crate::group::dead_letters::outcomes::Outcome;
 use crate::refusals;
 
@@ -60,12 +62,24 @@ impl Sending<'_> {
         ended
     }
 
-    /// For a dry run: notes the outcomes that the rights of this user and the state of the partitions predict.
+    /// For a dry run: notes the outcomes that the rights of this user, and the settings and state of the partitions predict.
     async fn preview(&mut self, mut batches: Batches) {
         while let Some(first) = batches.take_first() {
-            for (TopicPartition { topic, partition }, batch) in first {
-                match refusals::of_writing(self.admin, &topic, Some(partition), Acks::All).await {
-                    Ok(_) => self.note_sent(batch),
+            for (to, batch) in first {
+                if !self.rules.contains_key(&to) {
+                    let rules = refusals::of_writing(self.admin, &to.topic, Some(to.partition), Acks::All);
+                    self.rules.insert(to.clone(), rules.await);
+                }
+                let check = |rules: TopicRules| {
+                    batch.iter().try_for_each(|it| check(rules.clone(), &to.topic, &it.record))
+                };
+                match self.rules[&to].clone().and_then(check) {
+                    Ok(()) => self.note_sent(batch),
+                    Err(refusal)
+                        if batch.len() > 1 && refusal.code() == ErrorCode::MessageTooLarge.name() =>
+                    {
+                        batches.split(to, batch)
+                    }
                     Err(refusal) => self.note_unsent(&batch, &Err(refusal)),
                 }
             }
@@ -143,11 +157,9 @@ impl Sending<'_> {
         announced: &Announcement,
         batch: &[Entry],
     ) -> impl Future<Output = Fate> + use<> {
-        let records = batch.iter().map(|Entry { record, .. }| {
-            let headers =
-                record.headers.iter().map(|(key, value)| HeaderRef { key, value: value.as_deref() });
-            (record.key.as_deref(), record.value.as_deref(), headers.collect())
-        });
+        let records = batch
+            .iter()
+            .map(|Entry { record, .. }| (record.key.as_deref(), record.value.as_deref(), headers_of(record)));
         let task = repeatable::send(
             self.admin.client(),
             (announced.destination(), ProducerId(announced.producer_id)),
@@ -174,6 +186,18 @@ impl Sending<'_> {
             }
         }
     }
+}
+
+fn headers_of(record: &Record) -> Vec<HeaderRef<'_>> {
+    record.headers.iter().map(|(key, value)| HeaderRef { key, value: value.as_deref() }).collect()
+}
+
+/// Fails if the topic would refuse the record. The size of a record that will be compressed is not checked.
+fn check(mut rules: TopicRules, topic: &str, record: &Record) -> Result<(), Failure> {
+    rules.batch_bytes_max.take_if(|_| record.codec.is_some_and(|codec| codec != Codec::None));
+    let (key, value, headers) = (record.key.as_deref(), record.value.as_deref(), &headers_of(record));
+    let record = ProducerRecord { topic, key, value, headers, ..Default::default() };
+    rules.check(&record, io::Clock::System.now_ms())
 }
 
 fn is_too_large(error: &ClientError) -> bool {

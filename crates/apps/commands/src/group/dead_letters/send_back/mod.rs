@@ -14,6 +14,7 @@ use std::time::Duration;
 use clap::{ArgGroup, Args};
 use client::admin::{Admin, TopicDescription};
 use client::producer::{Producer, ProducerConfig};
+use record_formats::sending::TopicRules;
 use terminal::failure::Failure;
 use types::TopicPartition;
 
@@ -83,6 +84,7 @@ pub(crate) fn send_back(arguments: &SendBackArguments, caller: &Caller<'_>) -> R
                 to: None,
                 producer: (!arguments.change.dry_run).then_some(&producer),
                 is_prepared: false,
+                rules: BTreeMap::new(),
                 known: BTreeMap::new(),
                 outcomes: &mut outcomes,
             };
@@ -116,6 +118,8 @@ struct Sending<'a> {
     producer: Option<&'a Producer>,
     /// Whether the topic of receipts has taken a record.
     is_prepared: bool,
+    /// In a dry run: which records each partition takes, or why it takes none.
+    rules: BTreeMap<TopicPartition, Result<TopicRules, Failure>>,
     /// The records that this run or an interrupted one has sent, with the outcome of any further letter that names them. A crash of a
     /// broker may have doubled their letters.
     known: BTreeMap<TopicPartition, BTreeMap<Identity, Outcome>>,
