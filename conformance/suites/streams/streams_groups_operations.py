@@ -18,12 +18,13 @@ STREAMS_GROUP_HEARTBEAT = 88
 # Names of subtopologies, with 600 kB in all.
 LONG_NAMES = [b"%02d" % number * 15_000 for number in range(20)]
 SETTINGS = {"offsets.topic.num.partitions": 1, "auto.leader.rebalance.enable": "false", "min.insync.replicas": 1}
+LONG_SESSIONS = dict.fromkeys(("group.streams.session.timeout.ms", "group.streams.max.session.timeout.ms"), 600_000)
 FACTORS = ("default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor")
 
 
 def run(_world: Any) -> None:
     play("three brokers", StreamsCluster(["milena"] * 3, ["milena"], overrides=SETTINGS | dict.fromkeys(FACTORS, 2)), resizes)
-    play("beside Kafka", StreamsCluster(["milena", "oracle"], ["milena"], overrides=SETTINGS), hands_over_warm_up)
+    play("beside Kafka", StreamsCluster(["milena", "oracle"], ["milena"], overrides=SETTINGS | LONG_SESSIONS), hands_over_warm_up)
     cluster = StreamsCluster(["milena"] * 2, (), overrides=SETTINGS | dict.fromkeys(FACTORS, 1))
     moves.on_small_disk(cluster.broker(2))
     play("a small disk", cluster, full_disk, large_assignment)
@@ -64,15 +65,20 @@ def resizes(application: Application) -> None:
 def hands_over_warm_up(application: Application) -> None:
     milena, oracle = application.cluster.brokers
     with case("Kafka's coordinator finishes a move that Milena's has held back for a warm-up"):
-        application.start("a")
+        owner = application.start("a")
         application.counts_on()
         application.move_coordinator(milena)
         application.configure("streams.num.warmup.replicas=1,streams.task.offset.interval.ms=3600000")
-        application.configure("streams.heartbeat.interval.ms=5000,streams.session.timeout.ms=60000")
+        application.configure("streams.heartbeat.interval.ms=5000")
+        owner.pause()
         joiner = application.start("b")
         is_warming_up = lambda: " WARMUP: " in application.described("--members")
         processes.wait_until(is_warming_up, SECONDS, "a warm-up task", pause=0.1)
         joiner.pause()
+        # The hard case: the owner has reached the newest epoch with all tasks, so only a higher epoch makes Kafka take some away.
+        owner.resume()
+        has_one_epoch = lambda: len({it.epoch for it in application.threads().values()}) == 1
+        processes.wait_until(has_one_epoch, 20, "both members have the same epoch", pause=0.1)
         application.move_coordinator(oracle)
         processes.wait_until(is_warming_up, 20, "Kafka knows the warm-up task", pause=0.1)
         joiner.resume()

@@ -45,10 +45,14 @@ impl StreamsGroupSettings {
     };
 
     /// The settings that affect the assignor, as keys and values for the log.
+    ///
+    /// Kafka does not know the key for warm-ups. When its coordinator takes over, it therefore finds changed settings and raises the group
+    /// epoch, so that each member goes on to its target. Otherwise a member could keep the tasks that a warm-up has held back.
     pub(super) fn assignment_configs(&self) -> BTreeMap<String, String> {
         let standbys = ("num.standby.replicas".to_owned(), self.standby_replicas.to_string());
         let tags = (!self.rack_tags.is_empty())
             .then(|| ("rack.aware.assignment.tags".to_owned(), self.rack_tags.join(",")));
-        [standbys].into_iter().chain(tags).cold_collect()
+        let warmups = (self.warmup_replicas > 0).then(|| ("milena.warmups".to_owned(), "true".to_owned()));
+        [standbys].into_iter().chain(tags).chain(warmups).cold_collect()
     }
 }
