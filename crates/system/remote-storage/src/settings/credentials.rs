@@ -28,7 +28,7 @@ const SOURCES: [(&str, Source); 6] = [
 ];
 
 /// Variables that choose an identity, each with the property of Java that the SDK prefers to the variable.
-const PROPERTIES: [(&str, &str); 10] = [
+const PROPERTIES: [(&str, &str); 11] = [
     ("AWS_PROFILE", "aws.profile"),
     ("AWS_SHARED_CREDENTIALS_FILE", "aws.sharedCredentialsFile"),
     ("AWS_CONFIG_FILE", "aws.configFile"),
@@ -37,6 +37,7 @@ const PROPERTIES: [(&str, &str); 10] = [
     ("AWS_WEB_IDENTITY_TOKEN_FILE", "aws.webIdentityTokenFile"),
     ("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "aws.containerCredentialsPath"),
     ("AWS_CONTAINER_CREDENTIALS_FULL_URI", "aws.containerCredentialsFullUri"),
+    ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", "aws.containerAuthorizationTokenFile"),
     ("AWS_EC2_METADATA_DISABLED", "aws.disableEc2Metadata"),
     ("AWS_EC2_METADATA_SERVICE_ENDPOINT", "aws.ec2MetadataServiceEndpoint"),
 ];

@@ -145,6 +145,19 @@ fn every_key_of_the_stores_of_aivens_plug_in_is_read() {
 }
 
 #[test]
+fn properties_of_java_choose_roles_as_variables_do() {
+    let chosen = |options| origin(&[], &[("KAFKA_OPTS", options), ("AWS_ROLE_ARN", "other")]);
+    assert_eq!(chosen("-Daws.roleArn=own -Daws.webIdentityTokenFile=token"), Ok("the role own".to_owned()));
+    for options in [
+        "-Daws.containerCredentialsPath=/task",
+        "-Daws.containerCredentialsFullUri=http://agent -Daws.containerAuthorizationTokenFile=token",
+    ] {
+        assert_eq!(origin(&[], &[("KAFKA_OPTS", options)]), Ok("the role of this container".to_owned()));
+    }
+    assert!(origin(&[], &[("KAFKA_OPTS", "-Daws.disableEc2Metadata=true")]).is_err());
+}
+
+#[test]
 fn no_other_identity_replaces_the_one_that_is_named() {
     let home = tempfile::tempdir().expect("a temporary directory");
     let file = home.path().join("keys").display().to_string();
