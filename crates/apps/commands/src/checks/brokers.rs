@@ -114,5 +114,7 @@ mod tests {
         assert_eq!(findings[0].evidence, ["node 2 at h:2: refused", "node 4 at h:4"]);
         let help = findings[0].help.as_deref().unwrap_or_default();
         assert!(help.starts_with("start node 4;") && help.ends_with("milena node unregister 2"), "{help}");
+        let help = check(&cluster, &reached, &[NodeId(2), NodeId(4)]).remove(0).help.unwrap_or_default();
+        assert!(help.contains("unregister 2;") && help.ends_with("unregister 4"), "{help}");
     }
 }

@@ -32,8 +32,8 @@ fn a_cluster_that_has_lost_nodes_says_which_and_what_helps() {
     let (of_first, of_third) = (led_by(1), led_by(3));
     third.kill();
 
-    while each(&first.answer(&["node", "list"]), "state")[2] != "fenced" {}
     for node in [&first, &second] {
+        while each(&node.answer(&["node", "list"]), "state")[2] != "fenced" {}
         let troubled = node.answer(&["partition", "list", "--troubled"]);
         let mut states = each(&troubled, "state");
         states.retain(|state| *state != "under-replicated");

@@ -140,12 +140,15 @@ fn balancing_elects_the_leaders_of_its_plan_and_is_not_undone_without_leaders() 
     let await_second =
         |field: &str, value: Value| while first.answer(&["node", "list"])[1][field] != value {};
     await_second("in_sync_replicas", 2.into());
+    // A plan reads the topics from either broker.
+    while second.answer(&["node", "list"])[1]["in_sync_replicas"] != 2 {}
     let plan = first.answer(&["balance"]);
     assert_eq!((&plan["moves"], &plan["elections"]), (&json!([]), &json!(["t-1"])), "{plan}");
     await_second("leaders", 1.into());
 
     first.done(&["partition", "reassign", "t-0=1", "t-1=1"]);
     await_second("replicas", 0.into());
+    while second.answer(&["node", "list"])[1]["replicas"] != 0 {}
     first.done(&["balance"]);
     second.kill();
     await_second("state", "fenced".into());

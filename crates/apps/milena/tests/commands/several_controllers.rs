@@ -6,6 +6,8 @@ use crate::commands::node::{Node, milena, run};
 use crate::commands::ports;
 
 const IDS: [usize; 3] = [1, 2, 3];
+/// With the default interval, a pause of one second would end the short sessions of these tests.
+const FREQUENT_HEARTBEATS: &str = "--override=broker.heartbeat.interval.ms=500";
 const CLUSTER: &str = "Ktree-controllers-0001";
 
 /// Ports for the controllers' listeners: the settings of each node name those of all.
@@ -34,6 +36,7 @@ fn command(verb: &str, directory: &Path, id: usize, ports: [u16; 3], quorum: &st
     for setting in [&format!("node.id={id}"), &listeners, quorum, "broker.session.timeout.ms=3000"] {
         command.args(["--override", setting]);
     }
+    command.arg(FREQUENT_HEARTBEATS);
     command
 }
 
@@ -107,7 +110,7 @@ fn format_dynamic(directory: &Path, ports: [u16; 3]) -> String {
 /// the settings of the quorum from then on.
 fn continue_with_one(directory: &Path, ports: [u16; 3], quorum: &str, alone: &str) {
     let nodes = start(directory, ports, quorum);
-    let broker = nodes[0].joined_by_another();
+    let broker = nodes[0].joined_with(&[FREQUENT_HEARTBEATS]);
     // One replica is left on a broker that runs all the time.
     let create = ["topic", "create", "flights", "-p", "4", "--replication-factor", "4"];
     broker.done(&[&create[..], &["-c", "min.insync.replicas=1"]].concat());
@@ -175,7 +178,7 @@ fn a_controller_that_was_left_behind_continues_with_the_metadata_of_a_broker() {
     let ports = controller_ports();
     let quorum = format_dynamic(directory.path(), ports);
     let mut nodes = start(directory.path(), ports, &quorum);
-    let broker = nodes[0].joined_by_another();
+    let broker = nodes[0].joined_with(&[FREQUENT_HEARTBEATS]);
     nodes.remove(0).stop();
     let create = ["topic", "create", "late", "-p", "3", "--replication-factor", "3"];
     broker.done(&[&create[..], &["-c", "min.insync.replicas=1"]].concat());

@@ -92,12 +92,14 @@ fn every_block_says_what_it_is() {
 #[test]
 fn what_the_pages_show_is_what_the_program_does() {
     let mut blocks = 0;
+    let pages = pages::by_page(|fence| fence.is_run() && fence.page != production::PAGE);
+    // All scripts are written before a shell starts: a process that is forked during a write makes the script "busy".
+    let sessions = Vec::from_iter(pages.into_iter().map(|(page, fences)| (Session::new(&page), fences)));
     // Each page has its own folder and nodes, and mostly waits.
     std::thread::scope(|scope| {
-        for (page, fences) in pages::by_page(|fence| fence.is_run() && fence.page != production::PAGE) {
+        for (mut session, fences) in sessions {
             blocks += fences.len();
             scope.spawn(move || {
-                let mut session = Session::new(&page);
                 fences.iter().for_each(|fence| session.run(fence));
                 session.end();
             });
