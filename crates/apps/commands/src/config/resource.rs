@@ -1,6 +1,6 @@
 //! Resources with keys, on the command line.
 
-use std::collections::BTreeMap;
+use std::iter::once;
 
 use clap::ValueEnum;
 use client::admin::{Admin, ConfigChange, ConfigEntry, ConfigOperation, ConfigResource, ResourceType};
@@ -8,7 +8,7 @@ use config::{KeyFamily, KnownKey, NodeKey};
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Report, Value, View};
-use types::NodeId;
+use types::{ColdCollect, NodeId};
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
@@ -161,7 +161,7 @@ pub(super) fn alter(
         loss::warn_of_settings(admin, caller, std::slice::from_ref(&resource), &changes).await?;
         let is_about_letters = resource.resource_type == ResourceType::Group
             && changes.iter().any(|change| change.name.starts_with("errors.deadletterqueue."));
-        let changes = BTreeMap::from([(resource.clone(), changes)]);
+        let changes = once((resource.clone(), changes)).cold_collect();
         let altered = admin.incremental_alter_configs(&changes, arguments.effect()).await?;
         Failure::of_all(missing::settle(admin, altered).await.1)?;
         if is_about_letters && !arguments.dry_run {

@@ -1,13 +1,14 @@
 //! Finds the partitions that lose records by a change of settings, and warns of the loss.
 
 use std::collections::BTreeMap;
+use std::iter::once;
 use std::time::Duration;
 
 use client::ClientError;
 use client::admin::{Admin, ConfigChange, ConfigEntry, ConfigResource, ConfigSource, Effect, ResourceType};
 use io::Clock;
 use tokio::time::timeout;
-use types::{NodeId, TopicPartition};
+use types::{ColdCollect, NodeId, TopicPartition};
 
 use super::measure::{self, PartitionCut};
 use super::retention::{self, Harm, Layers};
@@ -58,7 +59,7 @@ async fn warn_of_resource(
     let Some(risky) = changes.iter().find(|it| retention::topic_key(&it.name).is_some()) else {
         return Ok(());
     };
-    let request = BTreeMap::from([(resource.clone(), changes.to_vec())]);
+    let request = once((resource.clone(), changes.to_vec())).cold_collect();
     if admin.incremental_alter_configs(&request, Effect::ValidateOnly).await?.values().any(Result::is_err) {
         return Ok(());
     }

@@ -1,6 +1,7 @@
 //! The users, clients or addresses of a quota, on the command line.
 
 use std::collections::BTreeMap;
+use std::iter::once;
 
 use clap::Args;
 use client::admin::{Admin, QuotaEntity, QuotaFilter, QuotaMatch};
@@ -120,7 +121,7 @@ pub(super) fn alter(
     let items = values.keys().map(item).collect();
     caller.ask(&arguments.ask, async |admin| {
         refuse_absent(admin, &entity, &values).await?;
-        let changes = BTreeMap::from([(entity, values)]);
+        let changes = once((entity, values)).cold_collect();
         let altered = admin.alter_quotas(&changes, arguments.effect()).await?;
         let outcomes =
             altered.into_iter().map(|(entity, outcome)| (entity_name(&entity), outcome)).cold_collect();

@@ -2,7 +2,7 @@
 
 mod client_config;
 
-use std::collections::BTreeMap;
+use std::iter::once;
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, ValueHint};
@@ -10,6 +10,7 @@ use client::Secret;
 use client::admin::{ScramAlteration, ScramMechanism, ScramPassword};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
+use types::ColdCollect;
 
 use super::password;
 use crate::arguments::ChangeArguments;
@@ -81,8 +82,8 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
         let written = (arguments.client_config.as_deref())
             .map(|path| client_config::write(path, arguments, text.reveal()))
             .transpose()?;
-        let changes =
-            BTreeMap::from([(arguments.user.clone(), arguments.mechanism.iter().map(alteration).collect())]);
+        let changes = once((arguments.user.clone(), arguments.mechanism.iter().map(alteration).collect()))
+            .cold_collect();
         caller.ask(&change.ask, async |admin| {
             let altered = admin.alter_scram_credentials(&changes).await?;
             Failure::of_all(missing::settle(admin, altered).await.1)

@@ -1,11 +1,14 @@
 //! The page of one record.
 
+use std::iter::once;
+
 use ::record::TimestampType;
 use client::consumer::IsolationLevel;
 use maud::html;
 use record_formats::text_search::TextSearch;
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
+use types::ColdCollect;
 use web::site::Response;
 
 use crate::html::{Page, Place, record};
@@ -123,7 +126,7 @@ fn read(visit: &Visit, reader: &mut Reader<'_>, max: usize) -> Result<Found, Fai
         Some(_) => offset..offset + 1,
     };
     let mut found = None;
-    reader.read(&[(partition, range)].into(), &mut |event| {
+    reader.read(&once((partition, range)).cold_collect(), &mut |event| {
         if let Event::Record(_, record) = event {
             found = Some(Found::of(partition, record, max));
         }

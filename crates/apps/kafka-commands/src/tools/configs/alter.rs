@@ -1,6 +1,7 @@
 //! `kafka-configs --alter`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::once;
 
 use client::admin::{
     Admin, ConfigChange, ConfigOperation, ConfigResource, Effect, QuotaFilter, QuotaMatch, ResourceType,
@@ -117,7 +118,7 @@ async fn resource(admin: &Admin, resource: ConfigResource, changes: &Changes<'_>
     let change = |name: &str, operation| ConfigChange { name: name.to_owned(), operation };
     let deleted = changes.deleted.iter().map(|key| change(key, ConfigOperation::Delete));
     let added = changes.added.iter().map(|(key, value)| change(key, ConfigOperation::Set(value.to_owned())));
-    let changes = BTreeMap::from([(resource, deleted.chain(added).collect())]);
+    let changes = once((resource, deleted.chain(added).collect())).cold_collect();
     all(admin.incremental_alter_configs(&changes, Effect::Apply).await?).map(drop)
 }
 
@@ -179,7 +180,7 @@ async fn quotas(admin: &Admin, entities: &Entities<'_>, changes: &Changes<'_>) -
         QuotaMatch::Exact(name) => (entity_type, Some(name)),
         QuotaMatch::Default | QuotaMatch::Any => (entity_type, None),
     });
-    all(admin.alter_quotas(&BTreeMap::from([(entity.cold_collect(), quotas)]), Effect::Apply).await?)
+    all(admin.alter_quotas(&once((entity.cold_collect(), quotas)).cold_collect(), Effect::Apply).await?)
         .map(drop)
 }
 
@@ -191,7 +192,7 @@ async fn passwords(admin: &Admin, user: &str, changes: &Changes<'_>) -> Outcome 
         alterations.extend(scram(key).map(|mechanism| ScramAlteration { mechanism, password }));
     }
     connect::reach(admin, "alterUserScramCredentials").await?;
-    all(admin.alter_scram_credentials(&BTreeMap::from([(user.to_owned(), alterations)])).await?).map(drop)
+    all(admin.alter_scram_credentials(&once((user.to_owned(), alterations)).cold_collect()).await?).map(drop)
 }
 
 /// `password=TEXT`, or `iterations=COUNT,password=TEXT`.

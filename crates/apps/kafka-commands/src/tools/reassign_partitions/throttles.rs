@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
+use std::iter::once;
 
 use balance::{BROKER_RATES, DIRECTORY_RATE, THROTTLED_RATES, THROTTLED_REPLICAS, ThrottleLists};
 use client::admin::{
@@ -28,7 +29,8 @@ async fn change(
         .iter()
         .zip(operations)
         .map(|(key, operation)| ConfigChange { name: (*key).to_owned(), operation });
-    let changes = BTreeMap::from([(ConfigResource::new(resource_type, name.to_string()), changes.collect())]);
+    let changes =
+        once((ConfigResource::new(resource_type, name.to_string()), changes.collect())).cold_collect();
     all(admin.incremental_alter_configs(&changes, Effect::Apply).await?).map(drop)
 }
 

@@ -1,12 +1,13 @@
 //! `kafka-verifiable-share-consumer`. Like Kafka's, it ends with 0 when reading fails.
 
 use std::collections::BTreeMap;
+use std::iter::once;
 
 use client::ClientError;
 use client::admin::{ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
 use client::share_consumer::{AcknowledgeType, ShareConsumer, ShareRecord};
 use config::Properties;
-use types::TopicPartition;
+use types::{ColdCollect, TopicPartition};
 
 use super::{array, at, event, json, object};
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
@@ -134,10 +135,9 @@ async fn set_reset(options: &Options, properties: Properties) -> Outcome {
             name: "share.auto.offset.reset".to_owned(),
             operation: ConfigOperation::Set(strategy.clone()),
         };
-        let changes = BTreeMap::from([(
-            ConfigResource::new(ResourceType::Group, options.text("group-id")?),
-            vec![change],
-        )]);
+        let changes =
+            once((ConfigResource::new(ResourceType::Group, options.text("group-id")?), vec![change]))
+                .cold_collect();
         all(connect::admin_with(options, properties)?
             .incremental_alter_configs(&changes, Effect::Apply)
             .await?)?;
