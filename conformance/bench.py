@@ -15,7 +15,7 @@ tls         the same as `cpu` through TLS; and for a new connection with a whole
             in rounds of 2,000
 produce, produce-lz4, produce-tls, consume, consume-lz4, consume-tls
             one figure of these three alone
-librdkafka  CPU-seconds for a gigabyte that kcat produces through TLS: records of 1 KB, acks=1, librdkafka's defaults otherwise;
+librdkafka  CPU-seconds for a gigabyte that rdkafka_performance produces through TLS: records of 1 KB, acks=1, defaults otherwise;
             and those of a bare loop that only receives, decrypts and appends
 cold        CPU-seconds and rate for N megabytes that kcat consumes after they were evicted from the page cache, with one
             partition and with eight
