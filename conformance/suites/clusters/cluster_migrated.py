@@ -9,6 +9,7 @@ import time
 
 from harness import processes
 from harness.checks import case, equal, titled, true
+from harness.clients import kcat
 from harness.costs import failovers
 from harness.faults import cluster_faults
 from harness.faults.cluster_load import FED, RECORDED, Load
@@ -32,6 +33,7 @@ def run(world):
 def play(cluster, target):
     with case("the cluster has settings and a topic of its own"):
         cluster.create_topic(BEFORE, [[1, 2, 3]], retention_ms=7_000_000)
+        kcat.produce(cluster, BEFORE, [b"old"])
         every_broker = ("--bootstrap-server", cluster.bootstrap, "--entity-type", "brokers", "--entity-default")
         kafka.tool("kafka-configs", *every_broker, "--alter", "--add-config", "log.cleaner.threads=2")
     known = settings(cluster)

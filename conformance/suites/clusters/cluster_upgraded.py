@@ -14,6 +14,7 @@ from collections.abc import Iterator
 
 from harness import processes
 from harness.checks import case, equal, titled, true
+from harness.clients import kcat
 from harness.faults.cluster_load import FED, RECORDED, Load
 from harness.nodes import brokers, earlier, kafka
 from harness.nodes.clusters import Cluster, Member
@@ -40,6 +41,7 @@ def run(world):
 
 def play(cluster: Cluster, old: str) -> None:
     cluster.create_topic(BEFORE, [[1, 2, 3]], retention_ms=7_000_000)
+    kcat.produce(cluster, BEFORE, [b"old"])
     levels = features(cluster)
     load = Load(cluster)
     try:
@@ -84,6 +86,7 @@ def roll(cluster: Cluster, load: Load, program: str | None, levels: dict[str, in
         equal(features(cluster), levels, "levels of features")
         [topic] = answer(cluster, "topic", "describe", BEFORE)
         equal(topic["configs"].get("retention.ms"), "7000000", "the topic's setting")
+        equal(kcat.consume(cluster, BEFORE), [b"old"], "the topic's records")
 
 
 def features(cluster: Cluster) -> dict[str, int]:

@@ -1,6 +1,9 @@
-"""`send-back` is killed, and the broker with the dead letters refuses them, is paused, or has a full disk."""
+"""A leader restarts, `send-back` is killed, and the broker with the dead letters refuses them, is paused, or has a full disk."""
 
+import base64
 import pathlib
+import re
+import struct
 import subprocess
 from typing import Any
 
@@ -8,18 +11,47 @@ from harness import processes
 from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.clients.queues import SECONDS, Queue
+from harness.clients.raw_client import RawClient, compact
 from harness.nodes import moves
 from harness.nodes.clusters import Cluster
 from suites.share_groups.share_groups_operations import HAS_LETTERS, SETTINGS, play, with_letters
 
+SHARE_FETCH, SHARE_ACKNOWLEDGE = 78, 79
+SHARE_SESSION_NOT_FOUND = 122
+
 
 def run(world: Any) -> None:
-    play("one node", Cluster([world.target], (), overrides=SETTINGS), *[killed_send_back] * HAS_LETTERS)
+    play("one node", Cluster([world.target], (), overrides=SETTINGS), old_session, *[killed_send_back] * HAS_LETTERS)
     # Kafka gives up on a letter that it cannot write for some seconds, and ends if its disk is full.
     if world.target == "milena" and HAS_LETTERS:
         cluster = Cluster(["milena"] * 2, (), overrides={**SETTINGS, "offsets.topic.replication.factor": 1})
         moves.on_small_disk(cluster.broker(2))
         play("letters on another broker", cluster, place_coordinators, refused, paused, full_disk)
+
+
+def old_session(cluster: Cluster) -> None:
+    with case("a restarted leader refuses an acknowledgement of the old session, and delivers the record again"):
+        queue, node = Queue(cluster, "restarted"), cluster.broker(1)
+        queue.write("first")
+        with queue.member() as worker:
+            worker.does(["first"])
+        queue.write("second")
+        [topic_id] = re.findall(r"TopicId: (\S+)", queue.tool("kafka-topics", "--describe", "--topic", queue.name))
+        none, one, no_tags = b"\1", b"\2", b"\0"
+        member = no_tags + compact(queue.name.encode()) + compact(b"AAAAAAAAAAAAAAAAAAAAZA")
+        partition = one + base64.urlsafe_b64decode(topic_id + "==") + one + struct.pack(">i", 0)
+        fetch = member + struct.pack(">6i", 0, 30_000, 1, 1 << 20, 1, 1) + partition + none + no_tags * 2 + none + no_tags
+        accept = member + struct.pack(">i", 1) + partition + one + struct.pack(">qq", 1, 1) + one + b"\1" + no_tags * 4
+        with RawClient(node.port) as client:
+            true(b"second" in client.ask(SHARE_FETCH, 1, fetch), "the record is delivered")
+            node.stop()
+        node.start()
+        cluster.await_replicas()
+        with RawClient(node.port) as client:
+            _, _, error = struct.unpack_from(">bih", client.ask(SHARE_ACKNOWLEDGE, 1, accept))
+        equal(error, SHARE_SESSION_NOT_FOUND, "the error")
+        with queue.member() as worker:
+            worker.does(["second"])
 
 
 def queue_with_letters(cluster: Cluster, name: str, broker: int, **settings: object) -> Queue:
