@@ -1,6 +1,6 @@
 """Part of the suite `released`: the commands still print the fields of the released versions with `-o json`.
 
-released/fields.tsv lists commands, the fields that they printed in the first released version, and those that the second one
+released/fields.tsv lists commands, the fields that they printed in the first released version, and those that each later one
 added. A field of an inner object has the name of the outer field before it. Fields that depend on the moment are left out.
 """
 
