@@ -63,7 +63,8 @@ def member(node, members, group, strategy, instance):
 
 
 def committed(members):
-    return sum(len(member.committed()) for member in members)
+    """How many partitions have a commit. After a rebalance, two members may have committed the same one."""
+    return len({partition for member in members for partition in member.committed()})
 
 
 def groups(node, *arguments):
