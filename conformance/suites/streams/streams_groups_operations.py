@@ -26,6 +26,8 @@ def run(_world: Any) -> None:
     play("three brokers", StreamsCluster(["milena"] * 3, ["milena"], overrides=SETTINGS | dict.fromkeys(FACTORS, 2)), resizes)
     play("beside Kafka", StreamsCluster(["milena", "oracle"], ["milena"], overrides=SETTINGS | LONG_SESSIONS), hands_over_warm_up)
     cluster = StreamsCluster(["milena"] * 2, (), overrides=SETTINGS | dict.fromkeys(FACTORS, 1))
+    # The replicas that a drain has removed must not give their room back after the disk was filled.
+    cluster.broker(2).settings["log.segment.delete.delay.ms"] = 0
     moves.on_small_disk(cluster.broker(2))
     play("a small disk", cluster, full_disk, large_assignment)
 
