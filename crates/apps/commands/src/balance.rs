@@ -13,8 +13,7 @@ use crate::caller::Caller;
 use crate::moves::look::{Look, without};
 use crate::moves::work::Work;
 use crate::moves::{MoveArguments, carry_out, copies, refusal, some_of, stall, stop, throttle};
-use crate::refusals;
-use crate::tiering::HAS_STORE;
+use crate::tiering::{self, HAS_STORE};
 
 /// The options.
 #[derive(Args, Clone, Debug)]
@@ -178,7 +177,7 @@ async fn expect_way_back(admin: &Admin, look: &Look, back: &Work) -> Result<(), 
             && now.get(&it.partition).is_some_and(|now| same(&now.replicas, &it.from))
     }));
     let targets = arrived.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).cold_collect();
-    refusals::of_moving(admin, &targets).await?.into_values().collect::<Result<(), _>>()?;
+    tiering::refused_moves(admin, &targets).await?.into_values().collect::<Result<(), _>>()?;
     let of_moves = arrived.iter().filter_map(|it| {
         let targets = Some(without(&it.to, &it.from)).filter(|targets| !targets.is_empty())?;
         stall::obstacle(look, &it.partition, now[&it.partition].leader.is_some(), &targets)

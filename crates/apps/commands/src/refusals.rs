@@ -11,12 +11,11 @@ use client::admin::{
 use client::producer::Acks;
 use record_formats::sending::TopicRules;
 use terminal::failure::{Failure, FailureClass};
-use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, TopicPartition};
+use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, REMOTE_LOG_METADATA_TOPIC};
 
 use crate::connect::with_short_timeouts;
 use crate::replicas::{MIN_IN_SYNC, TopicReplicas, Trouble};
 use crate::rights::{self, DELETE, Right, WRITE};
-use crate::tiering::{Tiering, tiered_among};
 
 const INTERNAL: &str = "it is an internal topic, whose records only the brokers change";
 
@@ -45,32 +44,14 @@ pub(crate) async fn of_deleting_topics(
     Ok(topics)
 }
 
-/// The errors of the moves that would add a running broker without remote storage to a tiered partition.
-#[io::boxed]
-pub(crate) async fn of_moving(
-    admin: &Admin,
-    moves: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
-) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
-    let names: BTreeSet<String> = moves.keys().map(|it| it.topic.to_string()).cold_collect();
-    let names = Vec::from_iter(names);
-    let running = admin.describe_cluster(FencedBrokers::Excluded).await?.nodes;
-    let mut targets = Vec::from_iter(running.iter().map(|broker| broker.id));
-    targets.retain(|id| moves.values().flatten().any(|to| to.contains(id)));
-    let (tiering, mut refusals) = (Tiering::read(admin, &names, targets).await, Outcomes::new());
-    if tiering.without_store.is_empty() {
-        return Ok(refusals);
+/// The topics among `names` that are known to be tiered.
+pub(crate) async fn tiered_among(admin: &Admin, names: &[String]) -> BTreeSet<String> {
+    if names.is_empty() {
+        return BTreeSet::new();
     }
-    for topic in admin.describe_topics(&names).await?.into_values().flatten() {
-        for now in &topic.partitions {
-            let partition = TopicPartition::new(topic.name.as_str(), now.index);
-            if let Some(Some(to)) = moves.get(&partition)
-                && let Err(refusal) = tiering.check(&partition, &now.replicas, to)
-            {
-                refusals.insert(partition, Err(refusal));
-            }
-        }
-    }
-    Ok(refusals)
+    let mut values = admin.topic_config_values(names, "remote.storage.enable").await.unwrap_or_default();
+    values.retain(|name, value| balance::is_tiered(name, value));
+    values.into_keys().cold_collect()
 }
 
 /// Describes the topics in which DeleteRecords is allowed, and has the expected errors for the others.

@@ -2,14 +2,14 @@
 //!
 //! A setting that cannot be read restricts nothing. Milena's controller still refuses the move then.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use client::ClientError;
-use client::admin::Admin;
+use client::admin::{Admin, FencedBrokers, Outcomes};
 use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
 
 use crate::connect::with_short_timeouts;
-use crate::refusals::broker_setting;
+use crate::refusals::{broker_setting, tiered_among};
 
 /// The setting that gives a broker its remote storage.
 pub(crate) const HAS_STORE: &str = "remote.log.storage.system.enable";
@@ -62,12 +62,30 @@ impl Tiering {
     }
 }
 
-/// The topics among `names` that are known to be tiered.
-pub(crate) async fn tiered_among(admin: &Admin, names: &[String]) -> BTreeSet<String> {
-    if names.is_empty() {
-        return BTreeSet::new();
+/// The errors of the moves that would add a running broker without remote storage to a tiered partition.
+#[io::boxed]
+pub(crate) async fn refused_moves(
+    admin: &Admin,
+    moves: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
+) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
+    let names: BTreeSet<String> = moves.keys().map(|it| it.topic.to_string()).cold_collect();
+    let names = Vec::from_iter(names);
+    let running = admin.describe_cluster(FencedBrokers::Excluded).await?.nodes;
+    let mut targets = Vec::from_iter(running.iter().map(|broker| broker.id));
+    targets.retain(|id| moves.values().flatten().any(|to| to.contains(id)));
+    let (tiering, mut refusals) = (Tiering::read(admin, &names, targets).await, Outcomes::new());
+    if tiering.without_store.is_empty() {
+        return Ok(refusals);
     }
-    let mut values = admin.topic_config_values(names, "remote.storage.enable").await.unwrap_or_default();
-    values.retain(|name, value| balance::is_tiered(name, value));
-    values.into_keys().cold_collect()
+    for topic in admin.describe_topics(&names).await?.into_values().flatten() {
+        for now in &topic.partitions {
+            let partition = TopicPartition::new(topic.name.as_str(), now.index);
+            if let Some(Some(to)) = moves.get(&partition)
+                && let Err(refusal) = tiering.check(&partition, &now.replicas, to)
+            {
+                refusals.insert(partition, Err(refusal));
+            }
+        }
+    }
+    Ok(refusals)
 }

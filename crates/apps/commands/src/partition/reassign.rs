@@ -13,7 +13,7 @@ use super::known;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::moves::unclean;
-use crate::{completion, missing, refusals, rights, topic_partition};
+use crate::{completion, missing, rights, tiering, topic_partition};
 
 /// The new replicas of each partition; `None` cancels the current move.
 type Moves = BTreeMap<TopicPartition, Option<Vec<NodeId>>>;
@@ -51,7 +51,7 @@ pub(crate) fn reassign(arguments: &ReassignArguments, caller: &Caller<'_>) -> Re
         let known_moves = moves.iter().filter(|(partition, _)| known.contains(partition));
         let mut known_moves: Moves =
             known_moves.map(|(partition, nodes)| (partition.clone(), nodes.clone())).cold_collect();
-        for (partition, refusal) in refusals::of_moving(admin, &known_moves).await? {
+        for (partition, refusal) in tiering::refused_moves(admin, &known_moves).await? {
             known_moves.remove(&partition);
             failures.extend(refusal.err().map(Failure::from));
         }
