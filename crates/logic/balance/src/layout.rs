@@ -42,9 +42,8 @@ pub(crate) struct Candidate {
     /// For example, the value is −1 if the replica leaves a rack that holds one other replica, and goes to a rack that holds none. A
     /// negative value thus means that the move spreads the partition more evenly over the racks.
     pub(crate) crowding: isize,
-    /// How much the move lowers the cost of the cluster, divided by the size of the move. The size says how large a part of an average
-    /// broker is moved. It is the average of that part by count (`1 / mean replicas per broker`) and by bytes
-    /// (`bytes of the replica / mean bytes per broker`).
+    /// How much the move lowers the cost of the cluster, divided by the size of the move. The size is the average of two fractions:
+    /// `1 / mean replicas per broker` and `bytes of the replica / mean bytes per broker`.
     pub(crate) gain: f64,
 }
 
@@ -135,7 +134,7 @@ impl<'a> Layout<'a> {
                     continue;
                 }
                 let burden = self.baseline.cost(to.load + weight) - to.cost;
-                // Most brokers are ruled out here, without the search for their counts of the topic.
+                // Skips a broker that cannot beat `best` even with `least_burden`. For most brokers, this saves a call to `topics.burden`.
                 if best.is_some_and(|best| {
                     best.crowding == crowding && relief - burden - least_burden <= best.gain * price
                 }) {

@@ -105,7 +105,7 @@ pub(crate) struct Baseline {
     /// The factor that turns an amount into a share of the mean. The factor is normally `1 / mean`. With a very small mean, however, mere
     /// noise (`Measure::noise`) would then exceed the tolerance. The factor is therefore `1 / max(mean, noise / TOLERANCE)`.
     scale: Load,
-    /// The distance above the mean from which the cost rises steeply, as a share of the mean.
+    /// If a load exceeds the mean by more than this share of the mean, the cost rises steeply.
     limit: Load,
     tolerance: f64,
 }

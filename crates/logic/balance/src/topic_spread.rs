@@ -13,7 +13,8 @@ use crate::ClusterLoad;
 /// may need one more to reach the mean load. Without the slack, the spread of topics would prevent that move.
 const SLACK: f64 = 0.7;
 
-/// How much the spread of topics counts, relative to one measure of the brokers' totals. It is below 1, so that the totals come first.
+/// The weight of unevenly spread topics in the cost. Each measure of a broker's total load, such as its bytes, has weight 1. This weight
+/// is lower, because balancing the total load matters more.
 const WEIGHT: f64 = 0.5;
 
 /// A number of replicas, and a number of preferred leaders.
@@ -54,8 +55,10 @@ struct Target {
 }
 
 impl TopicSpread {
-    /// Counts each topic's replicas and preferred leaders per broker. `replicas` lists the brokers of each partition. A topic's target
-    /// counts only the replicas on brokers that pass `is_shared`, divided by `takers`, the number of brokers that may get replicas.
+    /// Counts each topic's replicas and preferred leaders per broker. `replicas` lists the brokers of each partition.
+    ///
+    /// `is_shared` selects the brokers whose load may be redistributed. To get a topic's targets, its counts on those brokers are added
+    /// up and divided by `takers`, the number of brokers that may get replicas.
     pub(crate) fn new(
         cluster: &ClusterLoad,
         replicas: &[Vec<Option<usize>>],

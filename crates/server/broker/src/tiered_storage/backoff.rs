@@ -22,7 +22,7 @@ const REMEMBERED: Duration = Duration::from_secs(3600);
 #[derive(Debug, Default)]
 pub(super) struct Backoff {
     failed: Mutex<BTreeMap<TopicIdPartition, Failure>>,
-    /// The partition that was the last to join the outage.
+    /// The partition that most recently began to fail with an error that looks like an outage.
     newest: Mutex<Option<TopicIdPartition>>,
     /// The shared pause; `None` unless there is an outage.
     outage: watch::Sender<Option<Pause>>,

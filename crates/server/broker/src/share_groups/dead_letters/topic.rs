@@ -1,4 +1,4 @@
-//! A group's topic for dead letters: whether it can take them, and its creation.
+//! Checks whether a share group's dead-letter topic is usable. Creates a missing topic if automatic creation is enabled.
 
 use config::{GroupConfig, TopicConfig};
 use metadata::{ConfigResource, MetadataImage};

@@ -88,8 +88,8 @@ impl TieredStorage {
         partition: &Arc<Partition>,
         span: &Span,
     ) -> Result<Option<FoundOffset>, TierError> {
-        // The first attempt searches for the segment's largest timestamp. That attempt finds nothing if this replica's log diverges from
-        // the segment before the record with that timestamp. The loop then does a binary search over the timestamps.
+        // The first attempt searches for the segment's largest timestamp. If this replica's log has diverged, only the first part of the
+        // segment is valid, and that part may not contain the timestamp. The loop then does a binary search over the timestamps.
         let mut best = None;
         let mut reached_ms = -1;
         let mut possible_ms = span.segment.max_timestamp_ms;

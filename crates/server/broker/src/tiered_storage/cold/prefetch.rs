@@ -1,8 +1,9 @@
 //! Keeps the store busy for a reader that is faster than the store. While the reader's next window is downloaded and verified, a *prefetch*
 //! already downloads the byte range after that window.
 //!
-//! A prefetched range usually begins within a batch. The range becomes a window when the previous window is verified, and the beginning of
-//! that batch is known. If anything is wrong with a prefetch, the window is downloaded in the usual way, which reports the errors.
+//! A prefetched range usually begins in the middle of a batch. The first bytes of that batch are at the end of the previous window. Once
+//! that window is verified, those bytes are prepended to the range to form a new window. If anything is wrong with a prefetch, the window
+//! is downloaded in the usual way, which reports the errors.
 
 use std::ops::Range;
 use std::sync::Arc;
