@@ -76,7 +76,8 @@ pub enum Health {
 
 /// Whether a topic with this `value` of `remote.storage.enable` is tiered. The setting has no effect on internal topics.
 pub fn is_tiered(topic: &str, value: &str) -> bool {
-    value.trim().eq_ignore_ascii_case("true") && !config::INTERNAL_TOPICS.contains(&topic)
+    value.trim().eq_ignore_ascii_case("true")
+        && config::InternalRule::broken_by(topic, "remote.storage.enable", value).is_none()
 }
 
 impl Partition {

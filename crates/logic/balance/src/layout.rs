@@ -86,11 +86,12 @@ impl<'a> Layout<'a> {
         let shared = (0..brokers.len()).filter(|at| is_shared[*at]);
         let total = shared.fold(Load::default(), |total, at| total + brokers[at].load);
         let takers = brokers.iter().filter(|place| place.takes).count();
-        let topics = TopicSpread::new(cluster, &replicas, &|at| is_shared[at], takers);
         // Only brokers with a store share the tiered load, so they may be unable to come down to the mean of all brokers.
         let with_store =
-            brokers.iter().zip(&cluster.brokers).filter(|(place, it)| place.takes && !it.lacks_store);
-        let mean = total.shared_by(takers).with(tiered.shared_by(with_store.count()), f64::max);
+            brokers.iter().zip(&cluster.brokers).filter(|(place, it)| place.takes && !it.lacks_store).count();
+        let takers_of = |partition: &crate::Partition| if partition.is_tiered { with_store } else { takers };
+        let topics = TopicSpread::new(cluster, &replicas, &|at| is_shared[at], &takers_of);
+        let mean = total.shared_by(takers).with(tiered.shared_by(with_store), f64::max);
         let baseline = Baseline::new(mean, &cluster.partitions, tolerance);
         brokers.iter_mut().for_each(|place| place.cost = baseline.cost(place.load));
         Self { cluster, baseline, brokers, replicas, topics }

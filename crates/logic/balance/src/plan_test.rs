@@ -229,11 +229,14 @@ fn a_broker_without_a_store_gets_only_partitions_that_are_not_tiered() {
     let mut cluster = cluster(3, 0, &[&[0][..]; 12]);
     cluster.brokers[1].lacks_store = true;
     cluster.partitions[..8].iter_mut().for_each(|partition| partition.is_tiered = true);
-    for plan in [even_out(&cluster), drain(&cluster, &[NodeId(0)]).expect("broker 2 has a store")] {
-        let arriving = plan.moves.iter().filter(|it| it.to == [NodeId(1)]);
-        let indexes = Vec::from_iter(arriving.map(|it| it.partition.partition.0));
-        assert!(indexes.len() >= 3 && indexes.iter().all(|index| *index >= 8), "{indexes:?}");
-    }
+    cluster.partitions[8..].iter_mut().for_each(|partition| partition.name.topic = "untiered".into());
+    let arriving = |plan: Plan| {
+        let moves = plan.moves.into_iter().filter(|it| it.to == [NodeId(1)]);
+        Vec::from_iter(moves.map(|it| it.partition.topic.to_string()))
+    };
+    // The fourth would even out the counts, but put a whole topic on one broker.
+    assert_eq!(arriving(even_out(&cluster)), ["untiered"; 3]);
+    assert_eq!(arriving(drain(&cluster, &[NodeId(0)]).expect("broker 2 has a store")), ["untiered"; 4]);
     cluster.brokers[2].lacks_store = true;
     let obstacles = (0..8).map(|index| (TopicPartition::new("t", index), Obstacle::NoStore));
     assert_eq!(drain(&cluster, &[NodeId(0)]), Err(obstacles.collect()));

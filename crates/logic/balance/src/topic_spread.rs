@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::ClusterLoad;
+use crate::{ClusterLoad, Partition};
 
 /// The part of the first surplus or missing replica that has no cost. Partitions of one topic differ in size, so a broker with small ones
 /// may need one more to reach the mean load. Without the slack, the spread of topics would prevent that move.
@@ -41,6 +41,8 @@ struct Topic {
     counts: Vec<(usize, Counts)>,
     /// The number of partitions, their bytes, and their traffic in bytes per second.
     amounts: [f64; 3],
+    /// The number of brokers that may get replicas of the topic.
+    takers: usize,
     /// The targets for replicas and for preferred leaders.
     targets: [Target; 2],
 }
@@ -58,12 +60,12 @@ impl TopicSpread {
     /// Counts each topic's replicas and preferred leaders per broker. `replicas` lists the brokers of each partition.
     ///
     /// `is_shared` selects the brokers whose load may be redistributed. To get a topic's targets, its counts on those brokers are added
-    /// up and divided by `takers`, the number of brokers that may get replicas.
+    /// up and divided by `takers_of`, the number of brokers that may get replicas of its partitions.
     pub(crate) fn new(
         cluster: &ClusterLoad,
         replicas: &[Vec<Option<usize>>],
         is_shared: &dyn Fn(usize) -> bool,
-        takers: usize,
+        takers_of: &dyn Fn(&Partition) -> usize,
     ) -> Self {
         let mut spread = Self { topics: Vec::new(), topic_of: Vec::new() };
         let mut indexes: BTreeMap<&str, usize> = BTreeMap::new();
@@ -72,6 +74,7 @@ impl TopicSpread {
             let topic = *indexes.entry(&partition.name.topic).or_insert(spread.topics.len());
             spread.topics.resize_with(indexes.len(), Topic::default);
             spread.topic_of.push(topic);
+            spread.topics[topic].takers = takers_of(partition);
             let traffic = partition.rates.bytes_in as f64 + partition.rates.bytes_out as f64;
             for (kind, amount) in [1.0, partition.bytes as f64, traffic].into_iter().enumerate() {
                 spread.topics[topic].amounts[kind] += amount;
@@ -87,7 +90,7 @@ impl TopicSpread {
             topic.targets = [0, 1].map(|kind| {
                 let shared = topic.counts.iter().filter(|(broker, _)| is_shared(*broker));
                 let count: i32 = shared.map(|(_, counts)| counts[kind]).sum();
-                let mean = f64::from(count.max(1)) / takers.max(1) as f64;
+                let mean = f64::from(count.max(1)) / topic.takers.max(1) as f64;
                 // As in `Baseline::cost`, distances count relative to the mean.
                 Target {
                     least: mean as i32,
