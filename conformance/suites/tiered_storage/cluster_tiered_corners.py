@@ -11,7 +11,7 @@ from harness.clients import kcat
 from harness.clients.libraries import client
 from harness.clients.scenario import Scene
 from harness.faults.store_proxy import StoreProxy
-from harness.nodes import moves
+from harness.nodes import kafka, moves
 from harness.nodes.clusters import Member
 from harness.nodes.secured_clusters import CLIENTS, USERS, SecuredCluster
 from harness.nodes.tiers import SECONDS, Bucket, TieredCluster, await_value, plug_ins, records
@@ -24,6 +24,8 @@ from suites.tiered_storage.cluster_tiered_faults import SETTINGS, await_wait
 
 # It can be written while two of three brokers are down.
 LENIENT_LEDGER = {"rlmm.config.remote.log.metadata.topic.min.isr": 1}
+SINGLE_LEDGER = {**LENIENT_LEDGER, "rlmm.config.remote.log.metadata.topic.replication.factor": 1}
+HAS_STORE = "remote.log.storage.system.enable"
 
 
 def run(world: Any) -> None:
@@ -34,8 +36,11 @@ def run(world: Any) -> None:
     if world.target == "milena":
         play("a broker leaves", TieredCluster(["milena"] * 4), shrinks)
         of_kafka = TieredCluster(["oracle"] * 2)
-        of_kafka.broker(2).settings["remote.log.storage.system.enable"] = "false"
+        of_kafka.broker(2).settings[HAS_STORE] = "false"
         play("a broker of Kafka without a store", of_kafka, lacks_store)
+        uneven = TieredCluster(["milena"] * 3, overrides=SINGLE_LEDGER)
+        uneven.broker(3).settings[HAS_STORE] = "false"
+        play("a broker without a store", uneven, balances_around)
         with Seaweed({"kafka": ["Read", "Write", "List"]}) as server, StoreProxy(server.ports["s3.port"]) as proxy:
             play("a small disk", with_small_disk(Bucket(server, proxy.url)), fills, proxy)
 
@@ -76,12 +81,52 @@ def lacks_store(cluster: TieredCluster) -> None:
         ("node drain 1", "t: tiered, and too few other brokers"),
         ("topic delete __remote_log_metadata", "remote.storage.enable=true, such as t"),
     ]:
-        with case(f"milena {words} is refused"):
-            line, environment = moves.command(cluster, *words.split())
-            done = processes.finish(line, environment=environment)
-            true(done.returncode == 4 and reason in done.stderr.decode(), f"{done.returncode}: {done.stderr!r}")
+        is_refused(cluster, words, reason)
     with case("the topic is still read"):
         cluster.is_read("t", 0, 6)
+    with case("Kafka itself accepts the move"):
+        plan = moves.plan(cluster, "t", 2, "any")
+        kafka.tool("kafka-reassign-partitions", "--bootstrap-server", cluster.bootstrap, "--execute", *plan)
+        await_value(lambda: 2 in holders(cluster, "t"), True, "whether broker 2 is a replica")
+
+
+def is_refused(cluster: TieredCluster, words: str, reason: str) -> None:
+    with case(f"milena {words} is refused"):
+        line, environment = moves.command(cluster, *words.split())
+        done = processes.finish(line, environment=environment)
+        true(done.returncode == 4 and reason in done.stderr.decode(), f"{done.returncode}: {done.stderr!r}")
+
+
+def holders(cluster: TieredCluster, topic: str) -> set[int]:
+    return {node for partition in cluster.partitions(topic) for node in partition.replicas}
+
+
+def balances_around(cluster: TieredCluster) -> None:
+    """Broker 3 has no store."""
+
+    def is_spread(tiered: str, untiered: str, *words: str) -> None:
+        cluster.tiered_topic(tiered, [[1]] * 6)
+        cluster.create_topic(untiered, [[1]] * 6, min_insync_replicas=1)
+        for partition in range(6):
+            cluster.write(tiered, 0, 6, partition)
+        cluster.await_offsets(tiered, 0, 5, 4, 6)
+        moves.milena(cluster, *words)
+        await_value(lambda: (holders(cluster, tiered), 3 in holders(cluster, untiered)), ({1, 2}, True), "the replicas")
+        for partition in range(6):
+            cluster.is_read(tiered, 0, 6, partition=partition)
+
+    with case("milena balance gives it only partitions that are not tiered"):
+        is_spread("t", "u", "balance")
+    with case("continuous balancing does the same"):
+        is_spread("t2", "u2", "config", "set", "broker", "all", "milena.balance.enable=true", "milena.balance.interval.ms=1000")
+        moves.milena(cluster, "config", "set", "broker", "all", "milena.balance.enable=false")
+        moves.milena(cluster, "balance", "--wait")
+    with case("a drained broker starts without its store"):
+        moves.milena(cluster, "node", "drain", 2)
+        cluster.broker(2).stop()
+        cluster.broker(2).settings[HAS_STORE] = "false"
+        cluster.broker(2).start()
+    is_refused(cluster, "balance --undo", "give that broker the settings of the store")
 
 
 class SecuredTieredCluster(SecuredCluster, TieredCluster):

@@ -177,7 +177,11 @@ async fn expect_way_back(admin: &Admin, look: &Look, back: &Work) -> Result<(), 
             && now.get(&it.partition).is_some_and(|now| same(&now.replicas, &it.from))
     }));
     let targets = arrived.iter().map(|it| (it.partition.clone(), Some(it.to.clone()))).cold_collect();
-    tiering::refused_moves(admin, &targets).await?.into_values().collect::<Result<(), _>>()?;
+    if let Some(error) = tiering::refused_moves(admin, &targets).await?.into_values().find_map(Result::err) {
+        return Err(refusal(format!(
+            "nothing is moved back ({error}): give that broker the settings of the store, and run the command again"
+        )));
+    }
     let of_moves = arrived.iter().filter_map(|it| {
         let targets = Some(without(&it.to, &it.from)).filter(|targets| !targets.is_empty())?;
         stall::obstacle(look, &it.partition, now[&it.partition].leader.is_some(), &targets)

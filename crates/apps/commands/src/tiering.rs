@@ -23,19 +23,32 @@ pub(crate) struct Tiering {
 }
 
 impl Tiering {
-    /// Reads the settings of these topics, and those of these running brokers if one of the topics is tiered.
+    /// Reads the settings of these topics, and those of the running brokers that `is_target` selects if one of the topics is tiered.
+    /// Warns of each broker that does not answer.
     #[io::boxed]
-    pub(crate) async fn read(admin: &Admin, names: &[String], brokers: Vec<NodeId>) -> Self {
+    pub(crate) async fn read(
+        admin: &Admin,
+        names: &[String],
+        is_target: &(dyn Fn(NodeId) -> bool + Sync),
+    ) -> Result<Self, ClientError> {
         let (topics, mut without_store) = (tiered_among(admin, names).await, Vec::new());
         if topics.is_empty() {
-            return Self { topics, without_store };
+            return Ok(Self { topics, without_store });
         }
-        for id in brokers {
-            if broker_setting(&with_short_timeouts(admin), id, HAS_STORE).await.as_deref() == Some("false") {
-                without_store.push(id);
+        let mut running = admin.describe_cluster(FencedBrokers::Excluded).await?.nodes;
+        running.retain(|broker| is_target(broker.id));
+        let impatient = with_short_timeouts(admin);
+        for broker in running {
+            match broker_setting(&impatient, broker.id, HAS_STORE).await.as_deref() {
+                Some("false") => without_store.push(broker.id),
+                Some(_) => {}
+                None => tracing::warn!(
+                    "{HAS_STORE} of node {} cannot be read, and is taken to be true",
+                    broker.id
+                ),
             }
         }
-        Self { topics, without_store }
+        Ok(Self { topics, without_store })
     }
 
     /// The brokers that cannot serve this topic.
@@ -70,10 +83,8 @@ pub(crate) async fn refused_moves(
 ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
     let names: BTreeSet<String> = moves.keys().map(|it| it.topic.to_string()).cold_collect();
     let names = Vec::from_iter(names);
-    let running = admin.describe_cluster(FencedBrokers::Excluded).await?.nodes;
-    let mut targets = Vec::from_iter(running.iter().map(|broker| broker.id));
-    targets.retain(|id| moves.values().flatten().any(|to| to.contains(id)));
-    let (tiering, mut refusals) = (Tiering::read(admin, &names, targets).await, Outcomes::new());
+    let is_target = |id| moves.values().flatten().any(|to| to.contains(&id));
+    let (tiering, mut refusals) = (Tiering::read(admin, &names, &is_target).await?, Outcomes::new());
     if tiering.without_store.is_empty() {
         return Ok(refusals);
     }

@@ -89,7 +89,7 @@ impl Look {
         let mut load = self.load(admin).await?;
         let mut names = Vec::from_iter(load.partitions.iter().map(|it| it.name.topic.to_string()));
         names.dedup();
-        let tiering = Tiering::read(admin, &names, self.reports.keys().copied().collect()).await;
+        let tiering = Tiering::read(admin, &names, &|id| self.reports.contains_key(&id)).await?;
         load.partitions.iter_mut().for_each(|it| it.is_tiered = tiering.topics.contains(&*it.name.topic));
         load.brokers.iter_mut().for_each(|it| it.lacks_store = tiering.without_store.contains(&it.id));
         Ok(load)

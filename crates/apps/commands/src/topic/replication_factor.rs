@@ -28,7 +28,7 @@ pub(super) async fn alter(
     let (described, mut failures) = missing::settle(admin, admin.describe_topics(topics).await?).await;
     let mut placement = Placement::new(&cluster.nodes);
     described.iter().flat_map(|(_, topic)| &topic.partitions).for_each(|it| placement.note(it));
-    let tiering = Tiering::read(admin, topics, cluster.nodes.iter().map(|node| node.id).collect()).await;
+    let tiering = Tiering::read(admin, topics, &|_| true).await?;
     let mut moves = BTreeMap::new();
     for (name, topic) in &described {
         for partition in &topic.partitions {
