@@ -18,7 +18,7 @@ use crate::query::Query;
 use crate::response::{self, TEXT};
 use crate::routes::{self, Show};
 use crate::visit::Visit;
-use crate::{Console, openapi};
+use crate::{Console, catch_up, openapi};
 
 impl Pages for Console {
     fn answer_at_once(&self, request: &Request) -> Option<Response> {
@@ -126,7 +126,12 @@ fn of_cluster(
     let session = session.clone();
     let visit = Visit { console, cluster, session, login, path: inner.to_owned(), parts, query };
     let frame = Frame { visit: Some(&visit), ..*frame };
+    let follows_change = !frame.is_json && visit.session.notice.lock().is_some();
     let answered = match (route.show, form) {
+        (Show::Page(show), None) if follows_change => {
+            let pause = |time| visit.wait(async { tokio::time::sleep(time).await });
+            catch_up::until_found(|| show(&visit), pause).map(|page| frame.page(page))
+        }
         (Show::Page(show), None) => show(&visit).map(|page: Page| frame.page(page)),
         (Show::Other(_, respond), None) => respond(&visit),
         (Show::Change, _) if visit.console.is_read_only => {

@@ -21,6 +21,7 @@
 
 mod access;
 mod answer;
+mod catch_up;
 mod changes;
 mod cluster;
 mod command;
