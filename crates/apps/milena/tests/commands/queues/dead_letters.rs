@@ -57,6 +57,16 @@ fn rejected_records_come_back_once_however_often_that_is_asked_for() {
 }
 
 #[test]
+fn a_dry_run_names_the_one_record_of_a_batch_that_is_too_large() {
+    let node = queue(1);
+    produce(&node, "jobs", [json!({"value": "x".repeat(5000)}), json!({"value": "small"})]);
+    produce(&node, "dlq.jobs", (0..3).map(|offset| letter("workers", "jobs", offset, None)));
+    done(&node, "topic create small --config max.message.bytes=2000");
+    send_back(&node, "--all --to small --dry-run", 1, &["0:0 0:2 would be sent back", "0:1 "]);
+    send_back(&node, "--all --to small", 1, &["0:0 0:2 sent back", "0:1 "]);
+}
+
+#[test]
 fn foreign_doubled_and_malformed_letters_send_nothing_and_stop_nothing() {
     let node = queue(2);
     produce(&node, "salaries", [json!({"value": "1"})]);

@@ -71,6 +71,20 @@ fn a_warm_up_ends_when_the_owner_dies_or_the_setting_is_taken_back() {
     assert_eq!(counts(&application), [[6, 0, 0]; 2]);
 }
 
+/// Kafka and earlier releases store the same settings with and without warm-ups.
+#[test]
+fn a_group_stored_without_the_key_for_warm_ups_gets_one_new_epoch_and_keeps_its_tasks() {
+    let mut application = running(StreamsGroupSettings::DEFAULT);
+    application.threads.push(Thread::new("b", "b"));
+    application.rounds(8);
+    let expected = Vec::from_iter(application.threads.iter().map(|it| (it.epoch + 1, it.running.clone())));
+    application.cluster.streams.warmup_replicas = 2;
+    application.change_topic("other", None);
+    application.move_coordinator();
+    application.rounds(20);
+    assert_eq!(Vec::from_iter(application.threads.iter().map(|it| (it.epoch, it.running.clone()))), expected);
+}
+
 #[test]
 fn the_copies_of_a_task_move_to_different_zones_when_tags_are_set() {
     let mut application =
