@@ -6,7 +6,7 @@ mod bills;
 #[path = "../examples/jobs.rs"]
 #[allow(dead_code, reason = "the test calls what `main` calls")]
 mod jobs;
-#[path = "../examples/orders.rs"]
+#[path = "../examples/typed_orders.rs"]
 #[allow(dead_code, reason = "the test calls what `main` calls")]
 mod orders;
 
@@ -26,7 +26,7 @@ const PAGES: &str =
 fn the_pages_show_the_examples_as_they_are() {
     let blocks = PAGES.split("```rust\n").skip(1).map(|rest| rest.split("```").next().unwrap_or_default());
     let examples = [
-        include_str!("../examples/orders.rs"),
+        include_str!("../examples/typed_orders.rs"),
         include_str!("../examples/bills.rs"),
         include_str!("../examples/jobs.rs"),
     ];
