@@ -15,6 +15,10 @@ fn words(line: &str) -> Vec<&str> {
 
 /// A node with its logs in `place/data`, and its store in `place`.
 fn tiered_node(place: &Path) -> Node {
+    tiered_node_with(place, &[])
+}
+
+fn tiered_node_with(place: &Path, more: &[&str]) -> Node {
     let directory = format!("rsm.config.dir={}", place.display());
     let settings = [
         "remote.log.storage.system.enable=true",
@@ -30,7 +34,7 @@ fn tiered_node(place: &Path) -> Node {
         "offsets.topic.num.partitions=1",
         "milena.http.listener=127.0.0.1:0",
     ];
-    let options = settings.into_iter().flat_map(|setting| ["--override", setting]);
+    let options = settings.iter().chain(more).flat_map(|setting| ["--override", *setting]);
     let data = place.join("data");
     Node::start_with(&options.chain(["--data-dir", data.to_str().expect("UTF-8")]).collect::<Vec<_>>())
 }
@@ -201,6 +205,23 @@ fn no_command_and_no_preview_puts_a_tiered_partition_on_a_broker_without_a_store
     assert!(told.code == Some(0) && told.err.contains("node 2 gets no tiered partition"), "{told:?}");
     assert!(!told.out.contains("\"t-"), "{told:?}");
     assert!(!node.done(&words("config describe topic t")).contains("throttled"));
+}
+
+#[test]
+fn a_move_warns_if_it_cannot_see_whether_a_broker_has_a_store() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let with_acls = [
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "allow.everyone.if.no.acl.found=true",
+    ];
+    let node = tiered_node_with(place.path(), &with_acls);
+    node.done(&words("topic create t -p 1 -c remote.storage.enable=true"));
+    node.done(&words("acl allow ANONYMOUS all --cluster"));
+    let warns =
+        || node.ask(&words("partition reassign t-0=1 --dry-run")).err.contains("of node 1 cannot be read");
+    assert!(!warns());
+    node.done(&words("acl deny ANONYMOUS describe-configs --cluster"));
+    wait_until("the command warns", &warns);
 }
 
 #[test]

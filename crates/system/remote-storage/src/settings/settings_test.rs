@@ -3,7 +3,7 @@
 use super::*;
 
 /// The settings for a bucket with more lines, each without `rsm.config.storage.`.
-fn read(lines: &[&str], variables: &[(&str, &str)]) -> Result<StoreSettings, SettingError> {
+fn of_bucket(lines: &[&str]) -> Properties {
     let mut properties = Properties::default();
     properties.set(MANAGER, AIVEN);
     let backend = format!("backend.class={S3}");
@@ -11,13 +11,25 @@ fn read(lines: &[&str], variables: &[(&str, &str)]) -> Result<StoreSettings, Set
         let (key, value) = line.split_once('=').expect("a setting");
         properties.set(format!("rsm.config.storage.{key}"), value);
     }
-    StoreSettings::read(&properties, &|name| {
+    properties
+}
+
+fn read(lines: &[&str], variables: &[(&str, &str)]) -> Result<StoreSettings, SettingError> {
+    StoreSettings::read(&of_bucket(lines), &|name| {
         variables.iter().find(|it| it.0 == name).map(|it| it.1.to_owned())
     })
 }
 
 fn origin(lines: &[&str], variables: &[(&str, &str)]) -> Result<String, String> {
     read(lines, variables).map(|it| it.origin_of_credentials().expect("a bucket")).map_err(|error| error.key)
+}
+
+#[test]
+fn segments_in_the_format_of_iceberg_are_refused_by_name() {
+    let mut properties = of_bucket(&[]);
+    properties.set("rsm.config.segment.format", "iceberg");
+    let refused = StoreSettings::read(&properties, &|_| None).err().map(|error| error.key);
+    assert_eq!(refused.as_deref(), Some("rsm.config.segment.format"));
 }
 
 #[test]

@@ -62,8 +62,8 @@ fn a_dry_run_names_the_one_record_of_a_batch_that_is_too_large() {
     produce(&node, "jobs", [json!({"value": "x".repeat(5000)}), json!({"value": "small"})]);
     produce(&node, "dlq.jobs", (0..3).map(|offset| letter("workers", "jobs", offset, None)));
     done(&node, "topic create small --config max.message.bytes=2000");
-    send_back(&node, "--all --to small --dry-run", 1, &["0:0 0:2 would be sent back", "0:1 "]);
-    send_back(&node, "--all --to small", 1, &["0:0 0:2 sent back", "0:1 "]);
+    send_back(&node, "--all --to small --dry-run", 4, &["0:0 0:2 would be sent back", "0:1 failed"]);
+    send_back(&node, "--all --to small", 4, &["0:0 0:2 sent back", "0:1 failed"]);
 }
 
 #[test]
