@@ -59,7 +59,7 @@ pub struct BenchOptions {
     /// The broker to measure alone (default: both, and their ratios).
     #[arg(long, value_enum)]
     only: Option<Target>,
-    /// Measure the static program of `cargo xtask dist`, as all published figures do.
+    /// Measure the static program of `cargo xtask dist`.
     #[arg(long)]
     shipped: bool,
     /// Measures only these, such as cpu, lz4, tls, or one figure of them: produce-tls. `conformance/bench.py --help` explains all.

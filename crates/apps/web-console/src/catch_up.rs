@@ -28,7 +28,7 @@ mod tests {
 
     use super::*;
 
-    /// Whether the page is shown if it fails so for `failing_ms`, and after how many milliseconds.
+    /// Simulates a page that has `failure` for the first `failing_ms`. Returns whether it is shown, and the milliseconds waited.
     fn outcome(failure: &Failure, failing_ms: u128) -> (bool, u128) {
         let now = Cell::new(0);
         let show = || if now.get() < failing_ms { Err(failure.clone()) } else { Ok(()) };

@@ -68,7 +68,7 @@ pub struct Settings {
 struct Console {
     clusters: Vec<Arc<Cluster>>,
     address: ConsoleAddress,
-    /// The secret token with which a browser logs in at every cluster that has no user logins.
+    /// The secret token that gives a browser access to all clusters without per-user authentication.
     token: Secret,
     sessions: Sessions,
     throttle: Throttle,

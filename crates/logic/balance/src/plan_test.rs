@@ -234,7 +234,7 @@ fn a_broker_without_a_store_gets_only_partitions_that_are_not_tiered() {
         let moves = plan.moves.into_iter().filter(|it| it.to == [NodeId(1)]);
         Vec::from_iter(moves.map(|it| it.partition.topic.to_string()))
     };
-    // The fourth would even out the counts, but put a whole topic on one broker.
+    // Moving the fourth untiered partition would even out the counts, but would put the whole topic on one broker.
     assert_eq!(arriving(even_out(&cluster)), ["untiered"; 3]);
     assert_eq!(arriving(drain(&cluster, &[NodeId(0)]).expect("broker 2 has a store")), ["untiered"; 4]);
     cluster.brokers[2].lacks_store = true;

@@ -107,7 +107,7 @@ impl Page {
         self.html(html! { p.finding { (reason) } });
     }
 
-    /// Adds the failure of a command that has shown only a part of its result, or nothing.
+    /// If the command failed, wholly or partly, adds the failure and marks the page as partial.
     pub(crate) fn failure_of(&mut self, result: &CommandResult) {
         if let Some(failure) = &result.failure {
             self.is_partial = true;

@@ -295,8 +295,8 @@ fn perform(
     Ok((change.then)(values))
 }
 
-/// The name of the JSON field for the result of a change's command. `number` counts the commands from 0. If `key` is `done`, the names are
-/// `done`, `done_2`, and so on.
+/// A change can run several commands. Returns the JSON field for the result of command `number`: with the key `done`, command 0 gets
+/// `done`, and command 1 gets `done_2`.
 fn numbered(key: &str, number: usize) -> String {
     if number == 0 { key.to_owned() } else { format!("{key}_{}", number + 1) }
 }

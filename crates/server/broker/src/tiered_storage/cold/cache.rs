@@ -47,7 +47,7 @@ pub(super) struct LoadedWindow {
 }
 
 impl LoadedWindow {
-    /// Whether the record at `offset` in `segment` is the first one after this window, in the same segment.
+    /// Whether this window belongs to `segment`, and ends just before `offset`.
     pub(super) fn is_continued_by(&self, segment: &RemoteSegment, offset: Offset) -> bool {
         self.segment == segment.id.id && self.offsets.end == offset
     }

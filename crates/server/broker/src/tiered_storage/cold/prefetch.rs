@@ -90,7 +90,7 @@ impl TieredStorage {
         }
     }
 
-    /// Waits for the prefetch that continues the window `after`, and makes a window of it. `None` if there is no usable prefetch.
+    /// Waits for the prefetched data behind the given window, and builds the next window from that data. `None` without a usable prefetch.
     pub(super) async fn prefetched(
         &self,
         segment: &Arc<RemoteSegment>,
