@@ -4,8 +4,8 @@
     compare.py [--rounds N] [--only WORK ...] REFERENCE PROGRAM...
 
 Each program runs as a node of its own. The programs take turns at the same work, so that a change in the machine's speed hits
-all of them. A figure is the median of the rounds, and a ratio the median of the ratios within each round. A first round warms up
-and is not counted.
+all of them. A figure is the median of the rounds, and a ratio the median of the ratios within each round; half of those ratios
+are in the range behind it. A first round warms up and is not counted.
 
 produce, consume, produce-tls, consume-tls
             the node's CPU time for 200 MB, with the clients of bench.py
@@ -131,6 +131,13 @@ def measured(work: str, programs: list[str], rounds: int) -> list[list[float]]:
         return [each[1:] for each in seconds]
 
 
+def ratio(seconds: list[float], reference: list[float]) -> str:
+    """The median and the quartiles of the ratios of the rounds."""
+    ratios = [own / base for own, base in zip(seconds, reference, strict=True)]
+    low, median, high = statistics.quantiles(ratios) if len(ratios) > 1 else ratios * 3
+    return f"{median:.2f} × ({low:.2f} to {high:.2f})"
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=9, metavar="N", help="counted rounds (default: 9)")
@@ -142,8 +149,7 @@ def main() -> None:
     print(f"| work | {' | '.join(map(str, programs))} |\n|---|{'---:|' * len(programs)}", flush=True)
     for work in options.only or WORK:
         reference, *others = measured(work, [str(program.resolve()) for program in programs], options.rounds)
-        ratios = [statistics.median(own / base for own, base in zip(other, reference, strict=True)) for other in others]
-        print(f"| {work} | {statistics.median(reference):.3f} s |", *(f"{ratio:.2f} × |" for ratio in ratios), flush=True)
+        print(f"| {work} | {statistics.median(reference):.3f} s |", *(f"{ratio(it, reference)} |" for it in others), flush=True)
 
 
 if __name__ == "__main__":
