@@ -31,6 +31,8 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("security", 2, &["types"]),
     ("quota", 2, &["types"]),
     ("cel-filter", 2, &["types"]),
+    ("schemas", 2, &["types"]),
+    ("registry", 2, &["types", "schemas"]),
     ("telemetry", 2, &["types", "config", "security"]),
     ("tiering", 2, &["types", "protocol", "config", "replication"]),
     ("boxed", 3, &[]),

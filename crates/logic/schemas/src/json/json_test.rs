@@ -1,0 +1,40 @@
+//! The parser and the printer, also beside `serde_json`.
+
+use proptest::prelude::*;
+
+use super::*;
+
+fn printed(text: &str, comments: Comments) -> String {
+    Json::parse(text, comments).map_or_else(|error| error.to_string(), |json| json.to_string())
+}
+
+#[test]
+fn order_and_digits_are_kept() {
+    let text = r#"{ "b": 1, "a": [1.10, -0, 1E+2], "b": "\u001f\/\u00f6\ud83d\ude42\n" }"#;
+    assert_eq!(printed(text, Comments::Refused), r#"{"b":"\u001F/ö🙂\n","a":[1.10,-0,1E+2]}"#);
+}
+
+#[test]
+fn a_file_is_read_as_people_save_it() {
+    let text = "\u{feff}[\r\n\"ö\", // first\r\n/* second */ 2] // end";
+    assert_eq!(printed(text, Comments::Allowed), r#"["ö",2]"#);
+    assert_eq!(printed(text, Comments::Refused), "not JSON: expected a value in line 2, column 6");
+}
+
+#[test]
+fn nesting_has_a_limit() {
+    let nested = |depth| "[".repeat(depth) + &"]".repeat(depth);
+    assert_eq!(printed(&nested(DEPTH_MAX), Comments::Refused), nested(DEPTH_MAX));
+    assert!(printed(&nested(10_000), Comments::Refused).contains(&format!("at most {DEPTH_MAX} levels")));
+}
+
+proptest! {
+    #[test]
+    fn serde_json_agrees_on_a_damaged_text(at in 0..64_usize, cut in 0..3_usize, new in r#"[\[\]{}",:\\u0.+ö \n-]?"#) {
+        let mut text = r#"{"a":[0,-1.5e1,true,null,{},[]],"b\n":"\u00f6\ud83d\ude42","c":10}  "#.to_owned();
+        text.replace_range(at..at + cut, &new);
+        let theirs = |text: &str| serde_json::from_str::<serde_json::Value>(text).ok();
+        let ours = Json::parse(&text, Comments::Refused).ok();
+        prop_assert_eq!(ours.map(|json| theirs(&json.to_string())), theirs(&text).map(Some));
+    }
+}

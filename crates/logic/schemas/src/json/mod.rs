@@ -1,0 +1,136 @@
+//! JSON that keeps the order of members and the digits of numbers, because canonical texts depend on both.
+//!
+//! `serde_json` can do so only with features that would change it for every crate of the program.
+
+mod parser;
+
+use std::fmt::{self, Write};
+
+pub use parser::{Comments, DEPTH_MAX, JsonError};
+
+/// A JSON value. `Display` prints it without spaces, and with the escapes of Java's library Jackson.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Json {
+    /// `null`.
+    Null,
+    /// `true` or `false`.
+    Bool(bool),
+    /// A number as it was written: `1.0` and `1.00` are not equal.
+    Number(String),
+    /// A string, without escapes.
+    String(String),
+    /// An array.
+    Array(Vec<Self>),
+    /// An object. Of a name that was repeated in the text, it has the first position and the last value, as in Jackson.
+    Object(Vec<(String, Self)>),
+}
+
+impl Json {
+    /// The member of an object with this name. The time grows with the number of members.
+    pub fn get(&self, name: &str) -> Option<&Self> {
+        self.as_object()?.iter().find(|(known, _)| known == name).map(|(_, value)| value)
+    }
+
+    /// The members, if it is an object.
+    pub fn as_object(&self) -> Option<&[(String, Self)]> {
+        if let Self::Object(members) = self { Some(members) } else { None }
+    }
+
+    /// The items, if it is an array.
+    pub fn as_array(&self) -> Option<&[Self]> {
+        if let Self::Array(items) = self { Some(items) } else { None }
+    }
+
+    /// The text, if it is a string.
+    pub fn as_str(&self) -> Option<&str> {
+        if let Self::String(text) = self { Some(text) } else { None }
+    }
+
+    /// The value, if it is `true` or `false`.
+    pub fn as_bool(&self) -> Option<bool> {
+        if let Self::Bool(value) = self { Some(*value) } else { None }
+    }
+
+    /// The value, if it is a number without fraction and exponent that fits.
+    pub fn as_i64(&self) -> Option<i64> {
+        if let Self::Number(digits) = self { digits.parse().ok() } else { None }
+    }
+}
+
+impl From<&str> for Json {
+    fn from(text: &str) -> Self {
+        Self::String(text.to_owned())
+    }
+}
+
+impl From<i64> for Json {
+    fn from(number: i64) -> Self {
+        Self::Number(number.to_string())
+    }
+}
+
+impl fmt::Display for Json {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let comma = |at: usize| if at == 0 { "" } else { "," };
+        match self {
+            Self::Null => f.write_str("null"),
+            Self::Bool(value) => write!(f, "{value}"),
+            Self::Number(digits) => f.write_str(digits),
+            Self::String(text) => Quoted(text).fmt(f),
+            Self::Array(items) => {
+                f.write_char('[')?;
+                for (at, item) in items.iter().enumerate() {
+                    write!(f, "{}{item}", comma(at))?;
+                }
+                f.write_char(']')
+            }
+            Self::Object(members) => {
+                f.write_char('{')?;
+                for (at, (name, value)) in members.iter().enumerate() {
+                    write!(f, "{}{}:{value}", comma(at), Quoted(name))?;
+                }
+                f.write_char('}')
+            }
+        }
+    }
+}
+
+/// Prints a text as a JSON string.
+#[derive(Clone, Copy, Debug)]
+pub struct Quoted<'a>(pub &'a str);
+
+impl fmt::Display for Quoted<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_char('"')?;
+        let mut rest = self.0;
+        while let Some(at) = rest.bytes().position(needs_escape) {
+            f.write_str(&rest[..at])?;
+            let byte = rest.as_bytes()[at];
+            match SHORT_ESCAPES.iter().find(|(plain, _)| *plain == byte) {
+                Some((_, letter)) => write!(f, "\\{}", char::from(*letter))?,
+                None => write!(f, "\\u{byte:04X}")?,
+            }
+            rest = &rest[at + 1..];
+        }
+        write!(f, "{rest}\"")
+    }
+}
+
+/// Characters, each with the letter that follows the backslash in its escape.
+const SHORT_ESCAPES: [(u8, u8); 8] = [
+    (b'"', b'"'),
+    (b'\\', b'\\'),
+    (b'/', b'/'),
+    (8, b'b'),
+    (12, b'f'),
+    (b'\n', b'n'),
+    (b'\r', b'r'),
+    (b'\t', b't'),
+];
+
+fn needs_escape(byte: u8) -> bool {
+    matches!(byte, b'"' | b'\\' | ..b' ')
+}
+
+#[cfg(test)]
+mod json_test;
