@@ -1,0 +1,108 @@
+//! Messages, references, and the deliberate differences from Java. The expected values are model-labelled.
+
+use super::*;
+use crate::Direction::{Backward, Forward};
+use crate::Strictness::{New, Stored};
+
+fn order(fields: &str) -> String {
+    format!(r#"{{"type":"record","name":"Order","fields":[{fields}]}}"#)
+}
+
+fn parsed(text: &str) -> AvroSchema {
+    AvroSchema::parse(text, &[], New).unwrap()
+}
+
+fn verdict(old: &str, new: &str, direction: Direction) -> Vec<String> {
+    let found = parsed(new).incompatibilities(&parsed(old), direction);
+    found.into_iter().flat_map(|it| [format!("{} {}", it.kind, it.path), it.reason, it.advice]).collect()
+}
+
+#[test]
+fn a_schema_can_be_shared_between_threads() {
+    let _: &(dyn Send + Sync) = &parsed(r#""int""#);
+}
+
+#[test]
+fn only_the_names_of_the_outermost_record_are_top_level_fields() {
+    let text = order(r#"{"name":"id","type":"int","aliases":["key"]}"#);
+    assert!(parsed(&text).has_top_level_field("id"));
+    assert!(!parsed(&text).has_top_level_field("key"));
+    assert!(!parsed(&format!("[{text}]")).has_top_level_field("id"));
+}
+
+#[test]
+fn an_error_names_its_place_and_its_reference() {
+    let text = order(r#"{"name":"a","type":"int","default":"1"}"#);
+    assert_eq!(
+        AvroSchema::parse(&text, &[], New).unwrap_err().to_string(),
+        "the default of the field a does not fit its type, int (at /fields/0/default)"
+    );
+    let reference = Referenced { name: "Order", text: &order(r#"{"name":"a","type":["null","Item"]}"#) };
+    assert_eq!(
+        AvroSchema::parse(r#""Order""#, &[reference], New).unwrap_err().to_string(),
+        "in the reference Order: the type Item is defined neither in the schema nor in a reference (at /fields/0/type/1)"
+    );
+}
+
+#[test]
+fn the_advice_is_about_the_new_schema_in_both_directions() {
+    let (old, new) = (order(r#"{"name":"sum","type":"int"}"#), order(r#"{"name":"total","type":"int"}"#));
+    assert_eq!(
+        verdict(&old, &new, Backward),
+        [
+            "READER_FIELD_MISSING_DEFAULT_VALUE /fields/0",
+            "field total of record Order: the old schema does not write this field, and the new schema has no default for it",
+            "give the field total a default, or its old name as an alias if it was renamed",
+        ]
+    );
+    assert_eq!(
+        verdict(&old, &new, Forward),
+        [
+            "READER_FIELD_MISSING_DEFAULT_VALUE /fields/0",
+            "field sum of record Order: the new schema does not write this field, and the old schema has no default for it",
+            "keep the field sum until the readers have a version in which it has a default",
+        ]
+    );
+}
+
+#[test]
+fn a_change_inside_a_union_is_explained_by_its_field() {
+    let optional = |id| format!(r#"["null",{}]"#, order(&format!(r#"{{"name":"id","type":"{id}"}}"#)));
+    assert_eq!(
+        verdict(&optional("long"), &optional("int"), Backward),
+        [
+            "MISSING_UNION_BRANCH /1",
+            "field id of record Order: the old schema writes long, which the new schema cannot read as int",
+            "keep long, alone or as a branch of a union",
+        ]
+    );
+}
+
+#[test]
+fn a_stored_schema_may_use_names_as_other_parsers_allow() {
+    let inner = r#"{"type":"record","name":"shop.Item","fields":[{"name":"of","type":"Order"}]}"#;
+    for used in [r#"{"type":"Order"}"#, inner] {
+        let text = order(&format!(r#"{{"name":"a","type":["null",{used}]}}"#));
+        assert!(AvroSchema::parse(&text, &[], New).is_err());
+        assert!(AvroSchema::parse(&text, &[], Stored).is_ok());
+    }
+}
+
+#[test]
+fn a_recursive_type_inside_a_reference_can_be_repeated() {
+    let inner = order(r#"{"name":"next","type":["null","Order"]}"#);
+    let references = [Referenced { name: "all", text: &format!("[{inner}]") }];
+    for text in
+        [r#"{"type":"map","values":"Order"}"#.to_owned(), format!(r#"{{"type":"map","values":{inner}}}"#)]
+    {
+        assert!(AvroSchema::parse(&text, &references, New).unwrap().canonical().contains(&inner));
+    }
+}
+
+#[test]
+fn normalizing_does_not_rename_a_type_without_a_namespace() {
+    let inner = r#"{"type":"fixed","name":"Id","namespace":"","size":1}"#;
+    let text =
+        format!(r#"{{"type":"record","name":"shop.Order","fields":[{{"name":"id","type":{inner}}}]}}"#);
+    assert!(parsed(&text).normalized().contains(inner));
+}
