@@ -1,1 +1,94 @@
-//! JSON Schema.
+//! JSON Schema, drafts 4 to 2020-12: parsing, canonical text, and compatibility by the rules of Confluent's registry.
+//!
+//! Those rules compare the structure of two schemas, not the sets of valid values. They refuse some harmless changes, and
+//! ignore changes of `format`, `if`, `contains`, `propertyNames`, and of the schemas in `patternProperties`.
+//!
+//! *Differences from Confluent:*
+//! - A remote `$ref` is refused. A `$ref` to a meta-schema is accepted, and compared by its address.
+//! - A `$ref` to a `$ref` is followed to its end, and a lower `exclusiveMaximum` is always found.
+//! - From draft 2019-09 on, the order of keywords has no effect, and a branch such as `{"type":…,"enum":…}` stays one branch.
+//! - The kinds `COMPARISON_TOO_COMPLEX` and `PATTERN_NOT_SUPPORTED` say that compatibility could not be decided.
+
+mod compare;
+mod decimal;
+mod limits;
+mod model;
+mod pattern;
+mod read;
+mod text;
+
+use crate::json::Json;
+use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
+
+/// A JSON Schema, with all that it uses of its references.
+#[derive(Debug)]
+pub struct JsonSchema {
+    document: Json,
+    nodes: Vec<model::Node>,
+}
+
+/// Confluent's `compatibilityPolicy`: whether data may have properties that its schema allows but does not declare.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Policy {
+    /// It may, so an open object cannot get a new property.
+    Strict,
+    /// Such properties are disregarded, so optional properties can be added to and removed from open and closed objects.
+    Lenient,
+}
+
+impl JsonSchema {
+    /// Parses a schema of the draft in its `$schema`, by default draft 7.
+    ///
+    /// Up to draft 7, a definition is checked only if a `$ref` leads to it, as in Confluent's registry.
+    ///
+    /// # Errors
+    /// If a text is not a JSON object or boolean, if a `$ref` leads to nothing in `text` and `references`, or if a keyword
+    /// has a wrong value. [`Strictness::Stored`] ignores such a keyword.
+    pub fn parse(
+        text: &str,
+        references: &[Referenced<'_>],
+        strictness: Strictness,
+    ) -> Result<Self, SchemaError> {
+        let document = text::parse(text)?;
+        let nodes = read::nodes(document.clone(), references, strictness)?;
+        Ok(Self { document, nodes })
+    }
+
+    /// The text that a registry stores: without spaces, in the given order, with numbers as Java's `BigDecimal` prints them.
+    pub fn canonical(&self) -> String {
+        self.document.to_string()
+    }
+
+    /// The canonical text with the members of all objects in Java's order of strings.
+    pub fn normalized(&self) -> String {
+        let mut document = self.document.clone();
+        text::sort(&mut document, |first, second| first.encode_utf16().cmp(second.encode_utf16()));
+        document.to_string()
+    }
+
+    /// Whether the outermost `properties` has this name. No `$ref` is followed.
+    pub fn has_top_level_field(&self, name: &str) -> bool {
+        self.document.get("properties").is_some_and(|properties| properties.get(name).is_some())
+    }
+
+    /// At most 100 reasons why this schema cannot follow `old`; none if it is compatible.
+    ///
+    /// Paths are Confluent's: the root is `#/`, names are not escaped, and a `$ref` adds nothing.
+    pub fn incompatibilities(
+        &self,
+        old: &Self,
+        direction: Direction,
+        policy: Policy,
+    ) -> Vec<Incompatibility> {
+        compare::incompatibilities(&self.nodes, &old.nodes, direction, policy, compare::STEPS_MAX)
+    }
+}
+
+#[cfg(test)]
+mod bounds_test;
+#[cfg(test)]
+mod compare_test;
+#[cfg(test)]
+mod parse_test;
+#[cfg(test)]
+mod properties_test;

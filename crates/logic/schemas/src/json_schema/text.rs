@@ -1,0 +1,67 @@
+//! A schema as text: the numbers of the canonical form, the order of the normal form, and excerpts for messages.
+
+use std::cmp::Ordering;
+
+use types::ColdSort;
+
+use super::decimal::Decimal;
+use crate::SchemaError;
+use crate::json::{Comments, Json, Quoted};
+
+/// The parser of JSON would refuse a canonical text with a longer number.
+const NUMBER_LENGTH_MAX: usize = 1000;
+
+const EXCERPT_CHARACTERS_MAX: usize = 200;
+
+/// Why other values are refused in the place of a schema.
+pub const NO_SCHEMA: &str = "a schema must be an object, true or false";
+
+/// Parses a document, and gives its numbers their canonical form.
+pub fn parse(text: &str) -> Result<Json, SchemaError> {
+    let mut document = Json::parse(text, Comments::Refused)?;
+    let checked = match document {
+        Json::Object(_) | Json::Bool(_) => rewrite_numbers(&mut document),
+        _ => Err(NO_SCHEMA.to_owned()),
+    };
+    checked.map(|()| document).map_err(|reason| SchemaError::Invalid { path: "#/".to_owned(), reason })
+}
+
+fn rewrite_numbers(json: &mut Json) -> Result<(), String> {
+    match json {
+        Json::Number(number) => {
+            *number = Decimal::parse(number)
+                .map(|decimal| decimal.to_string())
+                .filter(|canonical| canonical.len() <= NUMBER_LENGTH_MAX)
+                .ok_or_else(|| format!("the number {} is out of range", excerpt(number)))?;
+            Ok(())
+        }
+        Json::Array(items) => items.iter_mut().try_for_each(rewrite_numbers),
+        Json::Object(members) => members.iter_mut().try_for_each(|(_, value)| rewrite_numbers(value)),
+        Json::Null | Json::Bool(_) | Json::String(_) => Ok(()),
+    }
+}
+
+/// Sorts the members of all objects by their names.
+pub fn sort(json: &mut Json, order: fn(&str, &str) -> Ordering) {
+    match json {
+        Json::Array(items) => items.iter_mut().for_each(|item| sort(item, order)),
+        Json::Object(members) => {
+            members.cold_sort_by(|first, second| order(&first.0, &second.0));
+            members.iter_mut().for_each(|(_, value)| sort(value, order));
+        }
+        Json::Null | Json::Bool(_) | Json::Number(_) | Json::String(_) => {}
+    }
+}
+
+/// The text, or its beginning if it is too long for a message.
+pub fn excerpt(text: &str) -> String {
+    match text.char_indices().nth(EXCERPT_CHARACTERS_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+/// An [`excerpt`] as a JSON string.
+pub fn quoted(text: &str) -> String {
+    Quoted(&excerpt(text)).to_string()
+}
