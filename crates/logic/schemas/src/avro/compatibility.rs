@@ -1,27 +1,14 @@
 //! Decides whether a reader's schema reads all data of a writer's, as Java's `SchemaCompatibility` does.
 //!
-//! Each pair of types is compared once, and its findings keep the path of that first visit. Java repeats them for each further
-//! use of the pair; here they are listed once. Java also looks into those branches of a union whose names do not match. These are
-//! skipped here, so the first visit of a pair, and with it the path, can be another one.
+//! One verdict differs: an ambiguous alias makes Java fail even while it tries a union's branch that has the wrong name.
 
-use std::collections::BTreeMap;
-use std::iter::once;
-use std::rc::Rc;
-
-use super::branches::Branches;
 use super::budget::Budget;
-use super::finding::{Finding, Path, Problem, Site, Step};
-use super::model::{Enum, Kind, Record, Type, TypeId};
+use super::comparison::{Comparison, Findings, Search};
+use super::finding::{Path, Problem, Site};
+use super::model::{Type, TypeId};
 
-const FINDINGS_MAX: usize = 100;
-
-/// A pair costs more than the look-up of a name, because its result stays in memory.
-const STEPS_PER_PAIR: usize = 6;
-
-type Findings<'a> = Vec<Rc<Finding<'a>>>;
-
-/// The error is a finding that ends the comparison.
-type Compared<'a, T = Findings<'a>> = Result<T, Rc<Finding<'a>>>;
+/// Java's paths are not worth a long search.
+const STEPS_IN_ORDER_MAX: usize = 200_000;
 
 /// Why the type `reader` of `readers` does not read the type `writer` of `writers`.
 pub(super) fn compare<'a>(
@@ -37,147 +24,19 @@ pub(super) fn compare<'a>(
         path: Path::default(),
         depth: 0,
     };
-    let mut comparison = Comparison {
-        readers,
-        writers,
-        results: BTreeMap::new(),
-        unions: BTreeMap::new(),
-        budget: Budget::default(),
+    let run = |search, budget| {
+        Comparison::new(readers, writers, search, budget)
+            .pair(reader, writer, site.clone())
+            .unwrap_or_else(|finding| vec![finding])
     };
-    comparison.pair(reader, writer, site).unwrap_or_else(|finding| vec![finding])
+    let findings = run(Search::ByName, Budget::default());
+    if !has_reasons(&findings) {
+        return findings;
+    }
+    let as_in_java = run(Search::InOrder, Budget::of(STEPS_IN_ORDER_MAX));
+    if has_reasons(&as_in_java) { as_in_java } else { findings }
 }
 
-struct Comparison<'a> {
-    readers: &'a [Type],
-    writers: &'a [Type],
-    results: BTreeMap<(TypeId, TypeId), Findings<'a>>,
-    unions: BTreeMap<TypeId, Rc<Branches<'a>>>,
-    budget: Budget,
-}
-
-impl<'a> Comparison<'a> {
-    fn pair(&mut self, reader: TypeId, writer: TypeId, from: Site<'a>) -> Compared<'a> {
-        let site = Site {
-            reader: &self.readers[reader],
-            writer: &self.writers[writer],
-            depth: from.depth + 1,
-            ..from
-        };
-        self.spend(STEPS_PER_PAIR, &site)?;
-        let findings = if let Some(known) = self.results.get(&(reader, writer)) {
-            known.clone()
-        } else {
-            // A recursive use of the pair adds nothing to what this visit finds.
-            self.results.insert((reader, writer), Vec::new());
-            let findings = self.first_visit(reader, writer, &site)?;
-            self.results.insert((reader, writer), findings.clone());
-            findings
-        };
-        self.spend(findings.len() * STEPS_PER_PAIR, &site)?;
-        Ok(findings)
-    }
-
-    fn first_visit(&mut self, reader: TypeId, writer: TypeId, site: &Site<'a>) -> Compared<'a> {
-        match (&site.reader.kind, &site.writer.kind) {
-            (_, Kind::Union(written)) => self.every_branch(reader, written, site),
-            (Kind::Union(branches), _) => self.any_branch(reader, branches, writer, site),
-            (Kind::Array(read), Kind::Array(written)) => {
-                self.pair(*read, *written, site.below(Step::Member("items")))
-            }
-            (Kind::Map(read), Kind::Map(written)) => {
-                self.pair(*read, *written, site.below(Step::Member("values")))
-            }
-            (Kind::Record(read), Kind::Record(written)) => self.records(read, written, site),
-            (Kind::Enum(read), Kind::Enum(written)) => self.enums(read, written, site),
-            (&Kind::Fixed(read), &Kind::Fixed(written)) => {
-                let mut findings = self.names(site)?;
-                findings
-                    .extend((read != written).then(|| site.finding(Problem::OtherSize { read, written })));
-                Ok(findings)
-            }
-            (read, written) if read.word() == written.word() || read.promotes(written) => Ok(Vec::new()),
-            _ => Ok(vec![site.finding(Problem::OtherType)]),
-        }
-    }
-
-    fn every_branch(&mut self, reader: TypeId, written: &[TypeId], site: &Site<'a>) -> Compared<'a> {
-        let mut findings = Vec::new();
-        for (position, &branch) in written.iter().enumerate() {
-            merge(&mut findings, self.pair(reader, branch, site.below(Step::Branch(position)))?);
-        }
-        Ok(findings)
-    }
-
-    fn any_branch(
-        &mut self,
-        reader: TypeId,
-        branches: &[TypeId],
-        writer: TypeId,
-        site: &Site<'a>,
-    ) -> Compared<'a> {
-        if !self.unions.contains_key(&reader) {
-            let index = Branches::new(self.readers, branches);
-            self.spend(index.size() * 2, site)?;
-            self.unions.insert(reader, Rc::new(index));
-        }
-        let mut cause = None;
-        for branch in Rc::clone(&self.unions[&reader]).candidates(site.writer) {
-            let findings = self.pair(branch, writer, site.trial())?;
-            let Some(first) = findings.first() else { return Ok(Vec::new()) };
-            if self.readers[branch].kind.word() == site.writer.kind.word() {
-                cause.get_or_insert_with(|| Rc::clone(first.cause()));
-            }
-        }
-        Ok(vec![site.finding(Problem::MissingBranch(cause))])
-    }
-
-    fn records(&mut self, read: &'a Record, written: &Record, site: &Site<'a>) -> Compared<'a> {
-        let mut findings = self.names(site)?;
-        for (position, field) in read.fields.iter().enumerate() {
-            let site = Site { field: Some((site.reader, field)), ..site.below(Step::Field(position)) };
-            self.spend(1 + field.aliases.len(), &site)?;
-            let mut sources = once(&field.name).chain(&field.aliases).filter_map(|name| written.field(name));
-            let more = match (sources.next(), sources.next()) {
-                (Some(_), Some(_)) => return Err(site.finding(Problem::AmbiguousAlias)),
-                (Some(source), None) => {
-                    self.pair(field.type_id, source.type_id, site.below(Step::Member("type")))?
-                }
-                (None, _) if field.default.is_some() => continue,
-                (None, _) => vec![site.finding(Problem::MissingDefault(&self.readers[field.type_id]))],
-            };
-            merge(&mut findings, more);
-        }
-        Ok(findings)
-    }
-
-    fn enums(&mut self, read: &Enum, written: &'a Enum, site: &Site<'a>) -> Compared<'a> {
-        let mut findings = self.names(site)?;
-        if read.default.is_none() {
-            self.spend(written.symbols.len(), site)?;
-            let symbols = written.symbols.iter().map(String::as_str);
-            let missing: Vec<_> = symbols.filter(|symbol| !read.positions.contains_key(*symbol)).collect();
-            findings.extend((!missing.is_empty()).then(|| site.finding(Problem::MissingSymbols(missing))));
-        }
-        Ok(findings)
-    }
-
-    fn names(&mut self, site: &Site<'a>) -> Compared<'a> {
-        self.spend(site.reader.aliases().len(), site)?;
-        let same_short_name =
-            site.reader.name().map(|it| &it.short) == site.writer.name().map(|it| &it.short);
-        let has_alias = site.useful_alias().is_some_and(|alias| site.reader.aliases().contains(alias));
-        Ok(if same_short_name || has_alias { Vec::new() } else { vec![site.finding(Problem::OtherName)] })
-    }
-
-    fn spend(&mut self, steps: usize, site: &Site<'a>) -> Compared<'a, ()> {
-        self.budget.spend(steps, site.depth).map_err(|_| site.finding(Problem::TooComplex))
-    }
-}
-
-fn merge<'a>(findings: &mut Findings<'a>, more: Findings<'a>) {
-    for finding in more {
-        if findings.len() < FINDINGS_MAX && !findings.iter().any(|known| Rc::ptr_eq(known, &finding)) {
-            findings.push(finding);
-        }
-    }
+fn has_reasons(findings: &Findings<'_>) -> bool {
+    findings.first().is_some_and(|first| !matches!(first.problem, Problem::TooComplex))
 }

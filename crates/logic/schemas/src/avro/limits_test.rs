@@ -64,7 +64,7 @@ fn a_comparison_through_too_many_references_says_so() {
 fn an_endless_or_exponential_default_is_refused() {
     let default = r#","default":{}"#;
     assert!(refusal(&link(0, 0, 1, default)).contains("contains itself"));
-    assert!(refusal(&list(30, |at| link(at, at.saturating_sub(1), at, default))).contains("too complex"));
+    assert!(refusal(&list(12, |at| link(at, at.saturating_sub(1), at, default))).contains("too complex"));
 }
 
 #[test]

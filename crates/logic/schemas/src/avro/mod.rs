@@ -7,6 +7,7 @@ mod attributes;
 mod branches;
 mod budget;
 mod checks;
+mod comparison;
 mod compatibility;
 mod defaults;
 mod explanation;
@@ -96,6 +97,8 @@ impl AvroSchema {
     }
 }
 
+#[cfg(test)]
+mod golden_test;
 #[cfg(test)]
 mod limits_test;
 #[cfg(test)]
