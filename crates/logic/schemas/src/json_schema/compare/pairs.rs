@@ -90,6 +90,11 @@ impl<'a> Pairs<'a> {
         }
     }
 
+    /// Queues the current check again if it has asked for new pairs, and returns whether it did.
+    pub fn postpone(&mut self) -> bool {
+        self.unchecked.last() > Some(&self.current) && self.unchecked.insert(self.current)
+    }
+
     /// Whether the regular expression `source` occurs in `name`. `None` if it cannot be run, or the budget is spent.
     pub fn search(&mut self, source: &'a str, name: &str) -> Option<bool> {
         if self.is_exhausted() {

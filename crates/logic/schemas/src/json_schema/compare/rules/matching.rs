@@ -24,7 +24,8 @@ impl Partners {
 }
 
 impl Check<'_, '_> {
-    /// The branches of the writer and of the reader that get no partner.
+    /// The branches of the writer and of the reader that are left without a partner. One of the lists is empty if
+    /// the shorter side can be matched whole.
     pub(super) fn unmatched(&mut self, writers: &[NodeId], readers: &[NodeId]) -> (Vec<NodeId>, Vec<NodeId>) {
         let mut partners =
             Partners { of_writer: vec![None; writers.len()], of_reader: vec![None; readers.len()] };
@@ -42,9 +43,20 @@ impl Check<'_, '_> {
                 free_readers -= 1;
             }
         }
-        for writer in 0..writers.len() {
-            if partners.of_writer[writer].is_none() && free_readers > 0 && !self.pairs.is_exhausted() {
-                free_readers -= usize::from(self.find_partner(writer, writers, readers, &mut partners));
+        let waiting: Vec<_> = (0..writers.len()).filter(|at| partners.of_writer[*at].is_none()).collect();
+        let (mut failures, spare_writers) = (0, writers.len().saturating_sub(readers.len()));
+        for (searches, writer) in waiting.iter().enumerate() {
+            if free_readers == 0 || failures > spare_writers || self.pairs.is_exhausted() {
+                break;
+            }
+            // If a shared definition has broken all branches, the first search proves it, once its pairs are checked.
+            if searches == 1 && self.pairs.postpone() {
+                return (Vec::new(), Vec::new());
+            }
+            if self.find_partner(*writer, writers, readers, &mut partners) {
+                free_readers -= 1;
+            } else {
+                failures += 1;
             }
         }
         (without_partner(writers, &partners.of_writer), without_partner(readers, &partners.of_reader))

@@ -3,6 +3,7 @@
 mod branches;
 mod containers;
 mod matching;
+mod undeclared;
 mod values;
 
 use std::mem::discriminant;
