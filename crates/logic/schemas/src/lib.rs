@@ -6,8 +6,10 @@
 pub mod avro;
 pub mod json;
 pub mod json_schema;
+mod schema;
 mod source;
 mod verdict;
 
+pub use schema::{Schema, SchemaType};
 pub use source::{Referenced, SchemaError, Strictness};
 pub use verdict::{Direction, Incompatibility};
