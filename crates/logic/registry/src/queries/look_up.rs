@@ -1,0 +1,167 @@
+//! Finds the version that has a given schema: POST `/subjects/{s}`, and the first step of a registration.
+
+use std::cell::LazyCell;
+
+use schemas::{Schema, SchemaType, Strictness};
+
+use crate::entities::{Config, Content, Deleted, Metadata, SchemaRequest, Subject, Version};
+use crate::error::RegistryError;
+use crate::state::Registry;
+
+/// The parameter `normalize`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Normalize {
+    /// Only if the config in force says so.
+    IfConfigured,
+    /// Whatever the config says.
+    Always,
+}
+
+impl Registry {
+    /// POST `/subjects/{s}`. A subject without a context is searched in all contexts. A text that is stored as it is
+    /// given is found without parsing, unless it has to be normalized.
+    ///
+    /// # Errors
+    /// 40401 for an unknown subject, 40403 if no version has the schema, 42201 for an invalid schema.
+    pub fn look_up(
+        &self,
+        subject: &Subject,
+        request: &SchemaRequest,
+        normalize: Normalize,
+        deleted: Deleted,
+    ) -> Result<&Version, RegistryError> {
+        let subject = self.follow_alias(subject);
+        let admits = |version: &Version| deleted.admits(version);
+        let mut error = None;
+        for each in self.with_namesakes(&subject) {
+            let search = Search::new(self, &each, normalize);
+            let found = self.pin_references(&each, &request.content).and_then(|given| {
+                let completed = Content {
+                    text: given.text.clone(),
+                    ..self.complete(&each, &search.config, given.clone())
+                };
+                search.find(vec![given, completed], &admits)
+            });
+            match found {
+                Ok(Some(version)) => return Ok(version),
+                Err(invalid) if each == subject => error = Some(invalid),
+                Ok(None) | Err(_) => {}
+            }
+        }
+        Err(error.unwrap_or_else(|| self.missing(&subject, deleted, RegistryError::SchemaNotFound)))
+    }
+
+    /// Adds to a schema what it inherits from the latest version and from the config, except `confluent:version`.
+    pub(crate) fn complete(&self, subject: &Subject, config: &Config, mut content: Content) -> Content {
+        if let Some(Version { content: latest, .. }) = self.table.latest(subject) {
+            if !content.has_text() {
+                content =
+                    Content { metadata: content.metadata, rule_set: content.rule_set, ..latest.clone() };
+            }
+            content.metadata =
+                content.metadata.or_else(|| latest.metadata.clone().map(Metadata::without_version));
+            content.rule_set = content.rule_set.or_else(|| latest.rule_set.clone());
+        }
+        config.surround(content)
+    }
+}
+
+/// A search among the versions of one subject.
+pub(crate) struct Search<'a> {
+    registry: &'a Registry,
+    pub subject: Subject,
+    pub config: Config,
+    normalizes: bool,
+}
+
+impl<'a> Search<'a> {
+    pub fn new(registry: &'a Registry, subject: &Subject, normalize: Normalize) -> Self {
+        let config = registry.config_in_force(subject);
+        let wanted = normalize == Normalize::Always || config.flag("normalize") == Some(true);
+        let normalizes = wanted && !registry.mode_in_force(subject).imports();
+        Self { registry, subject: subject.clone(), config, normalizes }
+    }
+
+    /// The content as it would be stored, given its parsed text.
+    pub fn stored_form(&self, content: &Content, schema: &Schema) -> Content {
+        if self.normalizes {
+            Content {
+                text: schema.normalized().into(),
+                references: content.normalized_references(),
+                ..content.clone()
+            }
+        } else {
+            Content { text: schema.canonical().into(), ..content.clone() }
+        }
+    }
+
+    /// The newest admitted version that has one of the variants. These differ only in metadata and rules, and the
+    /// first is preferred.
+    pub fn find(
+        &self,
+        mut variants: Vec<Content>,
+        admits: &dyn Fn(&Version) -> bool,
+    ) -> Result<Option<&'a Version>, RegistryError> {
+        variants.dedup();
+        let Some(given) = variants.first().filter(|given| given.has_text()) else { return Ok(None) };
+        let Self { registry, subject, .. } = self;
+        let newest = |versions: &[&'a Version], has_schema: &dyn Fn(&Version) -> bool| {
+            variants.iter().find_map(|variant| {
+                let agrees = agrees_besides_schema(variant);
+                versions.iter().copied().rfind(|each| admits(each) && agrees(each) && has_schema(each))
+            })
+        };
+        let by_text = |wanted: &Content| {
+            newest(&registry.table.with_text(subject, &wanted.text), &|each| {
+                each.content.references == wanted.references
+            })
+        };
+
+        let verbatim = by_text(given);
+        if verbatim.is_some() && !self.normalizes {
+            return Ok(verbatim);
+        }
+        let wanted = match registry.parse(subject, given, Strictness::Stored) {
+            Ok(schema) => self.stored_form(given, &schema),
+            Err(error) => return verbatim.map(Some).ok_or(error),
+        };
+        // Other registries have stored texts that are not canonical here, and Java's serializer sends an Avro schema
+        // with the referenced types inside its text. Only parsing the versions finds these.
+        let comparable = LazyCell::new(|| self.comparable_text(&wanted));
+        let may_be_inlined = wanted.references.is_empty() && wanted.schema_type == SchemaType::Avro;
+        let is_equivalent = |Version { content, .. }: &Version| {
+            (may_be_inlined || content.references == wanted.references)
+                && comparable.is_some()
+                && self.comparable_text(content) == *comparable
+        };
+        let by_parsing =
+            || newest(&Vec::from_iter(registry.table.of(subject, Deleted::Included)), &is_equivalent);
+        Ok(by_text(&wanted).or_else(by_parsing))
+    }
+
+    fn comparable_text(&self, content: &Content) -> Option<String> {
+        let referenced = self.registry.referenced(&self.subject, content, Deleted::Included).ok()?;
+        Schema::comparable_text(&content.schema_type, &content.text, &referenced).ok()
+    }
+}
+
+/// Tests whether a version has the type, the rules and the metadata of `wanted`. The registry keeps the property
+/// `confluent:version`, so either side may lack it.
+fn agrees_besides_schema(wanted: &Content) -> impl Fn(&Version) -> bool {
+    let unnumbered = |content: &Content| content.metadata.clone().unwrap_or_default().without_version();
+    let (number, metadata) = (wanted.stated_version(), unnumbered(wanted));
+    let guid = LazyCell::new(|| wanted.guid());
+    move |version| {
+        let stored = &version.content;
+        let same_metadata = || match (number, stored.stated_version()) {
+            (None, Some(_)) => unnumbered(stored) == metadata,
+            (Some(number), None) => {
+                number == version.place.version.to_string() && unnumbered(stored) == metadata
+            }
+            _ => stored.metadata == wanted.metadata,
+        };
+        stored.schema_type == wanted.schema_type
+            && stored.rule_set == wanted.rule_set
+            && (same_metadata() || version.has(wanted, *guid))
+    }
+}

@@ -1,0 +1,126 @@
+//! All versions, with indexes. Nothing here depends on the order of insertions, which compaction changes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::entities::{ContextId, Deleted, Guid, Subject, SubjectVersion, Version, VersionId};
+
+/// For each key, the places of the versions that have it.
+type Index<K> = BTreeSet<(K, SubjectVersion)>;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Table {
+    /// Boxed, because the nodes of a B-tree are often half empty.
+    versions: BTreeMap<SubjectVersion, Box<Version>>,
+    by_id: Index<ContextId>,
+    by_guid: Index<Guid>,
+    /// Equal texts are one allocation.
+    by_text: Index<Arc<str>>,
+    by_target: Index<SubjectVersion>,
+}
+
+impl Table {
+    pub fn get(&self, place: &SubjectVersion) -> Option<&Version> {
+        self.versions.get(place).map(Box::as_ref)
+    }
+
+    pub fn select(&self, subject: &Subject, version: VersionId, deleted: Deleted) -> Option<&Version> {
+        match version.number() {
+            Some(number) => self.get(&subject.at(number)).filter(|found| deleted.admits(found)),
+            None => self.latest(subject),
+        }
+    }
+
+    pub fn latest(&self, subject: &Subject) -> Option<&Version> {
+        self.of(subject, Deleted::Hidden).next_back()
+    }
+
+    /// The versions of a subject, oldest first.
+    pub fn of(
+        &self,
+        subject: &Subject,
+        deleted: Deleted,
+    ) -> impl DoubleEndedIterator<Item = &Version> + use<'_> {
+        let range = self.versions.range(subject.at(0)..=subject.at(i32::MAX));
+        range.map(|(_, version)| &**version).filter(move |version| deleted.admits(version))
+    }
+
+    pub fn has(&self, subject: &Subject, deleted: Deleted) -> bool {
+        self.of(subject, deleted).next().is_some()
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = &Version> {
+        self.versions.values().map(Box::as_ref)
+    }
+
+    /// The versions of a subject or of a context. The top level has the versions of all contexts.
+    pub fn within(&self, scope: &Subject) -> impl Iterator<Item = &Version> + use<'_> {
+        let scope = if scope.is_top_level() { Subject::default() } else { scope.clone() };
+        self.versions.range(scope.at(0)..).map(|(_, version)| &**version).take_while(move |version| {
+            let subject = &version.place.subject;
+            if scope.is_context() { subject.as_str().starts_with(scope.as_str()) } else { *subject == scope }
+        })
+    }
+
+    /// The versions with this id in the context of `subject`.
+    pub fn with_id(&self, subject: &Subject, id: i32) -> impl Iterator<Item = &Version> + use<'_> {
+        self.find(&self.by_id, ContextId { context: subject.context(), id }, &Subject::default())
+    }
+
+    pub fn with_guid(&self, guid: Guid) -> impl Iterator<Item = &Version> {
+        self.find(&self.by_guid, guid, &Subject::default())
+    }
+
+    /// The versions of a subject that have exactly this text, oldest first.
+    pub fn with_text<'a>(&'a self, subject: &Subject, text: &Arc<str>) -> Vec<&'a Version> {
+        self.find(&self.by_text, text.clone(), subject)
+            .take_while(|found| found.place.subject == *subject)
+            .collect()
+    }
+
+    pub fn referrers(&self, target: &SubjectVersion) -> impl Iterator<Item = &Version> + use<'_> {
+        self.find(&self.by_target, target.clone(), &Subject::default())
+    }
+
+    fn find<'a, K: Ord + Clone>(
+        &'a self,
+        index: &'a Index<K>,
+        key: K,
+        from: &Subject,
+    ) -> impl Iterator<Item = &'a Version> + use<'a, K> {
+        let entries = index.range((key.clone(), from.at(0))..).take_while(move |(found, _)| *found == key);
+        entries.map(|(_, place)| self.get(place).expect("a version leaves the indexes when it is removed"))
+    }
+
+    pub(super) fn insert(&mut self, mut version: Version) {
+        self.remove(&version.place);
+        if let Some(twin) = self.find(&self.by_text, version.content.text.clone(), &Subject::default()).next()
+        {
+            version.content.text = twin.content.text.clone();
+        }
+        let place = &version.place;
+        self.by_id.insert((version.context_id(), place.clone()));
+        self.by_guid.insert((version.guid, place.clone()));
+        self.by_text.insert((version.content.text.clone(), place.clone()));
+        self.by_target.extend(version.targets().map(|target| (target, place.clone())));
+        self.versions.insert(place.clone(), Box::new(version));
+    }
+
+    /// Returns whether the version existed.
+    pub(super) fn remove(&mut self, place: &SubjectVersion) -> bool {
+        let Some(version) = self.versions.remove(place) else { return false };
+        self.by_id.remove(&(version.context_id(), place.clone()));
+        self.by_guid.remove(&(version.guid, place.clone()));
+        self.by_text.remove(&(version.content.text.clone(), place.clone()));
+        for target in version.targets() {
+            self.by_target.remove(&(target, place.clone()));
+        }
+        true
+    }
+
+    pub(super) fn soft_delete_up_to(&mut self, subject: &Subject, highest: i32) {
+        for (_, version) in self.versions.range_mut(subject.at(i32::MIN)..=subject.at(highest)) {
+            version.deleted = true;
+        }
+    }
+}
