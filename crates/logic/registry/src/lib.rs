@@ -5,7 +5,8 @@
 //! replayed. The other methods answer the reads. Requests are read by `from_json`, and responses written by `to_json`.
 //!
 //! *Invariant:* the registry never chooses an id twice; every prefix of a decision's records leaves a valid state;
-//! compaction changes no answer while [`Registry::decide_repair`] has nothing to write.
+//! compaction changes no answer while [`Registry::decide_repair`] has nothing to write and
+//! [`Registry::conflicts`] is empty.
 //! *Boundary:* no IO, no clock, no routes, no authorization. The driver decides one write at a time, and checks that
 //! the records get the offsets that it expects.
 

@@ -1,9 +1,6 @@
 //! A schema of any type.
 
-use types::ColdSort;
-
 use crate::avro::AvroSchema;
-use crate::json::{Comments, Json};
 use crate::json_schema::{JsonSchema, Policy};
 use crate::source::{Referenced, SchemaError, Strictness};
 use crate::verdict::{Direction, Incompatibility};
@@ -82,28 +79,27 @@ impl Schema {
         }
     }
 
-    /// A text that is equal for schemas that a look-up takes as the same. For Avro, it does not matter in which order
-    /// the properties are, or whether a type is defined in the text or in a reference.
-    ///
-    /// # Errors
-    /// As [`Self::parse`] for a stored schema.
+    /// A text that is equal for schemas that a look-up takes as the same. `None` if the text cannot be read.
     pub fn comparable_text(
         schema_type: &SchemaType,
         text: &str,
         references: &[Referenced<'_>],
-    ) -> Result<String, SchemaError> {
-        if *schema_type != SchemaType::Avro {
-            return Ok(Self::parse(schema_type, text, references, Strictness::Stored)?.canonical());
+    ) -> Option<String> {
+        match schema_type {
+            SchemaType::Avro => {
+                AvroSchema::parse(text, references, Strictness::Stored).ok()?.comparable_text()
+            }
+            SchemaType::Json => JsonSchema::canonical_of(text),
+            SchemaType::Other(_) => None,
         }
-        // A canonical text defines every type but the outermost one of each reference, so each reference is wrapped.
-        let arrays: Vec<_> =
-            references.iter().map(|each| format!(r#"{{"type":"array","items":{}}}"#, each.text)).collect();
-        let wrapped: Vec<_> =
-            references.iter().zip(&arrays).map(|(each, text)| Referenced { text, ..*each }).collect();
-        let whole = AvroSchema::parse(text, &wrapped, Strictness::Stored)?.canonical();
-        let mut json = Json::parse(&whole, Comments::Refused)?;
-        sort_members(&mut json);
-        Ok(json.to_string())
+    }
+
+    /// The work of the parser that the length of the texts does not show: the bytes of full addresses and constants.
+    pub fn copied_bytes(&self) -> usize {
+        match self {
+            Self::Avro(_) => 0,
+            Self::Json(schema) => schema.copied_bytes,
+        }
     }
 
     /// The language.
@@ -139,27 +135,19 @@ impl Schema {
     }
 
     /// Why this schema cannot follow `old`; empty if it can. Only JSON Schema has a policy.
+    ///
+    /// The work is added to `steps`, so that the caller can limit the sum of many comparisons.
     pub fn incompatibilities(
         &self,
         old: &Self,
         direction: Direction,
         policy: Policy,
+        steps: &mut usize,
     ) -> Vec<Incompatibility> {
         match (self, old) {
-            (Self::Avro(new), Self::Avro(old)) => new.incompatibilities(old, direction),
-            (Self::Json(new), Self::Json(old)) => new.incompatibilities(old, direction, policy),
+            (Self::Avro(new), Self::Avro(old)) => new.incompatibilities(old, direction, steps),
+            (Self::Json(new), Self::Json(old)) => new.incompatibilities(old, direction, policy, steps),
             _ => Vec::from_iter(self.schema_type().incompatibility(&old.schema_type())),
         }
-    }
-}
-
-fn sort_members(json: &mut Json) {
-    match json {
-        Json::Array(items) => items.iter_mut().for_each(sort_members),
-        Json::Object(members) => {
-            members.cold_sort_by(|first, second| first.0.cmp(&second.0));
-            members.iter_mut().for_each(|(_, value)| sort_members(value));
-        }
-        Json::Null | Json::Bool(_) | Json::Number(_) | Json::String(_) => {}
     }
 }

@@ -21,7 +21,7 @@ impl Registry {
     ///
     /// # Errors
     /// 40401 or 40402 if there is no such version, 40406 for a second soft deletion, 40407 for a permanent deletion
-    /// before the soft one, 42205 in read-only mode, 42206 if another version refers to the version.
+    /// before the soft one, 42205 in read-only mode or for a conflict, 42206 if another version refers to the version.
     pub fn decide_delete_version(
         &self,
         subject: &Subject,
@@ -42,6 +42,7 @@ impl Registry {
             }
             (Deletion::Soft, false) => {
                 self.check_referrers(found, &|referrer| referrer.deleted)?;
+                self.check_uncontested(found)?;
                 let mut hidden = found.clone();
                 hidden.deleted = true;
                 vec![Record::version(&hidden)]
@@ -55,7 +56,7 @@ impl Registry {
     ///
     /// # Errors
     /// 40401 for an unknown subject, 40404 for a second soft deletion, 40405 for a permanent deletion before the soft
-    /// one, 42205 in read-only mode, 42206 if another subject refers to a version.
+    /// one, 42205 in read-only mode or for a conflict, 42206 if another subject refers to a version.
     pub fn decide_delete_subject(
         &self,
         subject: &Subject,
@@ -115,6 +116,7 @@ impl Registry {
         let mut removed = BTreeSet::new();
         for version in versions.iter().rev() {
             self.check_referrers(version, &|referrer| removed.contains(&referrer.place))?;
+            self.check_uncontested(version)?;
             removed.insert(&version.place);
             records.extend(self.spellings.tombstones(&Key::Schema(version.place.clone())));
         }

@@ -7,9 +7,9 @@ mod settings;
 pub use delete::Deletion;
 pub use settings::Reach;
 
-use crate::entities::{Mode, Subject};
+use crate::entities::{Mode, Subject, SubjectVersion, Version};
 use crate::error::RegistryError;
-use crate::state::{Record, Registry};
+use crate::state::{Key, Marker, Record, Registry};
 
 /// Records to append, and the response to send once they are replayed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,17 +40,53 @@ impl Registry {
     /// The records that keep compaction from changing the state; usually none. They overwrite skipped schemas, delete
     /// forgotten spellings of deleted keys, and renew the highest ids. The leader appends them after its end marker and
     /// after records of other writers. Every decision of a request that writes begins with them, too.
+    ///
+    /// The records of [`Self::conflicts`] are left as they are.
     pub fn decide_repair(&self) -> Decision<()> {
         let an_id_is_unrecorded = self
             .highest_ids
             .unmarked()
             .any(|each| self.table.with_id(&each.context, each.id).next().is_none());
-        let marker = an_id_is_unrecorded.then(|| self.highest_ids.marker());
+        // Confluent's followers write markers, too. After such a marker, no skipped record would be repaired.
+        let is_foreign = self.highest_ids.last_marker == Some(Marker::Foreign);
+        let marker = (an_id_is_unrecorded || is_foreign).then(|| self.highest_ids.marker());
         let restored = self
             .spellings
             .stale()
+            .filter(
+                |(spelling, key)| !matches!(key, Key::Schema(place) if self.conflicts.has(place, spelling)),
+            )
             .map(|(spelling, key)| Record::new(spelling.clone(), self.restoring_value(key)));
         Decision { records: marker.into_iter().chain(restored).collect(), response: () }
+    }
+
+    /// The places of the schemas that another registry stored and replay skipped, because they are unreadable or their
+    /// id was taken. The driver reports them: if a valid version has the same key, compaction drops that version.
+    pub fn conflicts(&self) -> Vec<&SubjectVersion> {
+        self.conflicts.places().collect()
+    }
+
+    /// Destroys the skipped records at one of [`Self::conflicts`], and keeps the version that is served there, if any.
+    /// Only for an explicit request of an operator.
+    ///
+    /// # Errors
+    /// 42205 in read-only mode.
+    pub fn decide_discard_conflict(&self, place: &SubjectVersion) -> Result<Decision<()>, RegistryError> {
+        self.check_writable(&place.subject)?;
+        let value = self.restoring_value(&Key::Schema(place.clone()));
+        let records =
+            self.conflicts.spellings(place).map(|spelling| Record::new(spelling.clone(), value.clone()));
+        Ok(self.decision(records.collect(), ()))
+    }
+
+    fn check_uncontested(&self, version: &Version) -> Result<(), RegistryError> {
+        if !self.conflicts.involves(version) {
+            return Ok(());
+        }
+        Err(RegistryError::NotPermitted(format!(
+            "another registry stored a conflicting record for {} or for the id {}. Discard that record first",
+            version.place, version.id
+        )))
     }
 
     fn decision<R>(&self, mut records: Vec<Record>, response: R) -> Decision<R> {

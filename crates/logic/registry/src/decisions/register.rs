@@ -6,7 +6,7 @@ use schemas::{SchemaType, Strictness};
 use super::{Checks, Decision};
 use crate::entities::{Content, Deleted, RuleSet, SchemaRequest, Subject, Version, VersionId};
 use crate::error::RegistryError::{self, InvalidSchema, NotPermitted};
-use crate::queries::{Normalize, Search};
+use crate::queries::{Normalize, Search, Work};
 use crate::state::{Key, Record, Registry};
 
 impl Registry {
@@ -52,13 +52,14 @@ impl Registry {
             ))),
         }?;
 
+        self.check_uncontested(&version)?;
         let record = Record::version(&version);
         self.check_size(record.size_bytes())?;
         let mut records = Vec::from_iter(self.new_context(&subject.context())?);
         records.push(record);
         // A soft deleted version gives way when its schema returns. The tombstone comes last, so the id always resolves.
         for old in self.table.of(subject, Deleted::Only).filter(|old| !imports && old.id == version.id) {
-            if self.table.referrers(&old.place).next().is_none() {
+            if self.table.referrers(&old.place).next().is_none() && !self.conflicts.involves(old) {
                 records.extend(self.spellings.tombstones(&Key::Schema(old.place.clone())));
             }
         }
@@ -81,7 +82,7 @@ impl Registry {
                 && place.is_none_or(|place| *place == known.place)
         };
         // An invalid schema is reported later, when it is parsed as strictly as the mode requires.
-        search.find(variants, &admits).ok()?
+        search.find(variants, &admits, &Work::default()).ok()?
     }
 
     fn next_version(
@@ -126,8 +127,8 @@ impl Registry {
         id: i32,
     ) -> Result<Version, RegistryError> {
         let subject = &search.subject;
-        self.referenced(subject, &content, Deleted::Included)?;
-        let content = match self.parse(subject, &content, Strictness::Stored) {
+        self.referenced(subject, &content, Deleted::Included, &Work::default())?;
+        let content = match self.parse(subject, &content, Strictness::Stored, &Work::default()) {
             Ok(schema) => search.stored_form(&content, &schema),
             // The other registry may have accepted what is refused here, such as a `$ref` to a web server.
             Err(_)
@@ -156,8 +157,9 @@ impl Registry {
     fn next_number(&self, subject: &Subject) -> Result<i32, RegistryError> {
         let highest =
             self.table.of(subject, Deleted::Included).next_back().map_or(0, |last| last.place.version);
-        highest
-            .checked_add(1)
+        (highest..=i32::MAX)
+            .skip(1)
+            .find(|number| !self.conflicts.occupies(&subject.at(*number)))
             .ok_or_else(|| NotPermitted(format!("subject '{subject}' has no version numbers left")))
     }
 
@@ -167,7 +169,8 @@ impl Registry {
         let twins = self
             .table
             .with_guid(guid)
-            .filter(|twin| twin.place.subject.context_name() == context && twin.has(content, guid));
+            .filter(|twin| twin.place.subject.context_name() == context && twin.has(content, guid))
+            .filter(|twin| !self.conflicts.involves(twin));
         let id =
             twins.map(|twin| twin.id).max().or_else(|| self.highest_id(subject).unwrap_or(0).checked_add(1));
         id.ok_or_else(|| NotPermitted(format!("context '{context}' has no ids left")))

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use schemas::{Incompatibility, Schema, Strictness};
 
+use super::work::Work;
 use crate::entities::{
     Config, Content, Deleted, Metadata, SchemaRequest, Subject, Verdict, Version, VersionId,
 };
@@ -45,7 +46,18 @@ impl Registry {
         content: &Content,
     ) -> Result<Schema, RegistryError> {
         let strict = config.flag("validateNewSchemas").unwrap_or(self.settings.validate_new_schemas);
-        self.parse(subject, content, if strict { Strictness::New } else { Strictness::Stored })
+        let strictness = if strict { Strictness::New } else { Strictness::Stored };
+        let schema = self.parse(subject, content, strictness, &Work::default())?;
+        if let Schema::Json(schema) = &schema
+            && self.validates_fields(config)
+        {
+            schema.check_field_names()?;
+        }
+        Ok(schema)
+    }
+
+    fn validates_fields(&self, config: &Config) -> bool {
+        config.flag("validateFields").unwrap_or(self.settings.validate_fields)
     }
 
     /// Compares `content`, whose parsed text is `schema`, with earlier versions, which are in ascending order.
@@ -57,7 +69,7 @@ impl Registry {
         earlier: &[&Version],
     ) -> Result<Verdict, RegistryError> {
         let level = config.level();
-        let validate_fields = config.flag("validateFields").unwrap_or(self.settings.validate_fields);
+        let validate_fields = self.validates_fields(config);
         let mut verdict =
             Verdict { incompatibilities: Vec::new(), old_version: None, level, validate_fields };
         if validate_fields {
@@ -67,13 +79,19 @@ impl Registry {
         let in_group = earlier
             .iter()
             .filter(|old| group.is_none_or(|(name, value)| old.content.property(name) == value));
+        let work = Work::default();
         for old in in_group.rev().take(level.compared_versions_max()) {
+            if work.exceeds(self.settings.check_steps_max) {
+                verdict.incompatibilities.push(too_many_versions(old.place.version));
+                break;
+            }
             let mut found = Vec::from_iter(content.schema_type.incompatibility(&old.content.schema_type));
             if found.is_empty() {
-                let old = self.parse_version(old)?;
+                let (old, mut steps) = (self.parse_stored(old, &work)?, 0);
                 for direction in level.directions() {
-                    found.extend(schema.incompatibilities(&old, *direction, config.policy()));
+                    found.extend(schema.incompatibilities(&old, *direction, config.policy(), &mut steps));
                 }
+                work.add(steps);
             }
             if !found.is_empty() {
                 verdict.incompatibilities.extend(found);
@@ -82,6 +100,15 @@ impl Registry {
             }
         }
         Ok(verdict)
+    }
+}
+
+fn too_many_versions(uncompared: i32) -> Incompatibility {
+    Incompatibility {
+        kind: "COMPARISON_TOO_COMPLEX",
+        path: "/".to_owned(),
+        reason: format!("the check reached its limit of work before the versions up to {uncompared}"),
+        advice: "soft delete old versions, or use a level that is not transitive".to_owned(),
     }
 }
 

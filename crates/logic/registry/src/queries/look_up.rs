@@ -4,9 +4,15 @@ use std::cell::LazyCell;
 
 use schemas::{Schema, SchemaType, Strictness};
 
+use super::work::Work;
 use crate::entities::{Config, Content, Deleted, Metadata, SchemaRequest, Subject, Version};
 use crate::error::RegistryError;
 use crate::state::Registry;
+
+/// The most contexts in which one look-up searches. Only those that have the subject count.
+const CONTEXTS_MAX: usize = 1000;
+/// A flat charge for the work in a context that is not counted: normalizing, and a parse that fails.
+const STEPS_PER_CONTEXT: usize = 100_000;
 
 /// The parameter `normalize`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +25,8 @@ pub enum Normalize {
 
 impl Registry {
     /// POST `/subjects/{s}`. A subject without a context is searched in all contexts. A text that is stored as it is
-    /// given is found without parsing, unless it has to be normalized.
+    /// given is found without parsing, unless it has to be normalized. Texts that are only equivalent are searched
+    /// from the newest version on, within [`crate::RegistrySettings::search_steps_max`].
     ///
     /// # Errors
     /// 40401 for an unknown subject, 40403 if no version has the schema, 42201 for an invalid schema.
@@ -32,16 +39,17 @@ impl Registry {
     ) -> Result<&Version, RegistryError> {
         let subject = self.follow_alias(subject);
         let admits = |version: &Version| deleted.admits(version);
-        let mut error = None;
-        for each in self.with_namesakes(&subject) {
+        let (mut error, work) = (None, Work::default());
+        for each in self.with_namesakes(&subject).take(CONTEXTS_MAX) {
             let search = Search::new(self, &each, normalize);
             let found = self.pin_references(&each, &request.content).and_then(|given| {
                 let completed = Content {
                     text: given.text.clone(),
                     ..self.complete(&each, &search.config, given.clone())
                 };
-                search.find(vec![given, completed], &admits)
+                search.find(vec![given, completed], &admits, &work)
             });
+            work.add(STEPS_PER_CONTEXT);
             match found {
                 Ok(Some(version)) => return Ok(version),
                 Err(invalid) if each == subject => error = Some(invalid),
@@ -101,6 +109,7 @@ impl<'a> Search<'a> {
         &self,
         mut variants: Vec<Content>,
         admits: &dyn Fn(&Version) -> bool,
+        work: &Work,
     ) -> Result<Option<&'a Version>, RegistryError> {
         variants.dedup();
         let Some(given) = variants.first().filter(|given| given.has_text()) else { return Ok(None) };
@@ -118,30 +127,32 @@ impl<'a> Search<'a> {
         };
 
         let verbatim = by_text(given);
-        if verbatim.is_some() && !self.normalizes {
+        let may_parse = || !work.exceeds(registry.settings.search_steps_max);
+        if (verbatim.is_some() && !self.normalizes) || !may_parse() {
             return Ok(verbatim);
         }
-        let wanted = match registry.parse(subject, given, Strictness::Stored) {
+        let wanted = match registry.parse(subject, given, Strictness::Stored, work) {
             Ok(schema) => self.stored_form(given, &schema),
             Err(error) => return verbatim.map(Some).ok_or(error),
         };
         // Other registries have stored texts that are not canonical here, and Java's serializer sends an Avro schema
         // with the referenced types inside its text. Only parsing the versions finds these.
-        let comparable = LazyCell::new(|| self.comparable_text(&wanted));
+        let comparable = LazyCell::new(|| self.comparable_text(&wanted, work));
         let may_be_inlined = wanted.references.is_empty() && wanted.schema_type == SchemaType::Avro;
         let is_equivalent = |Version { content, .. }: &Version| {
             (may_be_inlined || content.references == wanted.references)
+                && may_parse()
                 && comparable.is_some()
-                && self.comparable_text(content) == *comparable
+                && self.comparable_text(content, work) == *comparable
         };
         let by_parsing =
             || newest(&Vec::from_iter(registry.table.of(subject, Deleted::Included)), &is_equivalent);
         Ok(by_text(&wanted).or_else(by_parsing))
     }
 
-    fn comparable_text(&self, content: &Content) -> Option<String> {
-        let referenced = self.registry.referenced(&self.subject, content, Deleted::Included).ok()?;
-        Schema::comparable_text(&content.schema_type, &content.text, &referenced).ok()
+    fn comparable_text(&self, content: &Content, work: &Work) -> Option<String> {
+        let referenced = self.registry.referenced(&self.subject, content, Deleted::Included, work).ok()?;
+        Schema::comparable_text(&content.schema_type, &content.text, &referenced)
     }
 }
 

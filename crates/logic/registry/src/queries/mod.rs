@@ -8,8 +8,10 @@ mod look_up;
 mod references;
 mod settings;
 mod versions;
+mod work;
 
 pub use lists::{ListedSchema, Page, SchemaSearch};
 pub use look_up::Normalize;
 pub(crate) use look_up::Search;
 pub use settings::Fallback;
+pub(crate) use work::Work;

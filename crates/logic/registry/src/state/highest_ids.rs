@@ -13,11 +13,19 @@ use crate::json::{Malformed, ToJson, object, optional, typed};
 
 const MEMBER: &str = "highestIds";
 
+/// Who wrote an end marker. Every leader begins with one, so it tells which registry leads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Marker {
+    Ours,
+    Foreign,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HighestIds {
     seen: BTreeMap<Subject, i32>,
     /// What the last marker says. A marker of Confluent's registry or of a former leader says too little.
     marked: BTreeMap<Subject, i32>,
+    pub last_marker: Option<Marker>,
 }
 
 impl HighestIds {
@@ -48,10 +56,13 @@ impl HighestIds {
 
     pub(super) fn forget_marker(&mut self) {
         self.marked.clear();
+        self.last_marker = Some(Marker::Foreign);
     }
 
     pub(super) fn read_marker(&mut self, value: &Json) -> Result<(), Malformed> {
-        for (name, id) in optional::<&[(String, Json)]>(value, MEMBER)?.unwrap_or_default() {
+        let Some(ids) = optional::<&[(String, Json)]>(value, MEMBER)? else { return Ok(()) };
+        self.last_marker = Some(Marker::Ours);
+        for (name, id) in ids {
             let (context, id) = (Subject::of_context(name)?, typed(id, name)?);
             self.raise(context.clone(), id);
             self.marked.insert(context, id);

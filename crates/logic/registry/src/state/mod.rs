@@ -1,5 +1,6 @@
 //! What the topic `_schemas` says, and how its records are read and written.
 
+mod conflicts;
 mod highest_ids;
 mod record;
 mod replay;
@@ -11,7 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemas::json::Json;
 
 use crate::entities::{Config, Level, Mode, Subject, Version};
+use conflicts::Conflicts;
 use highest_ids::HighestIds;
+pub(crate) use highest_ids::Marker;
 pub(crate) use record::Key;
 pub use record::Record;
 pub use replay::Anomaly;
@@ -31,6 +34,11 @@ pub struct RegistrySettings {
     pub mode_mutability: bool,
     /// The limit for the key and the value of a new schema or config. The topic must accept a little more.
     pub record_bytes_max: usize,
+    /// The work after which a check of compatibility compares no further version, and refuses the schema. A step is a
+    /// parsed byte, or a step of a comparison.
+    pub check_steps_max: usize,
+    /// The work after which a look-up or a registration parses no further version to find an equivalent text.
+    pub search_steps_max: usize,
 }
 
 impl Default for RegistrySettings {
@@ -42,6 +50,8 @@ impl Default for RegistrySettings {
             mode_mutability: true,
             // Kafka's default limit for a request, less room for the headers of a batch.
             record_bytes_max: 1024 * 1024 - 1024,
+            check_steps_max: 64_000_000,
+            search_steps_max: 16_000_000,
         }
     }
 }
@@ -57,6 +67,7 @@ pub struct Registry {
     pub(crate) contexts: BTreeSet<Subject>,
     pub(crate) highest_ids: HighestIds,
     pub(crate) spellings: Spellings,
+    pub(crate) conflicts: Conflicts,
 }
 
 impl Registry {

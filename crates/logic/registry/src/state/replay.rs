@@ -3,6 +3,7 @@
 use schemas::json::Json;
 
 use super::Registry;
+use super::highest_ids::Marker;
 use super::record::{Key, RESTORED, Record};
 use crate::entities::{Config, Mode, Subject, SubjectVersion, Version};
 use crate::json::{Malformed, parse_json, required};
@@ -18,6 +19,7 @@ pub enum Anomaly {
     UnreadableValue(Malformed),
     /// Skipped: the id belongs to another text, so two leaders have written. The leader appends
     /// [`Registry::decide_repair`] at once, before compaction can put this record in the place of a valid one.
+    /// A record from the time of another registry is not repaired, but listed by [`Registry::conflicts`].
     #[error("skipped {place}, because its id {id} belongs to another schema")]
     IdTaken {
         /// The version of the record.
@@ -32,8 +34,9 @@ pub enum Anomaly {
     Contradiction {
         /// The version of the record.
         place: SubjectVersion,
-        /// Takes the record back. Only the node that wrote the record appends this, and only if the record did not
-        /// get the expected offset: from another writer, the record can be a deliberate import.
+        /// Takes the record back. The node that wrote the record appends this if the record did not get the expected
+        /// offset. That node may be dead, so the leader also does if the record came after its own end marker, and the
+        /// group confirms that it still leads. In any other case, the record can be a deliberate import.
         undo: Record,
     },
 }
@@ -46,8 +49,10 @@ impl Registry {
             Ok(read) => (key, read),
             Err(reason) => return Some(Anomaly::UnreadableKey(reason)),
         };
-        if key == Key::Noop {
-            self.highest_ids.forget_marker();
+        match &key {
+            Key::Noop => self.highest_ids.forget_marker(),
+            Key::Schema(place) => self.conflicts.remove(place, spelling),
+            _ => {}
         }
         // Not every producer can write a null value.
         let Some(value) = value.filter(|value| !matches!(*value, b"" | b"null")) else {
@@ -56,16 +61,25 @@ impl Registry {
         self.spellings.note_value(&key, spelling);
         let applied = parse_json(value).and_then(|value| self.replay_value(&key, &value, timestamp_ms));
         let anomaly = applied.unwrap_or_else(|reason| Some(Anomaly::UnreadableValue(reason)))?;
-        let endangers_a_schema = match (&anomaly, &key) {
-            (Anomaly::IdTaken { .. }, _) => true,
-            (Anomaly::UnreadableValue(_), Key::Schema(place)) => self.table.get(place).is_some(),
-            // Other unreadable values stay in the topic, because a newer registry may understand them.
-            _ => false,
-        };
-        if endangers_a_schema {
-            self.spellings.note_ignored(&key, spelling);
+        if let Key::Schema(place) = &key {
+            match anomaly {
+                Anomaly::IdTaken { id, .. } => self.note_skipped(place, spelling, Some(id)),
+                Anomaly::UnreadableValue(_) => self.note_skipped(place, spelling, None),
+                Anomaly::UnreadableKey(_) | Anomaly::Contradiction { .. } => {}
+            }
         }
         Some(anomaly)
+    }
+
+    /// A record is overwritten only if it came while one of our nodes led, and compaction could put it in the place of
+    /// a valid schema. Other unreadable values stay in the topic, because a newer registry may understand them.
+    fn note_skipped(&mut self, place: &SubjectVersion, spelling: &[u8], taken_id: Option<i32>) {
+        let endangers_a_schema = taken_id.is_some() || self.table.get(place).is_some();
+        if endangers_a_schema && self.highest_ids.last_marker == Some(Marker::Ours) {
+            self.spellings.note_ignored(&Key::Schema(place.clone()), spelling);
+        } else {
+            self.conflicts.insert(place, spelling, taken_id);
+        }
     }
 
     fn replay_value(

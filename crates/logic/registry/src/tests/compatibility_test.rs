@@ -118,3 +118,16 @@ fn reserved_fields_stay_reserved_and_unused() {
     );
     assert_eq!(topic.register("a", &reserving("z, y")), Ok((2, 2)));
 }
+
+#[test]
+fn validated_fields_of_the_outermost_object_do_not_begin_with_two_dollars() {
+    let mut topic = Topic::default();
+    let object = |properties| {
+        request(&format!(r#"{{"type":"object","properties":{{{properties}}}}}"#), r#""schemaType":"JSON""#)
+    };
+    topic.register("b", &object(r#""$$x":{}"#)).unwrap();
+    topic.configure("", r#"{"validateFields":true}"#).unwrap();
+    assert_eq!(topic.register("a", &object(r#""$$x":{}"#)), Err(42201));
+    assert_eq!(code(check(&topic, None, &object(r#""$$x":{}"#))), Err(42201));
+    assert_eq!(topic.register("a", &object(r#""$x":{"properties":{"$$x":{}}}"#)), Ok((1, 2)));
+}

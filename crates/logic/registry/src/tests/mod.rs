@@ -2,6 +2,7 @@
 //! from reading Confluent's sources, not from running its registry.
 
 mod compatibility_test;
+mod conflicts_test;
 mod delete_test;
 mod leader_test;
 mod metadata_test;
@@ -11,6 +12,7 @@ mod records_test;
 mod references_test;
 mod register_test;
 mod two_leaders_test;
+mod work_test;
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -35,6 +37,18 @@ enum Tombstones {
 impl Topic {
     fn with(settings: RegistrySettings) -> Self {
         Self { registry: Registry::new(settings), log: Vec::new() }
+    }
+
+    fn with_leader() -> Self {
+        let mut topic = Self::default();
+        topic.elect();
+        topic
+    }
+
+    /// Writes what a new leader writes.
+    fn elect(&mut self) {
+        self.commit(Ok(self.registry.decide_end_marker())).unwrap();
+        self.repair();
     }
 
     fn append(&mut self, record: Record) -> Option<Anomaly> {

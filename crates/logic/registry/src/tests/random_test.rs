@@ -140,8 +140,7 @@ impl History {
                 if self.below(2) == 0 {
                     self.topic = self.topic.fully_compacted();
                 }
-                self.topic.commit(Ok(self.topic.registry.decide_end_marker())).unwrap();
-                self.topic.repair();
+                self.topic.elect();
                 self.check();
                 return None;
             }

@@ -89,7 +89,7 @@ fn a_deletion_covers_every_spelling() {
 
 #[test]
 fn unreadable_records_are_reported_and_cost_no_schema_and_no_id() {
-    let mut topic = Topic::default();
+    let mut topic = Topic::with_leader();
     topic.register("a", &plain(INT)).unwrap();
     let lines = r#"{"keytype":"ASSOC","magic":0} {}
         {"keytype":"SCHEMA","subject":"a","version":1,"magic":1} {"id":
@@ -101,7 +101,7 @@ fn unreadable_records_are_reported_and_cost_no_schema_and_no_id() {
         anomalies[0].to_string(),
         r#"skipped a record because of its key: the keytype "ASSOC" is unknown"#
     );
-    assert_eq!(topic.register("a", &plain(LONG)), Ok((2, 9)));
+    assert_eq!(topic.register("a", &plain(LONG)), Ok((3, 9)));
     topic.assert_compaction_changes_nothing();
 }
 

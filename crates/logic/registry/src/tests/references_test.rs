@@ -73,7 +73,14 @@ fn each_schema_of_a_graph_with_cycles_and_countless_paths_is_read_once() {
         topic.store("b", layer, layer, &next);
     }
     let top = referring(INT, &[("a", 1)]);
-    assert_eq!(topic.registry.referenced(&name("top"), &top.content, Deleted::Hidden).unwrap().len(), 128);
+    assert_eq!(
+        topic
+            .registry
+            .referenced(&name("top"), &top.content, Deleted::Hidden, &Default::default())
+            .unwrap()
+            .len(),
+        128
+    );
     assert_eq!(topic.register("top", &top), Ok((1, 65)));
 }
 

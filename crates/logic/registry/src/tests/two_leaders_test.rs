@@ -17,7 +17,7 @@ fn undo(topic: &mut Topic, anomaly: Anomaly) {
 #[test]
 fn the_second_schema_for_an_id_is_skipped_and_overwritten() {
     for subject in ["a", "b"] {
-        let mut topic = Topic::default();
+        let mut topic = Topic::with_leader();
         let stale = topic.decide(subject, &plain(LONG));
         topic.register("a", &plain(INT)).unwrap();
         assert_eq!(intrude(&mut topic, stale), Anomaly::IdTaken { place: name(subject).at(1), id: 1 });
@@ -31,7 +31,7 @@ fn the_second_schema_for_an_id_is_skipped_and_overwritten() {
 
 #[test]
 fn a_replaced_version_is_noticed_and_brought_back() {
-    let mut topic = Topic::default();
+    let mut topic = Topic::with_leader();
     topic.register("b", &plain(LONG)).unwrap();
     let stale = topic.decide("a", &plain(LONG));
     topic.register("a", &plain(INT)).unwrap();
@@ -43,7 +43,7 @@ fn a_replaced_version_is_noticed_and_brought_back() {
 #[test]
 fn other_metadata_for_an_id_is_noticed_and_taken_back() {
     for subject in ["a", "b"] {
-        let mut topic = Topic::default();
+        let mut topic = Topic::with_leader();
         let stale = topic.decide(subject, &request(INT, r#""metadata":{}"#));
         topic.register("a", &plain(INT)).unwrap();
         let anomaly = intrude(&mut topic, stale);
@@ -54,7 +54,7 @@ fn other_metadata_for_an_id_is_noticed_and_taken_back() {
 
 #[test]
 fn a_late_tombstone_is_noticed_and_taken_back() {
-    let mut topic = Topic::default();
+    let mut topic = Topic::with_leader();
     topic.register("a", &plain(INT)).unwrap();
     topic.delete("a", Deletion::Soft).unwrap();
     let stale = topic.registry.decide_delete_subject(&name("a"), Deletion::Permanent);

@@ -24,6 +24,10 @@ impl Budget {
         Self { steps }
     }
 
+    pub fn steps_left(&self) -> usize {
+        self.steps
+    }
+
     /// Counts `steps` that are made `depth` levels below the start of the walk.
     pub fn spend(&mut self, steps: usize, depth: usize) -> Result<(), Exhausted> {
         self.steps = self.steps.checked_sub(steps).ok_or(Exhausted)?;

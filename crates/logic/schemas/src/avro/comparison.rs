@@ -36,7 +36,7 @@ pub(super) struct Comparison<'a> {
     results: BTreeMap<(TypeId, TypeId), Findings<'a>>,
     unions: BTreeMap<TypeId, Rc<Branches<'a>>>,
     search: Search,
-    budget: Budget,
+    pub budget: Budget,
 }
 
 impl<'a> Comparison<'a> {

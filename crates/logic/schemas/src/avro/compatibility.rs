@@ -10,12 +10,13 @@ use super::model::{Type, TypeId};
 /// Java's paths are not worth a long search.
 const STEPS_IN_ORDER_MAX: usize = 200_000;
 
-/// Why the type `reader` of `readers` does not read the type `writer` of `writers`.
+/// Why the type `reader` of `readers` does not read the type `writer` of `writers`. Adds its work to `steps`.
 pub(super) fn compare<'a>(
     readers: &'a [Type],
     reader: TypeId,
     writers: &'a [Type],
     writer: TypeId,
+    steps: &mut usize,
 ) -> Findings<'a> {
     let site = Site {
         reader: &readers[reader],
@@ -24,10 +25,12 @@ pub(super) fn compare<'a>(
         path: Path::default(),
         depth: 0,
     };
-    let run = |search, budget| {
-        Comparison::new(readers, writers, search, budget)
-            .pair(reader, writer, site.clone())
-            .unwrap_or_else(|finding| vec![finding])
+    let mut run = |search, budget: Budget| {
+        let steps_max = budget.steps_left();
+        let mut comparison = Comparison::new(readers, writers, search, budget);
+        let compared = comparison.pair(reader, writer, site.clone());
+        *steps += steps_max - comparison.budget.steps_left();
+        compared.unwrap_or_else(|finding| vec![finding])
     };
     let findings = run(Search::ByName, Budget::default());
     if !has_reasons(&findings) {

@@ -38,7 +38,7 @@ fn pairs_get_the_kinds_and_paths_of_java() {
     for row in rows(VERDICTS) {
         let [old, new] = [row[0], row[1]].map(|text| AvroSchema::parse(text, &[], Stored).unwrap());
         for (direction, javas) in [(Direction::Backward, row[2]), (Direction::Forward, row[3])] {
-            let found = new.incompatibilities(&old, direction);
+            let found = new.incompatibilities(&old, direction, &mut 0);
             let found: Vec<_> = found.iter().map(|it| format!("{} {}", it.kind, it.path)).collect();
             let ours = match found.first() {
                 None => "compatible".to_owned(),
@@ -71,7 +71,7 @@ proptest! {
             prop_assert_eq!(parse(&schema.canonical())?.canonical(), schema.canonical());
             prop_assert_eq!(parse(&schema.normalized())?.canonical(), schema.normalized());
             for direction in [Direction::Backward, Direction::Forward] {
-                prop_assert!(schema.incompatibilities(&original, direction).len() <= 100);
+                prop_assert!(schema.incompatibilities(&original, direction, &mut 0).len() <= 100);
             }
         }
     }

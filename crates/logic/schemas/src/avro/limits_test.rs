@@ -11,7 +11,7 @@ fn refusal(text: &str) -> String {
 }
 
 fn kinds(reader: &AvroSchema, writer: &AvroSchema) -> Vec<&'static str> {
-    reader.incompatibilities(writer, Direction::Backward).iter().map(|it| it.kind).collect()
+    reader.incompatibilities(writer, Direction::Backward, &mut 0).iter().map(|it| it.kind).collect()
 }
 
 fn list(count: usize, item: impl Fn(usize) -> String) -> String {

@@ -64,7 +64,7 @@ impl AvroSchema {
             path: "/".to_owned(),
             reason: format!("with each type defined at its first use, the schema has more than {DEPTH_MAX} levels of nesting"),
         })?;
-        Ok(Self { types: linker.types, root, referenced, canonical })
+        Ok(Self { types: linker.types, root, referenced, canonical: canonical.to_string() })
     }
 
     /// The text that Confluent's registry stores. Two schemas are the same if these texts are equal.
@@ -76,6 +76,15 @@ impl AvroSchema {
     pub fn normalized(&self) -> String {
         printer::print(&normal_form::normalize(&self.types), self.root, &self.referenced)
             .expect("the normal form is nested no deeper than the canonical text")
+            .to_string()
+    }
+
+    /// A text that depends neither on the order of properties nor on whether a type is defined in a reference. `None` if
+    /// it would have more than [`DEPTH_MAX`] levels.
+    pub fn comparable_text(&self) -> Option<String> {
+        let mut json = printer::print(&self.types, self.root, &BTreeSet::new())?;
+        json.sort_members(str::cmp);
+        Some(json.to_string())
     }
 
     /// Whether the schema is a record with a field of this name. Aliases do not count.
@@ -86,13 +95,18 @@ impl AvroSchema {
     /// Why this new schema is not compatible with `old`: at most 100 reasons, and none if it is compatible.
     ///
     /// Two kinds are not Java's, and each comes alone: `AMBIGUOUS_FIELD_ALIAS` where Java throws an exception, and
-    /// `COMPARISON_TOO_COMPLEX` if the comparison exceeds its budget.
-    pub fn incompatibilities(&self, old: &Self, direction: Direction) -> Vec<Incompatibility> {
+    /// `COMPARISON_TOO_COMPLEX` if the comparison exceeds its budget. The work is added to `steps`.
+    pub fn incompatibilities(
+        &self,
+        old: &Self,
+        direction: Direction,
+        steps: &mut usize,
+    ) -> Vec<Incompatibility> {
         let (reader, writer) = match direction {
             Direction::Backward => (self, old),
             Direction::Forward => (old, self),
         };
-        let findings = compatibility::compare(&reader.types, reader.root, &writer.types, writer.root);
+        let findings = compatibility::compare(&reader.types, reader.root, &writer.types, writer.root, steps);
         findings.iter().map(|finding| explanation::explain(finding, direction)).collect()
     }
 }

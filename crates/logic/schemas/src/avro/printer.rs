@@ -8,10 +8,10 @@ use super::model::{Field, Heading, Kind, Type, TypeId};
 use super::name::Name;
 use crate::json::{DEPTH_MAX, Json};
 
-/// The text of `root`, in which the `referenced` types have only their names. `None` if it is too deep to be parsed again.
-pub(super) fn print(types: &[Type], root: TypeId, referenced: &BTreeSet<Name>) -> Option<String> {
+/// The JSON of `root`, in which the `referenced` types have only their names. `None` if it is too deep to be parsed again.
+pub(super) fn print(types: &[Type], root: TypeId, referenced: &BTreeSet<Name>) -> Option<Json> {
     let json = Printer { types, known: referenced.iter().cold_collect() }.json(root, "", 0)?;
-    (depth_of(&json) <= DEPTH_MAX).then(|| json.to_string())
+    (depth_of(&json) <= DEPTH_MAX).then_some(json)
 }
 
 struct Printer<'a> {

@@ -13,7 +13,7 @@ fn parsed(text: &str) -> AvroSchema {
 }
 
 fn verdict(old: &str, new: &str, direction: Direction) -> Vec<String> {
-    let found = parsed(new).incompatibilities(&parsed(old), direction);
+    let found = parsed(new).incompatibilities(&parsed(old), direction, &mut 0);
     found.into_iter().flat_map(|it| [format!("{} {}", it.kind, it.path), it.reason, it.advice]).collect()
 }
 
@@ -105,4 +105,11 @@ fn normalizing_does_not_rename_a_type_without_a_namespace() {
     let text =
         format!(r#"{{"type":"record","name":"shop.Order","fields":[{{"name":"id","type":{inner}}}]}}"#);
     assert!(parsed(&text).normalized().contains(inner));
+}
+
+#[test]
+fn the_comparable_text_defines_referenced_types_and_sorts_properties() {
+    let text = r#"{"type":"fixed","name":"F","size":1,"b":1,"a":2} // a comment"#;
+    let referring = AvroSchema::parse(r#"["F"]"#, &[Referenced { name: "F", text }], New).unwrap();
+    assert_eq!(referring.comparable_text().unwrap(), r#"[{"a":2,"b":1,"name":"F","size":1,"type":"fixed"}]"#);
 }

@@ -1,6 +1,7 @@
 //! The parser and the printer, also beside `serde_json`.
 
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 
 use super::*;
 
@@ -29,6 +30,8 @@ fn nesting_has_a_limit() {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
     #[test]
     fn serde_json_agrees_on_a_damaged_text(at in 0..64_usize, cut in 0..3_usize, new in r#"[\[\]{}",:\\u0.+ö \n-]?"#) {
         let mut text = r#"{"a":[0,-1.5e1,true,null,{},[]],"b\n":"\u00f6\ud83d\ude42","c":10}  "#.to_owned();

@@ -4,8 +4,12 @@
 
 mod parser;
 
+use std::cmp::Ordering;
 use std::fmt::{self, Write};
 
+use types::ColdSort;
+
+pub(crate) use parser::NUMBER_LENGTH_MAX;
 pub use parser::{Comments, DEPTH_MAX, JsonError};
 
 /// A JSON value. `Display` prints it without spaces, and with the escapes of Java's library Jackson.
@@ -54,6 +58,18 @@ impl Json {
     /// The value, if it is a number without fraction and exponent that fits.
     pub fn as_i64(&self) -> Option<i64> {
         if let Self::Number(digits) = self { digits.parse().ok() } else { None }
+    }
+
+    /// Sorts the members of all objects by their names.
+    pub(crate) fn sort_members(&mut self, order: fn(&str, &str) -> Ordering) {
+        match self {
+            Self::Array(items) => items.iter_mut().for_each(|item| item.sort_members(order)),
+            Self::Object(members) => {
+                members.cold_sort_by(|first, second| order(&first.0, &second.0));
+                members.iter_mut().for_each(|(_, value)| value.sort_members(order));
+            }
+            Self::Null | Self::Bool(_) | Self::Number(_) | Self::String(_) => {}
+        }
     }
 }
 

@@ -8,7 +8,7 @@ use super::{Json, SHORT_ESCAPES, needs_escape};
 pub const DEPTH_MAX: usize = 256;
 
 /// Jackson's limit for the characters of a number.
-const NUMBER_LENGTH_MAX: usize = 1000;
+pub(crate) const NUMBER_LENGTH_MAX: usize = 1000;
 
 /// Whether `// …` and `/* … */` count as white space, as they do for Avro's Java library.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

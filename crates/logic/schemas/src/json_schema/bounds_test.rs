@@ -16,8 +16,14 @@ fn chain(count: usize, link: &str, last: &str) -> String {
 
 fn kinds(old: &str, new: &str, steps_max: usize) -> Vec<&'static str> {
     let [old, new] = [old, new].map(|text| JsonSchema::parse(text, &[], Strictness::New).unwrap());
-    let found =
-        compare::incompatibilities(&new.nodes, &old.nodes, Direction::Backward, Policy::Strict, steps_max);
+    let found = compare::incompatibilities(
+        &new.nodes,
+        &old.nodes,
+        Direction::Backward,
+        Policy::Strict,
+        steps_max,
+        &mut 0,
+    );
     found.iter().map(|it| it.kind).collect()
 }
 

@@ -15,7 +15,7 @@ fn schema(text: &str, draft: Option<&str>) -> JsonSchema {
 }
 
 fn verdict(new: &JsonSchema, old: &JsonSchema, direction: Direction, policy: Policy) -> String {
-    let found = new.incompatibilities(old, direction, policy);
+    let found = new.incompatibilities(old, direction, policy, &mut 0);
     found.iter().map(|it| format!(" {}{}", it.kind, it.path.replacen("#/", "@", 1))).collect()
 }
 
@@ -46,7 +46,8 @@ fn each_change_in_the_table_gets_its_kinds_and_paths() {
 }
 
 fn words(new: &str, old: &str, direction: Direction) -> [String; 2] {
-    let found = schema(new, None).incompatibilities(&schema(old, None), direction, Policy::Strict).remove(0);
+    let found =
+        schema(new, None).incompatibilities(&schema(old, None), direction, Policy::Strict, &mut 0).remove(0);
     [found.reason, found.advice]
 }
 

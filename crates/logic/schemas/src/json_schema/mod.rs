@@ -25,6 +25,7 @@ use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
 pub struct JsonSchema {
     document: Json,
     nodes: Vec<model::Node>,
+    pub(crate) copied_bytes: usize,
 }
 
 /// Confluent's `compatibilityPolicy`: whether data may have properties that its schema allows but does not declare.
@@ -50,8 +51,8 @@ impl JsonSchema {
         strictness: Strictness,
     ) -> Result<Self, SchemaError> {
         let document = text::parse(text)?;
-        let nodes = read::nodes(document.clone(), references, strictness)?;
-        Ok(Self { document, nodes })
+        let (nodes, copied_bytes) = read::nodes(document.clone(), references, strictness)?;
+        Ok(Self { document, nodes, copied_bytes })
     }
 
     /// The text that a registry stores: without spaces, in the given order, with numbers as Java's `BigDecimal` prints them.
@@ -59,10 +60,15 @@ impl JsonSchema {
         self.document.to_string()
     }
 
+    /// The canonical form of a text, without reading its keywords and references.
+    pub(crate) fn canonical_of(text: &str) -> Option<String> {
+        Some(text::parse(text).ok()?.to_string())
+    }
+
     /// The canonical text with the members of all objects in Java's order of strings.
     pub fn normalized(&self) -> String {
         let mut document = self.document.clone();
-        text::sort(&mut document, |first, second| first.encode_utf16().cmp(second.encode_utf16()));
+        document.sort_members(|first, second| first.encode_utf16().cmp(second.encode_utf16()));
         document.to_string()
     }
 
@@ -71,7 +77,22 @@ impl JsonSchema {
         self.document.get("properties").is_some_and(|properties| properties.get(name).is_some())
     }
 
-    /// At most 100 reasons why this schema cannot follow `old`; none if it is compatible.
+    /// The check of `validateFields`. As in Confluent's registry, it applies only if the schema is a plain object.
+    ///
+    /// # Errors
+    /// If a name in the outermost `properties` begins with `$$`.
+    pub fn check_field_names(&self) -> Result<(), SchemaError> {
+        let properties = self.document.get("properties").and_then(Json::as_object).unwrap_or_default();
+        match (&self.nodes[0].shape, properties.iter().find(|(name, _)| name.starts_with("$$"))) {
+            (model::Shape::Object(_), Some((name, _))) => Err(SchemaError::Invalid {
+                path: format!("#/properties/{}", text::excerpt(name)),
+                reason: "with validateFields, the name of a property must not begin with $$".to_owned(),
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    /// At most 100 reasons why this schema cannot follow `old`; none if it is compatible. Adds its work to `steps`.
     ///
     /// Paths are Confluent's: the root is `#/`, names are not escaped, and a `$ref` adds nothing.
     pub fn incompatibilities(
@@ -79,8 +100,9 @@ impl JsonSchema {
         old: &Self,
         direction: Direction,
         policy: Policy,
+        steps: &mut usize,
     ) -> Vec<Incompatibility> {
-        compare::incompatibilities(&self.nodes, &old.nodes, direction, policy, compare::STEPS_MAX)
+        compare::incompatibilities(&self.nodes, &old.nodes, direction, policy, compare::STEPS_MAX, steps)
     }
 }
 

@@ -91,7 +91,7 @@ fn each_form_of_ref_finds_its_target() {
     ] {
         let schema = parse(text).expect(text);
         for direction in [Direction::Backward, Direction::Forward] {
-            assert_eq!(schema.incompatibilities(&null, direction, Policy::Strict), [], "{text}");
+            assert_eq!(schema.incompatibilities(&null, direction, Policy::Strict, &mut 0), [], "{text}");
         }
     }
 }

@@ -33,7 +33,7 @@ fn parse(text: &str) -> JsonSchema {
 }
 
 fn reads(reader: &JsonSchema, writer: &JsonSchema, policy: Policy) -> bool {
-    reader.incompatibilities(writer, Direction::Backward, policy).is_empty()
+    reader.incompatibilities(writer, Direction::Backward, policy, &mut 0).is_empty()
 }
 
 /// Whether each writer has a reader of its own that includes its bits, by trying all assignments.

@@ -1,15 +1,8 @@
-//! A schema as text: the numbers of the canonical form, the order of the normal form, and excerpts for messages.
-
-use std::cmp::Ordering;
-
-use types::ColdSort;
+//! A schema as text: the numbers of the canonical form, and excerpts for messages.
 
 use super::decimal::Decimal;
 use crate::SchemaError;
-use crate::json::{Comments, Json, Quoted};
-
-/// The parser of JSON would refuse a canonical text with a longer number.
-const NUMBER_LENGTH_MAX: usize = 1000;
+use crate::json::{Comments, Json, NUMBER_LENGTH_MAX, Quoted};
 
 const EXCERPT_CHARACTERS_MAX: usize = 200;
 
@@ -31,6 +24,7 @@ fn rewrite_numbers(json: &mut Json) -> Result<(), String> {
         Json::Number(number) => {
             *number = Decimal::parse(number)
                 .map(|decimal| decimal.to_string())
+                // The canonical text must be accepted when it is parsed again.
                 .filter(|canonical| canonical.len() <= NUMBER_LENGTH_MAX)
                 .ok_or_else(|| format!("the number {} is out of range", excerpt(number)))?;
             Ok(())
@@ -38,18 +32,6 @@ fn rewrite_numbers(json: &mut Json) -> Result<(), String> {
         Json::Array(items) => items.iter_mut().try_for_each(rewrite_numbers),
         Json::Object(members) => members.iter_mut().try_for_each(|(_, value)| rewrite_numbers(value)),
         Json::Null | Json::Bool(_) | Json::String(_) => Ok(()),
-    }
-}
-
-/// Sorts the members of all objects by their names.
-pub fn sort(json: &mut Json, order: fn(&str, &str) -> Ordering) {
-    match json {
-        Json::Array(items) => items.iter_mut().for_each(|item| sort(item, order)),
-        Json::Object(members) => {
-            members.cold_sort_by(|first, second| order(&first.0, &second.0));
-            members.iter_mut().for_each(|(_, value)| sort(value, order));
-        }
-        Json::Null | Json::Bool(_) | Json::Number(_) | Json::String(_) => {}
     }
 }
 

@@ -28,6 +28,7 @@ pub fn incompatibilities(
     direction: Direction,
     policy: Policy,
     steps_max: usize,
+    steps: &mut usize,
 ) -> Vec<Incompatibility> {
     let schemas = match direction {
         Direction::Backward => [old, new],
@@ -43,6 +44,7 @@ pub fn incompatibilities(
     if pairs.is_exhausted() && found.len() < INCOMPATIBILITIES_MAX {
         found.push(wording::too_complex(steps_max));
     }
+    *steps += steps_max - pairs.steps_left();
     found
 }
 

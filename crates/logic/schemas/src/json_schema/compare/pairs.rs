@@ -114,6 +114,10 @@ impl<'a> Pairs<'a> {
         self.steps_left = self.steps_left.saturating_sub(steps);
     }
 
+    pub fn steps_left(&self) -> usize {
+        self.steps_left
+    }
+
     /// Whether the budget is spent. The result of a check that ends after that has no meaning.
     pub fn is_exhausted(&self) -> bool {
         self.steps_left == 0

@@ -20,17 +20,17 @@ use super::text;
 use crate::json::Json;
 use crate::{Referenced, SchemaError, Strictness};
 
-/// The nodes of `root` and of all that it uses.
+/// The nodes of `root` and of all that it uses, and how many bytes were copied for addresses and constants.
 pub fn nodes(
     root: Json,
     references: &[Referenced<'_>],
     strictness: Strictness,
-) -> Result<Vec<Node>, SchemaError> {
+) -> Result<(Vec<Node>, usize), SchemaError> {
     let mut documents = vec![("", root)];
     for Referenced { name, text } in references {
         documents.push((name, text::parse(text).map_err(|error| in_reference(name, error))?));
     }
-    documents.iter_mut().for_each(|(_, document)| text::sort(document, str::cmp));
+    documents.iter_mut().for_each(|(_, document)| document.sort_members(str::cmp));
     let places = &Places::new(&documents);
     let (targets, ids) = (Targets::new(places)?, vec![None; places.count()]);
     let mut builder =
@@ -40,7 +40,7 @@ pub fn nodes(
         builder.nodes[id] = Node { fingerprint: Some(places[at].fingerprint), ..builder.schema(at)? };
     }
     shorten_references(&mut builder.nodes);
-    Ok(builder.nodes)
+    Ok((builder.nodes, places.copied_bytes()))
 }
 
 struct Builder<'a> {

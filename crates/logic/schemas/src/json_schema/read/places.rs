@@ -80,6 +80,10 @@ impl<'a> Places<'a> {
         self[self.child(at, name)?].json.as_str()
     }
 
+    pub fn copied_bytes(&self) -> usize {
+        self.copied_bytes.get()
+    }
+
     /// Counts bytes that are copied for the value at `at`, and fails when the sum is too large.
     pub fn count_copy(&self, at: At, bytes: usize) -> Result<(), SchemaError> {
         self.copied_bytes.set(self.copied_bytes.get() + bytes);
