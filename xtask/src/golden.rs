@@ -63,6 +63,8 @@ enum Golden {
     Murmur2,
     /// Assignments of partitions to consumers: crates/client/client/testdata.
     Assignors,
+    /// Canonical texts and verdicts of Avro's Java library: crates/logic/schemas/testdata. Needs Java 22 or newer.
+    Avro,
 }
 
 /// Which golden bytes to create.
@@ -103,6 +105,7 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
                 Golden::Controller => python_module("controller"),
                 Golden::Murmur2 => printed("client/Murmur2", "crates/client/client/testdata/murmur2.tsv"),
                 Golden::Assignors => assignors(),
+                Golden::Avro => avro(),
             }
             .with_context(|| format!("golden bytes of {golden:?}"))?;
         }
@@ -113,6 +116,13 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
 fn messages() -> anyhow::Result<()> {
     // The program writes to a path relative to its own directory.
     let script = "cd conformance/golden/messages && mvn --quiet --batch-mode compile exec:java";
+    run_command("sh", ["-c", script])
+}
+
+fn avro() -> anyhow::Result<()> {
+    let script = "cd conformance/golden/schemas \
+        && mvn --quiet --batch-mode dependency:copy-dependencies -DoutputDirectory=target/libs \
+        && java -cp 'target/libs/*' AvroSchemas.java ../../../crates/logic/schemas/testdata";
     run_command("sh", ["-c", script])
 }
 
