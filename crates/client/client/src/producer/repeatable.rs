@@ -20,6 +20,9 @@ use crate::retry_timer::RetryTimer;
 /// The key, the value and the headers of a record.
 pub type Content<'a> = (Option<&'a [u8]>, Option<&'a [u8]>, Vec<HeaderRef<'a>>);
 
+/// The producer of a batch, and the sequence number of its first record.
+pub type Numbers = (ProducerId, ProducerEpoch, Sequence);
+
 /// What a call of [`send`] has achieved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fate {
@@ -49,7 +52,20 @@ pub fn send(
     compression: Compression,
     timeout: Duration,
 ) -> io::Task<Fate> {
-    let (client, batch) = (client.clone(), encode(producer_id, records, compression));
+    let numbers = (producer_id, ProducerEpoch(0), Sequence(0));
+    send_numbered(client, (partition, numbers), records, compression, timeout)
+}
+
+/// Same as [`send`], for any batch of a producer id. The leader appends the batch only if it follows the last batch of this id. It also
+/// reports [`Fate::Written`] if a recent batch with other records has the same numbers.
+pub fn send_numbered(
+    client: &NetworkClient,
+    (partition, numbers): (TopicPartition, Numbers),
+    records: &[Content<'_>],
+    compression: Compression,
+    timeout: Duration,
+) -> io::Task<Fate> {
+    let (client, batch) = (client.clone(), encode(numbers, records, compression));
     io::spawn(async move {
         let batch = match batch {
             Ok(batch) => batch,
@@ -72,9 +88,10 @@ pub fn send(
     })
 }
 
-fn encode(id: ProducerId, records: &[Content<'_>], compression: Compression) -> Result<Bytes, BuildError> {
+fn encode(numbers: Numbers, records: &[Content<'_>], compression: Compression) -> Result<Bytes, BuildError> {
     let mut batch = BatchBuilder::new(BatchOptions { compression, ..BatchOptions::default() })?;
-    batch.set_producer(id, ProducerEpoch(0), Sequence(0), false);
+    let (id, epoch, sequence) = numbers;
+    batch.set_producer(id, epoch, sequence, false);
     let now_ms = io::Clock::System.now_ms();
     for (key, value, headers) in records {
         batch.append(now_ms, *key, *value, headers)?;
