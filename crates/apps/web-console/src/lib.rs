@@ -43,10 +43,11 @@ use commands::caller::LastMoves;
 use config::ConsoleUrl;
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
+use web::access::Throttle;
 use web::site::Site;
 pub use web::site::TrustedProxy;
 
-use crate::access::{ConsoleAddress, Sessions, Throttle};
+use crate::access::{ConsoleAddress, Sessions};
 use crate::cluster::Cluster;
 pub use crate::cluster::{ClusterSettings, NodeMetrics};
 

@@ -1,24 +1,24 @@
 //! The host names and origins under which browsers reach the console, and the console's cookie.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{Ipv4Addr, SocketAddr};
 
 use config::ConsoleUrl;
+use web::access::OwnHosts;
 
 /// Where browsers reach the console.
 #[derive(Debug)]
 pub(crate) struct ConsoleAddress {
     addresses: Vec<SocketAddr>,
-    names: Vec<String>,
+    hosts: OwnHosts,
     url: Option<ConsoleUrl>,
 }
 
 impl ConsoleAddress {
     /// `addresses` are the addresses of the console's sockets; there is at least one.
     pub(crate) fn new(addresses: Vec<SocketAddr>, mut names: Vec<String>, url: Option<ConsoleUrl>) -> Self {
-        names.push("localhost".to_owned());
-        names.extend(url.as_ref().map(|url| without_port(&url.authority).to_owned()));
-        Self { addresses, names, url }
+        names.extend(url.as_ref().map(|url| url.authority.clone()));
+        Self { hosts: OwnHosts::new(&addresses, &names), addresses, url }
     }
 
     /// The link to the first page of the console.
@@ -47,14 +47,9 @@ impl ConsoleAddress {
         }
     }
 
-    /// Whether the `Host` header names the console. Without this check, another site could point its own name at the console, and read the
-    /// pages (DNS rebinding). Any port is accepted, because tunnels and containers change the port.
+    /// Whether the `Host` header names the console.
     pub(crate) fn is_own_host(&self, host: &str) -> bool {
-        let host = without_port(host);
-        let is_bound = |ip: IpAddr| {
-            ip.is_loopback() || self.addresses.iter().any(|own| own.ip() == ip || own.ip().is_unspecified())
-        };
-        host.parse().is_ok_and(is_bound) || self.names.iter().any(|name| name.eq_ignore_ascii_case(host))
+        self.hosts.contains(host)
     }
 
     /// Whether a request comes from a page of the console. `origin` and `host` are the request's `Origin` and `Host` headers.
@@ -87,17 +82,9 @@ impl ConsoleAddress {
     /// overwrite each other's cookies.
     pub(crate) fn cookie_name(&self) -> String {
         let mut hasher = DefaultHasher::new();
-        (&self.addresses, &self.names).hash(&mut hasher);
+        (&self.addresses, &self.hosts).hash(&mut hasher);
         format!("milena-console-{:08x}", hasher.finish() as u32)
     }
-}
-
-/// The name or address in `host`, `host:port` or `[address]:port`.
-fn without_port(authority: &str) -> &str {
-    let is_port = |text: &str| text.parse::<u16>().is_ok();
-    let host =
-        authority.rsplit_once(':').filter(|(_, port)| is_port(port)).map_or(authority, |(host, _)| host);
-    host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
 }
 
 #[cfg(test)]

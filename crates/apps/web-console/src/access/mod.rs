@@ -4,18 +4,15 @@
 //! |---|---|
 //! | `address` | the host names and origins of the console, and its cookie |
 //! | `sessions` | the sessions of browsers, and their expiry |
-//! | `throttle` | the rate limits on failed logins |
 
 mod address;
 mod sessions;
-mod throttle;
 
 use terminal::failure::{Failure, FailureClass};
 use types::ErrorCode;
 
 pub(crate) use address::ConsoleAddress;
 pub(crate) use sessions::{Session, Sessions};
-pub(crate) use throttle::Throttle;
 
 /// The error for a request that needs a login but has none.
 pub(crate) fn login_needed() -> Failure {

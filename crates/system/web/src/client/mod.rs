@@ -15,10 +15,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use bytes::Bytes;
-use http_body_util::Full;
 use hyper::body::Body;
 use hyper::client::conn::http1;
-use hyper::{Response, header};
 use hyper_util::rt::TokioIo;
 use net::client::{Stream, connect_to_any};
 use net::tls::ClientTls;
@@ -27,7 +25,8 @@ use tokio::time::{Instant, timeout};
 
 pub use address::{AddressError, HttpAddress};
 pub use content::Content;
-pub use hyper::Request;
+pub use http_body_util::Full;
+pub use hyper::{Method, Request, Response, StatusCode, header};
 pub use pool::Pool;
 pub use proxy::{Proxy, ProxySettings};
 
@@ -81,6 +80,13 @@ pub enum RequestError {
     /// The answer does not follow the rules of HTTP.
     #[error("its answer is not HTTP: {0}")]
     Malformed(String),
+}
+
+impl RequestError {
+    /// Whether there was no connection. After [`Client::send`] and [`Pool::send_once`], the service then has not seen the request.
+    pub fn is_unsent(&self) -> bool {
+        matches!(self, Self::Forbidden(_) | Self::Unreachable(_) | Self::ConnectTimedOut(_))
+    }
 }
 
 impl Client {

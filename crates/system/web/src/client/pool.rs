@@ -29,6 +29,13 @@ pub struct Pool<B> {
     idle: Mutex<Vec<(Instant, SendRequest<B>)>>,
 }
 
+/// Whether a request may arrive twice.
+#[derive(Clone, Copy)]
+enum Repetition {
+    Harmless,
+    Forbidden,
+}
+
 impl<B> Pool<B>
 where
     B: Body<Data = Bytes, Error: Error + Send + Sync> + Clone + Send + 'static,
@@ -43,17 +50,42 @@ where
     ///
     /// # Errors
     /// If there is no answer in time, or none that can be read.
-    pub async fn send(&self, mut request: Request<B>) -> Result<Response<Content>, RequestError> {
+    pub async fn send(&self, request: Request<B>) -> Result<Response<Content>, RequestError> {
+        self.send_in_time(request, Repetition::Harmless).await
+    }
+
+    /// Same as [`Self::send`], but the request is never repeated. It gets a new connection, because the service may be closing an idle one.
+    ///
+    /// # Errors
+    /// As [`Self::send`]. The service may have carried out the request, unless [`RequestError::is_unsent`].
+    pub async fn send_once(&self, request: Request<B>) -> Result<Response<Content>, RequestError> {
+        self.send_in_time(request, Repetition::Forbidden).await
+    }
+
+    async fn send_in_time(
+        &self,
+        mut request: Request<B>,
+        repetition: Repetition,
+    ) -> Result<Response<Content>, RequestError> {
         *request.uri_mut() = request.uri().path_and_query().cloned().map_or_else(Uri::default, Uri::from);
         Client::add_headers(&self.address, &mut request)?;
         let (began, time) = (Instant::now(), self.client.answer_timeout);
-        let head =
-            timeout(time, self.exchange(request)).await.map_err(|_| RequestError::TimedOut(time))??;
+        let head = timeout(time, self.exchange(request, repetition))
+            .await
+            .map_err(|_| RequestError::TimedOut(time))??;
         Ok(head.map(|body| Content::new(body, self.body_bytes_max, began, time)))
     }
 
-    async fn exchange(&self, request: Request<B>) -> Result<Response<Incoming>, RequestError> {
-        let (head, sender) = match self.on_idle_connection(request.clone()).await {
+    async fn exchange(
+        &self,
+        request: Request<B>,
+        repetition: Repetition,
+    ) -> Result<Response<Incoming>, RequestError> {
+        let answered = match repetition {
+            Repetition::Harmless => self.on_idle_connection(request.clone()).await,
+            Repetition::Forbidden => None,
+        };
+        let (head, sender) = match answered {
             Some(answered) => answered,
             None => {
                 let (mut sender, connection) =

@@ -49,8 +49,10 @@ impl Sink {
 }
 
 /// A body on its way to the client.
-pub(super) enum Sending {
+pub enum Sending {
+    /// All of it; `None` after it was sent.
     Whole(Option<Bytes>),
+    /// Parts, and then `None`. If the channel closes before that, the body fails.
     Stream(mpsc::Receiver<Option<Bytes>>),
 }
 

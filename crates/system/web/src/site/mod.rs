@@ -26,7 +26,7 @@ use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;
 
 use self::connection::Connection;
-pub use self::content::{Content, Sink};
+pub use self::content::{Content, Sending, Sink};
 pub use self::proxies::{TrustedProxy, client_address};
 pub use hyper::{Method, StatusCode, header};
 

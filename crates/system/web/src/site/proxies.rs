@@ -4,9 +4,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use hyper::Request;
 use security::acl::AddressRange;
-
-use super::Request;
 
 /// The addresses of proxies that append the address of their client to `X-Forwarded-For`.
 #[derive(Clone, Copy, Debug)]
@@ -22,15 +21,20 @@ impl TrustedProxy {
         let range = AddressRange::parse(text).or_else(|| AddressRange::parse(&format!("{text}/{bits}")));
         range.map(Self).ok_or("an IP address, or a range such as 10.0.0.0/8")
     }
+
+    /// Whether this is the address of such a proxy.
+    pub fn contains(&self, address: IpAddr) -> bool {
+        self.0.contains(address.to_canonical())
+    }
 }
 
 /// The nearest sender of a request that is not a trusted proxy; `peer` is the other end of the connection. The entries of the header before
 /// that sender are ignored, because the client may have written them. If a proxy names no valid address, the proxy counts as the client.
-pub fn client_address(request: &Request, peer: IpAddr, proxies: &[TrustedProxy]) -> IpAddr {
+pub fn client_address<B>(request: &Request<B>, peer: IpAddr, proxies: &[TrustedProxy]) -> IpAddr {
     let headers = request.headers().get_all("x-forwarded-for").into_iter().rev();
     let mut senders = headers.flat_map(|header| header.as_bytes().rsplit(|byte| *byte == b','));
     let mut client = peer.to_canonical();
-    while proxies.iter().any(|proxy| proxy.0.contains(client))
+    while proxies.iter().any(|proxy| proxy.contains(client))
         && let Some(sender) = senders.next().and_then(address)
     {
         client = sender.to_canonical();
@@ -59,7 +63,7 @@ mod tests {
             ("::1", &["[2001:db8::1]:4711"], "2001:db8::1"),
             ("::1", &["192.0.2.7, unknown"], "::1"),
         ] {
-            let mut request = Request::default();
+            let mut request = Request::new(());
             for header in headers {
                 request.headers_mut().append("x-forwarded-for", header.as_bytes().try_into().unwrap());
             }

@@ -1,4 +1,4 @@
-//! Rate limits on failed password logins. Logins with the token need no limit, because the token cannot be guessed.
+//! Rate limits on failed logins.
 
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, RandomState};
@@ -22,18 +22,19 @@ const OF_USER_MAX: usize = 20;
 /// address, and therefore share this limit.
 const OF_ADDRESS_MAX: usize = 30;
 
-/// The limit on all failed attempts together. This limit bounds the memory of the console, and the work of the brokers.
+/// The limit on all failed attempts together. This limit bounds the memory of the server, and the work of the brokers.
 const OF_ALL_MAX: usize = 600;
 
 /// The login attempts of the last minute that were refused or are still running.
 #[derive(Debug, Default)]
-pub(crate) struct Throttle {
+pub struct Throttle {
     attempts: Mutex<VecDeque<Attempt>>,
     names: RandomState,
 }
 
+/// A login attempt that counts against the limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Attempt {
+pub struct Attempt {
     at: Instant,
     address: IpAddr,
     /// The hash of the user's name, because a name may be long.
@@ -43,7 +44,7 @@ pub(crate) struct Attempt {
 impl Throttle {
     /// Registers a login attempt; `None` if a limit is reached. The caller registers the attempt before contacting the cluster, so that
     /// concurrent attempts count against the limits, too.
-    pub(crate) fn admit(&self, address: IpAddr, user: &str, now: Instant) -> Option<Attempt> {
+    pub fn admit(&self, address: IpAddr, user: &str, now: Instant) -> Option<Attempt> {
         let attempt = Attempt { at: now, address, user: self.names.hash_one(user) };
         let mut attempts = self.attempts.lock();
         attempts.retain(|earlier| now.duration_since(earlier.at) < WINDOW);
@@ -56,7 +57,7 @@ impl Throttle {
     }
 
     /// Removes an attempt that the cluster has not refused, because only refused attempts count against the limits.
-    pub(crate) fn forgive(&self, attempt: Attempt) {
+    pub fn forgive(&self, attempt: Attempt) {
         self.attempts.lock().retain(|other| *other != attempt);
     }
 }
