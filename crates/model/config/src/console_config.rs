@@ -17,7 +17,7 @@ pub struct ConsoleConfig {
     pub trusted_proxies: Vec<String>,
 }
 
-/// Where a console listens.
+/// Where a console, or another HTTP service, listens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsoleListener {
     /// `None`: on every interface.
@@ -96,7 +96,8 @@ pub(crate) fn console(values: &NodeValues) -> Result<ConsoleConfig, ConfigError>
     })
 }
 
-fn parsed<T>(
+/// The value of a key as `parse` reads it; `None` if the key is not set, or is empty.
+pub(crate) fn parsed<T>(
     values: &NodeValues,
     key: &str,
     parse: fn(&str) -> Result<T, &'static str>,

@@ -8,6 +8,7 @@ use types::{NodeId, SecurityProtocol};
 use crate::TopicConfig;
 use crate::cluster_id::cluster_id;
 use crate::console_config::{ConsoleConfig, console};
+use crate::http_service_config::{HttpServiceConfig, http_service};
 use crate::listener_settings::{of_listener, own_of_listener};
 use crate::monitoring_config::{MonitoringConfig, monitoring};
 use crate::node_error::{ConfigError, ConfigWarning};
@@ -102,6 +103,10 @@ pub struct NodeConfig {
     pub monitoring: MonitoringConfig,
     /// The console of this node.
     pub console: ConsoleConfig,
+    /// The schema registry of this node.
+    pub registry: HttpServiceConfig,
+    /// The HTTP API of this node.
+    pub rest: HttpServiceConfig,
     /// Everything that was set, as it was written: the difference between a static value and a default.
     pub properties: Properties,
 }
@@ -367,6 +372,8 @@ impl NodeConfig {
             tiering: tiering(&values, &properties)?,
             monitoring: monitoring(&values)?,
             console: console(&values)?,
+            registry: http_service(&values, "milena.registry")?,
+            rest: http_service(&values, "milena.rest")?,
             properties,
         };
         Ok((config, warnings))

@@ -40,10 +40,22 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("The address of a collector of OpenTelemetry that receives the metrics of /metrics, such as http://localhost:4318."),
     implemented("milena.otlp.interval.ms", Int, Some("60000"), AtLeast(1000))
         .meaning("The time between two messages to the collector."),
+    implemented("milena.registry.config", Text, None, Any)
+        .meaning("A file with further settings of the node's schema registry, in the format of Confluent's schema-registry.properties: TLS, origins of web pages, limits, the host name for other nodes, and the registry's own login."),
+    implemented("milena.registry.host.names", List, Some(""), Any)
+        .meaning("Further host names under which clients reach the schema registry, or * for any. Without logins, requests for unknown names are refused, so that web pages cannot reach the schema registry under a name of their own."),
+    implemented("milena.registry.listener", Text, None, Any)
+        .meaning("Where the node serves the schema registry: host:port, or :port for every interface. If not set, the schema registry runs only with milena start --registry, at the address in the file of milena.registry.config, or else at 127.0.0.1:8081."),
     implemented("milena.replica.durability", Text, Some("synced"), OneOf(&["synced", "page-cache"]))
         .meaning("When the records of a partition with several replicas count as replicated to this node: once they are synced to the disk (synced), or once they are written, as in Apache Kafka (page-cache)."),
     implemented("milena.replicate.on.growth", Boolean, Some("false"), Any)
         .meaning("Whether a single node that gets further brokers begins to replicate. Its internal topics get replicas on the second and the third broker; with the third one, default.replication.factor becomes 3 and min.insync.replicas 2. A node whose settings name the controllers leaves min.insync.replicas as it is, and one with either key in its file leaves both. Only controllers read this key."),
+    implemented("milena.rest.config", Text, None, Any)
+        .meaning("A file with further settings of the node's HTTP API, in the format of Confluent's kafka-rest.properties: TLS, origins of web pages, limits, and the address of the schema registry."),
+    implemented("milena.rest.host.names", List, Some(""), Any)
+        .meaning("Further host names under which clients reach the HTTP API, or * for any. Without logins, requests for unknown names are refused, so that web pages cannot reach the HTTP API under a name of their own."),
+    implemented("milena.rest.listener", Text, None, Any)
+        .meaning("Where the node serves the HTTP API: host:port, or :port for every interface. If not set, the HTTP API runs only with milena start --rest, at the address in the file of milena.rest.config, or else at 127.0.0.1:8082."),
     implemented("milena.tiering.price.download", Double, Some("0"), PRICE).with(&[Dynamic])
         .meaning("What it costs to read a GiB from remote storage."),
     implemented("milena.tiering.price.reads", Double, Some("0.0004"), PRICE).with(&[Dynamic])
