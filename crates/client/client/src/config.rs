@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use crate::security::ClientSecurity;
+use net::client::SaslLogin;
+use security::Secret;
+
+use crate::security::{ClientSecurity, token_login};
 
 /// What a client does if none of the brokers that it knows answers (KIP-899): `metadata.recovery.strategy`.
 ///
@@ -119,6 +122,21 @@ impl ClientConfig {
             security: ClientSecurity::default(),
             entropy: io::Entropy::from_system().ok(),
         }
+    }
+
+    /// Logs in with OAUTHBEARER and this token, in place of any login in the settings. The token is not
+    /// renewed: after it has expired, brokers refuse new connections.
+    #[must_use]
+    pub fn with_token(self, token: Secret) -> Self {
+        self.with_login(token_login(token))
+    }
+
+    /// Uses this login in place of any login in the settings. TLS stays as it is.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_login(mut self, login: SaslLogin) -> Self {
+        self.security.login = Some(login);
+        self
     }
 
     /// The pause before the next attempt after `failures` failed ones. It varies by up to 20 %, so that

@@ -40,7 +40,8 @@
 //! use it.
 //!
 //! *Boundary:* this crate uses the shared types and the network only, and nothing of a node. The types of the
-//! wire protocol are not public.
+//! wire protocol are not public. Items that the documentation hides serve Milena's own programs, and can
+//! change in any release.
 
 pub mod admin;
 mod background_request;
@@ -54,6 +55,10 @@ pub mod consumer;
 mod error;
 mod find_coordinator;
 mod first_connection;
+#[doc(hidden)]
+pub mod follower;
+#[doc(hidden)]
+pub mod group;
 mod leader_hints;
 mod list_offsets;
 mod metadata;

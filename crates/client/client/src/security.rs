@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use net::NamedJaasFile;
-use net::client::{Connector, SaslLogin};
+use net::client::{Connector, SaslLogin, TokenSource};
 use net::tls::{ClientTls, TlsError, TlsSettings};
 use oauth::{ProxySettings, SettingError, Settings, Tokens};
+use security::Secret;
 use security::jaas::{JaasConfig, JaasError, LoginModule};
-use security::sasl::{Mechanism, UnsupportedMechanism};
+use security::sasl::{Extensions, Mechanism, UnsupportedMechanism};
 
 /// TLS and SASL for the connections of a client. By default, neither is used.
 #[derive(Clone, Debug, Default)]
@@ -49,6 +50,19 @@ impl ClientSecurity {
             security.login = Some(login(&get)?);
         }
         Ok(security)
+    }
+}
+
+/// A login with OAUTHBEARER that always sends this token.
+pub(crate) fn token_login(token: Secret) -> SaslLogin {
+    SaslLogin::OauthBearer { tokens: Arc::new(GivenToken(token)), extensions: Extensions::default() }
+}
+
+struct GivenToken(Secret);
+
+impl TokenSource for GivenToken {
+    fn token(&self) -> io::BoxFuture<'_, Result<Secret, String>> {
+        Box::pin(std::future::ready(Ok(self.0.clone())))
     }
 }
 

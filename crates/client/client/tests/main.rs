@@ -3,6 +3,8 @@
 mod broker;
 mod connections;
 mod consumer;
+mod follower;
+mod group;
 mod producer;
 mod released_futures;
 mod transactions;

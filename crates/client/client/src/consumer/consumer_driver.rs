@@ -238,7 +238,7 @@ async fn group_topics(
 
 /// Handles a task that ended without a result. No task is aborted while its consumer exists, so it has
 /// panicked, or the runtime is shutting down.
-pub(super) fn ended(error: tokio::task::JoinError) {
+pub(crate) fn ended(error: tokio::task::JoinError) {
     if let Ok(panic) = error.try_into_panic() {
         std::panic::resume_unwind(panic);
     }

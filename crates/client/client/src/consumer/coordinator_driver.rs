@@ -18,10 +18,10 @@ use crate::error::ClientError;
 use crate::network_client::NetworkClient;
 
 /// The address of the group coordinator, and a request for it.
-pub(super) type Order = (String, CoordinatorCall);
+pub(crate) type Order = (String, CoordinatorCall);
 
-/// Runs until the consumer's task has ended.
-pub(super) async fn run(
+/// Runs until the task of the consumer or member has ended.
+pub(crate) async fn run(
     client: NetworkClient,
     mut orders: mpsc::UnboundedReceiver<Order>,
     events: mpsc::UnboundedSender<Event>,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use protocol::Request;
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
+use protocol::messages::metadata_response::MetadataResponseTopic;
 use types::ColdCollect;
 
 use crate::admin::ask::Target;
@@ -22,6 +23,33 @@ impl Admin {
         &self,
         names: &[String],
     ) -> Result<BTreeMap<String, u32>, ClientError> {
+        let found =
+            self.topics_with_operations(names).await?.into_iter().filter(|topic| topic.error_code == 0);
+        Ok(found
+            .filter_map(|it| Some((it.name?, u32::try_from(it.topic_authorized_operations).ok()?)))
+            .cold_collect())
+    }
+
+    /// Same as [`Self::authorized_topic_operations`], with a result for every name, whether a topic has this
+    /// name or not. No bit is set for a name that this user may not describe.
+    ///
+    /// # Errors
+    /// If no broker answers, or the brokers are too old for the request.
+    #[io::boxed]
+    pub async fn authorized_operations_on_names(
+        &self,
+        names: &[String],
+    ) -> Result<BTreeMap<String, u32>, ClientError> {
+        let topics = self.topics_with_operations(names).await?.into_iter();
+        Ok(topics
+            .filter_map(|it| Some((it.name?, u32::try_from(it.topic_authorized_operations).unwrap_or(0))))
+            .cold_collect())
+    }
+
+    async fn topics_with_operations(
+        &self,
+        names: &[String],
+    ) -> Result<Vec<MetadataResponseTopic>, ClientError> {
         let topic = |name: &String| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() };
         let request = MetadataRequest {
             topics: Some(names.iter().map(topic).collect()),
@@ -31,9 +59,6 @@ impl Admin {
         };
         let answer = self.ask(Target::Any, &request, |answer| answer.error_code).await?;
         whole(MetadataRequest::API, answer.error_code)?;
-        let found = answer.topics.into_iter().filter(|topic| topic.error_code == 0);
-        Ok(found
-            .filter_map(|it| Some((it.name?, u32::try_from(it.topic_authorized_operations).ok()?)))
-            .cold_collect())
+        Ok(answer.topics)
     }
 }

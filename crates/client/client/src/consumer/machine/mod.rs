@@ -25,7 +25,8 @@
 //! | `output` | what the parts produce: requests, errors, results, and when to continue |
 //!
 //! The methods of [`ConsumerMachine`] itself are here, in `group` (requests to the group coordinator), and in
-//! `polling`, `calls` and `leaving` (calls of the application).
+//! `polling`, `calls` and `leaving` (calls of the application). `member_machine` combines `coordinator` and
+//! `group_member` for groups whose members are no consumers.
 
 mod application;
 mod calls;
@@ -37,6 +38,7 @@ mod fetching;
 mod group;
 mod group_member;
 mod leaving;
+mod member_machine;
 mod membership;
 mod metadata_requests;
 mod output;
@@ -72,6 +74,8 @@ pub(crate) use application::{Callback, CallbackKind};
 pub use commits::OffsetAndMetadata;
 pub(crate) use commits::Outcome;
 pub(crate) use effect::{CoordinatorCall, Effect, Event, MetadataAnswer, MetadataWanted};
+pub(crate) use member_machine::MemberMachine;
+pub use member_machine::{MemberConfig, Membership, Protocol};
 pub(crate) use polling::PollResult;
 pub(crate) use positions::Position;
 
