@@ -40,6 +40,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("io", 3, &["types", "boxed"]),
     ("net", 3, &["types", "protocol", "metrics", "security", "quota", "io"]),
     ("web", 3, &["types", "io", "security", "net"]),
+    ("web-api", 3, &["types", "io", "net", "web"]),
     ("oauth", 3, &["types", "security", "io", "net", "web"]),
     ("remote-storage", 3, &["types", "protocol", "config", "security", "tiering", "io", "net", "web"]),
     ("cloud-storage", 3, &["types", "io", "net", "web", "remote-storage"]),
@@ -145,7 +146,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         ],
     ),
     ("terminal", 7, &["types", "config", "io", "client"]),
-    ("connection", 7, &["types", "config", "io", "net", "client", "terminal"]),
+    ("connection", 7, &["types", "config", "security", "io", "net", "web", "client", "terminal"]),
     ("internal-records", 7, &["types", "protocol", "tiering"]),
     (
         "record-formats",

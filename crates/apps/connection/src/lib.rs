@@ -5,6 +5,7 @@
 //! | [`broker_address`] | the address of a broker on a command line |
 //! | [`client_settings`] | a file with settings of Kafka's clients, and the settings in it that a client gets |
 //! | [`librdkafka`] | the table of librdkafka's settings, and their translation for Kafka's clients |
+//! | [`logins`] | connections to a cluster as the user of an HTTP request |
 //! | `runtime`, `randomness` | the threads and the random numbers that a client needs |
 //! | [`hanging`] | the search for hanging transactions, for `milena txn` and `kafka-transactions` |
 //!
@@ -17,6 +18,7 @@ pub mod broker_address;
 pub mod client_settings;
 pub mod hanging;
 pub mod librdkafka;
+pub mod logins;
 mod randomness;
 mod runtime;
 

@@ -4,23 +4,16 @@ use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use client::admin::{Admin, FencedBrokers};
-use client::{ClientConfig, ClientError, NetworkClient, Secret};
+use client::admin::Admin;
+use client::{ClientConfig, NetworkClient, Secret};
 use connection::block_in;
+use connection::logins::{PlainFallback, takes_password, verify_password, without_login};
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
 use types::{Mutex, SecurityProtocol};
 
 use crate::access::refused;
 use crate::watch::{History, Watch};
-
-/// The SASL mechanisms that use a password, each with its JAAS login module. A login tries the mechanisms in this order. PLAIN comes last,
-/// because PLAIN shows the password to the broker.
-const MECHANISMS: [(&str, &str); 3] = [
-    ("SCRAM-SHA-512", "scram.ScramLoginModule"),
-    ("SCRAM-SHA-256", "scram.ScramLoginModule"),
-    ("PLAIN", "plain.PlainLoginModule"),
-];
 
 /// The maximum number of users for whom the console keeps the sample history between logins.
 const USERS_MAX: usize = 8;
@@ -74,8 +67,7 @@ impl ClusterSettings {
     /// # Errors
     /// If a setting cannot be used. The failure names the setting.
     pub fn check(&self) -> Result<(), Failure> {
-        let login = self.has_users().then(|| login(MECHANISMS[0], "anybody", &"any".into()));
-        self.config(login).map(drop)
+        self.config().map(drop)
     }
 
     fn get(&self, key: &str) -> Option<&str> {
@@ -88,14 +80,14 @@ impl ClusterSettings {
 
     /// Whether users log in with their own passwords.
     fn has_users(&self) -> bool {
-        let is_with_password = |name| MECHANISMS.iter().any(|(mechanism, _)| *mechanism == name);
         self.protocol().is_some_and(SecurityProtocol::uses_sasl)
-            && self.get("sasl.mechanism").is_none_or(is_with_password)
+            && self.get("sasl.mechanism").is_none_or(takes_password)
     }
 
-    fn config(&self, login: Option<[(String, String); 2]>) -> Result<ClientConfig, Failure> {
-        let own = self.client.iter().filter(|(key, _)| login.is_none() || !key.starts_with("sasl."));
-        let all = own.chain(login.iter().flatten()).map(|(key, value)| (key.as_str(), value.as_str()));
+    /// If users log in with their own passwords, the result has no login yet.
+    fn config(&self) -> Result<ClientConfig, Failure> {
+        let own = if self.has_users() { without_login(&self.client) } else { self.client.clone() };
+        let all = own.iter().map(|(key, value)| (key.as_str(), value.as_str()));
         let mut config = ClientConfig::from_settings(all.chain([("client.id", "milena-console")]))
             .map_err(|error| Failure::usage("setting", error))?;
         config.metadata_timeout = self.timeout;
@@ -121,14 +113,13 @@ impl Cluster {
 
     /// Whether the console may retry a password with PLAIN, without asking the user, after the cluster has refused it with SCRAM.
     pub(crate) fn may_try_plain(&self) -> bool {
-        self.settings.protocol().is_some_and(SecurityProtocol::uses_tls)
-            || self.settings.get("sasl.mechanism") == Some("PLAIN")
+        PlainFallback::of(&self.settings.client) == PlainFallback::Allowed
     }
 
     /// Starts to sample the cluster, unless users log in with their own passwords.
     pub(crate) fn begin_watch(&self, runtime: &Handle) -> Result<(), Failure> {
         if !self.has_users() {
-            let config = self.settings.config(None)?;
+            let config = self.settings.config()?;
             let watch = Watch::begin(config.clone(), None, Arc::default(), self.metrics(), runtime)?;
             self.shared.get_or_init(|| (config, watch));
         }
@@ -158,27 +149,14 @@ impl Cluster {
         allows_plain: bool,
         runtime: &Handle,
     ) -> Result<Login, Failure> {
-        let is_possible = |text: &str| (1..=4096).contains(&text.len()) && !text.contains(char::is_control);
-        let is_tried = self.has_users() && is_possible(user) && is_possible(password.reveal());
-        let mut is_refused = false;
-        for mechanism in MECHANISMS.into_iter().filter(|_| is_tried) {
-            if mechanism.0 == "PLAIN" && is_refused && !allows_plain && !self.may_try_plain() {
-                break;
-            }
-            let config = self.settings.config(Some(login(mechanism, user, password)))?;
-            let admin = Admin::new(NetworkClient::new(config.clone()));
-            match block_in(runtime, admin.describe_cluster(FencedBrokers::Excluded)) {
-                Err(error) if error.is_login_refused() => {
-                    is_refused |= !error.to_string().contains("does not accept SCRAM")
-                }
-                // A broker answers DescribeCluster only after authentication, so an error code in the response also
-                // proves a successful login.
-                Ok(_) | Err(ClientError::Server { .. }) => {
-                    let watch = self.watch_of(user, password, &config, runtime)?;
-                    return Ok(Login { user: Some(user.to_owned()), admin, watch });
-                }
-                Err(error) => return Err(error.into()),
-            }
+        let plain =
+            if allows_plain { PlainFallback::Allowed } else { PlainFallback::of(&self.settings.client) };
+        let config = self.settings.config()?;
+        if self.has_users()
+            && let Some(admin) = block_in(runtime, verify_password(&config, user, password, plain))?
+        {
+            let watch = self.watch_of(user, password, admin.client().config(), runtime)?;
+            return Ok(Login { user: Some(user.to_owned()), admin, watch });
         }
         Err(refused("the cluster does not accept this user and password"))
     }
@@ -213,14 +191,4 @@ impl Cluster {
         users.push_back(User { name: name.to_owned(), history, watch: Arc::downgrade(&watch) });
         Ok(watch)
     }
-}
-
-/// The client settings for a login with this mechanism, user and password.
-fn login((mechanism, module): (&str, &str), user: &str, password: &Secret) -> [(String, String); 2] {
-    let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
-    let user = quoted(user);
-    let password = quoted(password.reveal());
-    let module =
-        format!("org.apache.kafka.common.security.{module} required username={user} password={password};");
-    [("sasl.mechanism".to_owned(), mechanism.to_owned()), ("sasl.jaas.config".to_owned(), module)]
 }

@@ -7,13 +7,15 @@ use io::Clock;
 use rustls::ServerConfig;
 use rustls::server::WebPkiClientVerifier;
 use security::Principal;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio_rustls::TlsAcceptor;
 
 use super::key_manager::KeyManager;
 use super::material::{self, Material, WallClock};
 use super::renewal::Renewable;
 use super::store_settings::StorePurpose;
 use super::trust::ClientVerifier;
-use super::{Certificates, ClientAuth, TlsError, TlsSettings, TlsVersion};
+use super::{BulkReader, Certificates, ClientAuth, TlsError, TlsSettings, TlsVersion};
 
 /// Makes the principal of a client from the distinguished name (DER) in its certificate; the error says why there is none, and
 /// closes the connection.
@@ -60,6 +62,20 @@ impl ServerTls {
     pub fn certificate_expires_at_ms(&self) -> Option<i64> {
         let current = self.shared.current();
         Some(current.keys.as_ref()?.identity()?.not_after.saturating_mul(1000))
+    }
+
+    /// Speaks TLS over an accepted stream, for protocols other than Kafka's. The caller limits the time of the handshake.
+    ///
+    /// # Errors
+    /// If the stream or the handshake fails.
+    pub async fn accept<S>(
+        &self,
+        stream: S,
+    ) -> std::io::Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<S>>
+    where
+        S: AsyncRead + AsyncWrite + Send + Unpin,
+    {
+        TlsAcceptor::from(self.config()).accept(BulkReader::new(stream)).await
     }
 
     pub(crate) fn config(&self) -> Arc<ServerConfig> {

@@ -1,0 +1,114 @@
+//! The task of a login. It verifies the credentials, verifies them again regularly, and closes the login when nobody uses it.
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use client::ClientConfig;
+use client::admin::Admin;
+use terminal::failure::Failure;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, sleep_until};
+use web::access::{Credentials, LoginError};
+
+use super::login::Login;
+use super::table::{Table, Ticket};
+use super::verification::{PlainFallback, verify, verify_password};
+
+/// How long a failed verification is remembered. A client that repeats an old password thus stays below the throttle's five attempts a minute, and
+/// does not lock out the clients that have the new one.
+const FAILURE_TIME: Duration = Duration::from_secs(15);
+
+/// A login ends when this many verifications in a row have no answer.
+const UNANSWERED_MAX: u32 = 5;
+
+pub(super) struct LoginDriver {
+    table: Weak<Table>,
+    ticket: Ticket,
+}
+
+impl LoginDriver {
+    pub(super) async fn run(
+        table: Weak<Table>,
+        ticket: Ticket,
+        config: Arc<ClientConfig>,
+        plain: PlainFallback,
+    ) {
+        let driver = Self { table, ticket };
+        // The login ends with the sender.
+        let (validity, watched) = watch::channel(());
+        let ended = match driver.log_in(&config, plain, watched).await {
+            Ok(config) => driver.keep(&config).await,
+            Err(error) => Some(error),
+        };
+        let Some(error) = ended else { return };
+        driver.ticket.verdict.send_replace(Some(Err(error.clone())));
+        drop(validity);
+        if error == LoginError::Refused {
+            tracing::info!(peer = %driver.ticket.address, "a login over HTTP was refused");
+        }
+        if error != LoginError::Full {
+            sleep(FAILURE_TIME).await;
+        }
+    }
+
+    /// Returns the configuration that the cluster has accepted.
+    async fn log_in(
+        &self,
+        config: &ClientConfig,
+        plain: PlainFallback,
+        validity: watch::Receiver<()>,
+    ) -> Result<ClientConfig, LoginError> {
+        let credentials = &self.ticket.credentials;
+        let verified = verdict(match credentials {
+            Credentials::Password { user, password } => verify_password(config, user, password, plain).await,
+            Credentials::Token(token) => verify(config.clone().with_token(token.clone())).await,
+        });
+        let table = self.table.upgrade().ok_or(LoginError::Unavailable)?;
+        // Attempts without an answer count, too. Otherwise passwords could be compared with those of open logins at any rate.
+        let admin = verified?;
+        table.throttle.forgive(self.ticket.attempt);
+        let accepted = admin.client().config().clone();
+        table
+            .accept(&self.ticket, Login::new(admin, credentials.user().map(str::to_owned), Some(validity)))?;
+        Ok(accepted)
+    }
+
+    /// Returns why the login is no longer valid; `None` if it is no longer used.
+    async fn keep(&self, config: &ClientConfig) -> Option<LoginError> {
+        let interval = self.table.upgrade()?.limits.verification_interval;
+        let mut unanswered = 0;
+        loop {
+            let due = Instant::now() + interval;
+            loop {
+                let idle_end = self.table.upgrade()?.expire(&self.ticket)?;
+                if Instant::now() >= due {
+                    break;
+                }
+                sleep_until(idle_end.min(due)).await;
+            }
+            // Brokers check credentials only on new connections.
+            match verdict(verify(config.clone()).await) {
+                Ok(_) => unanswered = 0,
+                Err(LoginError::Unavailable) if unanswered + 1 < UNANSWERED_MAX => unanswered += 1,
+                Err(error) => return Some(error),
+            }
+        }
+    }
+}
+
+impl Drop for LoginDriver {
+    fn drop(&mut self) {
+        // Also after a panic: the next request begins a new login.
+        if let Some(table) = self.table.upgrade() {
+            table.remove(&self.ticket);
+        }
+    }
+}
+
+fn verdict(verified: Result<Option<Admin>, Failure>) -> Result<Admin, LoginError> {
+    let answer = verified.map_err(|error| {
+        tracing::warn!(%error, "a login over HTTP cannot be verified");
+        LoginError::Unavailable
+    });
+    answer?.ok_or(LoginError::Refused)
+}

@@ -1,0 +1,38 @@
+//! What a connection is doing. Its socket, its bodies and the listener have no other way to reach each other, because hyper is between them.
+
+use std::sync::Arc;
+
+use tokio::time::Instant;
+use types::Mutex;
+
+pub(crate) type SharedActivity = Arc<Mutex<Activity>>;
+
+pub(crate) struct Activity {
+    /// When the connection was accepted, or the last response ended; `None` during a request.
+    pub(crate) idle_since: Option<Instant>,
+    /// Since when the application waits for more of a body.
+    pub(crate) awaits_body_since: Option<Instant>,
+    /// Whether the body of the request is not read to its end.
+    pub(crate) has_unread_body: bool,
+    /// Whether the response is a stream in HTTP/1.0, which has no last chunk.
+    pub(crate) ends_with_connection: bool,
+    /// Whether the writer of a stream has failed.
+    pub(crate) is_broken: bool,
+}
+
+impl Activity {
+    pub(crate) fn shared() -> SharedActivity {
+        Arc::new(Mutex::new(Self {
+            idle_since: Some(Instant::now()),
+            awaits_body_since: None,
+            has_unread_body: false,
+            ends_with_connection: false,
+            is_broken: false,
+        }))
+    }
+
+    /// Since when the server waits for bytes of the client; `None` if it is the server's turn.
+    pub(crate) fn silent_since(&self) -> Option<Instant> {
+        self.idle_since.or(self.awaits_body_since)
+    }
+}

@@ -1,0 +1,152 @@
+//! One request on its way through the guards to the application, and the response on its way back.
+
+use std::future::poll_fn;
+use std::net::{IpAddr, SocketAddr};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::task::Poll;
+
+use hyper::Version;
+use hyper::body::{Body as _, Incoming};
+use io::BoxFuture;
+use tokio::sync::watch;
+use web::site::client_address;
+
+use crate::activity::SharedActivity;
+use crate::body::Body;
+use crate::browsers::{Browsers, preflight};
+use crate::budget::{Budget, Share};
+use crate::outgoing::Outgoing;
+use crate::refusal::Refusal;
+use crate::request::Request;
+use crate::response::{Content, Response};
+use crate::settings::Settings;
+
+/// An application.
+pub trait Service: Send + Sync {
+    /// The response to a request. The future must not block. It is dropped if the client goes, so work that has to finish needs a task.
+    /// If it panics, the status is 500.
+    fn answer(self: Arc<Self>, request: Request) -> BoxFuture<'static, Response>;
+
+    /// Words a refusal of the server, with [`Refusal::response`].
+    fn refuse(&self, refusal: Refusal) -> Response;
+}
+
+/// What all connections use.
+pub(crate) struct Shared {
+    pub(crate) settings: Settings,
+    pub(crate) is_stopping: watch::Receiver<bool>,
+    service: Arc<dyn Service>,
+    browsers: Browsers,
+    received: Arc<Budget>,
+    unsent: Arc<Budget>,
+    streams: Arc<Budget>,
+}
+
+impl Shared {
+    pub(crate) fn new(
+        settings: Settings,
+        sockets: &[SocketAddr],
+        service: Arc<dyn Service>,
+        is_stopping: watch::Receiver<bool>,
+    ) -> Self {
+        Self {
+            browsers: Browsers::new(&settings, sockets),
+            received: Budget::new(settings.limits.in_flight_bytes_max),
+            unsent: Budget::new(settings.limits.in_flight_bytes_max),
+            streams: Budget::new(settings.limits.streams_max),
+            settings,
+            is_stopping,
+            service,
+        }
+    }
+}
+
+/// The other end of a connection.
+pub(crate) struct Peer {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) address: IpAddr,
+    pub(crate) activity: SharedActivity,
+    /// Whether the connection exceeds the limit, and only exists to be told so.
+    pub(crate) is_excess: bool,
+}
+
+impl Peer {
+    pub(crate) async fn exchange(&self, request: hyper::Request<Incoming>) -> hyper::Response<Outgoing> {
+        let (shared, version) = (&*self.shared, request.version());
+        {
+            let mut activity = self.activity.lock();
+            (activity.idle_since, activity.awaits_body_since) = (None, None);
+            activity.has_unread_body = !request.body().is_end_stream();
+        }
+        let (origin, answered) = match shared.browsers.admit(request.headers()) {
+            Ok(origin) => (origin, self.answer(request).await),
+            Err(refusal) => (None, Err(refusal)),
+        };
+        let answered = answered.and_then(|response| Ok((self.turn_for(&response)?, response)));
+        let (turn, mut response) = answered.unwrap_or_else(|refusal| (None, shared.service.refuse(refusal)));
+        shared.browsers.complete(&mut response.headers, origin);
+        if turn.is_some() {
+            self.activity.lock().ends_with_connection = version == Version::HTTP_10;
+        } else if self.is_excess || self.activity.lock().has_unread_body {
+            // After an unread body, hyper may close the connection. The client must not send its next request there.
+            response = response.with_header("connection", "close");
+        }
+        let body = Outgoing::new(
+            response.content,
+            turn,
+            shared.unsent.clone(),
+            &shared.is_stopping,
+            self.activity.clone(),
+        );
+        let mut sent = hyper::Response::new(body);
+        (*sent.status_mut(), *sent.headers_mut()) = (response.status, response.headers);
+        sent
+    }
+
+    async fn answer(&self, request: hyper::Request<Incoming>) -> Result<Response, Refusal> {
+        if self.is_excess {
+            return Err(Refusal::Busy("connections"));
+        }
+        // A response cannot be refused after its request has taken effect, so later requests are.
+        if self.shared.unsent.is_exceeded() {
+            return Err(Refusal::Busy("bytes in flight"));
+        }
+        if let Some(response) = preflight(request.method(), request.headers()) {
+            return Ok(response);
+        }
+        let mut answer = caught(|| self.shared.service.clone().answer(self.request(request)))?;
+        poll_fn(|context| match caught(|| answer.as_mut().poll(context)) {
+            Ok(polled) => polled.map(Ok),
+            Err(refusal) => Poll::Ready(Err(refusal)),
+        })
+        .await
+    }
+
+    fn request(&self, request: hyper::Request<Incoming>) -> Request {
+        let Shared { settings, received, .. } = &*self.shared;
+        let client = client_address(&request, self.address, &settings.trusted_proxies);
+        let (head, incoming) = request.into_parts();
+        Request {
+            method: head.method,
+            uri: head.uri,
+            headers: head.headers,
+            client,
+            has_tls: settings.tls.is_some(),
+            takes_credentials: settings.takes_credentials_from(self.address),
+            body: Some(Body::new(incoming, received.take(0), settings.limits, self.activity.clone())),
+        }
+    }
+
+    /// A share of the server's streams, if the response is a stream.
+    fn turn_for(&self, response: &Response) -> Result<Option<Share>, Refusal> {
+        let Content::Stream(_) = response.content else { return Ok(None) };
+        let mut turn = self.shared.streams.take(0);
+        if turn.resize(1) { Ok(Some(turn)) } else { Err(Refusal::Busy("streams")) }
+    }
+}
+
+/// A panic was printed where it happened.
+fn caught<T>(work: impl FnOnce() -> T) -> Result<T, Refusal> {
+    catch_unwind(AssertUnwindSafe(work)).map_err(|_| Refusal::Panicked)
+}

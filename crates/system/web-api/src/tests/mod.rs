@@ -1,0 +1,7 @@
+//! Tests of whole servers, over sockets of the loopback interface.
+
+mod clients;
+mod fixture;
+mod limits;
+mod requests;
+mod streams;
