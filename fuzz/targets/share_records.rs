@@ -55,7 +55,8 @@ fn ask<R: Ask<ShareShard>>(shard: &mut ShareShard, request: R) -> R::Answer {
 
 fn deliver(partition: &mut SharePartition, kind: AcknowledgeType) {
     if let Some(from) = partition.next_offset(&LIMITS) {
-        let batch = LogBatch { offsets: from.0..from.0.saturating_add(20), is_aborted: false };
+        let batch =
+            LogBatch { offsets: from.0..from.0.saturating_add(20), is_aborted: false, is_marker: false };
         let request = AcquireRequest {
             member: "m".into(),
             records_max: 10,

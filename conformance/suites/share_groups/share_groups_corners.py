@@ -33,6 +33,13 @@ def run(world: Any) -> None:
             cluster.transact("transacted", 12)
             processes.wait_until(lambda: cluster.offset("transacted", -4) > 20, SECONDS, "much leaves the disk", pause=0.1)
             drains(cluster, "transacted", kcat.consume(cluster, "transacted"), "share.isolation.level=read_committed")
+        if world.target == "milena":
+            # Kafka delivers a commit marker alone, after which Java's consumer does not fetch again until its poll times out.
+            with case("markers that are alone in their segments do not stall the consumer"):
+                cluster.create_topic("marked", [[2]], internal_segment_bytes=150)
+                cluster.transact("marked", 3)
+                committed = [b"committed %d %d" % (number, at) for number in (0, 2) for at in range(3)]
+                drains(cluster, "marked", committed, "share.isolation.level=read_committed")
         with case("a hole of compaction that is larger than the limit of locks does not block"):
             compacted(cluster)
         with case("a partition that is added is read from its first record, and so is a topic that is made anew"):

@@ -18,6 +18,8 @@ pub struct BatchPlace {
     pub bytes: Range<u64>,
     /// Its producer, if it has records of a transaction.
     pub transaction: Option<ProducerId>,
+    /// Whether it is a control batch, such as the marker of a transaction.
+    pub is_control: bool,
 }
 
 /// The whole batches in the result of a read from the offset `from`, until they span at least `offsets_min` offsets from there on.
@@ -43,7 +45,12 @@ pub fn batch_places(
         next = offsets.end;
         let transaction =
             (header.is_transactional() && !header.is_control()).then_some(ProducerId(header.producer_id));
-        places.push(BatchPlace { offsets, bytes: position..position + header.size, transaction });
+        places.push(BatchPlace {
+            offsets,
+            bytes: position..position + header.size,
+            transaction,
+            is_control: header.is_control(),
+        });
     }
     Ok(places)
 }

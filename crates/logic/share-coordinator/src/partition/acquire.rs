@@ -15,6 +15,8 @@ pub struct LogBatch {
     pub offsets: Range<i64>,
     /// Whether the batch belongs to an aborted transaction, and the group reads only committed records.
     pub is_aborted: bool,
+    /// Whether the batch is the marker that ends a transaction.
+    pub is_marker: bool,
 }
 
 /// How many records a member asks for, and in which mode.
@@ -61,7 +63,10 @@ impl SharePartition {
         let mut position = from.0;
         let window_end = self.window_end(limits).max(self.runs.end());
         for batch in batches {
-            self.skip(position..if batch.is_aborted { batch.offsets.end } else { batch.offsets.start });
+            // A delivery never begins with a marker, so it never consists only of markers. After such a delivery, Kafka's Java client would
+            // not fetch again until its `poll` times out. A marker that follows records is delivered, which keeps their range in one piece.
+            let is_skipped = batch.is_aborted || batch.is_marker && selection.selected.is_empty();
+            self.skip(position..if is_skipped { batch.offsets.end } else { batch.offsets.start });
             let end = if request.is_exact { batch.offsets.end.min(window_end) } else { batch.offsets.end };
             let mut available =
                 self.runs.within(position..end).filter(|(_, it)| it.state == State::Available);

@@ -34,7 +34,13 @@ fn fetch(
 }
 
 fn batches_of_ten() -> Vec<LogBatch> {
-    (0..10).map(|number| LogBatch { offsets: number * 10..number * 10 + 10, is_aborted: false }).collect()
+    (0..10)
+        .map(|number| LogBatch {
+            offsets: number * 10..number * 10 + 10,
+            is_aborted: false,
+            is_marker: false,
+        })
+        .collect()
 }
 
 fn one(offsets: Range<i64>, kind: AcknowledgeType) -> Acknowledgement {
@@ -56,6 +62,18 @@ fn deliveries_wait_until_the_start_is_written() {
     let (change, ticket) = partition.next_write().unwrap();
     partition.written(change.start_offset, ticket);
     assert_eq!(fetch(&mut partition, &log, &all, &LIMITS, 0), acquired(40..60, 1));
+}
+
+#[test]
+fn markers_are_delivered_only_after_records() {
+    let records = |offsets, is_aborted| LogBatch { offsets, is_aborted, is_marker: false };
+    let marker = |offsets| LogBatch { offsets, is_aborted: false, is_marker: true };
+    let log = [marker(0..1), records(1..4, true), marker(4..5), records(5..8, false), marker(8..9)];
+    let mut partition = starting_at(0, &LIMITS);
+    let all = request("a", 100, false);
+    assert!(fetch(&mut partition, &log[..3], &all, &LIMITS, 0).is_empty());
+    assert_eq!(partition.next_offset(&LIMITS), Some(Offset(5)));
+    assert_eq!(fetch(&mut partition, &log, &all, &LIMITS, 0), acquired(5..9, 1));
 }
 
 #[test]
@@ -126,7 +144,7 @@ impl World {
         for _ in 0..40 {
             let first = end + if dice.below(6) == 0 { dice.below(100) as i64 } else { 0 };
             end = first + 1 + dice.below(12) as i64;
-            log.push(LogBatch { offsets: first..end, is_aborted: dice.below(6) == 0 });
+            log.push(LogBatch { offsets: first..end, is_aborted: dice.below(6) == 0, is_marker: false });
         }
         let limits = Limits {
             deliveries_max: 2 + dice.below(9) as i16,

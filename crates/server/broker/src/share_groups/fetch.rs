@@ -268,7 +268,11 @@ impl PendingFetch {
                 .map_err(|error| PartitionReadError::Read(error.into()))?;
             let batches: Vec<_> = places
                 .iter()
-                .map(|it| LogBatch { offsets: it.offsets.clone(), is_aborted: is_aborted(it, &read) })
+                .map(|it| LogBatch {
+                    offsets: it.offsets.clone(),
+                    is_aborted: is_aborted(it, &read),
+                    is_marker: it.is_control,
+                })
                 .collect();
             let now_ms = self.service.parts.ports.uptime_ms();
             let Some((acquired, _)) =
