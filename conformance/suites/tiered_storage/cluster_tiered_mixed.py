@@ -83,12 +83,10 @@ def exchanges(cluster: TieredCluster, writer: int, other: int) -> None:
         cluster.await_offsets(topic, 7, 8, 7, 9)
         cluster.is_read(topic, 7, 9)
     with case("the other hides aborted transactions"):
-        cluster.tiered_topic(transacted, [[writer]], internal_segment_bytes=400)
-        cluster.transact(transacted, 12)
-        processes.wait_until(lambda: cluster.offset(transacted, -4) > 35, SECONDS, "most of it leaves the disk", pause=0.1)
-        move(cluster, transacted, [other])
-        committed = [b"committed %d %d" % (number, at) for number in range(12) if number % 3 != 1 for at in range(3)]
-        equal(kcat.consume(cluster, transacted), committed, "the records")
+        hides_aborted(cluster, transacted, writer, other)
+    if cluster.broker(other).kind == "milena":
+        with case("the other hides an aborted transaction of which only the marker is on the disk"):
+            hides_divided(cluster, f"divided{writer}", writer, other)
     with case("the other reads segments of many chunks and parts, also from their middle"):
         size = 12_000 if isinstance(cluster.store, Bucket) else 300
         cluster.tiered_topic(large, [[writer]], internal_segment_bytes=size * 1000, local_retention_ms=1)
@@ -101,6 +99,38 @@ def exchanges(cluster: TieredCluster, writer: int, other: int) -> None:
         for name in (transacted, large):
             cluster.delete_topic(name)
             cluster.await_empty(name)
+
+
+def hides_aborted(cluster: TieredCluster, topic: str, writer: int, other: int) -> None:
+    """Twelve transactions are in the store, and three on the disk. None is in both places: see `hides_divided`."""
+    cluster.tiered_topic(topic, [[writer]], internal_segment_bytes=400)
+    cluster.transact(topic, 12)
+    await_value(lambda: cluster.offset(topic, -1), 48, "the end after the last marker")
+    # This record is too large to share a segment with the marker.
+    kcat.produce(cluster, topic, [border := b"-" * 300])
+    await_value(lambda: cluster.offset(topic, -4), 48, "the first offset on the disk")
+    cluster.configure(topic, internal_segment_bytes=100_000)
+    kafka.await_changes(("--bootstrap-server", cluster.bootstrap))
+    cluster.transact(topic, 3)
+    move(cluster, topic, [other])
+    equal(kcat.consume(cluster, topic), [*committed(12), border, *committed(3)], "the records")
+
+
+def hides_divided(cluster: TieredCluster, topic: str, writer: int, other: int) -> None:
+    """Only the producer snapshot in the store tells the new replica where the transaction has begun.
+
+    A new replica of Kafka 4.4.0 serves the aborted records, also if Kafka has written them.
+    """
+    cluster.tiered_topic(topic, [[writer]], internal_segment_bytes=150)
+    cluster.transact(topic, 2)
+    await_value(lambda: cluster.offset(topic, -4), 7, "the first offset on the disk")
+    move(cluster, topic, [other])
+    equal(kcat.consume(cluster, topic), committed(2), "the records")
+
+
+def committed(transactions: int) -> list[bytes]:
+    """The committed values of `TieredCluster.transact`."""
+    return [b"committed %d %d" % (number, at) for number in range(transactions) if number % 3 != 1 for at in range(3)]
 
 
 def while_leaders_move(cluster: TieredCluster) -> None:
