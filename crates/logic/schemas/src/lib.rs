@@ -4,12 +4,15 @@
 //! *Boundary:* the caller passes the text of every referenced schema. Nothing is ever fetched.
 
 pub mod avro;
+mod entity;
 pub mod json;
 pub mod json_schema;
+pub mod protobuf;
 mod schema;
 mod source;
+pub mod tags;
 mod verdict;
 
-pub use schema::{Schema, SchemaType};
+pub use schema::{Format, Schema, SchemaType};
 pub use source::{Referenced, SchemaError, Strictness};
 pub use verdict::{Direction, Incompatibility};

@@ -2,6 +2,7 @@
 
 use crate::avro::AvroSchema;
 use crate::json_schema::{JsonSchema, Policy};
+use crate::protobuf::ProtobufSchema;
 use crate::source::{Referenced, SchemaError, Strictness};
 use crate::verdict::{Direction, Incompatibility};
 
@@ -13,13 +14,15 @@ pub enum SchemaType {
     Avro,
     /// JSON Schema.
     Json,
-    /// A language without a parser here, such as `PROTOBUF`.
+    /// Protocol Buffers.
+    Protobuf,
+    /// A language without a parser here, which a plug-in of another registry has stored.
     Other(Box<str>),
 }
 
 impl SchemaType {
     /// The types that [`Schema::parse`] accepts.
-    pub const SUPPORTED: [Self; 2] = [Self::Avro, Self::Json];
+    pub const SUPPORTED: [Self; 3] = [Self::Avro, Self::Json, Self::Protobuf];
 
     /// The type with this `schemaType`.
     pub fn named(name: &str) -> Self {
@@ -34,6 +37,7 @@ impl SchemaType {
         match self {
             Self::Avro => "AVRO",
             Self::Json => "JSON",
+            Self::Protobuf => "PROTOBUF",
             Self::Other(name) => name,
         }
     }
@@ -47,6 +51,36 @@ impl SchemaType {
             advice: format!("keep the type {}, or use another subject", old.name()),
         })
     }
+
+    pub(crate) fn unsupported(&self) -> SchemaError {
+        SchemaError::invalid(
+            "schemaType",
+            &format!("schemas of the type {} cannot be parsed, only AVRO, JSON and PROTOBUF", self.name()),
+        )
+    }
+}
+
+/// A text of a schema other than the stored one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    /// Avro with the referenced types inside, and with sorted members.
+    Resolved,
+    /// Protobuf as a `FileDescriptorProto` in base64.
+    Serialized,
+    /// Protobuf without extensions and custom options.
+    IgnoreExtensions,
+}
+
+impl Format {
+    /// The value of the parameter `format`, if schemas of this type have such a format.
+    pub fn named(name: &str, schema_type: &SchemaType) -> Option<Self> {
+        match (schema_type, name.to_ascii_lowercase().as_str()) {
+            (SchemaType::Avro, "resolved") => Some(Self::Resolved),
+            (SchemaType::Protobuf, "serialized") => Some(Self::Serialized),
+            (SchemaType::Protobuf, "ignore_extensions") => Some(Self::IgnoreExtensions),
+            _ => None,
+        }
+    }
 }
 
 /// A parsed schema, together with the schemas that it refers to.
@@ -56,6 +90,8 @@ pub enum Schema {
     Avro(AvroSchema),
     /// A JSON Schema.
     Json(JsonSchema),
+    /// A Protobuf file.
+    Protobuf(ProtobufSchema),
 }
 
 impl Schema {
@@ -72,10 +108,8 @@ impl Schema {
         match schema_type {
             SchemaType::Avro => AvroSchema::parse(text, references, strictness).map(Self::Avro),
             SchemaType::Json => JsonSchema::parse(text, references, strictness).map(Self::Json),
-            SchemaType::Other(name) => Err(SchemaError::Invalid {
-                path: "schemaType".to_owned(),
-                reason: format!("schemas of the type {name} cannot be parsed, only AVRO and JSON"),
-            }),
+            SchemaType::Protobuf => ProtobufSchema::parse(text, references, strictness).map(Self::Protobuf),
+            SchemaType::Other(_) => Err(schema_type.unsupported()),
         }
     }
 
@@ -90,6 +124,7 @@ impl Schema {
                 AvroSchema::parse(text, references, Strictness::Stored).ok()?.comparable_text()
             }
             SchemaType::Json => JsonSchema::canonical_of(text),
+            SchemaType::Protobuf => ProtobufSchema::canonical_of(text),
             SchemaType::Other(_) => None,
         }
     }
@@ -99,6 +134,7 @@ impl Schema {
         match self {
             Self::Avro(_) => 0,
             Self::Json(schema) => schema.copied_bytes,
+            Self::Protobuf(schema) => schema.copied_bytes(),
         }
     }
 
@@ -107,6 +143,7 @@ impl Schema {
         match self {
             Self::Avro(_) => SchemaType::Avro,
             Self::Json(_) => SchemaType::Json,
+            Self::Protobuf(_) => SchemaType::Protobuf,
         }
     }
 
@@ -115,6 +152,7 @@ impl Schema {
         match self {
             Self::Avro(schema) => schema.canonical(),
             Self::Json(schema) => schema.canonical(),
+            Self::Protobuf(schema) => schema.canonical(),
         }
     }
 
@@ -123,14 +161,31 @@ impl Schema {
         match self {
             Self::Avro(schema) => schema.normalized(),
             Self::Json(schema) => schema.normalized(),
+            Self::Protobuf(schema) => schema.normalized(),
         }
     }
 
-    /// Whether the outermost record or object has this field.
+    /// The text in a format, or the canonical text if the format is for another type.
+    ///
+    /// # Errors
+    /// If a resolved schema would be nested too deeply.
+    pub fn formatted(&self, format: Format) -> Result<String, SchemaError> {
+        match (self, format) {
+            (Self::Avro(schema), Format::Resolved) => schema.comparable_text().ok_or_else(|| {
+                SchemaError::invalid("/", "with its references inside, the schema is nested too deeply")
+            }),
+            (Self::Protobuf(schema), Format::Serialized) => Ok(schema.serialized()),
+            (Self::Protobuf(schema), Format::IgnoreExtensions) => Ok(schema.without_extensions()),
+            _ => Ok(self.canonical()),
+        }
+    }
+
+    /// Whether an outermost record, object or message has this field.
     pub fn has_top_level_field(&self, name: &str) -> bool {
         match self {
             Self::Avro(schema) => schema.has_top_level_field(name),
             Self::Json(schema) => schema.has_top_level_field(name),
+            Self::Protobuf(schema) => schema.has_top_level_field(name),
         }
     }
 
@@ -147,6 +202,7 @@ impl Schema {
         match (self, old) {
             (Self::Avro(new), Self::Avro(old)) => new.incompatibilities(old, direction, steps),
             (Self::Json(new), Self::Json(old)) => new.incompatibilities(old, direction, policy, steps),
+            (Self::Protobuf(new), Self::Protobuf(old)) => new.incompatibilities(old, direction, steps),
             _ => Vec::from_iter(self.schema_type().incompatibility(&old.schema_type())),
         }
     }

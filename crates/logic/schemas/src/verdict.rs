@@ -14,7 +14,8 @@ pub enum Direction {
 pub struct Incompatibility {
     /// The `errorType` of Confluent's API, such as `READER_FIELD_MISSING_DEFAULT_VALUE`.
     pub kind: &'static str,
-    /// The place in the schema that reads, as a JSON pointer: `/fields/2` in Avro, `#/properties/total` in JSON Schema.
+    /// The place in the schema that reads, as a JSON pointer: `/fields/2` in Avro, `#/properties/total` in JSON Schema,
+    /// and `#/Order/2` for the field with the number 2 in Protobuf.
     pub path: String,
     /// What cannot be read and why, with the name of the field.
     pub reason: String,

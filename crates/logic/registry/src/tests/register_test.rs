@@ -117,17 +117,17 @@ fn a_schema_is_found_in_the_spelling_of_another_registry() {
 #[test]
 fn a_type_without_a_parser_is_served_and_found_by_its_text() {
     let mut topic = Topic::default();
-    let protobuf = |schema| request(schema, r#""schemaType":"PROTOBUF""#);
-    topic.store("a", 1, 7, &protobuf("message A {}"));
+    let thrift = |schema| request(schema, r#""schemaType":"THRIFT""#);
+    topic.store("a", 1, 7, &thrift("struct A {}"));
     let served = topic.by_id(7, "").unwrap().to_json(View::ById { max_id: None }, Fields::Classic);
-    assert_eq!(text(served), r#"{"schemaType":"PROTOBUF","schema":"message A {}"}"#);
-    assert_eq!(topic.look_up("a", &protobuf("message A {}")), Ok((1, 7)));
-    assert_eq!(topic.register("a", &protobuf("message A {}")), Ok((1, 7)));
-    assert_eq!(topic.look_up("a", &protobuf("message B {}")), Err(42201));
-    let refusal = topic.decide("a", &protobuf("message B {}")).unwrap_err();
-    assert!(refusal.to_string().contains("PROTOBUF cannot be parsed"), "{refusal}");
+    assert_eq!(text(served), r#"{"schemaType":"THRIFT","schema":"struct A {}"}"#);
+    assert_eq!(topic.look_up("a", &thrift("struct A {}")), Ok((1, 7)));
+    assert_eq!(topic.register("a", &thrift("struct A {}")), Ok((1, 7)));
+    assert_eq!(topic.look_up("a", &thrift("struct B {}")), Err(42201));
+    let refusal = topic.decide("a", &thrift("struct B {}")).unwrap_err();
+    assert!(refusal.to_string().contains("THRIFT cannot be parsed"), "{refusal}");
     assert_eq!(topic.register("a", &plain(INT)), Err(409));
-    assert_eq!(text(Registry::schema_types()), r#"["AVRO","JSON"]"#);
+    assert_eq!(text(Registry::schema_types()), r#"["AVRO","JSON","PROTOBUF"]"#);
 }
 
 #[test]

@@ -1,0 +1,239 @@
+//! Prints the bytes of a message as JSON.
+
+use std::collections::BTreeMap;
+use std::fmt::{Display, Write};
+
+use types::{ColdSort, base64};
+
+use super::well_known::{Form, form, has_null};
+use super::{DataError, TYPE, UNKNOWN, below, packed_type};
+use crate::json::Quoted;
+use crate::protobuf::pool::{Id, Pool, Slot, Type};
+use crate::protobuf::scalar::Scalar;
+use crate::protobuf::wire::{self, Item, WireType};
+
+/// One byte of data can stand for a long name, so the JSON may have 16 MiB, and 16 bytes more for each byte of data.
+const JSON_BYTES_MAX: usize = 16 << 20;
+const JSON_BYTES_PER_BYTE: usize = 16;
+
+type Printed = Result<(), DataError>;
+
+pub(in crate::protobuf) fn decode(pool: &Pool, message: Id, data: &[u8], json: &mut String) -> Printed {
+    let start = json.len();
+    let end_max = start + JSON_BYTES_MAX + JSON_BYTES_PER_BYTE * data.len();
+    Decoder { pool, depth: 0, end_max }
+        .message(message, &[Item::sized(0, data)], json)
+        .inspect_err(|_| json.truncate(start))
+}
+
+#[derive(Clone, Copy)]
+struct Decoder<'a> {
+    pool: &'a Pool,
+    depth: usize,
+    end_max: usize,
+}
+
+impl Decoder<'_> {
+    fn message(mut self, id: Id, occurrences: &[Item<'_>], out: &mut String) -> Printed {
+        self.depth = below(self.depth)?;
+        let Some(form) = form(self.pool, id) else {
+            out.push('{');
+            return self.members(id, occurrences, out);
+        };
+        let items = self.only_known(id, occurrences)?;
+        let slot = |number| self.pool.slots.get(&(id, number)).ok_or("a well-known type has lost its field");
+        match (form, items.first()) {
+            (Form::Any, _) => return self.any(&items, out),
+            (Form::Wrapper, _) => return self.field(slot(1)?, &wire::all(&items, 1), out),
+            (Form::Value, Some(first)) => {
+                return self.field(slot(first.number)?, &wire::all(&items, first.number), out);
+            }
+            (Form::Value | Form::Null, _) => out.push_str("null"),
+            (Form::Text(form), _) => put(
+                out,
+                &Quoted(&form.print(&items).ok_or_else(|| format!("expected {}", form.description()))?),
+            ),
+        }
+        Ok(())
+    }
+
+    /// Prints the rest of an object that has begun.
+    fn members(self, id: Id, occurrences: &[Item<'_>], out: &mut String) -> Printed {
+        let (items, unknown) = self.sorted(id, occurrences)?;
+        for own in items.chunk_by(|first, second| first.number == second.number) {
+            let slot = &self.pool.slots[&(id, own[0].number)];
+            let is_empty_list = slot.can_be_packed()
+                && own.iter().all(|item| item.wire_type == WireType::Sized && item.is_empty());
+            if is_empty_list || (!slot.has_presence && own.last().is_some_and(Item::is_empty)) {
+                continue;
+            }
+            match slot.extension {
+                Some(extension) => key(out, &format!("[{}]", self.pool.full_name(extension))),
+                None => key(out, &slot.json_name),
+            }
+            self.field(slot, own, out).map_err(|error| error.inside(&slot.name))?;
+        }
+        end_object(out, &unknown);
+        Ok(())
+    }
+
+    /// The items that count, by number, and the bytes of those that fit no field.
+    fn sorted<'d>(self, id: Id, occurrences: &[Item<'d>]) -> Result<(Vec<Item<'d>>, Vec<u8>), DataError> {
+        let (mut items, mut unknown) = (wire::items(occurrences)?, Vec::new());
+        let mut oneofs = BTreeMap::<usize, Vec<Item<'d>>>::new();
+        items.retain(|item| {
+            let fits = |slot: &&Slot| {
+                item.wire_type == slot.empty().wire_type
+                    || (item.wire_type == WireType::Sized && slot.can_be_packed())
+            };
+            match self.pool.slots.get(&(id, item.number)).filter(fits).map(|slot| slot.oneof) {
+                None => item.write(&mut unknown),
+                Some(None) => return true,
+                // A field of a oneof replaces the other fields.
+                Some(Some(oneof)) => {
+                    let chosen = oneofs.entry(oneof).or_default();
+                    if chosen.last().is_some_and(|earlier| earlier.number != item.number) {
+                        chosen.clear();
+                    }
+                    chosen.push(*item);
+                }
+            }
+            false
+        });
+        items.extend(oneofs.into_values().flatten());
+        if !items.is_sorted_by_key(|item| item.number) {
+            items.cold_sort_by_key(|item| item.number);
+        }
+        Ok((items, unknown))
+    }
+
+    /// The items of a message whose form in JSON has no place for unknown fields.
+    fn only_known<'d>(self, id: Id, occurrences: &[Item<'d>]) -> Result<Vec<Item<'d>>, DataError> {
+        let (items, unknown) = self.sorted(id, occurrences)?;
+        if unknown.is_empty() {
+            Ok(items)
+        } else {
+            Err(format!("the data has a field that {} lacks", self.pool.full_name(id)).into())
+        }
+    }
+
+    fn field(self, slot: &Slot, items: &[Item<'_>], out: &mut String) -> Printed {
+        if !slot.is_repeated() {
+            return self.value(slot, items, out);
+        }
+        if let Some(map) = self.pool.map(slot) {
+            return self.map(map, items, out);
+        }
+        out.push('[');
+        for item in items {
+            if item.wire_type == slot.empty().wire_type {
+                comma(out);
+                self.value(slot, &[*item], out)?;
+                continue;
+            }
+            let mut packed = item.bytes;
+            while !packed.is_empty() {
+                comma(out);
+                self.value(slot, &[slot.empty().read_value(&mut packed)?], out)?;
+            }
+        }
+        out.push(']');
+        Ok(())
+    }
+
+    /// Of two entries with one key, the last counts.
+    fn map(
+        self,
+        (entry, key_slot, value_slot): (Id, &Slot, &Slot),
+        items: &[Item<'_>],
+        out: &mut String,
+    ) -> Printed {
+        let mut entries = BTreeMap::new();
+        for item in items.chunks(1) {
+            let items = self.only_known(entry, item)?;
+            let name = match key_slot.holds.scalar() {
+                Some(scalar) if scalar.wire_type() != WireType::Sized => {
+                    scalar.text(wire::last(&items, 1).bits)
+                }
+                _ => wire::last(&items, 1).text()?.to_owned(),
+            };
+            entries.insert(name, wire::all(&items, 2));
+        }
+        out.push('{');
+        for (name, value) in entries {
+            key(out, &name);
+            self.value(value_slot, &value, out)?;
+        }
+        out.push('}');
+        Ok(())
+    }
+
+    fn value(self, slot: &Slot, occurrences: &[Item<'_>], out: &mut String) -> Printed {
+        if out.len() > self.end_max {
+            return Err("the record is too large as JSON".into());
+        }
+        let item = wire::last(occurrences, slot.number);
+        match slot.holds {
+            Type::Message(id) | Type::Group(id) => return self.message(id, occurrences, out),
+            Type::Enum(_) if has_null(self.pool, slot.holds) => out.push_str("null"),
+            Type::Enum(id) => match self.pool.constants.get(&(id, item.bits as i32)) {
+                Some(name) => put(out, &Quoted(name)),
+                None => put(out, &(item.bits as i32)),
+            },
+            Type::Scalar(Scalar::String) => put(out, &Quoted(item.text()?)),
+            Type::Scalar(Scalar::Bytes) => put(out, &Quoted(&base64::encode(item.bytes))),
+            Type::Scalar(scalar) => match scalar.text(item.bits).as_str() {
+                "inf" => put(out, &Quoted("Infinity")),
+                "-inf" => put(out, &Quoted("-Infinity")),
+                text if scalar.is_long() || text == "NaN" => put(out, &Quoted(text)),
+                text => out.push_str(text),
+            },
+        }
+        Ok(())
+    }
+
+    fn any(self, items: &[Item<'_>], out: &mut String) -> Printed {
+        let (url, content) = (wire::last(items, 1).text()?, wire::last(items, 2));
+        out.push('{');
+        if !url.is_empty() {
+            key(out, TYPE);
+            put(out, &Quoted(url));
+        }
+        match packed_type(self.pool, url) {
+            Some((pool, id)) if form(pool, id).is_none() => {
+                return Self { pool, ..self }.members(id, &[content], out);
+            }
+            Some((pool, id)) => {
+                key(out, "value");
+                Self { pool, ..self }.message(id, &[content], out)?;
+                out.push('}');
+            }
+            None => end_object(out, content.bytes),
+        }
+        Ok(())
+    }
+}
+
+fn end_object(out: &mut String, unknown: &[u8]) {
+    if !unknown.is_empty() {
+        key(out, UNKNOWN);
+        put(out, &Quoted(&base64::encode(unknown)));
+    }
+    out.push('}');
+}
+
+fn key(out: &mut String, name: &str) {
+    comma(out);
+    put(out, &Quoted(name));
+    out.push(':');
+}
+
+fn comma(out: &mut String) {
+    if !out.ends_with(['{', '[']) {
+        out.push(',');
+    }
+}
+
+fn put(out: &mut String, value: &dyn Display) {
+    write!(out, "{value}").expect("a string takes any text");
+}

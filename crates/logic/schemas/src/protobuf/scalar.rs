@@ -1,0 +1,141 @@
+//! The types that the language has itself, and their numbers as text and as bits on the wire.
+
+use super::wire::WireType;
+
+/// The values are those of a descriptor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Scalar {
+    Double = 1,
+    Float,
+    Int64,
+    Uint64,
+    Int32,
+    Fixed64,
+    Fixed32,
+    Bool,
+    String,
+    Bytes = 12,
+    Uint32,
+    Sfixed32 = 15,
+    Sfixed64,
+    Sint32,
+    Sint64,
+}
+
+pub(super) const SCALARS: [(Scalar, &str); 15] = [
+    (Scalar::Int32, "int32"),
+    (Scalar::Int64, "int64"),
+    (Scalar::Uint32, "uint32"),
+    (Scalar::Uint64, "uint64"),
+    (Scalar::Bool, "bool"),
+    (Scalar::Sint32, "sint32"),
+    (Scalar::Sint64, "sint64"),
+    (Scalar::Fixed32, "fixed32"),
+    (Scalar::Sfixed32, "sfixed32"),
+    (Scalar::Fixed64, "fixed64"),
+    (Scalar::Sfixed64, "sfixed64"),
+    (Scalar::Float, "float"),
+    (Scalar::Double, "double"),
+    (Scalar::String, "string"),
+    (Scalar::Bytes, "bytes"),
+];
+
+impl Scalar {
+    pub fn named(name: &str) -> Option<Self> {
+        SCALARS.iter().find(|(_, known)| *known == name).map(|(scalar, _)| *scalar)
+    }
+
+    pub fn name(self) -> &'static str {
+        SCALARS.iter().find(|(known, _)| *known == self).expect("the table has every scalar").1
+    }
+
+    pub fn is_float(self) -> bool {
+        matches!(self, Self::Float | Self::Double)
+    }
+
+    pub fn can_be_key(self) -> bool {
+        !self.is_float() && self != Self::Bytes
+    }
+
+    /// Whether the type is an integer of 64 bits.
+    pub fn is_long(self) -> bool {
+        matches!(self, Self::Int64 | Self::Uint64 | Self::Sint64 | Self::Fixed64 | Self::Sfixed64)
+    }
+
+    /// The first of the types that read each other's data.
+    pub fn family(self) -> Self {
+        match self {
+            Self::Int32 | Self::Int64 | Self::Uint32 | Self::Uint64 | Self::Bool => Self::Int32,
+            Self::Sint32 | Self::Sint64 => Self::Sint32,
+            Self::Fixed32 | Self::Sfixed32 => Self::Fixed32,
+            Self::Fixed64 | Self::Sfixed64 => Self::Fixed64,
+            Self::String | Self::Bytes => Self::String,
+            Self::Float | Self::Double => self,
+        }
+    }
+
+    pub fn wire_type(self) -> WireType {
+        match self.family() {
+            Self::Fixed32 | Self::Float => WireType::Fixed32,
+            Self::Fixed64 | Self::Double => WireType::Fixed64,
+            Self::String => WireType::Sized,
+            _ => WireType::Varint,
+        }
+    }
+
+    /// The number or truth value that has these bits on the wire. A float can be `NaN`, `inf` or `-inf`.
+    pub fn text(self, bits: u64) -> String {
+        let unzigzag = |bits: u64| (bits >> 1) as i64 ^ -((bits & 1) as i64);
+        match self {
+            Self::Double => format!("{:?}", f64::from_bits(bits)),
+            Self::Float => format!("{:?}", f32::from_bits(bits as u32)),
+            Self::Bool => (bits != 0).to_string(),
+            Self::Int32 | Self::Sfixed32 => (bits as i32).to_string(),
+            Self::Int64 | Self::Sfixed64 => (bits as i64).to_string(),
+            Self::Uint32 | Self::Fixed32 => (bits as u32).to_string(),
+            Self::Uint64 | Self::Fixed64 => bits.to_string(),
+            Self::Sint32 => unzigzag(u64::from(bits as u32)).to_string(),
+            Self::Sint64 => unzigzag(bits).to_string(),
+            Self::String | Self::Bytes => String::new(),
+        }
+    }
+
+    /// The reverse of [`Self::text`]. `None` if the text is not a value of this type.
+    pub fn bits(self, text: &str) -> Option<u64> {
+        let zigzag = |number: i64| ((number << 1) ^ (number >> 63)) as u64;
+        let is_name = || !text.contains(|letter: char| letter.is_ascii_digit());
+        Some(match self {
+            Self::Double => {
+                text.parse::<f64>().ok().filter(|number| number.is_finite() || is_name())?.to_bits()
+            }
+            Self::Float => {
+                text.parse::<f32>().ok().filter(|number| number.is_finite() || is_name())?.to_bits().into()
+            }
+            Self::Bool => text.parse::<bool>().ok()?.into(),
+            Self::Int32 | Self::Sfixed32 => i32::try_from(whole_number(text)?).ok()? as u64,
+            Self::Int64 | Self::Sfixed64 => i64::try_from(whole_number(text)?).ok()? as u64,
+            Self::Uint32 | Self::Fixed32 => u32::try_from(whole_number(text)?).ok()?.into(),
+            Self::Uint64 | Self::Fixed64 => whole_number(text)?.try_into().ok()?,
+            Self::Sint32 => zigzag(i32::try_from(whole_number(text)?).ok()?.into()),
+            Self::Sint64 => zigzag(whole_number(text)?.try_into().ok()?),
+            Self::String | Self::Bytes => return None,
+        })
+    }
+}
+
+/// Also reads `1.0` and `1e3`, but never rounds.
+fn whole_number(text: &str) -> Option<i128> {
+    text.parse().ok().or_else(|| {
+        let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
+        let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+        let fraction = fraction.trim_end_matches('0');
+        let digits: i128 = format!("{whole}{fraction}").parse().ok()?;
+        let exponent = exponent.parse::<i32>().ok()?.checked_sub(fraction.len().try_into().ok()?)?;
+        let factor = 10_i128.checked_pow(exponent.unsigned_abs())?;
+        if exponent >= 0 {
+            digits.checked_mul(factor)
+        } else {
+            (digits % factor == 0).then_some(digits / factor)
+        }
+    })
+}

@@ -1,0 +1,145 @@
+//! Files as people write them, their mistakes, imports, indexes and unusual records.
+
+use super::*;
+
+#[test]
+fn a_schema_can_be_shared_by_threads() {
+    let _: &(dyn Send + Sync) = &crate::Schema::Protobuf(parsed("message A {}"));
+}
+
+#[test]
+fn a_byte_order_mark_and_carriage_returns_change_nothing() {
+    assert_eq!(
+        parsed(&format!("\u{feff}{}// end", ORDER.text.replace('\n', "\r\n"))).canonical(),
+        ORDER.canonical
+    );
+}
+
+#[test]
+fn a_mistake_is_named_with_its_place() {
+    assert!(refusal("edition = \"2023\";").starts_with("Protobuf editions are not supported"));
+    assert!(refusal(&base64::encode(b"\x62\x08editions")).contains("editions are not supported"));
+    assert!(refusal("// nothing").contains("no statement"));
+    assert!(
+        refusal("message A { int32 a = 1; }").contains("must be optional, required or repeated (at A.a)")
+    );
+    for (body, expected) in [
+        ("\n int32 a = 1", "expected ';', but found '}' (at line 2, column 14)"),
+        ("/* a", "a comment has no end"),
+        ("int32 a = 0;", "a number from 1 to 536870911"),
+        ("B b = 1;", "the type B is not defined (at A.b)"),
+        ("int32 a = 1; bool b = 1;", "the same number (at A.b)"),
+        ("int32 a = 1; enum E { a = 0; }", "defined twice"),
+        ("int32 a_b = 1; bool aB = 2;", "the same name in JSON"),
+        ("reserved 1 to 5; int32 a = 5;", "the number is reserved"),
+        ("required int32 a = 1;", "no required fields"),
+        ("map<float, A> a = 1;", "the key of a map"),
+        ("enum E { X = 1; }", "must be 0"),
+        ("option deprecated = 7;", "does not fit the type of the option"),
+    ] {
+        let refusal = refusal(&proto3(&format!("message A {{ {body} }}")));
+        assert!(refusal.contains(expected), "{body}: {refusal}");
+    }
+}
+
+#[test]
+fn imports_are_references_or_built_in() {
+    let text = proto3(
+        "import 'b.proto'; import 'google/type/date.proto'; message A { p.B b = 1; google.type.Date d = 2; }",
+    );
+    assert_eq!(imports(&text).unwrap(), ["b.proto"]);
+    assert!(refusal(&text).contains("the import \"b.proto\" has no reference"));
+    let with = |text: &str, name, inner, strictness| {
+        ProtobufSchema::parse(text, &[Referenced { name, text: inner }], strictness)
+    };
+    let inner = "package p; import 'b.proto'; message B {}";
+    assert!(with(&text, "b.proto", inner, Strictness::New).is_ok());
+    assert!(with(&text, "other", inner, Strictness::New).is_err());
+    assert!(with(&text, "other", inner, Strictness::Stored).is_ok());
+    assert!(matches!(with(&text, "b.proto", "{", Strictness::New), Err(SchemaError::InReference { .. })));
+    assert_eq!(
+        with("import public 'b.proto';", "b.proto", inner, Strictness::New)
+            .unwrap()
+            .message_name(&[0])
+            .unwrap(),
+        "p.B"
+    );
+    assert!(parsed("import 'options.proto'; option (unknown) = 1;").canonical().contains("(unknown) = 1"));
+}
+
+#[test]
+fn confluents_options_survive_a_descriptor() {
+    let schema = parsed(&proto3(
+        "import 'confluent/meta.proto'; message A { bytes a = 1 [(confluent.field_meta) = { params: [{ value: '2', key: 'scale' }], tags: ['PII'] }]; }",
+    ));
+    assert_eq!(parsed(&schema.serialized()).canonical(), schema.canonical());
+    assert_eq!(schema.without_extensions(), schema.canonical());
+}
+
+#[test]
+fn names_and_indexes_lead_to_each_other() {
+    let schema = parsed(&proto3(
+        "package p; message A {} message B { map<bool, A> m = 1; enum E { X = 0; } message C {} }",
+    ));
+    for schema in [&schema, &parsed(&schema.serialized())] {
+        assert_eq!(schema.message_name(&[1, 0]).unwrap(), "p.B.C");
+        for name in ["p.B.C", ".p.B.C", "B.C"] {
+            assert_eq!(schema.message_indexes(name).unwrap(), [1, 0]);
+        }
+        for name in ["", "p", "B.E", "C"] {
+            assert_eq!(schema.message_indexes(name), None);
+        }
+        for indexes in [&[-1][..], &[2], &[0, 0]] {
+            assert_eq!(schema.message_name(indexes), None);
+        }
+    }
+    assert!(schema.has_top_level_field("m") && !schema.has_top_level_field("key"));
+}
+
+#[test]
+fn joined_records_are_merged() {
+    let schema = parsed(ORDER.text);
+    let parts = [
+        r#"{"a":1,"parent":{"a":1},"dense":[1],"card":"c","byId":{"1":0}}"#,
+        r#"{"a":2,"parent":{"b":1},"dense":[2],"voucher":{},"byId":{"1":2}}"#,
+    ];
+    assert_eq!(
+        decoded(&schema, &parts.map(|json| encoded(&schema, json).unwrap()).concat()).unwrap(),
+        r#"{"a":2,"parent":{"a":1,"b":1},"dense":[1,2],"byId":{"1":"PAID"},"voucher":{}}"#
+    );
+}
+
+#[test]
+fn fields_that_the_schema_lacks_are_kept() {
+    let (schema, json) = (parsed(&proto3("message A { int32 a = 1; }")), r#"{"a":1,"@unknown":"EAI="}"#);
+    assert_eq!(decoded(&schema, &[8, 1, 16, 2]).unwrap(), json);
+    assert_eq!(encoded(&schema, json).unwrap(), [8, 1, 16, 2]);
+}
+
+#[test]
+fn json_can_have_other_spellings_but_no_other_meaning() {
+    let schema = parsed(ORDER.text);
+    let data = encoded(
+        &schema,
+        r#"{"order_id":9007199254740993,"a":"1.5e1","b":null,"m":"-_8","at":"2026-01-01T01:30:00.1+01:30"}"#,
+    );
+    assert_eq!(
+        decoded(&schema, &data.unwrap()).unwrap(),
+        r#"{"a":15,"key":"9007199254740993","m":"+/8=","at":"2026-01-01T00:00:00.100Z"}"#
+    );
+    for (json, expected) in [
+        (r#"{"a":1,"lines":[{"sku":1}]}"#, "the type string, but found 1 (at /lines/0/sku)"),
+        (r#"{"a":1.5}"#, "int32"),
+        (r#"{"b":-1}"#, "uint32"),
+        (r#"{"j":1e39}"#, "float"),
+        (r#"{"state":"X"}"#, "shop.v1.State"),
+        (r#"{"x":1}"#, "has no field 'x'"),
+        (r#"{"key":1,"order_id":1}"#, "given twice"),
+        (r#"{"card":"","voucher":{}}"#, "only one of"),
+        (r#"{"at":"2026-02-29T00:00:00Z"}"#, "a time"),
+        (r#"{"anything":[{"a":1}]}"#, "'@type' must name"),
+    ] {
+        assert!(encoded(&schema, json).unwrap_err().contains(expected), "{json}");
+    }
+    assert!(encoded(&parsed(LEGACY.text), "{}").unwrap_err().contains("the required field 'id'"));
+}
