@@ -104,6 +104,14 @@ pub(crate) fn joined(mut first: Json, second: Json) -> Json {
     first
 }
 
+/// The members of a record's value that a newer registry may have written. A record that replaces the value keeps them.
+pub(crate) fn unknown_members(value: &Json, is_known: &dyn Fn(&str) -> bool) -> Box<[(String, Json)]> {
+    // These belong to the key or to the one record, and must not be copied.
+    let is_unknown =
+        |name: &str| !matches!(name, "subject" | "offset" | "ts" | "restored") && !is_known(name);
+    value.as_object().unwrap_or_default().iter().filter(|(name, _)| is_unknown(name)).cloned().collect()
+}
+
 /// A value that has one form in the API.
 pub trait ToJson {
     /// The value as a response has it.

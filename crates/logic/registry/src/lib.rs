@@ -25,5 +25,5 @@ pub use decisions::{Checks, Decision, Deletion, Reach};
 pub use entities::*;
 pub use error::RegistryError;
 pub use json::{Malformed, ToJson, parse_json};
-pub use queries::{Fallback, ListedSchema, Normalize, Page, SchemaSearch};
+pub use queries::{Fallback, ListedSchema, Normalize, Page, Presentation, SchemaSearch};
 pub use state::{Anomaly, Record, Registry, RegistrySettings};

@@ -3,6 +3,7 @@
 mod delete;
 mod register;
 mod settings;
+mod tags;
 
 pub use delete::Deletion;
 pub use settings::Reach;

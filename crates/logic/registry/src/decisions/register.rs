@@ -26,6 +26,7 @@ impl Registry {
     ) -> Result<Decision<Version>, RegistryError> {
         let subject = &self.follow_alias(subject);
         subject.check_for_schemas()?;
+        let request = &*self.with_tags_applied(subject, request)?;
         request.content.rule_set.as_ref().map_or(Ok(()), RuleSet::check)?;
         let search = Search::new(self, subject, normalize);
         let imports = self.mode_in_force(subject).imports();
@@ -130,10 +131,16 @@ impl Registry {
         self.referenced(subject, &content, Deleted::Included, &Work::default())?;
         let content = match self.parse(subject, &content, Strictness::Stored, &Work::default()) {
             Ok(schema) => search.stored_form(&content, &schema),
-            // The other registry may have accepted what is refused here, such as a `$ref` to a web server.
+            // The other registry may have accepted what is refused here, such as a `$ref` to a web server or an undefined message.
             Err(_)
                 if content.schema_type == SchemaType::Json
                     && Json::parse(&content.text, Comments::Refused).is_ok() =>
+            {
+                content
+            }
+            Err(_)
+                if content.schema_type == SchemaType::Protobuf
+                    && schemas::protobuf::imports(&content.text).is_ok() =>
             {
                 content
             }

@@ -9,7 +9,7 @@ use super::metadata::{METADATA, Metadata};
 use super::rules::{RULE_SET, RuleSet};
 use super::shape::{Shape, position_of, text};
 use crate::error::RegistryError;
-use crate::json::{Malformed, ToJson, object, optional, present, typed};
+use crate::json::{Malformed, ToJson, joined, object, optional, present, typed, unknown_members};
 
 const LEVEL: &str = "compatibilityLevel";
 /// The name of the level in the request and the response of PUT.
@@ -36,39 +36,50 @@ const CONFIG: Shape = Shape::Object(&[
 
 /// A config, as GET and DELETE `/config` return it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Config(Json);
+pub struct Config {
+    known: Json,
+    /// The other members of the record, which no response has.
+    unknown: Box<[(String, Json)]>,
+}
 
 impl Config {
     /// The level of compatibility.
     pub fn level(&self) -> Level {
-        Level::named(text(&self.0, LEVEL)).unwrap_or_default()
+        Level::named(text(&self.known, LEVEL)).unwrap_or_default()
     }
 
     /// The subject for which this subject is another name.
     pub fn alias(&self) -> Option<&str> {
-        self.0.get("alias")?.as_str()
+        self.known.get("alias")?.as_str()
     }
 
     pub(crate) fn read(json: &Json) -> Result<Self, Malformed> {
-        CONFIG.read(json, "config").map(Self)
+        Ok(Self {
+            known: CONFIG.read(json, "config")?,
+            unknown: unknown_members(json, &|name| CONFIG.has_member(name)),
+        })
+    }
+
+    pub(crate) fn to_record(&self) -> Json {
+        joined(self.known.clone(), Json::Object(self.unknown.to_vec()))
     }
 
     pub(crate) fn flag(&self, name: &str) -> Option<bool> {
-        self.0.get(name)?.as_bool()
+        self.known.get(name)?.as_bool()
     }
 
     /// The property of the metadata in which versions must agree to be compared.
     pub(crate) fn group(&self) -> Option<&str> {
-        self.0.get(GROUP)?.as_str()
+        self.known.get(GROUP)?.as_str()
     }
 
     pub(crate) fn policy(&self) -> Policy {
-        if text(&self.0, POLICY) == "LENIENT" { Policy::Lenient } else { Policy::Strict }
+        if text(&self.known, POLICY) == "LENIENT" { Policy::Lenient } else { Policy::Strict }
     }
 
     /// This config, with `level` if it has no level.
     pub(crate) fn or_level(&self, level: Level) -> Self {
-        Self(CONFIG.merge(&object(&[(LEVEL, &level.name())]), &self.0))
+        Self::new(CONFIG.merge(&object(&[(LEVEL, &level.name())]), &self.known))
     }
 
     /// This config, with those flags, the policy and the group of `global` that it lacks.
@@ -76,7 +87,7 @@ impl Config {
         let is_option =
             |(name, value): &&(String, Json)| value.as_bool().is_some() || name == POLICY || name == GROUP;
         let options = global.members().iter().filter(is_option).cloned().collect();
-        Self(CONFIG.merge(&Json::Object(options), &self.0))
+        Self::new(CONFIG.merge(&Json::Object(options), &self.known))
     }
 
     /// Whether [`Self::surround`] has anything to add.
@@ -87,7 +98,7 @@ impl Config {
     /// Puts the metadata and the rules of a schema between the defaults and the overrides.
     pub(crate) fn surround(&self, content: Content) -> Content {
         let merge = |shape: &Shape, lowest: &str, own: Option<Json>, highest: &str| {
-            let layers = [self.0.get(lowest).cloned(), own, self.0.get(highest).cloned()];
+            let layers = [self.known.get(lowest).cloned(), own, self.known.get(highest).cloned()];
             layers.into_iter().flatten().reduce(|lower, upper| shape.merge(&lower, &upper))
         };
         let (metadata, rules) = (content.metadata.map(|own| own.0), content.rule_set.map(|own| own.0));
@@ -100,27 +111,32 @@ impl Config {
 
     pub(crate) fn updated(&self, update: &ConfigUpdate) -> Result<Self, Malformed> {
         // Of two members with the same name, the first is read.
-        Self::read(&Json::Object([&update.0, self.members()].concat()))
+        let known = CONFIG.read(&Json::Object([&update.0, self.members()].concat()), "config")?;
+        Ok(Self { known, unknown: self.unknown.clone() })
     }
 
     pub(crate) fn to_update(&self) -> ConfigUpdate {
         ConfigUpdate(self.members().to_vec())
     }
 
+    fn new(known: Json) -> Self {
+        Self { known, unknown: Box::default() }
+    }
+
     fn members(&self) -> &[(String, Json)] {
-        self.0.as_object().unwrap_or_default()
+        self.known.as_object().unwrap_or_default()
     }
 }
 
 impl Default for Config {
     fn default() -> Self {
-        Self(object(&[]))
+        Self::new(object(&[]))
     }
 }
 
 impl ToJson for Config {
     fn to_json(&self) -> Json {
-        self.0.clone()
+        self.known.clone()
     }
 }
 

@@ -10,6 +10,7 @@ mod request;
 mod rules;
 mod shape;
 mod subject;
+mod tags;
 mod verdict;
 mod version;
 
@@ -22,5 +23,6 @@ pub use mode::Mode;
 pub use request::{SchemaRequest, VersionId};
 pub use rules::RuleSet;
 pub use subject::{ContextId, Subject, SubjectVersion};
+pub use tags::{TagChanges, TagRequest};
 pub use verdict::{Verbosity, Verdict};
 pub use version::{Deleted, Fields, Version, View};

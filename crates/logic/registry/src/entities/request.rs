@@ -3,8 +3,9 @@
 use schemas::json::Json;
 
 use super::content::Content;
+use super::tags::TagChanges;
 use crate::error::RegistryError;
-use crate::json::{Malformed, optional};
+use crate::json::optional;
 
 /// The body of a registration, a look-up or a check of compatibility.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,26 +16,25 @@ pub struct SchemaRequest {
     pub id: Option<i32>,
     /// The version that the schema must be or become.
     pub version: Option<VersionId>,
+    /// Changes to the tags in the text.
+    pub tags: TagChanges,
+    /// Whether the text also gets the tags of the latest version.
+    pub propagates_tags: bool,
 }
 
 impl SchemaRequest {
     /// Reads the body of a request.
     ///
     /// # Errors
-    /// 400 if a member has the wrong type or asks to edit tags, 42202 for a version below -1.
+    /// 400 if a member has the wrong type, 42202 for a version below -1.
     pub fn from_json(json: &Json) -> Result<Self, RegistryError> {
-        for name in ["schemaTagsToAdd", "schemaTagsToRemove", "propagateSchemaTags"] {
-            if matches!(optional::<&[Json]>(json, name), Ok(Some([_, ..])))
-                || optional(json, name) == Ok(Some(true))
-            {
-                return Err(Malformed::member(name, "left out: this registry does not edit tags").into());
-            }
-        }
         let version = optional(json, "version")?.filter(|version| *version != "0");
         Ok(Self {
             content: Content::read(json)?,
             id: optional(json, "id")?,
             version: version.map(VersionId::parse).transpose()?,
+            tags: TagChanges::read(json, "schemaTagsToAdd", "schemaTagsToRemove")?,
+            propagates_tags: optional(json, "propagateSchemaTags")?.unwrap_or(false),
         })
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use schemas::json::Json;
+use types::ColdCollect;
 
 use super::shape::{Shape, text};
 use crate::error::RegistryError;
@@ -63,6 +64,19 @@ impl RuleSet {
             return Err(RegistryError::InvalidRule { name: name.to_owned(), reason });
         }
         Ok(())
+    }
+
+    /// This set without the rules that have these names.
+    pub(super) fn without(mut self, names: &[String]) -> Self {
+        let names: BTreeSet<_> = names.iter().map(String::as_str).cold_collect();
+        if let Json::Object(lists) = &mut self.0 {
+            lists.retain_mut(|(_, list)| {
+                let Json::Array(rules) = list else { return true };
+                rules.retain(|rule| !names.contains(text(rule, "name")));
+                !rules.is_empty()
+            });
+        }
+        self
     }
 
     /// Each rule, after the name of its list.

@@ -110,6 +110,10 @@ impl Shape {
         }
     }
 
+    pub fn has_member(&self, name: &str) -> bool {
+        matches!(self, Self::Object(shapes) if shapes.iter().any(|(known, _)| *known == name))
+    }
+
     fn is_empty(&self, json: &Json) -> bool {
         match (self, json) {
             (_, Json::String(text)) => text.is_empty(),

@@ -7,7 +7,10 @@ use types::base64;
 use super::content::Content;
 use super::guid::Guid;
 use super::subject::{ContextId, SubjectVersion};
-use crate::json::{Malformed, joined, object, optional, required};
+use crate::json::{Malformed, joined, object, optional, required, unknown_members};
+
+const RECORD_MEMBERS: [&str; 9] =
+    ["version", "id", "md5", "schemaType", "references", "metadata", "ruleSet", "schema", "deleted"];
 
 /// A schema at its place in the registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,6 +29,8 @@ pub struct Version {
     pub timestamp_ms: Option<i64>,
     /// Whether the record states the GUID, which cannot be computed from encrypted metadata.
     states_guid: bool,
+    /// The other members of the record.
+    unknown: Box<[(String, Json)]>,
 }
 
 /// The parameters `deleted` and `deletedOnly`.
@@ -119,6 +124,7 @@ impl Version {
             deleted: false,
             timestamp_ms: None,
             states_guid: false,
+            unknown: Box::default(),
         }
     }
 
@@ -139,6 +145,7 @@ impl Version {
             deleted: optional(value, "deleted")?.unwrap_or(false),
             timestamp_ms: Some(timestamp_ms),
             states_guid: md5.is_some(),
+            unknown: unknown_members(value, &|name| RECORD_MEMBERS.contains(&name)),
         })
     }
 
@@ -149,7 +156,7 @@ impl Version {
             let after_id = 3;
             members.insert(after_id, ("md5".to_owned(), Json::String(base64::encode(&self.guid.0))));
         }
-        joined(value, object(&[("deleted", &self.deleted)]))
+        joined(joined(value, object(&[("deleted", &self.deleted)])), Json::Object(self.unknown.to_vec()))
     }
 
     /// Whether this version has `content`, whose GUID is `guid`. Only the GUID can tell if the metadata is encrypted.

@@ -35,6 +35,7 @@ impl Registry {
             return Err(RegistryError::VersionNotFound(number));
         }
         let config = self.config_in_force(&subject);
+        let request = self.with_tags_applied(&subject, request)?;
         let schema = self.parse_new(&subject, &config, &request.content)?;
         self.judge(&config, &self.complete(&subject, &config, request.content.clone()), &schema, &earlier)
     }

@@ -1,11 +1,12 @@
 //! Finds the version that has a given schema: POST `/subjects/{s}`, and the first step of a registration.
 
+use std::borrow::Cow;
 use std::cell::LazyCell;
 
-use schemas::{Schema, SchemaType, Strictness};
+use schemas::{Schema, SchemaType, Strictness, tags};
 
 use super::work::Work;
-use crate::entities::{Config, Content, Deleted, Metadata, SchemaRequest, Subject, Version};
+use crate::entities::{Config, Content, Deleted, Metadata, SchemaRequest, Subject, Version, VersionId};
 use crate::error::RegistryError;
 use crate::state::Registry;
 
@@ -38,6 +39,7 @@ impl Registry {
         deleted: Deleted,
     ) -> Result<&Version, RegistryError> {
         let subject = self.follow_alias(subject);
+        let request = self.with_tags_applied(&subject, request)?;
         let admits = |version: &Version| deleted.admits(version);
         let (mut error, work) = (None, Work::default());
         for each in self.with_namesakes(&subject).take(CONTEXTS_MAX) {
@@ -57,6 +59,35 @@ impl Registry {
             }
         }
         Err(error.unwrap_or_else(|| self.missing(&subject, deleted, RegistryError::SchemaNotFound)))
+    }
+
+    /// The request with the tags in its text that it asks for. Propagation fails if a tagged field is gone, so that a renamed
+    /// field does not lose its tags unnoticed.
+    pub(crate) fn with_tags_applied<'r>(
+        &self,
+        subject: &Subject,
+        request: &'r SchemaRequest,
+    ) -> Result<Cow<'r, SchemaRequest>, RegistryError> {
+        if request.tags.is_empty() && !request.propagates_tags {
+            return Ok(Cow::Borrowed(request));
+        }
+        let (mut changes, mut content) = (request.tags.clone(), request.content.clone());
+        if !content.has_text() {
+            content = self.complete(subject, &Config::default(), content);
+        }
+        if let Some(Version { content: latest, .. }) =
+            self.table.latest(subject).filter(|_| request.propagates_tags)
+        {
+            changes.added.splice(..0, tags::find(&latest.schema_type, &latest.text)?);
+        }
+        // Changed tags must become the latest version, even if an older version has them.
+        let version = request.version.or((!request.tags.is_empty()).then_some(VersionId::LATEST));
+        Ok(Cow::Owned(SchemaRequest {
+            content: changes.apply(content)?,
+            id: request.id,
+            version,
+            ..SchemaRequest::default()
+        }))
     }
 
     /// Adds to a schema what it inherits from the latest version and from the config, except `confluent:version`.

@@ -80,7 +80,9 @@ impl Registry {
     pub(crate) fn restoring_value(&self, key: &Key) -> Option<Json> {
         match key {
             Key::Schema(place) => self.table.get(place).map(Version::to_record).map(record::restored),
-            Key::Config(subject) => self.configs.get(subject).map(|config| record::setting(subject, config)),
+            Key::Config(subject) => {
+                self.configs.get(subject).map(|config| record::setting(subject, &config.to_record()))
+            }
             Key::Mode(subject) => self.modes.get(subject).map(|mode| record::setting(subject, mode)),
             Key::Context(context) => self.contexts.get(context).map(record::context),
             Key::DeleteSubject(_) | Key::ClearSubject(_) | Key::Noop => None,

@@ -28,7 +28,7 @@ impl Record {
     }
 
     pub(crate) fn config(subject: &Subject, config: &Config) -> Self {
-        Key::Config(subject.clone()).with(setting(subject, config))
+        Key::Config(subject.clone()).with(setting(subject, &config.to_record()))
     }
 
     pub(crate) fn mode(subject: &Subject, mode: Mode) -> Self {

@@ -4,6 +4,7 @@
 mod compatibility_test;
 mod conflicts_test;
 mod delete_test;
+mod formats_test;
 mod leader_test;
 mod metadata_test;
 mod queries_test;
@@ -11,6 +12,7 @@ mod random_test;
 mod records_test;
 mod references_test;
 mod register_test;
+mod tags_test;
 mod two_leaders_test;
 mod work_test;
 

@@ -124,3 +124,17 @@ fn damaged_records_cause_no_panic() {
         }
     }
 }
+
+#[test]
+fn a_rewritten_record_keeps_the_members_of_a_newer_registry() {
+    let mut topic = Topic::default();
+    topic.load(
+        r#"{"keytype":"SCHEMA","subject":"a","version":1,"magic":1} {"id":1,"schema":"x","ts":5,"new":[1]}
+           {"keytype":"CONFIG","subject":"a","magic":0} {"subject":"a","offset":1,"new":2}"#,
+    );
+    let last = |topic: &Topic| String::from_utf8(topic.log.last().unwrap().0.value.clone().unwrap()).unwrap();
+    topic.delete_version("a", 1, Deletion::Soft).unwrap();
+    assert_eq!(last(&topic), r#"{"subject":"a","version":1,"id":1,"schema":"x","deleted":true,"new":[1]}"#);
+    assert_eq!(topic.configure("a", r#"{"normalize":true,"typo":1}"#).unwrap(), r#"{"normalize":true}"#);
+    assert_eq!(last(&topic), r#"{"subject":"a","normalize":true,"new":2}"#);
+}
