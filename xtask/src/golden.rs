@@ -122,7 +122,8 @@ fn messages() -> anyhow::Result<()> {
 fn avro() -> anyhow::Result<()> {
     let script = "cd conformance/golden/schemas \
         && mvn --quiet --batch-mode dependency:copy-dependencies -DoutputDirectory=target/libs \
-        && java -cp 'target/libs/*' AvroSchemas.java ../../../crates/logic/schemas/testdata";
+        && java -cp 'target/libs/*' AvroSchemas.java ../../../crates/logic/schemas/testdata \
+        && java -cp 'target/libs/*' AvroData.java ../../../crates/logic/schemas/testdata";
     run_command("sh", ["-c", script])
 }
 

@@ -7,6 +7,7 @@ mod attributes;
 mod branches;
 mod budget;
 mod checks;
+mod codec;
 mod comparison;
 mod compatibility;
 mod defaults;
@@ -17,6 +18,7 @@ mod linking;
 mod model;
 mod name;
 mod normal_form;
+mod outline;
 mod parser;
 mod printer;
 mod values;
@@ -28,6 +30,10 @@ use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
 use linking::Linker;
 use model::{Kind, TypeId, Types};
 use name::Name;
+
+pub(crate) use codec::AvroCodec;
+pub use codec::JsonStyle;
+pub use outline::Outline;
 
 /// A parsed Avro schema, with the types of the schemas that it refers to.
 #[derive(Debug)]

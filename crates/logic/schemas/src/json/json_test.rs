@@ -29,6 +29,22 @@ fn nesting_has_a_limit() {
     assert!(printed(&nested(10_000), Comments::Refused).contains(&format!("at most {DEPTH_MAX} levels")));
 }
 
+#[test]
+fn a_repeated_name_is_found_in_a_large_object() {
+    let members = |value: u8| (0..40).map(|at| format!("\"{at}\":{value}")).collect::<Vec<_>>().join(",");
+    assert_eq!(
+        printed(&format!("{{{},{}}}", members(1), members(2)), Comments::Refused),
+        format!("{{{}}}", members(2))
+    );
+}
+
+#[test]
+fn indentation_is_that_of_serde_json() {
+    let text = r#"{"a":[1,[],{},{"b\n":[null]}],"c":"ö"}"#;
+    let theirs = format!("{:#}", serde_json::from_str::<serde_json::Value>(text).unwrap());
+    assert_eq!(Indented(&Json::parse(text, Comments::Refused).unwrap()).to_string(), theirs);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 

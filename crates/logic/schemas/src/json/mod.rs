@@ -2,6 +2,9 @@
 //!
 //! `serde_json` can do so only with features that would change it for every crate of the program.
 
+mod decimal;
+mod excerpts;
+mod indented;
 mod parser;
 
 use std::cmp::Ordering;
@@ -9,6 +12,9 @@ use std::fmt::{self, Write};
 
 use types::ColdSort;
 
+pub(crate) use decimal::Decimal;
+pub(crate) use excerpts::{excerpt, listed, quoted};
+pub use indented::Indented;
 pub(crate) use parser::NUMBER_LENGTH_MAX;
 pub use parser::{Comments, DEPTH_MAX, JsonError};
 
@@ -117,6 +123,17 @@ pub struct Quoted<'a>(pub &'a str);
 
 impl fmt::Display for Quoted<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write(f)
+    }
+}
+
+impl Quoted<'_> {
+    /// Like `Display`, without the cost of a formatter.
+    pub(crate) fn append_to(self, json: &mut String) {
+        let _ = self.write(json);
+    }
+
+    fn write(self, f: &mut impl Write) -> fmt::Result {
         f.write_char('"')?;
         let mut rest = self.0;
         while let Some(at) = rest.bytes().position(needs_escape) {
@@ -128,7 +145,8 @@ impl fmt::Display for Quoted<'_> {
             }
             rest = &rest[at + 1..];
         }
-        write!(f, "{rest}\"")
+        f.write_str(rest)?;
+        f.write_char('"')
     }
 }
 

@@ -10,6 +10,9 @@ pub const DEPTH_MAX: usize = 256;
 /// Jackson's limit for the characters of a number.
 pub(crate) const NUMBER_LENGTH_MAX: usize = 1000;
 
+/// Among the first members of an object, a search finds a repeated name faster than an index does.
+const UNINDEXED_MEMBERS: usize = 32;
+
 /// Whether `// …` and `/* … */` count as white space, as they do for Avro's Java library.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Comments {
@@ -90,7 +93,12 @@ impl Parser<'_> {
             self.token("\"").then_some(()).ok_or("a name in double quotes")?;
             let name = self.string()?;
             self.token(":").then_some(()).ok_or("a colon")?;
-            let position = *positions.entry(name.clone()).or_insert(members.len());
+            let position = match members.iter().take(UNINDEXED_MEMBERS).position(|(known, _)| *known == name)
+            {
+                Some(position) => position,
+                None if members.len() < UNINDEXED_MEMBERS => members.len(),
+                None => *positions.entry(name.clone()).or_insert(members.len()),
+            };
             let member = (name, self.value(depth)?);
             match members.get_mut(position) {
                 Some(earlier) => *earlier = member,

@@ -1,4 +1,4 @@
-//! JSON Schema, drafts 4 to 2020-12: parsing, canonical text, and compatibility by the rules of Confluent's registry.
+//! JSON Schema, drafts 4 to 2020-12: parsing, canonical text, validation, and compatibility by the rules of Confluent's registry.
 //!
 //! Those rules compare the structure of two schemas, not the sets of valid values. They refuse some harmless changes, and
 //! ignore changes of `format`, `if`, `contains`, `propertyNames`, and of the schemas in `patternProperties`.
@@ -9,16 +9,23 @@
 //! - From draft 2019-09 on, the order of keywords has no effect, and a branch such as `{"type":…,"enum":…}` stays one branch.
 //! - The kinds `COMPARISON_TOO_COMPLEX` and `PATTERN_NOT_SUPPORTED` say that compatibility could not be decided.
 
+mod codec;
 mod compare;
-mod decimal;
+mod constraints;
 mod limits;
+mod matcher;
 mod model;
 mod pattern;
 mod read;
 mod text;
+mod validate;
 
-use crate::json::Json;
+use std::collections::BTreeSet;
+
+use crate::json::{Json, excerpt};
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
+
+pub(crate) use codec::JsonCodec;
 
 /// A JSON Schema, with all that it uses of its references.
 #[derive(Debug)]
@@ -55,6 +62,15 @@ impl JsonSchema {
         Ok(Self { document, nodes, copied_bytes })
     }
 
+    /// The names of the references that a text needs: the address in each `$ref` to another document, as it is written and
+    /// without its fragment. Definitions that the text does not use count too, and meta-schemas do not.
+    ///
+    /// # Errors
+    /// If the text is not a JSON object or boolean, or if its full addresses exceed 32 MiB.
+    pub fn outside_names(text: &str) -> Result<BTreeSet<String>, SchemaError> {
+        read::outside_names(text::parse(text)?)
+    }
+
     /// The text that a registry stores: without spaces, in the given order, with numbers as Java's `BigDecimal` prints them.
     pub fn canonical(&self) -> String {
         self.document.to_string()
@@ -85,7 +101,7 @@ impl JsonSchema {
         let properties = self.document.get("properties").and_then(Json::as_object).unwrap_or_default();
         match (&self.nodes[0].shape, properties.iter().find(|(name, _)| name.starts_with("$$"))) {
             (model::Shape::Object(_), Some((name, _))) => Err(SchemaError::Invalid {
-                path: format!("#/properties/{}", text::excerpt(name)),
+                path: format!("#/properties/{}", excerpt(name)),
                 reason: "with validateFields, the name of a property must not begin with $$".to_owned(),
             }),
             _ => Ok(()),

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::decimal::Decimal;
 use super::limits::Bound;
+use crate::json::Decimal;
 
 /// The position of a node in its list.
 pub type NodeId = usize;

@@ -1,6 +1,6 @@
 //! Regular expressions. Confluent reads them in Java's dialect, of which `regex` lacks look-around and back-references.
 //!
-//! A schema with those is still accepted: an expression runs only if a property is added or removed beside `patternProperties`.
+//! A schema with those is still accepted: a comparison runs an expression only if a property is added or removed beside `patternProperties`.
 
 use regex::{Regex, RegexBuilder};
 
@@ -10,26 +10,40 @@ const PATTERN_BYTES_MAX: usize = 1000;
 const SIZES_KIB: [usize; 3] = [4, 32, 256];
 
 /// A compiled expression.
+#[derive(Debug)]
 pub struct Pattern {
     pub regex: Regex,
-    /// What a search costs in the budget of a comparison.
-    pub steps_per_byte: usize,
+    /// The limit that the compiled form stays below.
+    pub size_kib: usize,
 }
 
 impl Pattern {
     /// `None` if the expression is too large, or has syntax that `regex` lacks.
     pub fn compile(source: &str) -> Option<Self> {
+        Self::compile_within(source, &SIZES_KIB).ok()
+    }
+
+    /// Compiles with the first of these limits that suffices. The error is the largest limit that was exceeded, or 0.
+    pub fn compile_within(source: &str, sizes_kib: &[usize]) -> Result<Self, usize> {
         if source.len() > PATTERN_BYTES_MAX {
-            return None;
+            return Err(0);
         }
         let mut builder = RegexBuilder::new(&with_java_escapes(source));
         builder.nest_limit(32).dfa_size_limit(32 << 10);
-        SIZES_KIB.into_iter().find_map(|size_kib| {
-            Some(Self {
-                regex: builder.size_limit(size_kib << 10).build().ok()?,
-                steps_per_byte: size_kib / 4,
-            })
-        })
+        let mut exceeded_kib = 0;
+        for &size_kib in sizes_kib {
+            match builder.size_limit(size_kib << 10).build() {
+                Ok(regex) => return Ok(Self { regex, size_kib }),
+                Err(regex::Error::CompiledTooBig(_)) => exceeded_kib = size_kib,
+                Err(_) => break,
+            }
+        }
+        Err(exceeded_kib)
+    }
+
+    /// What a search costs in a budget.
+    pub fn steps_per_byte(&self) -> usize {
+        self.size_kib / 4
     }
 
     /// What [`Self::compile`] costs in the budget of a comparison.

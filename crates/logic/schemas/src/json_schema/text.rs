@@ -1,10 +1,7 @@
-//! A schema as text: the numbers of the canonical form, and excerpts for messages.
+//! A schema as text: the numbers of the canonical form.
 
-use super::decimal::Decimal;
 use crate::SchemaError;
-use crate::json::{Comments, Json, NUMBER_LENGTH_MAX, Quoted};
-
-const EXCERPT_CHARACTERS_MAX: usize = 200;
+use crate::json::{Comments, Decimal, Json, NUMBER_LENGTH_MAX, excerpt};
 
 /// Why other values are refused in the place of a schema.
 pub const NO_SCHEMA: &str = "a schema must be an object, true or false";
@@ -33,17 +30,4 @@ fn rewrite_numbers(json: &mut Json) -> Result<(), String> {
         Json::Object(members) => members.iter_mut().try_for_each(|(_, value)| rewrite_numbers(value)),
         Json::Null | Json::Bool(_) | Json::String(_) => Ok(()),
     }
-}
-
-/// The text, or its beginning if it is too long for a message.
-pub fn excerpt(text: &str) -> String {
-    match text.char_indices().nth(EXCERPT_CHARACTERS_MAX) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
-}
-
-/// An [`excerpt`] as a JSON string.
-pub fn quoted(text: &str) -> String {
-    Quoted(&excerpt(text)).to_string()
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::pairs::Pair;
-use crate::json_schema::decimal::Decimal;
+use crate::json::Decimal;
 use crate::json_schema::model::Operator;
 
 #[derive(Clone, Copy)]

@@ -1,8 +1,8 @@
 //! Short names for places, types and values in messages.
 
 use super::finding::{Step, Value};
+use crate::json::{excerpt, quoted};
 use crate::json_schema::model::{Node, NodeId, Operator, Shape, followed};
-use crate::json_schema::text::{excerpt, quoted};
 
 const LISTED_MAX: usize = 5;
 

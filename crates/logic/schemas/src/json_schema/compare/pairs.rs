@@ -106,7 +106,7 @@ impl<'a> Pairs<'a> {
         }
         self.spend(1 + source.len() / 16);
         let pattern = self.patterns.get(source)?.as_ref()?;
-        self.steps_left = self.steps_left.saturating_sub(name.len() * pattern.steps_per_byte);
+        self.steps_left = self.steps_left.saturating_sub(name.len() * pattern.steps_per_byte());
         (!self.is_exhausted()).then(|| pattern.regex.is_match(name))
     }
 

@@ -3,7 +3,7 @@
 use super::finding::{Problem, Step};
 use super::nouns::{described, listed, subject, value};
 use super::pairs::{Pair, Pairs};
-use crate::json_schema::text::{excerpt, quoted};
+use crate::json::{excerpt, quoted};
 use crate::{Direction, Incompatibility};
 
 /// The reason and the advice for a problem at the end of `steps`.

@@ -2,8 +2,7 @@
 
 use super::places::{At, Places};
 use super::uri::Draft;
-use crate::json::Json;
-use crate::json_schema::decimal::Decimal;
+use crate::json::{Decimal, Json};
 use crate::json_schema::pattern::is_malformed;
 use crate::{SchemaError, Strictness};
 

@@ -1,6 +1,7 @@
 //! Turns documents into nodes. A schema that another one uses gets its number at once and is read later from a queue,
 //! so neither nesting nor `$ref` uses the stack, and each schema is read once.
 
+mod compile;
 mod keywords;
 mod places;
 mod targets;
@@ -17,8 +18,12 @@ use self::targets::{Target, Targets};
 use self::uri::Draft;
 use super::model::{Node, NodeId, Operator, Shape};
 use super::text;
-use crate::json::Json;
+use crate::json::{Json, quoted};
 use crate::{Referenced, SchemaError, Strictness};
+
+pub use compile::constraints;
+
+const OUTSIDE: &str = "is not among the references, and no schema is ever fetched: register that schema, and add a reference with this name";
 
 /// The nodes of `root` and of all that it uses, and how many bytes were copied for addresses and constants.
 pub fn nodes(
@@ -26,11 +31,7 @@ pub fn nodes(
     references: &[Referenced<'_>],
     strictness: Strictness,
 ) -> Result<(Vec<Node>, usize), SchemaError> {
-    let mut documents = vec![("", root)];
-    for Referenced { name, text } in references {
-        documents.push((name, text::parse(text).map_err(|error| in_reference(name, error))?));
-    }
-    documents.iter_mut().for_each(|(_, document)| document.sort_members(str::cmp));
+    let documents = documents(root, references)?;
     let places = &Places::new(&documents);
     let (targets, ids) = (Targets::new(places)?, vec![None; places.count()]);
     let mut builder =
@@ -41,6 +42,33 @@ pub fn nodes(
     }
     shorten_references(&mut builder.nodes);
     Ok((builder.nodes, places.copied_bytes()))
+}
+
+/// The addresses of other documents in the references of `root`.
+pub fn outside_names(root: Json) -> Result<BTreeSet<String>, SchemaError> {
+    let documents = documents(root, &[])?;
+    let places = &Places::new(&documents);
+    let (targets, mut names) = (Targets::new(places)?, BTreeSet::new());
+    for schema in targets.schemas() {
+        for at in ["$ref", "$dynamicRef"].into_iter().filter_map(|keyword| places.child(schema, keyword)) {
+            if let Some(reference) = places[at].json.as_str()
+                && let Some(Target::Outside) = targets.search(at, reference)?
+            {
+                names.insert(uri::split_fragment(reference).0.to_owned());
+            }
+        }
+    }
+    Ok(names)
+}
+
+/// The root and its references, each with its name and with sorted members.
+fn documents<'a>(root: Json, references: &[Referenced<'a>]) -> Result<Vec<(&'a str, Json)>, SchemaError> {
+    let mut documents = vec![("", root)];
+    for Referenced { name, text } in references {
+        documents.push((name, text::parse(text).map_err(|error| in_reference(name, error))?));
+    }
+    documents.iter_mut().for_each(|(_, document)| document.sort_members(str::cmp));
+    Ok(documents)
 }
 
 struct Builder<'a> {
@@ -90,6 +118,9 @@ impl<'a> Builder<'a> {
                 match self.targets.find(at, uri)? {
                     Target::Place(target) => Some(Shape::Reference(self.id_of(target))),
                     Target::MetaSchema(path) => Some(Shape::MetaSchema(path.to_owned())),
+                    Target::Outside => {
+                        return Err(self.places.error(at, format!("the $ref {} {OUTSIDE}", quoted(uri))));
+                    }
                 }
             }
             ("const", _) => Some(Shape::Const(self.constant(at)?)),

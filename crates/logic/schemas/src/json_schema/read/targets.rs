@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use super::places::{At, Places};
 use super::uri::{self, Draft};
 use crate::SchemaError;
-use crate::json_schema::text::quoted;
+use crate::json::quoted;
 
 /// What a `$ref` leads to.
 pub enum Target<'a> {
     Place(At),
     /// A path at json-schema.org.
     MetaSchema(&'a str),
+    /// Another document that is not among the references.
+    Outside,
 }
 
 /// All names that a `$ref` can use. Of two places with the same name, the outer one counts.
@@ -77,10 +79,25 @@ impl<'a> Targets<'a> {
         self.scopes[at].draft
     }
 
+    /// The innermost resource that contains `at`, or is `at`.
+    pub fn resource_around(&self, at: At) -> At {
+        self.scopes[at].resource
+    }
+
+    /// The places whose members can be keywords.
+    pub fn schemas(&self) -> impl Iterator<Item = At> {
+        (0..self.scopes.len()).filter(|at| self.scopes[*at].role == Role::Schema)
+    }
+
     /// The target of `reference`, which is the text at `at`.
     pub fn find(&self, at: At, reference: &'a str) -> Result<Target<'a>, SchemaError> {
+        let refused = || self.places.error(at, format!("the $ref {} leads to nothing", quoted(reference)));
+        self.search(at, reference)?.ok_or_else(refused)
+    }
+
+    /// As [`Self::find`], with `None` if the document lacks the fragment.
+    pub fn search(&self, at: At, reference: &'a str) -> Result<Option<Target<'a>>, SchemaError> {
         let (scope, (address, fragment)) = (self.scopes[at], uri::split_fragment(reference));
-        let refused = |why: &str| self.places.error(at, format!("the $ref {} {why}", quoted(reference)));
         let found = if address.is_empty() {
             // Up to draft 7, Confluent starts a pointer at the document, also below another `$id`.
             self.inside(scope.resource, fragment).or_else(|| self.inside(scope.document, fragment))
@@ -90,13 +107,11 @@ impl<'a> Targets<'a> {
         } else if let Some(resource) = self.resource(at, address)? {
             self.inside(resource, fragment)
         } else if let Some((_, path)) = Draft::of_meta_schema(reference) {
-            return Ok(Target::MetaSchema(path));
+            return Ok(Some(Target::MetaSchema(path)));
         } else {
-            return Err(refused(
-                "is not among the references, and no schema is ever fetched: register that schema, and add a reference with this name",
-            ));
+            return Ok(Some(Target::Outside));
         };
-        found.map(Target::Place).ok_or_else(|| refused("leads to nothing"))
+        Ok(found.map(Target::Place))
     }
 
     fn add_document(&mut self, at: At) -> Result<Scope, SchemaError> {
@@ -129,7 +144,11 @@ impl<'a> Targets<'a> {
 
     /// The names of all references, also of indirect ones, are relative to the root. So the root is tried as a second base.
     fn resource(&self, at: At, address: &str) -> Result<Option<At>, SchemaError> {
-        for base in [self.scopes[at].resource, 0] {
+        let Scope { resource, draft, .. } = self.scopes[at];
+        // Up to draft 7, an `$id` beside the `$ref` does not change the base, so the base around both comes first.
+        let is_beside_id = draft <= Draft::V7 && self.places[at].parent == Some(resource);
+        let outer = self.places[resource].parent.filter(|_| is_beside_id).map(|it| self.resource_around(it));
+        for base in outer.into_iter().chain([resource, 0]) {
             if let Some(resource) = self.resources.get(&self.resolve(at, base, address)?) {
                 return Ok(Some(*resource));
             }

@@ -7,8 +7,7 @@ use types::ColdCollect;
 use super::Builder;
 use super::keywords::{Keywords, TYPES, digits, one_or_several};
 use super::uri::Draft;
-use crate::json::Json;
-use crate::json_schema::decimal::Decimal;
+use crate::json::{Decimal, Json};
 use crate::json_schema::limits::{self, Bound, Limit};
 use crate::json_schema::model::{Allowed, Array, Node, NodeId, Object, Operator, Others, Shape};
 

@@ -1,8 +1,8 @@
 //! The rules for strings, numbers, constants, and for the limits of all types.
 
 use super::Check;
+use crate::json::Decimal;
 use crate::json_schema::compare::finding::{Problem, Step, Value};
-use crate::json_schema::decimal::Decimal;
 use crate::json_schema::limits::Bound;
 use crate::json_schema::model::Shape;
 

@@ -1,0 +1,128 @@
+//! The values that contain no others: their JSON text, and their bytes.
+
+use std::fmt::{Debug, Write};
+use std::str::FromStr;
+
+use super::logical::Logical;
+use crate::avro::model::Kind;
+use crate::data::{Fault, varint};
+use crate::json::{Comments, Decimal, Json, Quoted, excerpt, listed};
+
+pub fn print_integer(number: i64, logical: Option<Logical>, json: &mut String) {
+    if !matches!(logical, Some(Logical::Time(time)) if time.print(number, json).is_some()) {
+        let _ = write!(json, "{number}");
+    }
+}
+
+/// A finite number always gets a point or an exponent, so that a union does not take it for an integer.
+pub fn print_float(number: impl Debug + Copy + Into<f64>, json: &mut String) {
+    match number.into() {
+        f64::INFINITY => json.push_str("\"Infinity\""),
+        f64::NEG_INFINITY => json.push_str("\"-Infinity\""),
+        wide if wide.is_nan() => json.push_str("\"NaN\""),
+        _ => _ = write!(json, "{number:?}"),
+    }
+}
+
+pub fn print_bytes(bytes: &[u8], logical: Option<Logical>, json: &mut String) {
+    match logical {
+        Some(Logical::Decimal(decimal)) if decimal.print(bytes, json).is_some() => {}
+        Some(Logical::Decimal(_)) => print_hexadecimal("\"0x", bytes, &[], json),
+        Some(Logical::Uuid) => print_hexadecimal("\"", bytes, &[4, 6, 8, 10], json),
+        _ => Quoted(&bytes.iter().copied().map(char::from).collect::<String>()).append_to(json),
+    }
+}
+
+fn print_hexadecimal(opening: &str, bytes: &[u8], hyphens_before: &[usize], json: &mut String) {
+    json.push_str(opening);
+    for (at, byte) in bytes.iter().enumerate() {
+        let _ = write!(json, "{}{byte:02x}", if hyphens_before.contains(&at) { "-" } else { "" });
+    }
+    json.push('"');
+}
+
+/// Appends the bytes of `value`. `None` if it is no scalar of this type.
+pub fn encode(value: &Json, kind: &Kind, logical: Option<Logical>, data: &mut Vec<u8>) -> Option<()> {
+    match kind {
+        Kind::Null => matches!(value, Json::Null).then_some(())?,
+        Kind::Boolean => data.push(value.as_bool()?.into()),
+        Kind::Int => varint::put(i32::try_from(integer(value, logical)?).ok()?.into(), data),
+        Kind::Long => varint::put(integer(value, logical)?, data),
+        Kind::Float => data.extend_from_slice(&float::<f32>(value)?.to_le_bytes()),
+        Kind::Double => data.extend_from_slice(&float::<f64>(value)?.to_le_bytes()),
+        Kind::String => put_with_length(value.as_str()?.as_bytes(), data),
+        Kind::Bytes => put_with_length(&bytes(value, logical)?, data),
+        Kind::Fixed(size) => data.append(&mut bytes(value, logical).filter(|it| it.len() == *size as usize)?),
+        Kind::Enum(it) => varint::put(*it.positions.get(value.as_str()?)? as i64, data),
+        Kind::Array(_) | Kind::Map(_) | Kind::Record(_) | Kind::Union(_) => return None,
+    }
+    Some(())
+}
+
+pub fn put_with_length(bytes: &[u8], data: &mut Vec<u8>) {
+    varint::put(bytes.len() as i64, data);
+    data.extend_from_slice(bytes);
+}
+
+fn integer(value: &Json, logical: Option<Logical>) -> Option<i64> {
+    match (value, logical) {
+        (Json::String(text), Some(Logical::Time(time))) => time.parse(text),
+        // Some programs write integers as 1.0 or 1e3.
+        (Json::Number(digits), _) => {
+            value.as_i64().or_else(|| Decimal::parse(digits)?.shifted(0, 19)?.parse().ok())
+        }
+        _ => None,
+    }
+}
+
+fn float<T: FromStr + Copy + Into<f64>>(value: &Json) -> Option<T> {
+    match value {
+        Json::Number(digits) => digits.parse().ok().filter(|number: &T| (*number).into().is_finite()),
+        Json::String(text) if matches!(text.as_str(), "NaN" | "Infinity" | "-Infinity") => text.parse().ok(),
+        _ => None,
+    }
+}
+
+fn bytes(value: &Json, logical: Option<Logical>) -> Option<Vec<u8>> {
+    match (value, logical) {
+        (Json::Number(digits), Some(Logical::Decimal(decimal))) => decimal.parse(digits),
+        (Json::String(text), Some(Logical::Decimal(decimal))) => match Json::parse(text, Comments::Refused) {
+            Ok(Json::Number(digits)) => decimal.parse(&digits),
+            _ => hexadecimal(text.strip_prefix("0x")?),
+        },
+        (Json::String(text), Some(Logical::Uuid)) => hexadecimal(&text.replace('-', "")),
+        _ => value.as_str()?.chars().map(|character| u8::try_from(character).ok()).collect(),
+    }
+}
+
+fn hexadecimal(text: &str) -> Option<Vec<u8>> {
+    let digit = |byte: &u8| char::from(*byte).to_digit(16);
+    text.as_bytes().chunks(2).map(|pair| Some((digit(&pair[0])? * 16 + digit(pair.get(1)?)?) as u8)).collect()
+}
+
+/// Says what the type with this `label` accepts instead of `value`.
+pub fn mismatch(value: &Json, kind: &Kind, logical: Option<Logical>, label: &str) -> Fault {
+    let wanted = match (logical, kind) {
+        (Some(Logical::Decimal(it)), _) => {
+            format!(
+                "a decimal with at most {} digits before the point and {} after it",
+                it.precision - it.scale,
+                it.scale
+            )
+        }
+        (Some(Logical::Time(time)), _) => {
+            let mut wanted = "an integer, or a text like ".to_owned();
+            time.print(0, &mut wanted);
+            wanted
+        }
+        (Some(Logical::Uuid), _) => "a UUID".to_owned(),
+        (_, Kind::Null) => "null".to_owned(),
+        (_, Kind::Int | Kind::Array(_)) => format!("an {label}"),
+        (_, Kind::Bytes) => "bytes, as a string of characters up to U+00FF".to_owned(),
+        (_, Kind::Fixed(size)) => format!("{size} bytes, as a string of characters up to U+00FF"),
+        (_, Kind::Enum(it)) => format!("one of {}", listed(&mut it.symbols.iter().map(String::as_str))),
+        (_, Kind::Record(_)) => format!("an object for the record {}", excerpt(label)),
+        _ => format!("a {label}"),
+    };
+    Fault::expected(&wanted, value)
+}

@@ -1,0 +1,45 @@
+//! What the codecs of all types share: errors, the budget of one record, and variable-length integers.
+
+mod error;
+pub(crate) mod varint;
+
+pub use error::DataError;
+pub(crate) use error::{Checked, Fault};
+
+const STEPS_AT_LEAST: usize = 4_000_000;
+const STEPS_PER_BYTE: usize = 32;
+
+/// What a failed attempt costs, mostly for its message.
+const STEPS_PER_ATTEMPT: usize = 16;
+
+/// The work that one record may still cause. A step is about the visit of one value.
+pub(crate) struct Steps(usize);
+
+impl Steps {
+    /// The budget for this JSON text.
+    pub fn for_text(json: &str) -> Self {
+        Self(json.len().saturating_mul(STEPS_PER_BYTE).saturating_add(STEPS_AT_LEAST))
+    }
+
+    pub fn spend(&mut self, steps: usize) -> Checked {
+        let exhausted = || Fault::unsupported("the schema needs too many steps for this value");
+        self.0 = self.0.checked_sub(steps).ok_or_else(exhausted)?;
+        Ok(())
+    }
+
+    /// Pays for one pass over a text.
+    pub fn read(&mut self, text: &str) -> Checked {
+        self.spend(1 + text.len() / 8)
+    }
+
+    /// Why a value does not fit one of several alternatives; `None` if it fits. An exceeded limit stays an error, because it
+    /// must not decide between alternatives.
+    pub fn mismatch(&mut self, attempt: Checked) -> Checked<Option<Fault>> {
+        match attempt {
+            Err(fault) if fault.is_mismatch() => {
+                self.spend(STEPS_PER_ATTEMPT + fault.depth()).map(|()| Some(fault))
+            }
+            other => other.map(|()| None),
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! The data of a JSON Schema, which is JSON itself.
+
+use std::fmt::Write;
+
+use super::constraints::Constraints;
+use super::{read, text, validate};
+use crate::data::{DataError, Fault, Steps};
+use crate::json::{Comments, Json};
+use crate::{Referenced, SchemaError};
+
+/// A schema that is prepared for data.
+#[derive(Debug)]
+pub(crate) struct JsonCodec {
+    /// The outermost `title`.
+    pub title: Option<String>,
+    constraints: Constraints,
+}
+
+impl JsonCodec {
+    /// A `$ref` to a missing document fails only when a value needs it, so the records of such a schema can still be read.
+    pub fn new(text: &str, references: &[Referenced<'_>]) -> Result<Self, SchemaError> {
+        let document = text::parse(text)?;
+        let title = document.get("title").and_then(Json::as_str).map(str::to_owned);
+        Ok(Self { title, constraints: read::constraints(document, references)? })
+    }
+
+    /// Validates `json`, and appends it without spaces. Of a repeated name, only the value that was validated is written.
+    pub fn encode(&self, json: &str, data: &mut Vec<u8>) -> Result<(), DataError> {
+        let mut value = Json::parse(json, Comments::Refused)?;
+        let compact = value.to_string();
+        value.sort_members(str::cmp);
+        validate::validate(&self.constraints, &value, Steps::for_text(json))?;
+        data.extend_from_slice(compact.as_bytes());
+        Ok(())
+    }
+
+    /// Appends `data` as one line. It is not validated: a reader needs to see a record that breaks its schema.
+    pub fn decode(data: &[u8], json: &mut String) -> Result<(), DataError> {
+        let text = str::from_utf8(data).map_err(|_| Fault::invalid("the data is not UTF-8"))?;
+        let _ = write!(json, "{}", Json::parse(text, Comments::Refused)?);
+        Ok(())
+    }
+}
