@@ -2,6 +2,8 @@
 
 pub mod logs;
 pub mod mended;
+#[path = "../../crates/logic/schemas/src/mutations/properties.rs"]
+pub mod schema_properties;
 pub mod shards;
 
 use bytes::Bytes;

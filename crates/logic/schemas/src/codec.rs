@@ -1,0 +1,124 @@
+//! The data of records as JSON text and back, for a schema of any type.
+
+use std::sync::Arc;
+
+use crate::avro::{AvroCodec, AvroSchema, JsonStyle};
+use crate::data::{DataError, Fault};
+use crate::json_schema::JsonCodec;
+use crate::payload::{Payload, SchemaId};
+use crate::protobuf::{self, ProtobufSchema};
+use crate::schema::SchemaType;
+use crate::source::Strictness::Stored;
+use crate::source::{Referenced, SchemaError};
+
+/// Encodes and decodes the records of one schema. Clones are cheap, and threads can share one codec.
+#[derive(Clone, Debug)]
+pub struct Codec(Typed);
+
+#[derive(Clone, Debug)]
+enum Typed {
+    Avro(Arc<AvroCodec>),
+    Json(Arc<JsonCodec>),
+    /// With the indexes of the message that is encoded.
+    Protobuf(Arc<ProtobufSchema>, Arc<[i32]>),
+}
+
+impl Codec {
+    /// Prepares a schema that a registry has accepted. Of a Protobuf file, the codec encodes the first message.
+    ///
+    /// # Errors
+    /// If the type has no parser, or if the text or a reference is not a schema of this type.
+    pub fn new(
+        schema_type: &SchemaType,
+        text: &str,
+        references: &[Referenced<'_>],
+    ) -> Result<Self, SchemaError> {
+        Ok(Self(match schema_type {
+            SchemaType::Avro => {
+                Typed::Avro(AvroCodec::new(AvroSchema::parse(text, references, Stored)?).into())
+            }
+            SchemaType::Json => Typed::Json(JsonCodec::new(text, references)?.into()),
+            SchemaType::Protobuf => {
+                Typed::Protobuf(ProtobufSchema::parse(text, references, Stored)?.into(), [0].into())
+            }
+            SchemaType::Other(_) => return Err(schema_type.unsupported()),
+        }))
+    }
+
+    /// A codec that encodes the Protobuf message with this name, in which the package may be left out. `None` if the schema
+    /// has no such message, or is not Protobuf.
+    pub fn with_message(&self, name: &str) -> Option<Self> {
+        let Typed::Protobuf(schema, _) = &self.0 else { return None };
+        Some(Self(Typed::Protobuf(Arc::clone(schema), schema.message_indexes(name)?.into())))
+    }
+
+    /// The language of the schema.
+    pub fn schema_type(&self) -> SchemaType {
+        match self.0 {
+            Typed::Avro(_) => SchemaType::Avro,
+            Typed::Json(_) => SchemaType::Json,
+            Typed::Protobuf(..) => SchemaType::Protobuf,
+        }
+    }
+
+    /// The name for `RecordNameStrategy` and `TopicRecordNameStrategy`: the full name of the Avro record or of the Protobuf
+    /// message, or the `title` of the JSON Schema. `None` if the schema has no such name.
+    pub fn record_name(&self) -> Option<String> {
+        match &self.0 {
+            Typed::Avro(codec) => codec.record_name().map(str::to_owned),
+            Typed::Json(codec) => codec.title.clone(),
+            Typed::Protobuf(schema, indexes) => schema.message_name(indexes),
+        }
+    }
+
+    /// Appends what stands before the data or in the header: the id, and for Protobuf the indexes of the message.
+    pub fn write_id(&self, id: SchemaId, out: &mut Vec<u8>) {
+        match &self.0 {
+            Typed::Avro(_) | Typed::Json(_) => id.write(&[], out),
+            Typed::Protobuf(_, indexes) => id.write(indexes, out),
+        }
+    }
+
+    /// Appends the data for one JSON value, without the id. `style` applies only to Avro.
+    ///
+    /// # Errors
+    /// If the text is not JSON, does not fit the schema, or exceeds a limit. `data` is then unchanged.
+    pub fn encode(&self, json: &str, style: JsonStyle, data: &mut Vec<u8>) -> Result<(), DataError> {
+        let start = data.len();
+        let result = match &self.0 {
+            Typed::Avro(codec) => codec.encode(json, style, data),
+            Typed::Json(codec) => codec.encode(json, data),
+            Typed::Protobuf(schema, indexes) => schema.encode(indexes, json, data).map_err(invalid),
+        };
+        result.inspect_err(|_| data.truncate(start))
+    }
+
+    /// Appends the data of a payload as JSON without line breaks. A Protobuf payload names its own message, and the data of
+    /// a JSON Schema is not validated. `style` applies only to Avro.
+    ///
+    /// # Errors
+    /// If the data is damaged, or exceeds a limit. `json` is then unchanged.
+    pub fn decode(
+        &self,
+        payload: &Payload<'_>,
+        style: JsonStyle,
+        json: &mut String,
+    ) -> Result<(), DataError> {
+        let start = json.len();
+        let result = match &self.0 {
+            Typed::Avro(codec) => codec.decode(payload.data(), style, json).map_err(DataError::from),
+            Typed::Json(_) => JsonCodec::decode(payload.data(), json),
+            Typed::Protobuf(schema, _) => {
+                let (indexes, data) =
+                    payload.indexes_and_data().map_err(|error| Fault::invalid(error.to_string()))?;
+                schema.decode(&indexes, data, json).map_err(invalid)
+            }
+        };
+        result.inspect_err(|_| json.truncate(start))
+    }
+}
+
+/// Protobuf's errors do not tell a mistake from an exceeded limit.
+fn invalid(protobuf::DataError { path, reason }: protobuf::DataError) -> DataError {
+    DataError::Invalid { path: if path.is_empty() { path } else { format!("/{path}") }, reason }
+}

@@ -1,0 +1,60 @@
+//! One record through the codec of each type, with a reference. The expected values are model-labelled.
+
+use crate::avro::JsonStyle::Plain;
+use crate::payload::{Payload, SchemaId};
+use crate::{Codec, DataError, Referenced, SchemaType};
+
+const ORDER: &str = r#"{"item":{"id":7}}"#;
+
+fn codec(schema_type: SchemaType, text: &str, item: &str) -> Codec {
+    Codec::new(&schema_type, text, &[Referenced { name: "Item", text: item }]).unwrap()
+}
+
+fn check(writer: &Codec, reader: &Codec, after_id: &[u8]) {
+    let _: &(dyn Send + Sync) = writer;
+    assert_eq!(writer.record_name().unwrap(), "shop.Order");
+
+    let (mut bytes, mut json) = (Vec::new(), String::new());
+    writer.write_id(SchemaId::Number(3), &mut bytes);
+    let error = writer.encode(r#"{"item":{"id":true}}"#, Plain, &mut bytes).unwrap_err();
+    assert!(matches!(&error, DataError::Invalid { path, .. } if path == "/item/id"), "{error}");
+    writer.encode(&ORDER.replace(':', ":\n"), Plain, &mut bytes).unwrap();
+    assert_eq!(bytes, [&[0, 0, 0, 0, 3], after_id].concat());
+
+    reader.decode(&Payload::read(None, &bytes).unwrap(), Plain, &mut json).unwrap();
+    bytes.pop();
+    reader.decode(&Payload::read(None, &bytes).unwrap(), Plain, &mut json).unwrap_err();
+    assert_eq!(json, ORDER);
+}
+
+#[test]
+fn avro_is_written_and_read() {
+    let codec = codec(
+        SchemaType::Avro,
+        r#"{"type":"record","name":"shop.Order","fields":[{"name":"item","type":["null","Item"]}]}"#,
+        r#"{"type":"record","name":"Item","fields":[{"name":"id","type":"int"}]}"#,
+    );
+    check(&codec, &codec, &[2, 14]);
+}
+
+#[test]
+fn json_is_validated_and_written_without_spaces() {
+    let codec = codec(
+        SchemaType::Json,
+        r#"{"title":"shop.Order","properties":{"item":{"$ref":"Item"}}}"#,
+        r#"{"properties":{"id":{"type":"integer"}}}"#,
+    );
+    check(&codec, &codec, ORDER.as_bytes());
+}
+
+#[test]
+fn a_protobuf_payload_names_its_message() {
+    let codec = codec(
+        SchemaType::Protobuf,
+        r#"syntax = "proto3"; package shop; import "Item"; message First {} message Order { Item item = 1; }"#,
+        r#"syntax = "proto3"; message Item { int32 id = 1; }"#,
+    );
+    assert_eq!(codec.record_name().unwrap(), "shop.First");
+    assert!(codec.with_message("Missing").is_none());
+    check(&codec.with_message("Order").unwrap(), &codec, &[2, 2, 0x0a, 2, 0x08, 7]);
+}
