@@ -118,6 +118,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ),
     ("client", 6, &["types", "waits", "record", "protocol", "security", "io", "net", "oauth"]),
     ("milena-client", 6, &["client"]),
+    ("registry-client", 6, &["types", "schemas", "security", "io", "net", "web", "oauth", "client"]),
     (
         "node",
         6,
@@ -151,7 +152,17 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     (
         "record-formats",
         7,
-        &["types", "record", "config", "cel-filter", "client", "terminal", "internal-records"],
+        &[
+            "types",
+            "record",
+            "config",
+            "cel-filter",
+            "client",
+            "terminal",
+            "internal-records",
+            "schemas",
+            "registry-client",
+        ],
     ),
     (
         "commands",
@@ -166,6 +177,8 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "client",
             "terminal",
             "balance",
+            "schemas",
+            "registry-client",
             "connection",
             "record-formats",
         ],
@@ -219,7 +232,11 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "kafka-commands",
         ],
     ),
-    ("kcat", 7, &["types", "config", "io", "client", "terminal", "connection", "record-formats"]),
+    (
+        "kcat",
+        7,
+        &["types", "config", "io", "client", "registry-client", "terminal", "connection", "record-formats"],
+    ),
     (
         "command-line",
         7,

@@ -1,0 +1,156 @@
+//! From a key or a value to JSON, with the schema that wrote it.
+
+use std::sync::{Arc, mpsc};
+
+use client::consumer::RecordView;
+use schemas::Codec;
+use schemas::avro::JsonStyle;
+use schemas::payload::{Payload, SchemaId};
+use tokio::runtime::Handle;
+use tokio::time::Instant;
+use types::Mutex;
+
+use crate::RegistryClient;
+use crate::cache::{Cache, Misses};
+use crate::error::{Outcome, RegistryError};
+use crate::naming::Part;
+
+/// About the memory of a full [`Misses`].
+const MISSES_BYTES: usize = 32 << 10;
+
+/// A key or a value as it is in a topic.
+#[derive(Clone, Copy, Debug)]
+pub struct Encoded<'a> {
+    /// The topic. Its default subject tells the registry in which context the id is meant.
+    pub topic: &'a str,
+    /// Key or value.
+    pub part: Part,
+    /// The value of the record's last header with the name [`Part::header`].
+    pub header: Option<&'a [u8]>,
+    /// The key or the value.
+    pub bytes: &'a [u8],
+}
+
+/// A key or a value as JSON.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Decoded {
+    /// One line.
+    pub json: String,
+    /// The schema that the record names.
+    pub id: SchemaId,
+}
+
+/// What readers have learnt. Misses are kept by subject, so that binary data in one topic does not affect the readers of others.
+#[derive(Default)]
+pub(crate) struct Codecs {
+    found: Mutex<Cache<Wanted, Codec>>,
+    misses: Mutex<Cache<String, Arc<Mutex<Misses>>>>,
+}
+
+/// An id, and the subject that chooses its context.
+type Wanted = (SchemaId, String);
+
+impl<'a> Encoded<'a> {
+    /// A part of a record; `None` if that part is null.
+    pub fn of(topic: &'a str, part: Part, record: &RecordView<'a>) -> Option<Self> {
+        let bytes = if part == Part::Key { record.key } else { record.value }?;
+        let header = record.headers.iter().filter(|header| header.key == part.header().as_bytes()).last();
+        Some(Self { topic, part, header: header.and_then(|header| header.value), bytes })
+    }
+
+    /// The schema id that the bytes appear to have.
+    pub fn id(&self) -> Option<SchemaId> {
+        Payload::read(self.header, self.bytes).ok().map(|payload| payload.id)
+    }
+}
+
+impl RegistryClient {
+    /// Decodes a key or a value. Only the first record with a schema waits for the registry.
+    ///
+    /// # Errors
+    /// [`RegistryError::is_about_record`] tells whether the record or the registry is at fault.
+    pub async fn decode(&self, encoded: Encoded<'_>, style: JsonStyle) -> Outcome<Decoded> {
+        let payload = Payload::read(encoded.header, encoded.bytes)?;
+        let wanted = (payload.id, encoded.part.subject(encoded.topic));
+        let codec = match self.codecs.known(&wanted)? {
+            Some(codec) => codec,
+            None => self.fetch(wanted).await?,
+        };
+        decoded(&codec, &payload, style)
+    }
+
+    /// [`Self::decode`] for a thread that may block. Other threads must drive `runtime`, which sends the requests.
+    ///
+    /// # Errors
+    /// As [`Self::decode`].
+    pub fn decode_blocking(
+        &self,
+        runtime: &Handle,
+        encoded: Encoded<'_>,
+        style: JsonStyle,
+    ) -> Outcome<Decoded> {
+        let payload = Payload::read(encoded.header, encoded.bytes)?;
+        let wanted = (payload.id, encoded.part.subject(encoded.topic));
+        if let Some(codec) = self.codecs.known(&wanted)? {
+            return decoded(&codec, &payload, style);
+        }
+        let ((sender, fetched), client, _entered) = (mpsc::channel(), self.clone(), runtime.enter());
+        let _task = io::spawn(async move { drop(sender.send(client.fetch(wanted).await)) });
+        let cancelled = |_| {
+            RegistryError::Unanswered(format!(
+                "{}: the request was cancelled",
+                self.transport.settings.addresses[0]
+            ))
+        };
+        decoded(&fetched.recv().map_err(cancelled)??, &payload, style)
+    }
+
+    #[io::boxed]
+    async fn fetch(&self, wanted: Wanted) -> Outcome<Codec> {
+        let (id, subject) = &wanted;
+        let compiled = match self.schema(*id, Some(subject)).await {
+            Ok(found) => self.compile(found.subject.as_ref().unwrap_or(subject), found.schema).await,
+            Err(error) if error.is_not_found() => Err(RegistryError::UnknownId(*id)),
+            // Older registries have no route for GUIDs.
+            Err(RegistryError::Refused { status: 404, .. }) if matches!(id, SchemaId::Guid(_)) => {
+                Err(RegistryError::UnknownId(*id))
+            }
+            Err(error) => Err(error),
+        };
+        self.codecs.note(wanted, compiled)
+    }
+}
+
+impl Codecs {
+    /// `None` if the registry is to be asked.
+    fn known(&self, wanted @ (id, subject): &Wanted) -> Outcome<Option<Codec>> {
+        if let SchemaId::Number(..0) = id {
+            return Err(RegistryError::UnknownId(*id));
+        }
+        if let Some(codec) = self.found.lock().get(wanted) {
+            return Ok(Some(codec));
+        }
+        let misses = self.misses.lock().get(subject);
+        misses.and_then(|misses| misses.lock().refusal(*id, Instant::now())).map_or(Ok(None), Err)
+    }
+
+    fn note(&self, (id, subject): Wanted, compiled: Outcome<(Codec, usize)>) -> Outcome<Codec> {
+        match &compiled {
+            Ok((codec, bytes)) => self.found.lock().insert((id, subject), codec.clone(), *bytes),
+            Err(error) if error.is_about_record() => {
+                let mut all = self.misses.lock();
+                let misses = all.get(&subject).unwrap_or_default();
+                misses.lock().note(id, error.clone(), Instant::now());
+                all.insert(subject, misses, MISSES_BYTES);
+            }
+            Err(_) => {}
+        }
+        compiled.map(|(codec, _)| codec)
+    }
+}
+
+fn decoded(codec: &Codec, payload: &Payload<'_>, style: JsonStyle) -> Outcome<Decoded> {
+    let mut json = String::new();
+    codec.decode(payload, style, &mut json)?;
+    Ok(Decoded { json, id: payload.id })
+}
