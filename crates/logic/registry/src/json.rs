@@ -90,7 +90,7 @@ pub(crate) fn required<'a, T: Member<'a>>(object: &'a Json, name: &str) -> Resul
 }
 
 /// An object of those members that are not `null`.
-pub(crate) fn object(members: &[(&str, &dyn ToJson)]) -> Json {
+pub fn object(members: &[(&str, &dyn ToJson)]) -> Json {
     let members = members.iter().map(|(name, value)| (name, value.to_json()));
     let members = members.filter(|(_, value)| !matches!(value, Json::Null));
     Json::Object(members.map(|(name, value)| ((*name).to_owned(), value)).collect())

@@ -24,6 +24,6 @@ mod tests;
 pub use decisions::{Checks, Decision, Deletion, Reach};
 pub use entities::*;
 pub use error::RegistryError;
-pub use json::{Malformed, ToJson, parse_json};
+pub use json::{Malformed, ToJson, object, parse_json};
 pub use queries::{Fallback, ListedSchema, Normalize, Page, Presentation, SchemaSearch};
 pub use state::{Anomaly, Record, Registry, RegistrySettings};

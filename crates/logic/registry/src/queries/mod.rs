@@ -7,6 +7,7 @@ mod lists;
 mod look_up;
 mod presentation;
 mod references;
+mod relations;
 mod settings;
 mod versions;
 mod work;

@@ -12,7 +12,7 @@ use crate::state::Registry;
 /// The most schemas that one schema refers to, directly or indirectly.
 const SCHEMAS_MAX: usize = 1000;
 /// The most references in all those schemas.
-const REFERENCES_MAX: usize = 20_000;
+pub(super) const REFERENCES_MAX: usize = 20_000;
 /// The most bytes in the texts of those schemas and in the names and subjects of the references.
 const BYTES_MAX: usize = 16 << 20;
 /// The work of finding the version that a reference names.

@@ -1,9 +1,6 @@
 //! The reads below `/subjects/{s}`.
 
-use std::collections::BTreeSet;
 use std::iter;
-
-use types::ColdCollect;
 
 use crate::entities::{Deleted, Subject, Version, VersionId};
 use crate::error::RegistryError;
@@ -58,9 +55,7 @@ impl Registry {
         deleted: Deleted,
     ) -> Result<Vec<i32>, RegistryError> {
         let target = self.version(subject, version, Deleted::Included)?;
-        let referrers = self.table.referrers(&target.place).filter(|referrer| deleted.admits(referrer));
-        let ids: BTreeSet<_> = referrers.map(Version::context_id).cold_collect();
-        Ok(ids.iter().map(|each| each.id).collect())
+        Ok(Self::ids_of(&self.referrers(target, deleted)).iter().map(|each| each.id).collect())
     }
 
     /// GET `/subjects/{s}/metadata`: the newest version that has all these keys and values as properties.
