@@ -238,6 +238,11 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         &["types", "config", "io", "client", "registry-client", "terminal", "connection", "record-formats"],
     ),
     (
+        "registry-service",
+        7,
+        &["types", "schemas", "registry", "io", "net", "web", "web-api", "client", "connection"],
+    ),
+    (
         "command-line",
         7,
         &[
@@ -258,6 +263,8 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "kafka-commands",
             "kcat",
             "web-console",
+            "web-api",
+            "registry-service",
             "internal-records",
             "connection",
             "record-formats",

@@ -24,6 +24,8 @@ pub struct Announcement {
     pub monitoring: Option<String>,
     /// The link to the console, if there is one.
     pub console: Option<String>,
+    /// The name and the URL of each HTTP service, such as the schema registry.
+    pub services: Vec<(&'static str, String)>,
     /// Every data directory.
     pub log_dirs: Vec<PathBuf>,
     /// The time from the start of the process until they could connect.
@@ -42,6 +44,9 @@ impl Announcement {
         line.field("monitoring", &self.monitoring);
         if let Some(link) = &self.console {
             line.field("console", link);
+        }
+        for (name, url) in &self.services {
+            line.field(name, url);
         }
         line.field("cluster_id", &self.cluster_id);
         line.field("is_cluster_new", &self.is_cluster_new);
@@ -68,6 +73,9 @@ impl fmt::Display for Announcement {
         }
         if let Some(link) = &self.console {
             writeln!(f, "  console  {link}")?;
+        }
+        for (name, url) in &self.services {
+            writeln!(f, "  {name:8} {url}")?;
         }
         write!(f, "  cluster  {} (node {})", self.cluster_id, self.node_id)?;
         if self.is_cluster_new { f.write_str(", new") } else { Ok(()) }

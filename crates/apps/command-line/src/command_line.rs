@@ -25,6 +25,7 @@ use crate::completions::CompletionsArguments;
 use crate::console::ConsoleArguments;
 use crate::doctor::DoctorArguments;
 use crate::explain::ExplainArguments;
+use crate::http::alone::ServiceArguments;
 use crate::kafka::KafkaArguments;
 use crate::log::LogVerb;
 use crate::man::ManArguments;
@@ -62,6 +63,8 @@ pub enum Command {
     Top(TopArguments),
     /// Show clusters in a browser: topics, records, groups and their lag
     Console(ConsoleArguments),
+    /// Serve a schema registry with Confluent's REST API, for any Kafka cluster
+    Registry(ServiceArguments),
     /// Topics and their partitions
     Topic {
         /// The verb.

@@ -14,6 +14,7 @@ mod doctor;
 mod ephemeral;
 mod error_names;
 mod explain;
+mod http;
 mod image_variables;
 mod installed_node;
 mod join;

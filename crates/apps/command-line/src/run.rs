@@ -17,6 +17,7 @@ use tokio::time::Instant;
 
 use crate::announcement::Announcement;
 use crate::console::NodeConsole;
+use crate::http::NodeServices;
 use crate::settings::NodeOptions;
 use crate::supervisor::{NOTIFY_SOCKET, Supervisor};
 use crate::{ephemeral, ready_file, same_node};
@@ -28,7 +29,8 @@ const GRACE: Duration = Duration::from_secs(5);
 /// which other programs wait.
 const READY_MESSAGE: &str = "MILENA_READY_MESSAGE";
 
-/// Runs the node until a signal asks it to stop. It announces itself in `format`. Clients may change the levels of `loggers`.
+/// Runs the node until a signal asks it to stop, or one of its `services` ends. It announces itself in `format`.
+/// Clients may change the levels of `loggers`.
 ///
 /// # Errors
 /// If it cannot start, cannot continue or does not stop cleanly, or if a signal comes before it has started, or a second one
@@ -37,6 +39,7 @@ pub(crate) async fn run(
     config: NodeConfig,
     options: NodeOptions,
     console: Option<NodeConsole>,
+    services: &mut NodeServices,
     format: LogFormat,
     loggers: Arc<dyn Loggers>,
 ) -> Result<(), NodeError> {
@@ -71,6 +74,7 @@ pub(crate) async fn run(
         bootstrap: bootstrap.clone(),
         monitoring: node.monitoring_address().map(str::to_owned),
         console,
+        services: services.start(&node)?,
         log_dirs: config.log_dirs.clone(),
         time_to_ready: started_at.elapsed(),
     };
@@ -104,6 +108,7 @@ pub(crate) async fn run(
         biased;
         () = signals.stop() => None,
         failure = node.failed() => Some(failure),
+        () = services.failed() => None,
     };
     supervisor.stopping();
     drop(ready_file);
@@ -113,9 +118,14 @@ pub(crate) async fn run(
     }
     tracing::info!("stopping; another signal, a second from now or later, ends the node at once");
     names.abort();
+    // The services need the node for their last requests.
+    let stop = async {
+        services.stop().await;
+        node.stop(GRACE).await
+    };
     tokio::select! {
         biased;
-        stopped = node.stop(GRACE) => {
+        stopped = stop => {
             stopped?;
             tracing::info!("stopped cleanly");
             Ok(())

@@ -14,6 +14,7 @@ use terminal::logging::LogArguments;
 use terminal::settings_error::Origin;
 
 use crate::console::NodeConsole;
+use crate::http::NodeServices;
 use crate::settings::{self, NodeSettings, SettingsError};
 use crate::start_arguments::StartArguments;
 use crate::{join, open_listeners, ready_file, run};
@@ -81,6 +82,7 @@ fn serve(
     warn(&warnings);
     open_listeners::warn(&config);
     let console = NodeConsole::prepare(&config, arguments.console)?;
+    let mut services = NodeServices::prepare(&config, arguments)?;
     if let Some(timeout) = registration_timeout {
         let timeout_ms = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
         config.lifecycle.initial_broker_registration_timeout_ms = timeout_ms;
@@ -94,7 +96,7 @@ fn serve(
         .thread_name("milena")
         .build()
         .map_err(|error| failure(&error.into()))?;
-    let ended = runtime.block_on(run::run(config, options, console, format, log));
+    let ended = runtime.block_on(run::run(config, options, console, &mut services, format, log));
     match &ended {
         // The next attempt needs the directory and the port.
         Err(error) if registration_timeout.is_some() && error.is_id_taken() => {
@@ -103,7 +105,7 @@ fn serve(
         // What had to be done is done. What is left, such as the look-up of a name, would only hold the process up.
         _ => runtime.shutdown_background(),
     }
-    Ok(ended)
+    services.outcome().map(|()| ended)
 }
 
 fn failure(error: &NodeError) -> Failure {

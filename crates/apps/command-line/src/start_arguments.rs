@@ -55,6 +55,10 @@ pub struct StartArguments {
     #[arg(long, help_heading = "Node")]
     pub console: bool,
 
+    /// Serve a schema registry at 127.0.0.1:8081, or where milena.registry.listener says.
+    #[arg(long, help_heading = "Node")]
+    pub registry: bool,
+
     /// Stop when the process that started the node ends, however it ends: for tests.
     #[arg(long, help_heading = "Node")]
     pub end_with_parent: bool,

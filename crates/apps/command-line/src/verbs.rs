@@ -9,7 +9,7 @@ use commands::{
 use terminal::failure::Failure;
 
 use crate::command_line::{Command, CommandLine};
-use crate::{completions, console, doctor, explain, kafka, licenses, log, man, start, storage};
+use crate::{completions, console, doctor, explain, http, kafka, licenses, log, man, start, storage};
 
 /// Runs a command.
 pub(crate) fn perform(command: Command) -> Result<(), Failure> {
@@ -18,6 +18,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Produce(arguments) => produce::produce(&arguments),
         Command::Consume(arguments) => consume::consume(&arguments),
         Command::Why { verb } => why::perform(&verb, &Caller::Shell),
+        Command::Registry(arguments) => http::serve_alone(&http::registry::KIND, &arguments),
         Command::Topic { verb } => topic::perform(&verb, &Caller::Shell),
         Command::Group { verb } => group::perform(&verb, &Caller::Shell),
         Command::Txn { verb } => txn::perform(&verb, &Caller::Shell),

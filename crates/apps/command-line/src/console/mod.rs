@@ -17,10 +17,10 @@ use commands::connect::Connection;
 use config::{ConsoleListener, ConsoleUrl};
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
-use terminal::stop_signals::StopSignals;
 use web_console::{ClusterSettings, Settings, TrustedProxy};
 
 pub(crate) use self::of_node::NodeConsole;
+use crate::http::alone::{self, expecting};
 use crate::settings::host_name;
 
 /// How long a page waits for a cluster.
@@ -63,19 +63,13 @@ pub struct ConsoleArguments {
     log: LogArguments,
 }
 
-fn expecting<T>(parse: fn(&str) -> Result<T, &'static str>) -> impl Fn(&str) -> Result<T, String> + Clone {
-    move |text| parse(text).map_err(|expected| format!("expected {expected}"))
-}
-
 /// Serves the console until a signal comes. Its link is the only line on standard output.
 pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
     io::use_small_pages();
     logging::start(&arguments.log, "warn,web_console=info")?;
     let clusters = clusters(arguments)?;
     let sockets = listener::bind(arguments.listener.as_ref(), arguments.url.as_ref())?;
-    let failed = |error| Failure::runtime("threads", format!("cannot wait for signals: {error}"));
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
-    let mut signals = runtime.block_on(async { StopSignals::listen() }).map_err(failed)?;
+    let (runtime, mut signals) = alone::signals()?;
     let settings = Settings {
         clusters,
         host_names: vec![host_name()],
@@ -83,9 +77,7 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
         trusted_proxies: arguments.trusted_proxies.clone(),
         is_read_only: arguments.read_only,
     };
-    let link = web_console::serve(sockets, settings)?;
-    std::io::Write::write_all(&mut std::io::stdout(), format!("{link}\n").as_bytes())
-        .map_err(|error| Failure::output(&error))?;
+    alone::announce(&web_console::serve(sockets, settings)?)?;
     connection::block_on(&runtime, signals.stop());
     Ok(())
 }

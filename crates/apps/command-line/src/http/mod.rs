@@ -1,0 +1,25 @@
+//! Starts and stops the servers for HTTP: inside a node, or alone for any cluster.
+//!
+//! | file | content |
+//! |---|---|
+//! | `sockets`, `way_in` | listening, and connecting to the own node; the console uses them, too |
+//! | `kind` | what differs between the services |
+//! | `file` | the properties file of a service |
+//! | `service` | a service from its settings to its end |
+//! | `of_node`, `alone` | the services of `milena start`, and a service as a command |
+//! | `registry` | the schema registry |
+
+pub(crate) mod alone;
+mod file;
+mod kind;
+mod of_node;
+pub(crate) mod registry;
+mod service;
+pub(crate) mod sockets;
+pub(crate) mod way_in;
+
+pub(crate) use self::alone::serve_alone;
+pub(crate) use self::of_node::NodeServices;
+
+/// The services of a node, in the order of their start. A service may use those before it.
+static KINDS: &[&kind::Kind] = &[&registry::KIND];

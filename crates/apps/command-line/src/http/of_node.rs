@@ -1,0 +1,97 @@
+//! The HTTP services of `milena start`. A service that nobody asks for has no socket and no thread.
+
+use std::task::Poll;
+
+use config::NodeConfig;
+use node::ServedNode;
+use terminal::failure::Failure;
+
+use super::file::ServiceFile;
+use super::service::{Prepared, Running, Surroundings};
+use super::way_in::{self, Proof, WayIn};
+use super::{KINDS, registry};
+use crate::start_arguments::StartArguments;
+
+/// The services of one node.
+#[derive(Default)]
+pub(crate) struct NodeServices {
+    waiting: Vec<Waiting>,
+    running: Vec<Running>,
+    failure: Option<Failure>,
+}
+
+/// A service that listens, and waits for its node.
+struct Waiting {
+    service: Prepared,
+    /// `None` if the file of the service names the brokers.
+    way_in: Option<WayIn>,
+    host_names: Vec<String>,
+}
+
+impl NodeServices {
+    /// The services that the command line asks for, or whose listener the settings name.
+    ///
+    /// # Errors
+    /// If a service could not connect to the node, cannot listen, or has a setting that cannot be used.
+    pub(crate) fn prepare(config: &NodeConfig, arguments: &StartArguments) -> Result<Self, Failure> {
+        let mut services = Self::default();
+        for kind in KINDS {
+            let (own, is_asked_for) = (kind.of_node)(config, arguments);
+            if !is_asked_for && own.listener.is_none() {
+                continue;
+            }
+            let mut file =
+                ServiceFile::read(kind, own.file.as_deref(), &[]).map_err(|it| kind.refusal(it))?;
+            let choose = || WayIn::choose(config, kind.name, kind.title, Proof::PasswordOrToken);
+            let way_in = file.servers.is_empty().then(choose).transpose()?;
+            file.client.splice(..0, way_in.iter().flat_map(|way_in| way_in.client.clone()));
+            let service = Prepared::new(kind, file, own.listener.as_ref())?;
+            services.waiting.push(Waiting { service, way_in, host_names: own.host_names.clone() });
+        }
+        Ok(services)
+    }
+
+    /// Starts the services, and returns their names and URLs.
+    ///
+    /// # Errors
+    /// If the system has no threads.
+    pub(crate) fn start(&mut self, node: &ServedNode) -> std::io::Result<Vec<(&'static str, String)>> {
+        for Waiting { service, way_in, host_names } in self.waiting.drain(..) {
+            let own = way_in.map(|way_in| way_in.address(node));
+            let address = own.clone().unwrap_or_else(|| node.bootstrap());
+            let registry = self.running.iter().find(|running| running.kind.name == registry::KIND.name);
+            let around = Surroundings {
+                servers: own.unwrap_or_else(|| service.servers()),
+                host: address.rsplit_once(':').map_or(address.as_str(), |(host, _)| host).to_owned(),
+                host_names: [host_names, way_in::host_names(node)].concat(),
+                registry_url: registry.map(|registry| registry.local_url.clone()),
+            };
+            self.running.push(service.start(around)?);
+        }
+        Ok(self.running.iter().map(|running| (running.kind.name, running.url.clone())).collect())
+    }
+
+    /// Returns when a service has ended by itself. [`Self::outcome`] has the reason.
+    pub(crate) async fn failed(&mut self) {
+        let mut ends: Vec<_> = self.running.iter_mut().map(|running| Box::pin(running.failed())).collect();
+        let first = std::future::poll_fn(|context| {
+            ends.iter_mut()
+                .map(|end| end.as_mut().poll(context))
+                .find(Poll::is_ready)
+                .unwrap_or(Poll::Pending)
+        });
+        self.failure = Some(first.await);
+    }
+
+    /// Stops the services, the last one first.
+    pub(crate) async fn stop(&mut self) {
+        while let Some(running) = self.running.pop() {
+            running.stop().await;
+        }
+    }
+
+    /// The failure of the service that has ended the node, if one has.
+    pub(crate) fn outcome(self) -> Result<(), Failure> {
+        self.failure.map_or(Ok(()), Err)
+    }
+}

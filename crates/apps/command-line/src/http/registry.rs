@@ -1,0 +1,31 @@
+//! The schema registry: `milena registry`, and `milena start --registry`.
+
+use config::Properties;
+use registry_service::{Settings, Setup};
+
+use super::kind::{Kind, Serving, Start};
+use super::service::client_config;
+
+pub(crate) static KIND: Kind = Kind {
+    name: "registry",
+    title: "the schema registry",
+    logger: "registry_service",
+    default_port: 8081,
+    client_prefixes: &["kafkastore."],
+    of_node: |config, arguments| (&config.registry, arguments.registry),
+    knows: Settings::knows,
+    prepare,
+};
+
+fn prepare(file: &Properties, client: &[(String, String)]) -> Result<Start, String> {
+    let settings = Settings::read(&|key| file.get(key).map(str::to_owned))?;
+    client_config(client).map_err(|reason| {
+        format!("its own connection to the brokers, whose keys begin with \"kafkastore.\": {reason}")
+    })?;
+    Ok(Box::new(|Serving { sockets, http, client, logins, host, port, stop, .. }| {
+        Box::pin(async move {
+            let client = client_config(&client)?;
+            registry_service::serve(Setup { settings, client, logins, sockets, http, host, port }, stop).await
+        })
+    }))
+}

@@ -1,0 +1,61 @@
+//! The sockets of the console, the schema registry and the HTTP API.
+
+use std::collections::BTreeSet;
+use std::io::{self, ErrorKind};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs};
+
+use config::ConsoleListener;
+use terminal::failure::{Failure, with_help};
+use types::ColdCollect;
+
+/// The listener of a server for this machine only.
+pub(crate) fn loopback(port: u16) -> ConsoleListener {
+    ConsoleListener { host: Some(Ipv4Addr::LOCALHOST.to_string()), port }
+}
+
+/// Listens where `listener` says. The verb and the title of the server are for the error.
+///
+/// # Errors
+/// If the address is taken, or is not one of this machine.
+pub(crate) fn bind(listener: &ConsoleListener, verb: &str, title: &str) -> Result<Vec<TcpListener>, Failure> {
+    let port = listener.port;
+    let every_interface: [SocketAddr; 2] =
+        [(Ipv6Addr::UNSPECIFIED, port).into(), (Ipv4Addr::UNSPECIFIED, port).into()];
+    let bound = match &listener.host {
+        Some(host) => bind_all(host, port),
+        None => TcpListener::bind(&every_interface[..]).map(|socket| vec![socket]),
+    };
+    bound.map_err(|error| {
+        let code = if error.kind() == ErrorKind::AddrInUse { "port-taken" } else { "listen-address" };
+        let help =
+            format!("name another address with milena.{verb}.listener, or with --listener of milena {verb}");
+        let reason = format!("{title} cannot listen at {}: {error}", written(listener));
+        Failure::runtime(code, with_help(code, &reason, &help))
+    })
+}
+
+/// A listener as the settings have it.
+pub(crate) fn written(listener: &ConsoleListener) -> String {
+    format!("{}:{}", listener.host.as_deref().unwrap_or_default(), listener.port)
+}
+
+/// Whether only this machine reaches the sockets.
+pub(crate) fn are_local(sockets: &[TcpListener]) -> bool {
+    sockets.iter().all(|socket| socket.local_addr().is_ok_and(|address| address.ip().is_loopback()))
+}
+
+/// Listens at each address of the host that belongs to this machine, with one port.
+fn bind_all(host: &str, mut port: u16) -> io::Result<Vec<TcpListener>> {
+    let (mut sockets, mut last) = (Vec::new(), io::Error::from(ErrorKind::AddrNotAvailable));
+    for address in (host, 0).to_socket_addrs()?.cold_collect::<BTreeSet<_>>() {
+        match TcpListener::bind((address.ip(), port)) {
+            Ok(socket) => {
+                port = socket.local_addr()?.port();
+                sockets.push(socket);
+            }
+            Err(error) if error.kind() == ErrorKind::AddrInUse => return Err(error),
+            Err(error) => last = error,
+        }
+    }
+    if sockets.is_empty() { Err(last) } else { Ok(sockets) }
+}

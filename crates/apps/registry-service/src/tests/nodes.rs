@@ -1,0 +1,74 @@
+//! Several nodes of one registry.
+
+use super::*;
+
+fn follower(bootstrap: &str) -> Node {
+    Node::with(bootstrap, |setup| setup.settings.is_eligible = false)
+}
+
+#[tokio::test]
+async fn a_follower_forwards_writes_once_and_serves_reads_without_a_leader() {
+    let broker = broker();
+    let leader = Node::start(broker.bootstrap());
+    leader.play(r#"POST /subjects/a/versions {"schema":`"int"`} => {"id":1}"#).await;
+    let follower = follower(broker.bootstrap());
+    follower
+        .play(
+            r#"
+        GET /subjects => ["a"]
+        POST /subjects/a/versions {"schema":`"long"`} => {"id":2}
+        GET /subjects/a/versions => [1,2]
+        POST /subjects/a/versions {"schema":`"string"`} => 409 …
+        DELETE /subjects/a/versions/latest => 2
+        DELETE /contexts/.none => 204
+        "#,
+        )
+        .await;
+    follower.play_with(&[("x-forward", "true")], "DELETE /subjects/a => 50004 …").await;
+
+    leader.stop().await;
+    follower
+        .play(
+            r#"
+        DELETE /subjects/a => 50004 …leader.eligibility…
+        POST /subjects/a/versions {"schema":`"int"`} => {"id":1}
+        "#,
+        )
+        .await;
+    let _next = Node::start(broker.bootstrap());
+    follower.until(r#"POST /subjects/b/versions {"schema":`"string"`}"#, r#"{"id":3}"#).await;
+}
+
+#[tokio::test]
+async fn two_nodes_with_one_url_say_so() {
+    let broker = broker();
+    let first = Node::start(broker.bootstrap());
+    let port = HttpAddress::parse(&first.url).unwrap().port;
+    let _second = Node::with(broker.bootstrap(), |setup| setup.port = port);
+    first.until("DELETE /subjects/a", "50004 …the same URL…").await;
+}
+
+#[tokio::test]
+async fn the_topic_gets_replicas_on_brokers_that_start_later() {
+    let mut cluster = Milena::builder().set("offsets.topic.num.partitions", 1).nodes(3).start().unwrap();
+    for id in [2, 3] {
+        cluster.stop_node(id).await.unwrap();
+    }
+    let admin = Admin::new(cluster.client("test"));
+    until(async || {
+        admin.describe_cluster(client::admin::FencedBrokers::Excluded).await.unwrap().nodes.len() == 1
+    })
+    .await;
+    let node = Node::start(cluster.bootstrap());
+    node.play("GET /subjects => []").await;
+    let has_replicas = async |count: usize| {
+        let topics = admin.describe_topics(&["_schemas".to_owned()]).await.unwrap();
+        topics["_schemas"].as_ref().is_ok_and(|topic| topic.partitions[0].in_sync_replicas.len() == count)
+    };
+    assert!(has_replicas(1).await);
+    for id in [2, 3] {
+        cluster.start_node(id).unwrap();
+    }
+    until(async || has_replicas(3).await).await;
+    node.play(r#"POST /subjects/a/versions {"schema":`"int"`} => {"id":1}"#).await;
+}
