@@ -70,7 +70,8 @@ fn every_block_says_what_it_is() {
                 // On several machines, or in several terminals; or at a listener that the page has made before.
                 let of_cluster = [" --join ", "CLUSTER_ID=", " --initial-controllers "];
                 let is_cluster = of_cluster.iter().any(|word| fence.text.contains(word))
-                    || ["docs/security.md", "docs/tiered-storage.md"].contains(&fence.page.as_str());
+                    || ["docs/schemas.md", "docs/security.md", "docs/tiered-storage.md"]
+                        .contains(&fence.page.as_str());
                 let is_not_run = |name: &str| NOT_RUN.contains(&name) || is_cluster && name == "milena";
                 let foreign: Vec<String> = called.filter(|name| !is_not_run(name)).collect();
                 foreign.is_empty()

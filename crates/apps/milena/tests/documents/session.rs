@@ -6,10 +6,12 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{BufRead, BufReader, PipeReader};
+use std::net::Ipv4Addr;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;
 
@@ -43,6 +45,8 @@ done
 for word; do
     case $word in -b | --bootstrap-server | --bootstrap-server=* | --help | --version) exec BINARY "$@" ;; esac
 done
+case "$1 $* " in start*" --registry "*) set -- "$@" --override milena.registry.listener=SERVICES:18081 ;; esac
+case "$1 $* " in start*" --rest "*) set -- "$@" --override milena.rest.listener=SERVICES:18082 ;; esac
 case "$*" in *" --join "*) exec BINARY "$@" ;; esac
 case "$1 $2" in
 start* | -* | " ") exec BINARY "$@" --port 0 --ready-file SCRATCH/bootstrap ;;
@@ -61,6 +65,8 @@ pub struct Session {
     page: String,
     folder: tempfile::TempDir,
     scratch: tempfile::TempDir,
+    /// The loopback address of the page's schema registry and HTTP API, which stands for localhost:8081 and localhost:8082.
+    services: Ipv4Addr,
     terminals: BTreeMap<String, Running>,
     background: Vec<Running>,
 }
@@ -88,13 +94,19 @@ impl Session {
     /// An empty folder.
     pub fn new(page: &str) -> Self {
         let scratch = tempfile::tempdir().expect("a temporary directory");
+        // Pages, and runs of this test, have their services at the same time.
+        static PAGES: AtomicU8 = AtomicU8::new(1);
+        let [.., high, low] = std::process::id().to_be_bytes();
+        let services = Ipv4Addr::new(127, high, low, PAGES.fetch_add(1, Ordering::Relaxed));
         let wrapper = WRAPPER
+            .replace("SERVICES", &services.to_string())
             .replace("BINARY", env!("CARGO_BIN_EXE_milena"))
             .replace("SCRATCH", &scratch.path().display().to_string());
         let session = Self {
             page: page.to_owned(),
             folder: tempfile::tempdir().expect("a temporary directory"),
             scratch,
+            services,
             terminals: BTreeMap::new(),
             background: Vec::new(),
         };
@@ -206,10 +218,11 @@ impl Session {
         (ended.is_some() && transcript::is_as_printed(&step.printed, &since), ended, since)
     }
 
-    /// Replaces the path of the folder by the one on the pages.
+    /// Replaces the path of the folder, and the addresses of the services, by those on the pages.
     fn shown_folder(&self) -> impl Fn(&str) -> String + use<> {
         let folder = self.folder.path().canonicalize().expect("it is there").display().to_string();
-        move |printed| printed.replace(&folder, "/tmp/flights")
+        let services = format!("{}:1808", self.services);
+        move |printed| printed.replace(&folder, "/tmp/flights").replace(&services, "127.0.0.1:808")
     }
 
     fn spawn(&self, command: &str) -> Running {
@@ -225,7 +238,8 @@ impl Session {
             }
         }
         let child = shell
-            .args(["-c", command])
+            .args(["-c", &command.replace("localhost:808", &format!("{}:1808", self.services))])
+            .env("MILENA_REGISTRY", format!("http://{}:18081", self.services))
             .current_dir(self.folder.path())
             .env("PATH", format!("{}:{path}", self.scratch.path().display()))
             .env("MILENA", pages::root())
