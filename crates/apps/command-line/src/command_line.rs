@@ -14,6 +14,7 @@ use commands::partition::PartitionVerb;
 use commands::perf::PerfVerb;
 use commands::produce::ProduceArguments;
 use commands::quota::QuotaVerb;
+use commands::schema::SchemaVerb;
 use commands::security::SecurityVerb;
 use commands::top::TopArguments;
 use commands::topic::TopicVerb;
@@ -76,6 +77,12 @@ pub enum Command {
         /// The verb.
         #[command(subcommand)]
         verb: GroupVerb,
+    },
+    /// Schemas of records, in a schema registry
+    Schema {
+        /// The verb.
+        #[command(subcommand)]
+        verb: SchemaVerb,
     },
     /// Transactional ids and their transactions
     Txn {

@@ -4,7 +4,7 @@ use clap::CommandFactory;
 use commands::caller::Caller;
 use commands::{
     acl, balance, cluster, config, consume, ctx, feature, group, node, partition, perf, produce, quota,
-    security, top, topic, txn, user, why,
+    schema, security, top, topic, txn, user, why,
 };
 use terminal::failure::Failure;
 
@@ -26,6 +26,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Partition { verb } => partition::perform(&verb, &Caller::Shell),
         Command::Balance(arguments) => balance::balance(&arguments, &Caller::Shell),
         Command::Feature { verb } => feature::perform(&verb, &Caller::Shell),
+        Command::Schema { verb } => schema::perform(&verb),
         Command::Quota { verb } => quota::perform(&verb, &Caller::Shell),
         Command::User { verb } => user::perform(&verb, &Caller::Shell),
         Command::Acl { verb } => acl::perform(&verb, &Caller::Shell),

@@ -42,14 +42,15 @@ pub(crate) fn client_with<T>(
     let addresses = addresses(arguments)?.join(",");
     let of_file = client_settings::read(settings_file(arguments)?.as_deref(), kind)?;
     let common = [("bootstrap.servers", addresses.as_str()), ("client.id", client_id)];
-    let typed = settings.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
+    let typed = settings.iter().filter(|(key, _)| !registry_client::Settings::knows(key));
+    let typed = typed.map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
     let typed = librdkafka::renamed(typed).map_err(|error| Failure::usage("setting", error))?;
     let all: Vec<_> = borrowed(&of_file).chain(common).chain(borrowed(&typed)).collect();
     let (config, own) = parse(&all).map_err(|error| Failure::usage("setting", error))?;
     Ok((NetworkClient::new(with_timeout(config, arguments)), own))
 }
 
-fn borrowed(settings: &[(String, String)]) -> impl Iterator<Item = (&str, &str)> {
+pub(crate) fn borrowed(settings: &[(String, String)]) -> impl Iterator<Item = (&str, &str)> {
     settings.iter().map(|(key, value)| (key.as_str(), value.as_str()))
 }
 
@@ -59,7 +60,7 @@ fn with_timeout(mut config: ClientConfig, arguments: &ClusterArguments) -> Clien
     config
 }
 
-fn addresses(arguments: &ClusterArguments) -> Result<Vec<String>, Failure> {
+pub(crate) fn addresses(arguments: &ClusterArguments) -> Result<Vec<String>, Failure> {
     let servers = servers(arguments)?;
     // Like Kafka's clients, ignores empty entries between commas.
     let named = servers.iter().filter(|server| !server.trim().is_empty());
@@ -93,7 +94,7 @@ pub fn named_servers(arguments: &ClusterArguments) -> Result<Option<Vec<String>>
 }
 
 /// The settings of the command line; those of the context if the servers are the context's, too.
-fn settings_file(arguments: &ClusterArguments) -> Result<Option<PathBuf>, Failure> {
+pub(crate) fn settings_file(arguments: &ClusterArguments) -> Result<Option<PathBuf>, Failure> {
     match &arguments.command_config {
         None if arguments.bootstrap_server.is_empty() => {
             Ok(context(arguments)?.and_then(|context| context.command_config))
@@ -120,7 +121,7 @@ impl Connection {
 }
 
 /// The context of the command line, the shell or the user.
-fn context(arguments: &ClusterArguments) -> Result<Option<Context>, Failure> {
+pub(crate) fn context(arguments: &ClusterArguments) -> Result<Option<Context>, Failure> {
     let of_shell = || std::env::var(contexts::VARIABLE).ok().filter(|name| !name.is_empty());
     let named = arguments.context.clone().or_else(of_shell);
     Ok(Contexts::load()?.chosen(named.as_deref())?.cloned())

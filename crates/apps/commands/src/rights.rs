@@ -58,6 +58,12 @@ pub(crate) async fn on_topics(admin: &Admin, names: &[String], right: Right) -> 
     denied_topics(admin, names, right).await.into_iter().next().map_or(Ok(()), |(_, error)| Err(error))
 }
 
+/// Fails if this user lacks the right on a topic of this name, which need not exist.
+pub(crate) async fn on_name(admin: &Admin, name: &str, right: Right) -> Result<(), ClientError> {
+    let allowed = admin.authorized_operations_on_names(&[name.to_owned()]).await.unwrap_or_default();
+    right.check(allowed.get(name).copied(), format!("topic {name}"), ErrorCode::TopicAuthorizationFailed)
+}
+
 /// Fails if this user lacks the right on the group.
 #[io::boxed]
 pub(crate) async fn on_group(admin: &Admin, group: &str, right: Right) -> Result<(), ClientError> {

@@ -10,7 +10,7 @@ use types::TopicPartition;
 
 use crate::getopt::{self, Item};
 use crate::messages::{self, Outcome, Stop, answer, fatal, tell};
-use crate::settings::{self, BROKERS, NO_AVRO, Settings};
+use crate::settings::{self, BROKERS, Settings};
 
 const WITH_VALUES: &[u8] = b"GtpbzoDKkHdFXcfsrm";
 
@@ -95,7 +95,6 @@ struct Deferred<'a> {
     key_delimiter: Option<&'a [u8]>,
     files: settings::file::Named,
     wants_dump: bool,
-    wants_avro: bool,
 }
 
 impl Options {
@@ -163,8 +162,8 @@ impl Options {
             b'o' => self.take_offset(value),
             b'k' => self.fixed_key = Some(value.to_vec()),
             b'H' => self.headers.push(header(value)?),
-            b's' => self.take_pack(value, deferred)?,
-            b'r' => return Err(fatal(NO_AVRO)),
+            b's' => self.take_pack(value)?,
+            b'r' => self.settings.set(registry_client::Settings::URL, &text(value)).map_err(Stop::Fatal)?,
             b'F' => deferred.files = settings::file::read_named(&mut self.settings, value, deferred.files)?,
             b'X' => self.take_setting(&text(value), deferred)?,
             b'e' => self.exits_at_end = true,
@@ -198,20 +197,23 @@ impl Options {
         }
     }
 
-    fn take_pack(&mut self, value: &[u8], deferred: &mut Deferred<'_>) -> Outcome {
+    fn take_pack(&mut self, value: &[u8]) -> Outcome {
         let (of_key, of_value) = (value.strip_prefix(b"key="), value.strip_prefix(b"value="));
         let letters = of_key.or(of_value).unwrap_or(value);
         if letters == b"avro" {
-            deferred.wants_avro = true;
+            self.decoding.avro.has_key |= of_value.is_none();
+            self.decoding.avro.has_value |= of_key.is_none();
             return Ok(());
         }
         if letters.contains(&b'<') {
             self.remarks.push("< in -s has no effect, as in kcat 1.7.1: numbers are read as big-endian");
         }
         if of_value.is_none() {
+            self.decoding.avro.has_key = false;
             self.decoding.key = Some(Pack::parse("key", letters).map_err(fatal)?);
         }
         if of_key.is_none() {
+            self.decoding.avro.has_value = false;
             self.decoding.value = Some(Pack::parse("value", letters).map_err(fatal)?);
         }
         Ok(())
@@ -258,11 +260,12 @@ impl Options {
     fn settle_output(&mut self, deferred: &Deferred<'_>) -> Outcome {
         let consumes = matches!(self.mode, Mode::Consume | Mode::Group);
         let unpacks = self.decoding.key.is_some() || self.decoding.value.is_some();
-        if (unpacks || deferred.wants_avro) && !consumes {
+        let wants_avro = self.decoding.avro.has_key || self.decoding.avro.has_value;
+        if (unpacks || wants_avro) && !consumes {
             return Err(fatal("-s serdes only available in the consumer"));
         }
-        if deferred.wants_avro {
-            return Err(fatal(NO_AVRO));
+        if wants_avro {
+            self.decoding.avro.registry = Some(self.settings.registry().map_err(fatal)?);
         }
         if unpacks && self.is_json {
             self.remarks.push("-s has no effect with -J, as in kcat 1.7.1");

@@ -8,12 +8,13 @@
 //! |---|---|
 //! | [`input`], [`sending`] | `milena produce`: from files to a producer |
 //! | [`printer`], [`record_format`], [`record_json`] | `milena consume`: from a poll to standard output |
+//! | [`registry`] | the errors of a schema registry |
 //! | [`spreadsheet`] | cells of CSV files that no spreadsheet runs |
 //! | [`datetime`] | times in records and in options |
 //! | [`kcat`], [`kafka`] | the formats of kcat, and those of Kafka's console producer and console consumer |
 //! | [`filter`], [`text_search`] | the search of the console |
 //!
-//! *Boundary:* this crate parses no command line, and opens no connection.
+//! *Boundary:* this crate parses no command line, and gets its clients from the caller.
 
 // `eprintln!` panics when standard error is closed or full; `log_output::print` does not.
 #![warn(clippy::print_stderr)]
@@ -27,6 +28,7 @@ pub mod kcat;
 pub mod printer;
 pub mod record_format;
 pub mod record_json;
+pub mod registry;
 pub mod sending;
 pub mod spreadsheet;
 pub mod text_search;

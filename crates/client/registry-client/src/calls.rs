@@ -8,7 +8,7 @@ use web::client::Method;
 use crate::RegistryClient;
 use crate::entities::{Registered, SchemaText, Version, as_i32, lacks, number, object, text};
 use crate::error::{Outcome, RegistryError};
-use crate::naming::id_text;
+use crate::naming::{id_text, in_context_of};
 use crate::transport::Call;
 use crate::verdict::Verdict;
 
@@ -88,8 +88,10 @@ impl RegistryClient {
     /// The subjects and versions that have an id, in the context of `subject`.
     #[io::boxed]
     pub async fn places(&self, id: i32, subject: &str, deleted: Deleted) -> Outcome<Vec<(String, i32)>> {
+        // With a whole subject in a context, a registry finds only the ids of that subject.
+        let context = in_context_of(subject, "");
         let answer =
-            self.get(format!("/schemas/ids/{id}/versions?subject={}", escaped(subject)), deleted).await?;
+            self.get(format!("/schemas/ids/{id}/versions?subject={}", escaped(&context)), deleted).await?;
         list(&answer, |place| text(place, "subject").ok().zip(number(place, "version").ok()))
     }
 

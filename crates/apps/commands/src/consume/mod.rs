@@ -1,17 +1,20 @@
 //! `milena consume TOPIC...`: prints the records of topics, one on each line.
 
+mod decoding;
 mod group;
 mod member;
 mod partitions;
 mod reading;
 mod share;
 
+use std::sync::Arc;
+
 use clap::{Args, ValueEnum};
 use client::NetworkClient;
 use client::consumer::ConsumerConfig;
 use client::settings::ClientKind;
 use record_formats::datetime;
-use record_formats::printer::{Layout, Printer, Stop, Table};
+use record_formats::printer::{Layout, Printer, Stop, Table, Undecoded};
 use record_formats::record_format::RecordFormat;
 use terminal::failure::Failure;
 use terminal::logging;
@@ -19,6 +22,7 @@ use terminal::logging::LogArguments;
 
 use super::arguments::ClusterArguments;
 use super::offset_argument::OffsetArgument;
+use super::registry::RegistryArguments;
 use super::{completion, connect, key_value, separator};
 
 /// Options of `milena consume`.
@@ -129,6 +133,22 @@ pub struct ConsumeArguments {
     #[arg(long, value_name = "SIGN", default_value = ",", value_parser = separator::parse_cells, requires = "table", help_heading = "Output")]
     pub csv_separator: u8,
 
+    /// Print keys and values that have a registered schema as JSON [default: only at a terminal, without --format, --json or --csv].
+    #[arg(long, help_heading = "Output")]
+    pub decode: bool,
+
+    /// With --decode: print the JSON encoding of Avro's specification, in which decimals are bytes and unions name their branch.
+    #[arg(long, requires = "decode", help_heading = "Output")]
+    pub avro_json: bool,
+
+    /// Decode nothing, also at a terminal.
+    #[arg(long, conflicts_with = "decode", help_heading = "Output")]
+    pub raw: bool,
+
+    /// How to reach the schema registry.
+    #[command(flatten)]
+    pub registry: RegistryArguments,
+
     /// Read only committed transactions; the same as --isolation-level read_committed.
     #[arg(long, conflicts_with = "isolation_level", help_heading = "Records")]
     pub read_committed: bool,
@@ -207,8 +227,10 @@ impl ConsumeArguments {
 /// Runs the command.
 pub fn consume(arguments: &ConsumeArguments) -> Result<(), Failure> {
     logging::start(&arguments.log, "warn")?;
-    let mut printer = Printer::new(arguments.layout(), arguments.key.clone(), arguments.count);
-    let runtime = connection::runtime()?;
+    let (runtime, undecoded) = (connection::runtime()?, Arc::<Undecoded>::default());
+    let decoder = decoding::decoder(arguments, runtime.handle().clone(), undecoded.clone())?;
+    let mut printer =
+        Printer::new(arguments.layout(), arguments.key.clone(), arguments.count).with_decoder(decoder);
     let ended = connection::block_on(&runtime, async {
         if let Some(group) = &arguments.share {
             return share::print_records(arguments, group, printer).await;
@@ -222,7 +244,7 @@ pub fn consume(arguments: &ConsumeArguments) -> Result<(), Failure> {
     // A thread may still be blocked while it writes the output.
     runtime.shutdown_background();
     match ended {
-        Ok(()) => Ok(()),
+        Ok(()) => undecoded.check(),
         Err(Stop::Failed(failure)) => Err(failure),
         Err(Stop::Interrupted) => {
             let words = "interrupted before the member could leave the group, which keeps its partitions until its session ends";

@@ -32,6 +32,9 @@ pub(crate) struct Context {
     /// A properties file with settings of Kafka's clients. Passwords stay in it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) command_config: Option<PathBuf>,
+    /// The URLs of the schema registry, separated by commas.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) registry: Option<String>,
 }
 
 impl Contexts {
@@ -119,6 +122,7 @@ mod tests {
         let context = |server: &str| Context {
             bootstrap_server: vec![server.to_owned()],
             command_config: (server == "b:2").then(|| "/etc/kafka/client.properties".into()),
+            registry: None,
         };
         let contexts =
             [("here", "a:1"), ("there", "b:2")].map(|(name, server)| (name.to_owned(), context(server)));
@@ -151,7 +155,8 @@ mod tests {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let path = &directory.path().join("contexts.json");
         let add = |name: String| {
-            let context = Context { bootstrap_server: vec![name.clone()], command_config: None };
+            let context =
+                Context { bootstrap_server: vec![name.clone()], command_config: None, registry: None };
             Contexts::change_at(path, |found| {
                 found.contexts.insert(name, context);
                 Ok(())

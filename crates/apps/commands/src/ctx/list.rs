@@ -27,6 +27,7 @@ pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
             ("current", (current.as_ref() == Some(name)).into()),
             ("bootstrap_server", Value::list(context.bootstrap_server.iter().map(String::as_str))),
             ("command_config", context.command_config.as_ref().map(|path| path.display().to_string()).into()),
+            ("registry", context.registry.clone().into()),
         ])
     });
     Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.output.output)

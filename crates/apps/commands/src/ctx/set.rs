@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 use client::settings::ClientKind;
 use connection::client_settings;
+use record_formats::registry;
+use registry_client::Settings;
 use terminal::failure::Failure;
 
 use super::EditArguments;
@@ -25,6 +27,10 @@ pub struct SetArguments {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub command_config: Option<PathBuf>,
 
+    /// The schema registry; commas separate its nodes.
+    #[arg(long, value_name = "URL", value_hint = ValueHint::Url)]
+    pub registry: Option<String>,
+
     #[command(flatten)]
     pub edit: EditArguments,
 }
@@ -37,7 +43,19 @@ pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
     };
     let command_config = arguments.command_config.as_ref().map(absolute).transpose()?;
     client_settings::read(command_config.as_deref(), ClientKind::Admin)?;
-    let context = Context { bootstrap_server: arguments.bootstrap_server.clone(), command_config };
+    if let Some(urls) = &arguments.registry
+        && Settings::read(&[(Settings::URL, urls)]).map_err(registry::failure)?.login.is_some()
+    {
+        return Err(Failure::usage(
+            "setting",
+            "a context keeps no password: set basic.auth.user.info in the file of --command-config",
+        ));
+    }
+    let context = Context {
+        bootstrap_server: arguments.bootstrap_server.clone(),
+        command_config,
+        registry: arguments.registry.clone(),
+    };
     arguments.edit.change(&[&arguments.name], "set", |contexts| {
         contexts.contexts.insert(arguments.name.clone(), context);
         contexts.current.get_or_insert_with(|| arguments.name.clone());

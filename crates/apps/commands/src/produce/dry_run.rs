@@ -12,7 +12,7 @@ use types::PartitionIndex;
 
 use super::expiry::Expiry;
 use super::records::Records;
-use super::{ProduceArguments, send};
+use super::{ProduceArguments, schemas, send};
 use crate::{missing, refusals};
 
 /// Checks the topic, the partition and every record, and reports the number of records.
@@ -36,6 +36,7 @@ pub(super) async fn count(
     rules.batch_bytes_max.take_if(|_| config.compression != Compression::None);
     let size = input.size;
     let mut records = Records::read(arguments, form, input, config.max_request_size)?;
+    records.encoders = schemas::encoders(arguments).await?;
     records.bar = input::progress(size);
     let (defaults, mut expiry) = (arguments.defaults(), Expiry::new(admin, arguments.defaults()));
     let mut count: u64 = 0;

@@ -3,6 +3,7 @@
 mod dry_run;
 mod expiry;
 mod records;
+mod schemas;
 mod send;
 mod unacknowledged;
 
@@ -44,6 +45,10 @@ pub struct ProduceArguments {
     /// The format of the input.
     #[command(flatten)]
     pub input: InputArguments,
+
+    /// The schemas of keys and values.
+    #[command(flatten)]
+    pub schemas: schemas::SchemaArguments,
 
     /// The key of every record without a key.
     #[arg(short = 'k', long, value_name = "TEXT", help_heading = "Records")]

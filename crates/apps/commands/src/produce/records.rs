@@ -1,7 +1,7 @@
 //! The records of the input, with a progress bar.
 
 use indicatif::ProgressBar;
-use record_formats::input::{self, Chunk, Form, Input, InputError};
+use record_formats::input::{self, Chunk, Encoders, Form, Input, InputError};
 use terminal::failure::Failure;
 use tokio::sync::mpsc;
 
@@ -17,6 +17,9 @@ pub(super) struct Records<'a> {
     first: Option<Chunk>,
     chunks: mpsc::Receiver<Result<Chunk, InputError>>,
     pub(super) bar: ProgressBar,
+    pub(super) encoders: Option<Encoders>,
+    /// The error of the record after the last chunk, which did not fit its schema.
+    misfit: Option<InputError>,
 }
 
 impl<'a> Records<'a> {
@@ -39,6 +42,8 @@ impl<'a> Records<'a> {
             first: None,
             chunks,
             bar: ProgressBar::hidden(),
+            encoders: None,
+            misfit: None,
         })
     }
 
@@ -48,7 +53,9 @@ impl<'a> Records<'a> {
             return Ok(None);
         }
         let input = Input::open(&self.arguments.places().1, self.arguments.input.encoded())?;
-        Self::read(self.arguments, self.form.clone(), input, self.record_bytes_max).map(Some)
+        let mut again = Self::read(self.arguments, self.form.clone(), input, self.record_bytes_max)?;
+        again.encoders = self.encoders.clone();
+        Ok(Some(again))
     }
 
     /// Looks for mistakes before any record is taken: in the whole of files, and in the first row or object of a pipe.
@@ -57,9 +64,10 @@ impl<'a> Records<'a> {
             // This pass closes the files before they are opened again: there may be hundreds.
             while self.next_chunk().await?.is_some() {}
             *self = self.again()?.expect("the input is repeatable");
-        } else if !matches!(self.form, Form::Lines(_)) {
-            // Lines need no check: any line is a record, and the first line may come much later.
+        } else if self.encoders.is_some() || !matches!(self.form, Form::Lines(_)) {
+            // Lines without a schema need no check: any line is a record, and the first line may come much later.
             self.first = self.next_chunk().await?;
+            self.report_misfit()?;
         }
         Ok(())
     }
@@ -68,10 +76,18 @@ impl<'a> Records<'a> {
         if self.first.is_some() {
             return Ok(self.first.take());
         }
+        self.report_misfit()?;
         let Some(chunk) = self.chunks.recv().await else { return Ok(None) };
         let chunk = chunk.map_err(|error| Failure::usage("input", error))?;
         self.bar.inc(chunk.size() as u64);
-        Ok(Some(chunk))
+        let Some(encoders) = &mut self.encoders else { return Ok(Some(chunk)) };
+        let (fitting, misfit) = chunk.encoded(&self.form, encoders);
+        self.misfit = misfit;
+        Ok(Some(fitting))
+    }
+
+    fn report_misfit(&mut self) -> Result<(), Failure> {
+        self.misfit.take().map_or(Ok(()), |error| Err(Failure::usage("input", error)))
     }
 }
 

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use super::ProduceArguments;
 use super::expiry::Expiry;
 use super::records::Records;
-use super::unacknowledged;
+use super::{schemas, unacknowledged};
 use crate::{connect, missing};
 
 /// Large batches, because throughput matters more than latency here. An uncompressed batch still fits into the default
@@ -38,6 +38,7 @@ pub(super) async fn send(
     let exists = missing::exists_for_writer(&client, topic).await?;
     let size = input.size;
     let mut records = Records::read(arguments, form, input, config.max_request_size)?;
+    records.encoders = schemas::encoders(arguments).await?;
     if !exists {
         let checked = records.check().await;
         checked

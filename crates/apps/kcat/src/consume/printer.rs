@@ -60,13 +60,20 @@ impl<'a> Printer<'a> {
                 batch,
                 number: self.count,
             };
-            if options.is_json {
-                options.format.write_json(&mut self.output, broker, place, &record);
-            } else if let Err(reason) =
-                options.format.write(&mut self.output, &options.decoding, place, &record)
-            {
+            let (format, decoding) = (&options.format, &options.decoding);
+            let written = match options.is_json {
+                true => format
+                    .write_json(&mut self.output, &decoding.avro, broker, place, &record)
+                    .map_err(|(part, reason)| (Some(part), reason)),
+                false => {
+                    format.write(&mut self.output, decoding, place, &record).map_err(|reason| (None, reason))
+                }
+            };
+            if let Err((part, reason)) = written {
+                let action = part
+                    .map_or_else(|| "format".to_owned(), |part| format!("deserialize {} in", part.name()));
                 let message = format!(
-                    "Failed to format message in {} at offset {}: {reason}",
+                    "Failed to {action} message in {} at offset {}: {reason}",
                     named(partition),
                     record.offset.0
                 );

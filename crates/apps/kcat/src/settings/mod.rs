@@ -8,14 +8,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use connection::librdkafka::Key;
+use registry_client::RegistryClient;
 
 pub(crate) const BROKERS: &str = "metadata.broker.list";
-pub(crate) const NO_AVRO: &str = "This build of kcat lacks Avro/Schema-Registry support";
 
 #[derive(Default)]
 pub(crate) struct Settings {
     /// The values that were set, by the first name of each key.
     values: BTreeMap<&'static str, String>,
+    /// `-r`, and the keys that begin with `schema.registry.`.
+    of_registry: Vec<(String, String)>,
     /// A warning for the log, about a line of a file that has no effect.
     pub(crate) remark: Option<&'static str>,
 }
@@ -23,10 +25,27 @@ pub(crate) struct Settings {
 impl Settings {
     /// The error is in librdkafka's words.
     pub(crate) fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
+        if name.starts_with("schema.registry.") {
+            self.of_registry.push((name.to_owned(), value.to_owned()));
+            return Ok(());
+        }
         let of_topic = name.strip_prefix("topic.").and_then(Key::named).filter(|key| key.scope != "global");
         let Some(key) = of_topic.or_else(|| Key::named(name)) else { return Err(unknown(name)) };
         self.values.insert(key.name, value::checked(&key, value)?);
         Ok(())
+    }
+
+    /// The client for `-s avro`.
+    pub(crate) fn registry(&self) -> Result<RegistryClient, String> {
+        // With -E, each record would wait for all retries.
+        let mut settings = vec![("max.retries", "0")];
+        settings.extend(self.of_registry.iter().map(|(key, value)| (key.as_str(), value.as_str())));
+        if settings.iter().all(|(key, _)| *key != registry_client::Settings::URL) {
+            return Err("-s avro requires -r <sr_url>".to_owned());
+        }
+        registry_client::Settings::read(&settings)
+            .and_then(RegistryClient::with_settings)
+            .map_err(|error| error.to_string())
     }
 
     pub(crate) fn is_set(&self, name: &str) -> bool {
@@ -91,7 +110,6 @@ pub(crate) fn list() -> String {
 fn unknown(name: &str) -> String {
     const WIKI: &str = "https://github.com/edenhill/librdkafka/wiki";
     match name {
-        _ if name.starts_with("schema.registry.") => NO_AVRO.to_owned(),
         "ssl.truststore.location" => format!(
             "Java TrustStores are not supported, use `ssl.ca.location` and a certificate file instead. See \
              {WIKI}/Using-SSL-with-librdkafka for more information."

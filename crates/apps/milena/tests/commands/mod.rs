@@ -26,6 +26,7 @@ pub(crate) mod ports;
 mod previews;
 mod queues;
 mod records;
+mod schema_commands;
 mod settings;
 mod several_controllers;
 mod shells;

@@ -13,13 +13,13 @@ use rustix::termios::{LocalModes, tcgetattr};
 use crate::commands::node::{Node, milena, signal};
 
 /// A pseudoterminal: the side of the user, and that of the programs.
-struct Terminal {
+pub(super) struct Terminal {
     person: File,
-    program: File,
+    pub(super) program: File,
 }
 
 impl Terminal {
-    fn new() -> Self {
+    pub(super) fn new() -> Self {
         let person = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("the system has terminals");
         grantpt(&person).expect("ours");
         unlockpt(&person).expect("ours");
@@ -37,7 +37,7 @@ impl Terminal {
     }
 
     /// Waits until `text` is on the screen, and returns the screen.
-    fn until(&mut self, text: &str) -> String {
+    pub(super) fn until(&mut self, text: &str) -> String {
         let (mut seen, mut bytes) = (String::new(), [0; 4096]);
         while !seen.contains(text) {
             let count = self.person.read(&mut bytes).expect("somebody draws");

@@ -3,6 +3,7 @@
 mod cells;
 mod columns;
 mod decoded;
+mod encoders;
 mod kcat_envelope;
 mod line;
 mod lines;
@@ -17,10 +18,11 @@ mod skipped;
 mod sources;
 
 pub use columns::Columns;
+pub use encoders::Encoders;
 pub(crate) use line::Line;
 pub use line::LineFormat;
 pub use objects::ObjectFormat;
 pub(crate) use place::Place;
 pub use reading::{Chunk, Form, InputError, read_in_thread};
 pub use rows::RowFormat;
-pub use sources::{Encoded, Input, progress};
+pub use sources::{Encoded, Input, progress, whole_text};

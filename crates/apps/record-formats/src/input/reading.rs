@@ -8,6 +8,7 @@ use std::sync::Arc;
 use tokio::sync::mpsc;
 
 use super::decoded::Source;
+use super::encoders::Encoders;
 use super::line::{Line, LineFormat};
 use super::objects::ObjectFormat;
 use super::place::{Place, Unit};
@@ -73,6 +74,23 @@ impl Chunk {
     /// Whether any of its records has a timestamp of its own.
     pub fn has_timestamps(&self) -> bool {
         matches!(&self.contents, Contents::Parsed(_, records) if records.iter().any(|(_, it)| it.timestamp.is_some()))
+    }
+
+    /// Its records with their schemas, up to the first that does not fit; and the error of that record.
+    pub fn encoded(&self, form: &Form, encoders: &mut Encoders) -> (Self, Option<InputError>) {
+        let (mut records, mut error) = (Vec::new(), None);
+        for (unit, number, record) in self.records(form) {
+            match encoders.encode(record) {
+                Ok(record) => records.push((number, record)),
+                Err(reason) => {
+                    error =
+                        Some(InputError { place: Place { unit, number, file: self.file.clone() }, reason });
+                    break;
+                }
+            }
+        }
+        let unit = if let Contents::Parsed(unit, _) = self.contents { unit } else { Unit::Line };
+        (Self { file: self.file.clone(), contents: Contents::Parsed(unit, records) }, error)
     }
 
     /// Its records in order.

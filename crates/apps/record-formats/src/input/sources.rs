@@ -1,7 +1,7 @@
 //! The inputs of `milena produce`: standard input or files, and the progress bar.
 
 use std::fs::File;
-use std::io::{self, IsTerminal};
+use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -85,6 +85,25 @@ impl Content {
             Self::NotBegun(source) => Ok(decoded::open(source, encoded.encoding)?.text),
         }
     }
+}
+
+/// The whole text of a file, or of standard input for `-`.
+///
+/// # Errors
+/// If it cannot be read, is neither UTF-8 nor UTF-16 with a byte-order mark, or has more than `bytes_max` bytes.
+pub fn whole_text(path: &Path, bytes_max: usize) -> Result<String, Failure> {
+    let wrong = |reason: String| Failure::usage("input", reason).about(path.display());
+    let mut bytes = Vec::new();
+    for source in Input::open(&[path.to_owned()], Encoded::default())?.sources {
+        let text = source.content.text(Encoded::default());
+        text.and_then(|text| text.take(bytes_max as u64 + 1).read_to_end(&mut bytes))
+            .map_err(|error| wrong(error.to_string()))?;
+    }
+    if bytes.len() > bytes_max {
+        return Err(wrong(format!("has more than {bytes_max} bytes")));
+    }
+    let text = String::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
+    text.ok_or_else(|| wrong("has an unknown encoding: save it as UTF-8".to_owned()))
 }
 
 /// A file's text, and its length if that is known.

@@ -4,7 +4,9 @@
 //! format: it gives braces and more letters a meaning, and has other escapes.
 
 use client::consumer::{RecordView, TimestampType};
+use registry_client::{Part, SchemaId};
 
+use super::avro::Avro;
 use super::c_text::{BY_PREFIX, leading_number, split, until_zero};
 use super::json::Json;
 use super::pack::Pack;
@@ -17,6 +19,8 @@ pub struct Decoding {
     pub key: Option<Pack>,
     /// `-s value=`.
     pub value: Option<Pack>,
+    /// `-s avro`, which overrides the letters.
+    pub avro: Avro,
     /// `-Z`: null and empty ones are a word.
     pub shows_nulls: bool,
 }
@@ -67,9 +71,15 @@ impl Format {
         place: Place<'_>,
         record: &RecordView<'_>,
     ) -> Result<(), String> {
-        let write_part = |output: &mut Vec<u8>, part: Option<&[u8]>, pack: &Option<Pack>| {
-            match (part.unwrap_or_default(), pack) {
+        let write_part = |output: &mut Vec<u8>, part: Part, bytes: Option<&[u8]>, pack: &Option<Pack>| {
+            match (bytes.unwrap_or_default(), pack) {
                 ([], _) if decoding.shows_nulls => output.extend_from_slice(b"NULL"),
+                ([_, ..], _) if let Some(decoded) = decoding.avro.decode(place.topic, part, record) => {
+                    let noun = if part == Part::Key { "key" } else { "message" };
+                    let decoded = decoded
+                        .map_err(|reason| format!("Avro/Schema-registry {noun} deserialization: {reason}"))?;
+                    output.extend_from_slice(decoded.json.as_bytes());
+                }
                 (bytes @ [], _) | (bytes, None) => output.extend_from_slice(bytes),
                 (bytes, Some(pack)) => return pack.write(output, bytes),
             }
@@ -78,8 +88,8 @@ impl Format {
         for piece in &self.0 {
             match piece {
                 Piece::Text(text) => output.extend_from_slice(text),
-                Piece::Key => write_part(output, record.key, &decoding.key)?,
-                Piece::Value => write_part(output, record.value, &decoding.value)?,
+                Piece::Key => write_part(output, Part::Key, record.key, &decoding.key)?,
+                Piece::Value => write_part(output, Part::Value, record.value, &decoding.value)?,
                 Piece::Common(format) => {
                     format.write(output, place, record).map_err(|error| error.to_string())?
                 }
@@ -98,7 +108,17 @@ impl Format {
     }
 
     /// Writes a record as an object, and after it the text that the format begins with.
-    pub fn write_json(&self, output: &mut Vec<u8>, broker: i32, place: Place<'_>, record: &RecordView<'_>) {
+    ///
+    /// # Errors
+    /// The first part that is not decoded, and the reason. The object is complete, and has that reason in place of the part.
+    pub fn write_json(
+        &self,
+        output: &mut Vec<u8>,
+        avro: &Avro,
+        broker: i32,
+        place: Place<'_>,
+        record: &RecordView<'_>,
+    ) -> Result<(), (Part, String)> {
         let mut json = Json::new(output);
         json.open(b'{').key("topic").text(place.topic).key("partition").number(place.partition.into());
         json.key("offset").number(record.offset.0);
@@ -119,10 +139,27 @@ impl Format {
             }
             json.close(b']');
         }
-        json.key("key").bytes(record.key).key("payload").bytes(record.value).close(b'}');
+        let mut ended = Ok(());
+        for (part, name, bytes) in [(Part::Key, "key", record.key), (Part::Value, "payload", record.value)] {
+            match avro.decode(place.topic, part, record) {
+                None => _ = json.key(name).bytes(bytes),
+                Some(Ok(decoded)) => {
+                    json.key(name).value(decoded.json.as_bytes());
+                    if let SchemaId::Number(id) = decoded.id {
+                        json.key(&format!("{}_schema_id", part.name())).number(id.into());
+                    }
+                }
+                Some(Err(reason)) => {
+                    json.key(name).bytes(None).key(&format!("{name}_error")).text(&reason);
+                    ended = ended.and(Err((part, reason)));
+                }
+            }
+        }
+        json.close(b'}');
         if let Some(Piece::Text(text)) = self.0.first() {
             output.extend_from_slice(text);
         }
+        ended
     }
 }
 

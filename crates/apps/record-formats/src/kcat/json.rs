@@ -61,7 +61,8 @@ impl<'a> Json<'a> {
         self.close(b'"')
     }
 
-    fn value(&mut self, bytes: &[u8]) -> &mut Self {
+    /// Writes bytes that are JSON already.
+    pub(super) fn value(&mut self, bytes: &[u8]) -> &mut Self {
         if std::mem::replace(&mut self.needs_comma, true) {
             self.output.push(b',');
         }

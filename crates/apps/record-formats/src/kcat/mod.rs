@@ -1,5 +1,6 @@
 //! The formats of kcat: `-f`, `-J`, `-s`, and its delimiters.
 
+pub mod avro;
 pub mod c_text;
 pub mod format;
 pub mod json;

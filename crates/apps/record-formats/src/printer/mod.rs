@@ -1,5 +1,6 @@
 //! Prints the records of `milena consume` on standard output.
 
+mod decoder;
 mod locked;
 mod table;
 
@@ -9,9 +10,12 @@ use std::ops::ControlFlow;
 use client::ClientError;
 use client::consumer::PartitionRecords;
 use record::{BatchHeader, RecordView};
+use registry_client::Part;
+use schemas::json::Quoted;
 use terminal::failure::Failure;
 use types::{Offset, TopicPartition};
 
+pub use self::decoder::{Decoder, Undecoded};
 pub use self::table::Table;
 use crate::record_format::{Place, RecordFormat};
 use crate::record_json;
@@ -67,12 +71,18 @@ pub struct Printer {
     left: u64,
     /// The number of printed records.
     printed: i64,
+    decoder: Option<Decoder>,
 }
 
 impl Printer {
     /// Prints at most `count` records, and only those with this key.
     pub fn new(layout: Layout, key: Option<String>, count: Option<u64>) -> Self {
-        Self { output: output(), layout, key, left: count.unwrap_or(u64::MAX), printed: 0 }
+        Self { output: output(), layout, key, left: count.unwrap_or(u64::MAX), printed: 0, decoder: None }
+    }
+
+    /// With a decoder, the layout and the filter see keys and values as JSON.
+    pub fn with_decoder(self, decoder: Option<Decoder>) -> Self {
+        Self { decoder, ..self }
     }
 
     /// Whether the requested number of records is printed.
@@ -96,10 +106,7 @@ impl Printer {
                 next = record.offset;
                 return ControlFlow::Break(Ok(()));
             }
-            if self.key.as_ref().is_some_and(|key| record.key != Some(key.as_bytes())) {
-                return ControlFlow::Continue(());
-            }
-            match self.write(&records.partition, batch, &record) {
+            match self.write_if_wanted(&records.partition, batch, &record) {
                 Ok(()) => ControlFlow::Continue(()),
                 stopped => ControlFlow::Break(stopped),
             }
@@ -109,6 +116,49 @@ impl Printer {
         }
         self.output.flush().map_err(Stop::Output)?;
         Ok(next)
+    }
+
+    #[inline(always)]
+    fn write_if_wanted(
+        &mut self,
+        partition: &TopicPartition,
+        batch: Option<&BatchHeader>,
+        record: &RecordView<'_>,
+    ) -> Result<(), Stop> {
+        if self.decoder.is_some() {
+            return self.write_decoded(partition, batch, record);
+        }
+        if self.key.as_ref().is_some_and(|key| record.key != Some(key.as_bytes())) {
+            return Ok(());
+        }
+        self.write(partition, batch, record)
+    }
+
+    /// Not inlined, so that the loop over records without schemas stays small.
+    #[inline(never)]
+    fn write_decoded(
+        &mut self,
+        partition: &TopicPartition,
+        batch: Option<&BatchHeader>,
+        record: &RecordView<'_>,
+    ) -> Result<(), Stop> {
+        let mut json =
+            |part| self.decoder.as_mut().map_or(Ok(None), |decoder| decoder.json(partition, part, record));
+        let key = json(Part::Key)?;
+        let is_wanted = |wanted: &String| match &key {
+            Some(json) => json == wanted || *json == Quoted(wanted).to_string(),
+            None => record.key == Some(wanted.as_bytes()),
+        };
+        if !self.key.as_ref().is_none_or(is_wanted) {
+            return Ok(());
+        }
+        let value = json(Part::Value)?;
+        let (key, value) = (key.as_deref().map(str::as_bytes), value.as_deref().map(str::as_bytes));
+        self.write(
+            partition,
+            batch,
+            &RecordView { key: key.or(record.key), value: value.or(record.value), ..*record },
+        )
     }
 
     /// Writes one record into the buffer, and counts it.

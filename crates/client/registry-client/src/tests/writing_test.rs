@@ -11,6 +11,7 @@ const EXAMPLE: &str = include_str!("../../examples/schema_orders.rs");
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_example_of_the_page_writes_and_reads() {
+    assert!(include_str!("../../../../../docs/schema-commands.md").contains(EXAMPLE));
     let registry =
         Scripted::start(|_| found(EXAMPLE.split("r#\"").nth(1).unwrap().split("\"#").next().unwrap(), ""));
     let node = embedded::Milena::builder().start().unwrap();

@@ -1,0 +1,87 @@
+//! `milena produce --schema`: which schemas encode the records.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+use record_formats::input::Encoders;
+use record_formats::registry::failure;
+use registry_client::{JsonStyle, Part, SchemaChoice, SchemaSource};
+use terminal::failure::Failure;
+
+use super::ProduceArguments;
+use crate::registry::{RegistryArguments, subject_and_version};
+
+/// The schemas of keys and values.
+#[derive(Args, Clone, Debug)]
+#[command(next_help_heading = "Schemas", group(clap::ArgGroup::new("any_schema").multiple(true)))]
+pub struct SchemaArguments {
+    /// Encode each value, which is JSON, with the latest schema of the subject TOPIC-value. Another schema is SUBJECT,
+    /// SUBJECT:VERSION, :VERSION or id:NUMBER.
+    #[arg(long, group = "any_schema", value_name = "SCHEMA", num_args = 0..=1, require_equals = true, default_missing_value = "")]
+    pub schema: Option<String>,
+
+    /// The same for keys, with the subject TOPIC-key.
+    #[arg(long, group = "any_schema", value_name = "SCHEMA", num_args = 0..=1, require_equals = true, default_missing_value = "")]
+    pub key_schema: Option<String>,
+
+    /// The Protobuf message of the values [default: the first of the schema].
+    #[arg(long, value_name = "NAME", requires = "schema")]
+    pub message: Option<String>,
+
+    /// The Protobuf message of the keys.
+    #[arg(long, value_name = "NAME", requires = "key_schema")]
+    pub key_message: Option<String>,
+
+    /// Read the JSON encoding of Avro's specification, in which decimals are bytes and unions name their branch.
+    #[arg(long, requires = "any_schema")]
+    pub avro_json: bool,
+
+    #[command(flatten)]
+    pub registry: RegistryArguments,
+}
+
+/// Fetches the schemas; `None` if the command line asks for none.
+pub(super) async fn encoders(arguments: &ProduceArguments) -> Result<Option<Encoders>, Failure> {
+    let (schemas, (topic, files)) = (&arguments.schemas, arguments.places());
+    if schemas.schema.is_none() && schemas.key_schema.is_none() {
+        return Ok(None);
+    }
+    if let Some(file) =
+        files.iter().find(|file| file.extension().is_some_and(|it| it == "avsc" || it == "proto"))
+    {
+        let (file, subject) = (file.display(), Part::Value.subject(topic));
+        return Err(Failure::usage(
+            "input",
+            format!("--schema takes no file; first run: milena schema register {subject} {file}"),
+        ));
+    }
+    let registry = schemas.registry.find(&arguments.cluster, &arguments.settings)?.client()?;
+    let encoder = async |part, typed: &Option<String>, message: &Option<String>| {
+        let Some(typed) = typed else { return Ok(None) };
+        let choice = SchemaChoice { message: message.clone(), ..choice(typed) };
+        match registry.encoder(topic, part, &choice).await.map_err(failure) {
+            Err(failure) if failure.is_not_found() => {
+                Err(failure.with("milena schema register SUBJECT FILE adds a schema"))
+            }
+            encoder => encoder.map(Some),
+        }
+    };
+    Ok(Some(Encoders {
+        key: encoder(Part::Key, &schemas.key_schema, &schemas.key_message).await?,
+        value: encoder(Part::Value, &schemas.schema, &schemas.message).await?,
+        style: if schemas.avro_json { JsonStyle::Avro } else { JsonStyle::Plain },
+        default_key: arguments.key.clone(),
+        typed_columns: (arguments.input.csv && arguments.input.value_column.is_none()).then(BTreeSet::new),
+    }))
+}
+
+fn choice(typed: &str) -> SchemaChoice {
+    if let Some(Ok(id)) = typed.strip_prefix("id:").map(str::parse) {
+        return SchemaSource::Id(id).into();
+    }
+    let (subject, version) = subject_and_version(typed);
+    SchemaChoice {
+        subject: (!subject.is_empty()).then(|| subject.to_owned()),
+        ..SchemaSource::Version(version).into()
+    }
+}

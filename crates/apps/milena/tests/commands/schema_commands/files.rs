@@ -1,0 +1,91 @@
+//! Schema files as people save them, and their imports.
+
+use super::{Site, order};
+
+#[test]
+fn encodings_and_comments_make_no_new_version() {
+    let site = Site::start(&[]);
+    let proto = "syntax = \"proto3\";\r\nmessage A { int32 n = 1; }";
+    for (name, schema) in [("AVRO", &*order("")), ("JSON", r#"{"type":"object"}"#), ("PROTOBUF", proto)] {
+        let text = format!("\u{feff}// Größe\r\n{schema} /* end */\r\n");
+        for content in
+            [schema.into(), text.encode_utf16().flat_map(u16::to_le_bytes).collect(), text.into_bytes()]
+        {
+            site.save("schema.txt", content);
+            assert_eq!(
+                site.done(&format!("schema register {name} schema.txt -o template={{type}}{{version}}")),
+                format!("{name}1\n")
+            );
+        }
+    }
+    let wrong_default = order(r#",{"name":"n","type":"int","default":"a"}"#);
+    for content in ["", "{", r#"{"type":"string"}"#, "message {", &"[".repeat(100_000), &wrong_default] {
+        site.save("wrong", content);
+        site.refused("schema register s wrong", 2, "error[schema]: wrong: ");
+    }
+}
+
+#[test]
+fn imports_of_all_types_become_references() {
+    let site = Site::start(&[]);
+    site.save("app/order.avsc", order(r#",{"name":"price","type":"Money"}"#));
+    site.save(
+        "lib/x/m.avsc",
+        r#"{"type":"record","name":"shop.Money","fields":[{"name":"cents","type":"int"}]}"#,
+    );
+    site.save(
+        "app/order.proto",
+        r#"syntax = "proto3"; import "x/m.proto"; message Order { int32 id = 1; Money price = 2; }"#,
+    );
+    site.save("lib/x/m.proto", r#"syntax = "proto3"; message Money { int32 cents = 1; }"#);
+    site.save("app/order.json", r#"{"properties":{"price":{"$ref":"../lib/x/m.json"}}}"#);
+    site.save("lib/x/m.json", r#"{"properties":{"cents":{"type":"integer"}}}"#);
+    site.save("wrong", r#"{"id":1,"price":{"cents":true}}"#);
+    for (kind, import) in [("avsc", "shop.Money"), ("proto", "x/m.proto"), ("json", "x/m.json")] {
+        let register = format!("schema register {kind}-value app/order.{kind}");
+        site.refused(&register, 2, "--include");
+        for options in ["-I lib --dry-run", "-I lib"] {
+            assert_eq!(
+                site.done(&format!("{register} {options} -o name")),
+                format!("{import}\n{kind}-value\n")
+            );
+        }
+        assert!(site.done(&register).contains("already registered"));
+        assert!(site.done(&format!("schema diff {kind}-value app/order.{kind} -I lib")).contains("the same"));
+        let record = "{\"id\":1,\"price\":{\"cents\":5}}\n";
+        site.produce(&format!("{kind} --schema"), record);
+        site.refused(&format!("produce {kind} --schema wrong"), 2, "cents");
+        site.produce(&format!("{kind} --schema --csv"), "id,price\n1,\"{\"\"cents\"\":5}\"\n");
+        assert_eq!(site.done(&format!("consume {kind} -c 1 -e --decode")), record);
+        site.refused(&format!("schema delete {import}"), 4, &format!("version 1 of {kind}-value refers to"));
+    }
+    site.done("schema register other app/order.proto --reference x/m.proto=x/m.proto:1");
+
+    // The import alone would be accepted.
+    site.done("schema set shop.Money --compatibility none");
+    site.save(
+        "lib/x/m.avsc",
+        r#"{"type":"record","name":"shop.Money","fields":[{"name":"euros","type":"int"}]}"#,
+    );
+    site.refused("schema register avsc-value app/order.avsc -I lib", 4, "euros");
+    assert_eq!(site.done("schema get shop.Money -o template={version}"), "1\n");
+    site.save("lib/x/m.proto", r#"import "order.proto";"#);
+    site.refused("schema register s app/order.proto -I lib", 2, "closes a circle");
+}
+
+#[test]
+fn imports_stay_in_the_context_of_their_subject() {
+    let site = Site::start(&[]);
+    site.save("order.avsc", order(r#",{"name":"size","type":"Size"}"#));
+    site.save("size.avsc", r#"{"type":"enum","name":"shop.Size","symbols":["S"]}"#);
+    for context in [":.lab:", ""] {
+        let outcomes = site
+            .done(&format!("schema register {context}t-value order.avsc -o template={{name}}={{outcome}}"));
+        assert_eq!(outcomes, format!("{context}shop.Size=registered\n{context}t-value=registered\n"));
+        site.refused(
+            &format!("schema delete {context}shop.Size"),
+            4,
+            &format!("of {context}t-value refers to"),
+        );
+    }
+}

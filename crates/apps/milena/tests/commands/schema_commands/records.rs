@@ -1,0 +1,96 @@
+//! Records with schemas in `produce`, `consume` and kcat.
+
+use super::{Site, order};
+use crate::commands::ports;
+use crate::commands::terminal::Terminal;
+
+/// The topic `t` has one record, whose key and value have schemas.
+fn with_a_record() -> Site {
+    let site = Site::start(&[]);
+    site.save("order.avsc", order(r#",{"name":"zip","type":["null","string"],"default":null}"#));
+    site.save("key.avsc", "\"string\"");
+    site.done("schema register t-value order.avsc");
+    site.done("schema register t-key key.avsc");
+    site.produce("t --schema --key-schema -k 7", r#"{"id":7,"zip":"a"}"#);
+    site
+}
+
+#[test]
+fn every_format_sees_json_and_pipes_keep_their_bytes() {
+    let site = with_a_record();
+    assert_eq!(site.done("consume t -e"), "\0\0\0\0\u{1}\u{e}\u{2}\u{2}a\n");
+    site.produce("t --schema=:1 --csv", "id,zip\n8,12\n9,007\n");
+    assert_eq!(site.done("consume t -e --decode --csv"), "id,zip\n7,a\n8,12\n9,007\n");
+    assert_eq!(
+        site.done("consume t -e --decode --avro-json -k 7 -f %k%s"),
+        r#""7"{"id":7,"zip":{"string":"a"}}"#
+    );
+    site.produce("t --schema -Z -K :", "gone:");
+    site.produce("copy --json --schema=id:1", site.done("consume t -e --decode --json"));
+    assert_eq!(site.done("consume copy -e -f %S%s{hex}"), site.done("consume t -e -f %S%s{hex}"));
+
+    site.save("input", "{\"id\":1}\n{\"id\":\"x\"}\n");
+    site.ends("produce new --schema input", 3, "error[no-schema]");
+    site.ends("produce new --schema=t-value input", 2, "the topic new was not created");
+    let told = site.ends(
+        "produce t --schema input",
+        2,
+        "line 2 of input: the value does not fit version 1 of t-value",
+    );
+    assert!(told.err.contains("/id") && told.err.contains("1 record was acknowledged"), "{told:?}");
+}
+
+#[test]
+fn a_record_that_is_not_decoded_is_printed_and_told() {
+    let site = with_a_record();
+    let others = "plain\n\0\0\0\0\u{9}unknown\n\0\0\0\0\u{1}\n";
+    site.produce("t --raw", others);
+    site.ends(
+        &format!(
+            "consume t -e -g g --decode --registry {} -X schema.registry.max.retries=0",
+            ports::reserve()
+        ),
+        6,
+        "error[schema-registry]",
+    );
+    let told = site.ends("consume t -e -g g --decode", 1, "error[not-decoded]: the output has 3 values");
+    assert_eq!(told.out, format!("{{\"id\":7,\"zip\":\"a\"}}\n{others}"));
+    assert!(
+        told.err.contains("offset 2 of t-0 is not decoded: the registry has no schema with the id 9"),
+        "{told:?}"
+    );
+}
+
+#[test]
+fn a_terminal_gets_json_unless_the_registry_is_missing_or_a_format_is_named() {
+    let (site, missing) = (with_a_record(), format!("--registry {}", ports::reserve()));
+    for (options, start) in [("-p 0", '{'), ("--raw", '\0'), ("-f %s\\n", '\0'), (&missing, '\0')] {
+        let mut terminal = Terminal::new();
+        let screen = terminal.program.try_clone().expect("a descriptor");
+        let told = super::run(site.command(&format!("consume t -e {options}")).stdout(screen));
+        assert_eq!((told.code, told.err.as_str()), (Some(0), ""));
+        assert!(terminal.until("\n").starts_with(start), "{options}");
+    }
+}
+
+#[test]
+fn kcat_prints_the_json_encoding_of_avro() {
+    let site = with_a_record();
+    site.produce("t", "plain");
+    let kcat = |options: &str| {
+        let line = format!("kafka kcat -b {} -C -t t -e -r {} {options}", site.node.bootstrap, site.address);
+        super::run(crate::commands::node::milena().args(line.split(' ')))
+    };
+    let told = kcat("-s avro -f %k%S%s");
+    assert!(told.out.starts_with(r#""7"9{"id": 7, "zip": {"string": "a"}}"#), "{told:?}");
+    assert!(
+        told.code == Some(1) && told.err.contains("at offset 1: Avro/Schema-registry message"),
+        "{told:?}"
+    );
+    let told = kcat("-s value=avro -J -E");
+    assert!(
+        told.out.contains(r#""a"}},"value_schema_id":1}"#)
+            && told.out.contains(r#""payload":null,"payload_error""#),
+        "{told:?}"
+    );
+}
