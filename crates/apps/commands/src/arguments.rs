@@ -4,10 +4,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
+use record_formats::duration;
 use terminal::logging::LogArguments;
 use terminal::output::Format;
 
-use super::{duration, fixed_completion};
+use super::fixed_completion;
 
 /// How to reach a cluster.
 #[derive(Args, Clone, Debug)]

@@ -24,7 +24,6 @@ pub mod consume;
 mod controllers;
 pub mod ctx;
 mod delivery_arguments;
-mod duration;
 pub mod feature;
 mod fixed_completion;
 pub mod group;

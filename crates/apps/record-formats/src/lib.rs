@@ -10,7 +10,8 @@
 //! | [`printer`], [`record_format`], [`record_json`] | `milena consume`: from a poll to standard output |
 //! | [`registry`] | the errors of a schema registry |
 //! | [`spreadsheet`] | cells of CSV files that no spreadsheet runs |
-//! | [`datetime`] | times in records and in options |
+//! | [`datetime`], [`duration`] | times in records and in options |
+//! | [`json_parts`] | the fields of JSON with their exact texts |
 //! | [`kcat`], [`kafka`] | the formats of kcat, and those of Kafka's console producer and console consumer |
 //! | [`filter`], [`text_search`] | the search of the console |
 //!
@@ -20,9 +21,11 @@
 #![warn(clippy::print_stderr)]
 
 pub mod datetime;
+pub mod duration;
 mod fetched;
 pub mod filter;
 pub mod input;
+pub mod json_parts;
 pub mod kafka;
 pub mod kcat;
 pub mod printer;

@@ -13,6 +13,7 @@ use terminal::output::suggest::{nearest, or_nearest};
 use types::base64;
 
 use crate::datetime;
+use crate::json_parts::{each_field, on_one_line, take};
 
 /// A record with its position.
 #[derive(Debug, Serialize)]
@@ -174,60 +175,6 @@ pub(crate) fn fields(text: &[u8]) -> Result<Fields, String> {
     Ok(fields)
 }
 
-/// Calls `read` with the name of each field and the text after it, from which `read` takes the value.
-pub(crate) fn each_field(
-    text: &[u8],
-    mut read: impl FnMut(&str, &mut &[u8]) -> Result<(), String>,
-) -> Result<(), String> {
-    let mut rest = text;
-    let mut sign = next_sign(&mut rest);
-    if sign != Some(b'{') {
-        return Err("expected an object, such as {\"key\":\"k\",\"value\":\"v\"}".to_owned());
-    }
-    if rest.trim_ascii_start().starts_with(b"}") {
-        next_sign(&mut rest);
-    } else {
-        while sign != Some(b'}') {
-            let (name, _) = take::<String>(&mut rest)?;
-            if next_sign(&mut rest) != Some(b':') {
-                return Err(format!("expected `:` after \"{name}\""));
-            }
-            read(&name, &mut rest)?;
-            sign = next_sign(&mut rest);
-            if !matches!(sign, Some(b',' | b'}')) {
-                return Err(format!("expected `,` or `}}` after the value of \"{name}\""));
-            }
-        }
-    }
-    match rest.trim_ascii() {
-        [] => Ok(()),
-        more => Err(format!("expected nothing after the object, found {:?}", String::from_utf8_lossy(more))),
-    }
-}
-
-fn next_sign(rest: &mut &[u8]) -> Option<u8> {
-    let (sign, after) = rest.trim_ascii_start().split_first()?;
-    *rest = after;
-    Some(*sign)
-}
-
-/// Parses the next value, and returns it with its text.
-pub(crate) fn take<'a, T: Deserialize<'a>>(rest: &mut &'a [u8]) -> Result<(T, &'a [u8]), String> {
-    let text = *rest;
-    let mut values = serde_json::Deserializer::from_slice(text).into_iter::<T>();
-    let value = values.next().ok_or("the object has no end")?.map_err(|error| reason(&error))?;
-    let (text, after) = text.split_at(values.byte_offset());
-    *rest = after;
-    Ok((value, text))
-}
-
-/// Without the position, which is that in a part of the input.
-fn reason(error: &serde_json::Error) -> String {
-    let text = error.to_string();
-    let reason = text.rsplit_once(" at line ").map_or(text.as_str(), |(reason, _)| reason);
-    if error.is_syntax() { format!("invalid JSON: {reason}") } else { reason.to_owned() }
-}
-
 /// The bytes of a value: the content of a string, or the JSON text of any other value.
 pub(crate) fn bytes_of(rest: &mut &[u8]) -> Result<Option<Vec<u8>>, String> {
     match rest.trim_ascii_start() {
@@ -235,22 +182,6 @@ pub(crate) fn bytes_of(rest: &mut &[u8]) -> Result<Option<Vec<u8>>, String> {
         [b'n', ..] => take::<()>(rest).map(|_| None),
         _ => Ok(Some(on_one_line(take::<IgnoredAny>(rest)?.1))),
     }
-}
-
-/// JSON without the whitespace between its parts.
-pub(crate) fn on_one_line(json: &[u8]) -> Vec<u8> {
-    let (mut is_text, mut is_escaped) = (false, false);
-    let is_kept = |byte: &u8| {
-        let is_kept = is_text || !byte.is_ascii_whitespace();
-        match byte {
-            _ if is_escaped => is_escaped = false,
-            b'\\' => is_escaped = true,
-            b'"' => is_text = !is_text,
-            _ => {}
-        }
-        is_kept
-    };
-    json.iter().copied().filter(is_kept).collect()
 }
 
 /// A key or a value, as text or in Base64.

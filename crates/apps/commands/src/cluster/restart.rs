@@ -7,6 +7,7 @@ use clap::Args;
 use client::admin::Admin;
 use connection::connect_tcp;
 use io::Blocking;
+use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::log_output;
 use terminal::output::{Report, Value, View};
@@ -19,7 +20,7 @@ use super::cluster_state::{ClusterState, NodeAddress};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::connect::with_short_timeouts;
-use crate::{completion, duration, missing};
+use crate::{completion, missing};
 
 /// How often the cluster is asked while the command waits.
 const INTERVAL: Duration = Duration::from_millis(500);

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use config::{ConfigError, KnownKey, Measure, Properties};
+use record_formats::duration;
 use terminal::output::{Value, words};
 use types::ColdCollect;
 
-use crate::{duration, key_value};
+use crate::key_value;
 
 /// The units of all keys, in a map: there are hundreds of keys, and a cluster may have thousands of topics.
 static MEASURES: LazyLock<BTreeMap<&str, Measure>> = LazyLock::new(|| {

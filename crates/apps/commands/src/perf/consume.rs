@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use client::consumer::{Consumer, ConsumerConfig, OffsetReset};
+use record_formats::duration;
 use terminal::failure::{Failure, FailureClass};
 use terminal::logging;
 use terminal::output::words;
@@ -15,7 +16,7 @@ use types::{ColdCollect, Offset, TopicPartition};
 use super::figures::{Figures, Stopwatch};
 use super::partitions;
 use crate::arguments::AskArguments;
-use crate::{completion, connect, duration};
+use crate::{completion, connect};
 
 #[derive(Args, Clone, Debug)]
 pub struct ConsumeArguments {

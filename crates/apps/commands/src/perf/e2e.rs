@@ -8,6 +8,7 @@ use client::ClientError;
 use client::admin::Admin;
 use client::consumer::{Consumer, ConsumerConfig};
 use client::producer::{Producer, ProducerConfig, ProducerRecord};
+use record_formats::duration;
 use terminal::failure::{Failure, FailureClass};
 use terminal::logging;
 use tokio::time::{Instant, timeout};
@@ -18,7 +19,7 @@ use super::partitions;
 use super::payload::Payloads;
 use crate::arguments::ChangeArguments;
 use crate::delivery_arguments::DeliveryArguments;
-use crate::{completion, connect, duration, rights};
+use crate::{completion, connect, rights};
 
 #[derive(Args, Clone, Debug)]
 pub struct E2eArguments {

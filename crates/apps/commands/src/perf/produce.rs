@@ -7,6 +7,7 @@ use client::ClientError;
 use client::admin::Admin;
 use client::producer::{Delivery, Producer, ProducerConfig, ProducerRecord};
 use io::Task;
+use record_formats::duration;
 use record_formats::sending::UnderWay;
 use terminal::failure::Failure;
 use terminal::logging;
@@ -17,7 +18,7 @@ use super::figures::{Latencies, Stopwatch};
 use super::payload::Payloads;
 use crate::arguments::ChangeArguments;
 use crate::delivery_arguments::DeliveryArguments;
-use crate::{completion, connect, duration, missing};
+use crate::{completion, connect, missing};
 
 #[derive(Args, Clone, Debug)]
 pub struct ProduceArguments {

@@ -5,13 +5,14 @@ use std::time::Duration;
 use clap::Args;
 use connection::hanging::{OpenTransaction, hanging};
 use io::Clock;
+use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use types::TopicPartition;
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::{completion, duration, missing, patterns};
+use crate::{completion, missing, patterns};
 
 const COLUMNS: &[Column] = &[
     column("PARTITION", "name"),

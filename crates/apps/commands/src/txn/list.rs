@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use clap::Args;
 use client::admin::TransactionsFilter;
+use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use types::ColdSort;
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::{by_broker, duration, patterns};
+use crate::{by_broker, patterns};
 
 const COLUMNS: &[Column] = &[
     column("NAME", "name"),

@@ -5,7 +5,8 @@ use std::fmt;
 use serde::Deserialize;
 use serde::de::{Deserializer, IgnoredAny, Visitor};
 
-use crate::record_json::{self, Fields, RecordToProduce, each_field, take};
+use crate::json_parts::{each_field, take};
+use crate::record_json::{self, Fields, RecordToProduce};
 
 /// The fields that tell where kcat has read the record. They are ignored.
 const ORIGIN: [&str; 5] = ["topic", "partition", "offset", "tstype", "broker"];

@@ -99,7 +99,7 @@ impl Meaning {
 fn value(object: &[u8], columns: &Columns) -> Result<Line<'static>, String> {
     let (names, cells): (Vec<_>, Vec<_>) = record_json::fields(object)?.into_iter().unzip();
     let cells = columns.find(|name| Ok(cells[columns::position(&names, name)?].clone()))?;
-    cells.record(|| Ok(record_json::on_one_line(object)))
+    cells.record(|| Ok(crate::json_parts::on_one_line(object)))
 }
 
 /// Finds the objects byte by byte, because an array may be larger than the memory.

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args};
 use client::admin::Admin;
-use record_formats::datetime;
+use record_formats::{datetime, duration};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, View, column};
 use types::{ColdCollect, ErrorCode, PartitionIndex, TopicPartition};
@@ -28,7 +28,7 @@ use self::target::Target;
 use crate::any_group::Group;
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
-use crate::{completion, duration};
+use crate::completion;
 
 const COLUMNS: &[Column] = &[
     column("GROUP", "group"),

@@ -1,4 +1,4 @@
-//! Durations on the command line.
+//! Durations on the command line and in URLs.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use client::settings::iso_duration;
 ///
 /// # Errors
 /// Describes the expected form.
-pub(crate) fn parse(text: &str) -> Result<Duration, String> {
+pub fn parse(text: &str) -> Result<Duration, String> {
     let expected = || format!("expected a duration such as 500ms, 90s, 1h30m, 3 days or PT2H, not {text:?}");
     let text = text.trim();
     if let Ok(millis) = text.parse() {

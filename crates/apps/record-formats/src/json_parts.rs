@@ -1,0 +1,145 @@
+//! Takes JSON apart without building a tree, so that a value keeps its exact text. Each `take` function reads from the front of `rest`,
+//! and leaves what follows there. Errors are sentences for the user.
+
+use std::borrow::Cow;
+
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+
+/// Gets the name of a field and the text after it, and takes the value from that text.
+type ReadField<'r, 'a> = &'r mut dyn FnMut(&str, &mut &'a [u8]) -> Result<(), String>;
+
+/// Takes an item of an array.
+type ReadItem<'r, 'a> = &'r mut dyn FnMut(&mut &'a [u8]) -> Result<(), String>;
+
+/// [`take_fields`] for a text that is one object.
+///
+/// # Errors
+/// Also if anything follows the object.
+pub fn each_field<'a>(
+    mut text: &'a [u8],
+    mut read: impl FnMut(&str, &mut &'a [u8]) -> Result<(), String>,
+) -> Result<(), String> {
+    take_fields(&mut text, &mut read)?;
+    match text.trim_ascii() {
+        [] => Ok(()),
+        more => Err(format!("expected nothing after the object, found {:?}", String::from_utf8_lossy(more))),
+    }
+}
+
+/// Calls `read` with the name of each field and the text after it, from which `read` takes the value.
+///
+/// # Errors
+/// If no object comes next, or `read` fails.
+pub fn take_fields<'a>(rest: &mut &'a [u8], read: ReadField<'_, 'a>) -> Result<(), String> {
+    if next_sign(rest) != Some(b'{') {
+        return Err("expected an object, such as {\"key\":\"k\",\"value\":\"v\"}".to_owned());
+    }
+    if let Some(after) = rest.trim_ascii_start().strip_prefix(b"}") {
+        *rest = after;
+        return Ok(());
+    }
+    loop {
+        // Only a name with escapes needs a copy.
+        let name: Cow<'_, str> = match take::<&str>(rest) {
+            Ok((name, _)) => name.into(),
+            Err(_) => take::<String>(rest)?.0.into(),
+        };
+        if next_sign(rest) != Some(b':') {
+            return Err(format!("expected `:` after \"{name}\""));
+        }
+        read(&name, rest)?;
+        match next_sign(rest) {
+            Some(b',') => {}
+            Some(b'}') => return Ok(()),
+            _ => return Err(format!("expected `,` or `}}` after the value of \"{name}\"")),
+        }
+    }
+}
+
+/// Lets `read` take each item of an array.
+///
+/// # Errors
+/// If no array comes next, or `read` fails.
+pub fn take_items<'a>(rest: &mut &'a [u8], read: ReadItem<'_, 'a>) -> Result<(), String> {
+    if next_sign(rest) != Some(b'[') {
+        return Err("expected an array".to_owned());
+    }
+    if let Some(after) = rest.trim_ascii_start().strip_prefix(b"]") {
+        *rest = after;
+        return Ok(());
+    }
+    loop {
+        read(rest)?;
+        match next_sign(rest) {
+            Some(b',') => {}
+            Some(b']') => return Ok(()),
+            _ => return Err("expected `,` or `]` after an item".to_owned()),
+        }
+    }
+}
+
+/// The text of the next value, at any depth.
+///
+/// # Errors
+/// If it is not JSON in UTF-8.
+pub fn take_raw<'a>(rest: &mut &'a [u8]) -> Result<&'a str, String> {
+    let (_, text) = take::<IgnoredAny>(rest)?;
+    str::from_utf8(text.trim_ascii_start()).map_err(|_| "invalid JSON: it is not UTF-8".to_owned())
+}
+
+/// The content of a string that [`take_raw`] has returned.
+///
+/// # Errors
+/// If the value is not a string.
+pub fn text_of(json: &str) -> Result<Cow<'_, str>, String> {
+    match json.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+        Some(text) if !text.contains('\\') => Ok(text.into()),
+        _ => Ok(take::<String>(&mut json.as_bytes())?.0.into()),
+    }
+}
+
+fn next_sign(rest: &mut &[u8]) -> Option<u8> {
+    let (sign, after) = rest.trim_ascii_start().split_first()?;
+    *rest = after;
+    Some(*sign)
+}
+
+/// Parses the next value, and returns it with its text.
+pub(crate) fn take<'a, T: Deserialize<'a>>(rest: &mut &'a [u8]) -> Result<(T, &'a [u8]), String> {
+    let text = *rest;
+    let mut values = serde_json::Deserializer::from_slice(text).into_iter::<T>();
+    let value = values.next().ok_or("the object has no end")?.map_err(|error| reason(&error))?;
+    let (text, after) = text.split_at(values.byte_offset());
+    *rest = after;
+    Ok((value, text))
+}
+
+/// Without the position, which is that in a part of the input.
+fn reason(error: &serde_json::Error) -> String {
+    let text = error.to_string();
+    let reason = text.rsplit_once(" at line ").map_or(text.as_str(), |(reason, _)| reason);
+    if error.is_syntax() { format!("invalid JSON: {reason}") } else { reason.to_owned() }
+}
+
+/// JSON without the whitespace between its parts.
+pub fn on_one_line(json: &[u8]) -> Vec<u8> {
+    // The search for a single byte is many times faster than the loop below.
+    if !b" \n\r\t".iter().any(|space| json.contains(space)) {
+        return json.to_vec();
+    }
+    let (mut is_text, mut is_escaped) = (false, false);
+    let is_kept = |byte: &u8| {
+        let is_kept = is_text || !byte.is_ascii_whitespace();
+        match byte {
+            _ if is_escaped => is_escaped = false,
+            b'\\' => is_escaped = true,
+            b'"' => is_text = !is_text,
+            _ => {}
+        }
+        is_kept
+    };
+    let mut line = json.to_vec();
+    line.retain(is_kept);
+    line
+}
