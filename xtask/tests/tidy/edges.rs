@@ -237,6 +237,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         7,
         &["types", "config", "io", "client", "registry-client", "terminal", "connection", "record-formats"],
     ),
+    ("gateway", 7, &["types", "io", "web-api", "client", "registry-client", "connection", "record-formats"]),
     (
         "registry-service",
         7,
@@ -265,6 +266,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "web-console",
             "web-api",
             "registry-service",
+            "gateway",
             "internal-records",
             "connection",
             "record-formats",

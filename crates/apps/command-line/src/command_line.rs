@@ -66,6 +66,8 @@ pub enum Command {
     Console(ConsoleArguments),
     /// Serve a schema registry with Confluent's REST API, for any Kafka cluster
     Registry(ServiceArguments),
+    /// Serve an HTTP API for records, and Confluent's REST v2 and v3, for any Kafka cluster
+    Rest(ServiceArguments),
     /// Topics and their partitions
     Topic {
         /// The verb.

@@ -59,6 +59,10 @@ pub struct StartArguments {
     #[arg(long, help_heading = "Node")]
     pub registry: bool,
 
+    /// Serve the HTTP API at 127.0.0.1:8082, or where milena.rest.listener says.
+    #[arg(long, help_heading = "Node")]
+    pub rest: bool,
+
     /// Stop when the process that started the node ends, however it ends: for tests.
     #[arg(long, help_heading = "Node")]
     pub end_with_parent: bool,

@@ -19,6 +19,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Consume(arguments) => consume::consume(&arguments),
         Command::Why { verb } => why::perform(&verb, &Caller::Shell),
         Command::Registry(arguments) => http::serve_alone(&http::registry::KIND, &arguments),
+        Command::Rest(arguments) => http::serve_alone(&http::rest::KIND, &arguments),
         Command::Topic { verb } => topic::perform(&verb, &Caller::Shell),
         Command::Group { verb } => group::perform(&verb, &Caller::Shell),
         Command::Txn { verb } => txn::perform(&verb, &Caller::Shell),

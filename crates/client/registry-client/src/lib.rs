@@ -35,7 +35,7 @@ pub use encoding::{Encoder, SchemaChoice, SchemaSource};
 pub use entities::{Reference, Registered, SchemaText, Version};
 pub use error::RegistryError;
 pub use login::Login;
-pub use naming::{Part, SubjectStrategy, in_context_of};
+pub use naming::{Part, SubjectStrategy, id_text, in_context_of};
 pub use references::ReferencedTexts;
 pub use schemas::avro::JsonStyle;
 pub use schemas::payload::SchemaId;

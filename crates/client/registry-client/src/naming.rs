@@ -77,7 +77,7 @@ pub fn in_context_of(parent: &str, subject: &str) -> String {
 }
 
 /// The number, or the GUID in the usual form of a UUID.
-pub(crate) fn id_text(id: SchemaId) -> String {
+pub fn id_text(id: SchemaId) -> String {
     match id {
         SchemaId::Number(number) => number.to_string(),
         SchemaId::Guid(bytes) => {

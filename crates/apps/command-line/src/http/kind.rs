@@ -56,7 +56,6 @@ pub(crate) struct Serving {
     pub host: String,
     pub port: u16,
     /// The schema registry of the same node.
-    #[expect(dead_code, reason = "the HTTP API reads it")]
     pub registry_url: Option<String>,
     /// Returns when the service has to stop.
     pub stop: BoxFuture<'static, ()>,

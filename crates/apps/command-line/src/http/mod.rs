@@ -7,13 +7,14 @@
 //! | `file` | the properties file of a service |
 //! | `service` | a service from its settings to its end |
 //! | `of_node`, `alone` | the services of `milena start`, and a service as a command |
-//! | `registry` | the schema registry |
+//! | `registry`, `rest` | the schema registry, and the HTTP API |
 
 pub(crate) mod alone;
 mod file;
 mod kind;
 mod of_node;
 pub(crate) mod registry;
+pub(crate) mod rest;
 mod service;
 pub(crate) mod sockets;
 pub(crate) mod way_in;
@@ -22,4 +23,4 @@ pub(crate) use self::alone::serve_alone;
 pub(crate) use self::of_node::NodeServices;
 
 /// The services of a node, in the order of their start. A service may use those before it.
-static KINDS: &[&kind::Kind] = &[&registry::KIND];
+static KINDS: &[&kind::Kind] = &[&registry::KIND, &rest::KIND];

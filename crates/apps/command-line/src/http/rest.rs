@@ -1,0 +1,29 @@
+//! The HTTP API: `milena rest`, and `milena start --rest`.
+
+use config::Properties;
+use gateway::{Settings, Setup};
+
+use super::kind::{Kind, Serving, Start};
+
+pub(crate) static KIND: Kind = Kind {
+    name: "rest",
+    title: "the HTTP API",
+    logger: "gateway",
+    default_port: 8082,
+    client_prefixes: &["", "client."],
+    of_node: |config, arguments| (&config.rest, arguments.rest),
+    knows: Settings::knows,
+    prepare,
+};
+
+fn prepare(file: &Properties, _client: &[(String, String)]) -> Result<Start, String> {
+    let mut settings = Settings::read(&file.iter().collect::<Vec<_>>())?;
+    let has_host_name = file.get("host.name").is_some_and(|name| !name.trim().is_empty());
+    Ok(Box::new(move |Serving { sockets, http, logins, host, port, registry_url, stop, .. }| {
+        if has_host_name {
+            settings
+                .advertise(format!("{}://{host}:{port}", if http.tls.is_some() { "https" } else { "http" }));
+        }
+        Box::pin(gateway::serve(Setup { settings, http, sockets, logins, registry_url }, stop))
+    }))
+}

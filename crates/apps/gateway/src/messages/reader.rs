@@ -1,0 +1,180 @@
+//! Reads a topic from a cursor.
+//!
+//! *Invariant:* the cursor moves only past records that are in the output, past offsets without a record, or with a notice `gap`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::admin::OffsetSpec;
+use client::consumer::{IsolationLevel, PartitionRecords};
+use client::{ClientError, ErrorCode, TopicMetadata};
+use tokio::time::{Instant, timeout_at};
+use types::{ColdCollect, Offset};
+
+use super::cursor::Cursor;
+use super::fetcher::{Fetched, Fetcher};
+use super::options::{Options, Wait};
+use super::output::Output;
+use super::start::{self, Offsets, Selection};
+use super::tail::{Subscription, Tails};
+use crate::error::{Code, Result};
+use crate::json::object;
+use crate::polled::Polled;
+use crate::user::User;
+
+/// A response with an end fails if records that exist do not arrive for this time.
+const STALL_TIME: Duration = Duration::from_secs(60);
+
+pub(super) struct Reader {
+    user: User,
+    options: Options,
+    topic: Arc<TopicMetadata>,
+    cursor: Cursor,
+    /// The ends at the time of the request; empty for a response without an end.
+    ends: Offsets,
+    /// The number of records in the output.
+    count: usize,
+    /// A reader has its own fetcher or a tail, or neither before its next fetch.
+    own: Option<Box<Fetcher>>,
+    tail: Option<Subscription>,
+}
+
+impl Reader {
+    pub(super) async fn open(user: User, topic: Arc<TopicMetadata>, options: Options) -> Result<Self> {
+        let admin = user.login.admin();
+        let cursor = start::cursor(admin, &topic, &options).await?;
+        let ends = match options.wait {
+            Wait::Forever => Offsets::new(),
+            Wait::UpTo(_) => {
+                Selection::of(&topic, &options)?.offsets(admin, OffsetSpec::Latest, options.isolation).await?
+            }
+        };
+        Ok(Self { user, options, topic, cursor, ends, count: 0, own: None, tail: None })
+    }
+
+    pub(super) async fn run(mut self, output: &mut Output) -> Result<()> {
+        output.start(&self.cursor);
+        self.adopt(self.topic.clone(), output)?;
+        if self.ends.iter().any(|(index, end)| self.cursor.next[index] > *end) {
+            self.skip_gaps(None, output).await?;
+        }
+        let began = Instant::now();
+        while !self.is_full() {
+            output.flush().await?;
+            let is_behind = self.ends.iter().any(|(index, end)| self.cursor.next[index] < *end);
+            let deadline = match self.options.wait {
+                Wait::UpTo(wait) if !is_behind && (self.count > 0 || began.elapsed() >= wait) => break,
+                Wait::UpTo(wait) if !is_behind => began + wait,
+                _ => Instant::now() + STALL_TIME,
+            };
+            match timeout_at(deadline, self.fetch()).await {
+                Ok(Fetched::Records(records)) => self.write(records, output).await?,
+                Ok(Fetched::Changed(topic)) => {
+                    if topic.id != self.topic.id {
+                        self.ends.clear();
+                    }
+                    self.adopt(topic, output)?;
+                }
+                Ok(Fetched::Failed(error)) => self.skip_gaps(Some(error), output).await?,
+                Err(_) if is_behind => {
+                    return Err(Code::Retriable.because("a partition has records that no broker sends"));
+                }
+                Err(_) | Ok(Fetched::Quiet) => {}
+            }
+        }
+        output.notice("end", &object! { "next": self.cursor.to_string() }, Some(&self.cursor));
+        Ok(())
+    }
+
+    fn is_full(&self) -> bool {
+        Some(self.count) == self.options.limit
+    }
+
+    /// Waits for anything but `Quiet`. The future can be dropped without losing records.
+    async fn fetch(&mut self) -> Fetched {
+        loop {
+            if let Some(tail) = &mut self.tail
+                && let Ok(fetched) = tail.recv().await
+            {
+                return Fetched::clone(&fetched);
+            }
+            if let Some(own) = &mut self.own {
+                match own.next().await {
+                    Fetched::Quiet => {}
+                    fetched => return fetched,
+                }
+            }
+            let Self { user, topic, cursor, options: Options { isolation, .. }, .. } = self;
+            self.tail = Tails::join(user, (topic.name.clone(), *isolation), cursor, self.own.take());
+            self.own =
+                self.tail.is_none().then(|| Box::new(Fetcher::new(user, topic.clone(), cursor, *isolation)));
+        }
+    }
+
+    #[io::boxed]
+    async fn write(&mut self, mut records: PartitionRecords, output: &mut Output) -> Result<()> {
+        let index = records.partition.partition;
+        while records.position < records.next_position {
+            for record in Polled::take_first(&mut records)? {
+                let json = output.json(&record).await?;
+                self.cursor.next.insert(index, record.offset.plus(1));
+                output.record(&json, Some(&self.cursor)).await?;
+                self.count += 1;
+                if self.is_full() {
+                    return Ok(());
+                }
+            }
+        }
+        self.cursor.next.insert(index, records.next_position);
+        Ok(())
+    }
+
+    /// Fits the cursor to the topic. Partitions that are new to the cursor begin at 0, so that removed records are told.
+    fn adopt(&mut self, topic: Arc<TopicMetadata>, output: &mut Output) -> Result<()> {
+        let is_same = topic.id == self.cursor.topic_id;
+        let known = |index| self.cursor.next.get(&index).copied().filter(|_| is_same).unwrap_or(Offset(0));
+        let next =
+            Selection::of(&topic, &self.options)?.0.into_iter().map(|it| (it.partition, known(it.partition)));
+        self.cursor = Cursor { topic_id: topic.id, next: next.cold_collect() };
+        (self.topic, self.own, self.tail) = (topic, None, None);
+        if !is_same {
+            output.notice("gap", &object! { "reason": "recreated" }, Some(&self.cursor));
+        }
+        Ok(())
+    }
+
+    /// Moves the cursor into the logs, and tells each move. Returns `error` if it is about anything else.
+    #[io::boxed]
+    async fn skip_gaps(&mut self, error: Option<ClientError>, output: &mut Output) -> Result<()> {
+        let diverged = match error {
+            Some(ClientError::LogTruncated { partition, diverges_at, .. }) => Some((partition, diverges_at)),
+            Some(error) if error.code() != Some(ErrorCode::OffsetOutOfRange) => return Err(error.into()),
+            _ => None,
+        };
+        (self.own, self.tail) = (None, None);
+        let selection = Selection::of(&self.topic, &self.options)?;
+        let offsets =
+            |spec| selection.offsets(self.user.login.admin(), spec, IsolationLevel::ReadUncommitted);
+        let (starts, ends) = (offsets(OffsetSpec::Earliest).await?, offsets(OffsetSpec::Latest).await?);
+        let before = self.cursor.clone();
+        for partition in &selection.0 {
+            let index = partition.partition;
+            let (from, start, end) = (before.next[&index], starts[&index], ends[&index]);
+            let valid = diverged.as_ref().filter(|(name, _)| *name == partition.to_string());
+            let to = valid.map_or(from, |(_, until)| until.unwrap_or(start)).min(end).max(start);
+            self.ends.entry(index).and_modify(|old| *old = end.min(*old));
+            if to != from {
+                self.cursor.next.insert(index, to);
+                let reason = if to > from { "removed" } else { "truncated" };
+                let gap = object! { "reason": reason, "partition": index, "from": from, "to": to };
+                output.notice("gap", &gap, Some(&self.cursor));
+                output.flush().await?;
+            }
+        }
+        if self.cursor == before {
+            // Brokers disagree for a moment. Without a pause, the reader would ask them in a tight loop.
+            tokio::time::sleep(self.user.login.client().config().retry_backoff).await;
+        }
+        Ok(())
+    }
+}

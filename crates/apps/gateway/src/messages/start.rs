@@ -1,0 +1,65 @@
+//! Finds the offsets at which a reader begins and ends.
+
+use std::collections::BTreeMap;
+
+use client::TopicMetadata;
+use client::admin::{Admin, OffsetSpec};
+use client::consumer::IsolationLevel;
+use types::{ColdCollect, Offset, PartitionIndex, TopicPartition};
+
+use super::cursor::{Cursor, PARTITIONS_MAX};
+use super::options::{Options, Start};
+use crate::error::{Code, Result};
+use crate::lookup;
+
+pub(super) type Offsets = BTreeMap<PartitionIndex, Offset>;
+
+/// The partitions of a topic that a request reads.
+pub(super) struct Selection(pub(super) Vec<TopicPartition>);
+
+impl Selection {
+    pub(super) fn of(topic: &TopicMetadata, options: &Options) -> Result<Self> {
+        let named = &options.partitions;
+        if let Some(missing) = named.iter().find(|index| topic.partition(**index).is_none()) {
+            return Err(lookup::no_partition(&topic.name, missing.0));
+        }
+        let wanted = topic.partitions.iter().filter(|it| named.is_empty() || named.contains(&it.index));
+        match wanted.map(|it| TopicPartition::new(topic.name.clone(), it.index)).collect::<Vec<_>>() {
+            all if all.len() <= PARTITIONS_MAX => Ok(Self(all)),
+            _ => Err(Code::BadRequest
+                .because(format!("choose at most {PARTITIONS_MAX} partitions with ?partition="))),
+        }
+    }
+
+    #[io::boxed]
+    pub(super) async fn offsets(
+        &self,
+        admin: &Admin,
+        spec: OffsetSpec,
+        isolation: IsolationLevel,
+    ) -> Result<Offsets> {
+        let offsets = lookup::offsets(admin, &self.0, spec, isolation).await?;
+        Ok(offsets.into_iter().map(|(of, offset)| (of.partition, offset)).cold_collect())
+    }
+}
+
+/// The first cursor of a request. That of the client is taken as it is.
+pub(super) async fn cursor(admin: &Admin, topic: &TopicMetadata, options: &Options) -> Result<Cursor> {
+    let selection = Selection::of(topic, options)?;
+    let offsets = |spec| selection.offsets(admin, spec, options.isolation);
+    let mut next = match &options.start {
+        Start::After(cursor) => return Ok(cursor.clone()),
+        Start::Earliest => offsets(OffsetSpec::Earliest).await?,
+        _ => offsets(OffsetSpec::Latest).await?,
+    };
+    match options.start {
+        Start::At(offset) => next.values_mut().for_each(|end| *end = offset.min(*end)),
+        Start::Last(count) => {
+            let starts = offsets(OffsetSpec::Earliest).await?;
+            next.iter_mut().for_each(|(index, end)| *end = Offset(end.0 - count).max(starts[index]));
+        }
+        Start::Time(ms) => next.extend(offsets(OffsetSpec::Timestamp(ms)).await?),
+        Start::Earliest | Start::Latest | Start::After(_) => {}
+    }
+    Ok(Cursor { topic_id: topic.id, next })
+}

@@ -1,0 +1,154 @@
+//! Runs the HTTP API, and brings each request to its handler.
+
+use std::net::TcpListener;
+use std::sync::Arc;
+use std::time::Duration;
+
+use connection::logins::Logins;
+use io::BoxFuture;
+use registry_client::RegistryClient;
+use tokio::sync::{Semaphore, watch};
+use web_api::{Refusal, Request, Response, Routes, Service};
+
+use crate::call::{Answer, Call, JSON, V2_JSON};
+use crate::error::{ApiError, Code};
+use crate::routes::{self, Api, Route};
+use crate::settings::Settings;
+use crate::user::{Common, User};
+use crate::{openapi, v3};
+
+/// How long consumers may take at a stop to commit and to leave their groups.
+const LEAVE_TIME: Duration = Duration::from_secs(5);
+
+/// What the HTTP API runs with.
+pub struct Setup {
+    /// The settings of the routes.
+    pub settings: Settings,
+    /// The settings of the server.
+    pub http: web_api::Settings,
+    /// The sockets on which it listens.
+    pub sockets: Vec<TcpListener>,
+    /// The way to the cluster.
+    pub logins: Logins,
+    /// The schema registry of the same node. `schema.registry.url` replaces it.
+    pub registry_url: Option<String>,
+}
+
+struct Gateway {
+    common: Arc<Common>,
+    logins: Logins,
+    routes: Routes<(Api, &'static Route)>,
+}
+
+/// Serves until `stop` returns, and then closes the consumers.
+///
+/// # Errors
+/// If the settings for the schema registry cannot be used, or the system fails.
+#[io::boxed]
+pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), String> {
+    let registry = registry(&setup)?;
+    let Setup { settings, mut http, sockets, logins, .. } = setup;
+    let advertised =
+        settings.advertised_url.as_deref().and_then(|url| url.split('/').nth(2)?.split(':').next());
+    http.host_names.extend(advertised.map(str::to_owned));
+    let routes = Routes::new(
+        routes::enabled(&settings).map(|(api, route)| (route.method(), route.path(), (api, route))),
+    );
+    let common = Arc::new(Common {
+        entropy: io::Entropy::from_system().map_err(|error| error.to_string())?,
+        has_logins: logins.everybody().is_none(),
+        registry,
+        body_bytes_max: http.limits.body_bytes_max,
+        consumers: Arc::new(Semaphore::new(settings.consumers_max)),
+        unfinished_bytes: Arc::new(Semaphore::new(http.limits.in_flight_bytes_max)),
+        cluster_id: Default::default(),
+        is_closing: watch::Sender::new(false),
+        settings,
+    });
+    let served =
+        web_api::serve(sockets, http, Arc::new(Gateway { common: common.clone(), logins, routes }), stop)
+            .await;
+    common.is_closing.send_replace(true);
+    let all_closed = common.consumers.acquire_many(common.settings.consumers_max as u32);
+    if tokio::time::timeout(LEAVE_TIME, all_closed).await.is_err() {
+        tracing::warn!("consumers of the HTTP API did not leave their groups in time");
+    }
+    served.map_err(|error| error.to_string())
+}
+
+fn registry(setup: &Setup) -> Result<Option<RegistryClient>, String> {
+    const URL: &str = registry_client::Settings::URL;
+    let own = setup.settings.registry.iter().map(|(key, value)| (key.as_str(), value.as_str()));
+    let mut all: Vec<_> = setup.registry_url.iter().map(|url| (URL, url.as_str())).chain(own).collect();
+    all.retain(|(key, value)| *key != URL || !value.trim().is_empty());
+    if all.iter().all(|(key, _)| *key != URL) {
+        return Ok(None);
+    }
+    let settings = registry_client::Settings::read(&all).map_err(|error| error.to_string())?;
+    if setup.logins.everybody().is_none() {
+        if settings.login.is_some() {
+            return Err(format!(
+                "{URL}: each user's own login goes to the registry; remove the login for it from the file"
+            ));
+        }
+        if !settings.is_confidential() && !setup.http.allows_cleartext_logins {
+            return Err(format!(
+                "{URL}: each user's own login goes to the registry; use https://, or set milena.cleartext.logins"
+            ));
+        }
+    }
+    RegistryClient::with_settings(settings).map(Some).map_err(|error| error.to_string())
+}
+
+impl Service for Gateway {
+    fn answer(self: Arc<Self>, request: Request) -> BoxFuture<'static, Response> {
+        Box::pin(async move {
+            let mut media_type = JSON;
+            let answer = self.route(request, &mut media_type).await;
+            // Records hold the text of users, which no browser may take for a page.
+            answer
+                .unwrap_or_else(|error| error.response(media_type))
+                .with_header("x-content-type-options", "nosniff")
+        })
+    }
+
+    fn refuse(&self, refusal: Refusal) -> Response {
+        ApiError::from(refusal).response(JSON)
+    }
+}
+
+impl Gateway {
+    async fn route(&self, request: Request, media_type: &mut &'static str) -> Answer {
+        let (&(api, route), path) = self.routes.find(&request.method, request.path())?;
+        if api == Api::V2 {
+            *media_type = request.accepted(&[V2_JSON, JSON]).unwrap_or(V2_JSON);
+        }
+        let login = match self.logins.everybody() {
+            Some(login) => login,
+            None => {
+                self.logins.log_in(request.credentials()?, request.client).await.map_err(Refusal::from)?
+            }
+        };
+        let user = User { common: self.common.clone(), login };
+        let call = Call { user, query: request.query()?, request, path, media_type };
+        // Confluent's server ignores unknown parameters. Here a misspelt filter must at least not widen a deletion.
+        if (api == Api::Messages || (call.request.method == "DELETE" && route.query().next().is_some()))
+            && let Some((name, _)) =
+                call.query.iter().find(|(name, _)| route.query().all(|known| known != *name))
+        {
+            let known = route.query().collect::<Vec<_>>().join(", ");
+            return Err(
+                Code::BadRequest.because(format!("unknown parameter {name}; this route takes: {known}"))
+            );
+        }
+        if call.request.header("content-encoding").is_some_and(|name| !name.eq_ignore_ascii_case("identity"))
+        {
+            return Err(Code::UnsupportedType.because("a body cannot have a Content-Encoding"));
+        }
+        let Some(handler) = route.handler else {
+            return call.ok(&openapi::description(&self.common.settings));
+        };
+        v3::cluster::check_id(&call).await?;
+        handler(call).await.map_err(|error| if api == Api::V3 { error.in_v3() } else { error })
+    }
+}

@@ -1,0 +1,152 @@
+//! Milena's own routes, without groups and schemas.
+
+use client::producer::{Producer, ProducerRecord};
+use types::{Offset, TopicPartition};
+
+use super::fixture::{BODY_BYTES_MAX, Server};
+
+#[tokio::test]
+async fn any_bytes_come_back_with_their_key_headers_and_time() {
+    let (_node, server) = Server::with_node(&[]).await;
+    server
+        .ask("POST /topics/new/messages?key=%C3%A4&timestamp=2026-01-01\nKafka-Header-Trace: 7", b"\xff\0\n")
+        .await;
+    server.play(r#"
+        GET /topics/new/messages
+            => 200 {"key":"ä","value":null,"value_base64":"/wAK","timestamp":1767225600000,"headers":[{"key":"trace","value":"7"}]} {"event":"end"}
+        POST /topics/new/messages?key_base64=+w== < a⏎b => 200 {"partition":0,"offset":1}
+        GET /topics/new/messages?from=1&limit=1 $EVENTS => 200 {"event":"start"} {"key_base64":"+w==","value":"a\nb"} {"event":"end"}
+        GET /topics/new/messages?from=-1&encoding=base64 => 200 {"value_base64":"YQpi"} {}
+        GET /topics/new/messages?from=2026-01-02 => 200 {"offset":1} {}
+        GET /topics/new/messages?from=99&wait=10ms => 200 {"next":"…,0:2"}
+    "#).await;
+}
+
+#[tokio::test]
+async fn each_line_has_its_own_result_before_the_body_ends() {
+    let (_node, server) = Server::with_node(&[]).await;
+    let mut upload = server.open("POST /topics/t/messages?partition=1&key=k $NDJSON", None).await;
+    upload.send("\u{feff}{\"value\": {\"b\": 1.10, \"a\": 2}}\r\n\n{\"id\":1}\n{\"key\":").await;
+    upload
+        .expect(
+            r#"{"line":1,"partition":1,"offset":0} {"line":3,"error_code":400,"message":"…?lines=values"}"#,
+        )
+        .await;
+    upload.send("\"own\"}").await;
+    upload.send("").await;
+    upload.expect(r#"{"line":4,"offset":1} "complete""#).await;
+    server.play(r#"
+        POST /topics/t/messages?partition=1&lines=values < {"id":1}⏎ => 200 {"offset":2}
+        GET /topics/t/messages => 200 {"key":"k","value":"{\"b\":1.10,\"a\":2}"} {"key":"own","value":null} {"value":"{\"id\":1}"} {}
+        GET /topics/t/messages?partition=0 => 200 {"event":"end"}
+    "#).await;
+}
+
+#[tokio::test]
+async fn bad_requests_are_refused_with_their_reason() {
+    let (_node, mut server) = Server::with_node(&[]).await;
+    server.define("$LARGE", &"x".repeat(BODY_BYTES_MAX));
+    server.define("$DEEP", &"[".repeat(100_000));
+    server.play(r#"
+        GET /topics/missing/messages => 404 {"error_code":40401}
+        GET /topics/t/messages?partition=2 => 404 {"error_code":40402}
+        GET /topics/t/messages?form=latest => 400 {"message":"…from"}
+        GET /topics/t/messages?after=7 => 400
+        GET /topics/t/messages?wait=99999999999999999 => 400
+        GET /topics/t/messages?from=-9223372036854775808 => 200
+        GET /topics/t/messages?schema=decode => 422 {"message":"…--registry"}
+        POST /topics/a%20b/messages => 400
+        POST /topics/t/messages?partition=-1 => 404
+        POST /topics/t/messages < $LARGE => 413
+        POST /topics/t/messages?lines=values < a⏎$LARGE!⏎b => 200 {"offset":0} {"error_code":413} "broken"
+        POST /topics/t/messages $NDJSON < {"value":$DEEP⏎{"timestamp":-5} => 200 {"error_code":400} {"error_code":400}
+        POST /topics/t $JSON < {"records":[{"value":$DEEP => 422
+        POST /consumers/g < {"name":$DEEP => 400
+        POST $V3/topics/t/records < {"value":{"data":$DEEP}}{"value":"$LARGE"} => 200 {"error_code":400} {"error_code":413} "broken"
+        PUT /topics/t/messages => 405
+    "#).await;
+}
+
+#[tokio::test]
+async fn a_stream_continues_on_another_server_and_tells_what_was_removed_meanwhile() {
+    let (node, first) = Server::with_node(&[]).await;
+    let mut second = Server::beside(&node, &[]);
+    let mut events = first.open("GET /topics/t/messages?from=latest $EVENTS", Some(b"")).await;
+    second.play("POST /topics/t/messages?partition=0 < a => 200").await;
+    events.expect(r#"{"event":"start"} {"value":"a"}"#).await;
+    first.stop().await.unwrap();
+    while events.next().await.is_some() {}
+    events.expect(r#""broken""#).await;
+
+    second.play("POST /topics/t/messages?partition=1&lines=values < b⏎c⏎d => 200").await;
+    second.admin.delete_records(&[(TopicPartition::new("t", 1), Some(Offset(2)))].into()).await.unwrap();
+    let request = format!("GET /topics/t/messages?from=latest $EVENTS\nlast-event-id: {}", events.id);
+    let mut events = second.open(&request, Some(b"")).await;
+    events
+        .expect(r#"{} {"event":"gap","reason":"removed","partition":1,"from":0,"to":2} {"value":"d"}"#)
+        .await;
+
+    second.define("$ID", &events.id);
+    second
+        .play(
+            r#"
+        GET /topics/t/messages?after=$ID0 => 200 {"reason":"truncated","from":30,"to":3} {"next":"$ID"}
+        DELETE $V3/topics/t => 204
+    "#,
+        )
+        .await;
+    events.expect(r#"{"event":"failure","error_code":40401} "broken""#).await;
+    second.create("t", 1).await;
+    second
+        .play(
+            r#"
+        POST /topics/t/messages?partition=0 < new => 200
+        GET /topics/t/messages?after=$ID => 200 {"reason":"recreated"} {"value":"new"} {}
+    "#,
+        )
+        .await;
+}
+
+#[tokio::test]
+async fn waiting_streams_find_new_partitions_and_a_slow_one_misses_nothing() {
+    let (_node, mut server) = Server::with_node(&[("consumer.max.poll.records", "5")]).await;
+    let mut streams = Vec::new();
+    for _ in 0..2 {
+        streams.push(server.open("GET /topics/t/messages?wait=forever", Some(b"")).await);
+    }
+    server.define("$MANY", &format!("{}\n", "x".repeat(4000)).repeat(500));
+    // The streams become one tail while the last request waits for records that never come.
+    server
+        .play(
+            r#"
+        PATCH $V3/topics/t < {"partitions_count":3} => 200
+        until GET /topics/t/messages?partition=2&wait=3s => 200 {"event":"end"}
+    "#,
+        )
+        .await;
+    server.play(&"POST /topics/t/messages?partition=2&lines=values < $MANY => 200\n".repeat(4)).await;
+    for stream in &mut streams {
+        for offset in 0..2000 {
+            assert_eq!(stream.next().await.unwrap()["offset"], offset);
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_response_ends_behind_an_aborted_transaction() {
+    let (node, server) = Server::with_node(&[]).await;
+    let producer = Producer::builder(node.bootstrap()).set("transactional.id", "x").build().unwrap();
+    let mut producer = producer.init_transactions().await.unwrap();
+    let transaction = producer.begin().await.unwrap();
+    let record = ProducerRecord { topic: "t", partition: Some(0.into()), ..ProducerRecord::default() };
+    transaction.send(record).await.unwrap().wait().await.unwrap();
+    transaction.abort().await.unwrap();
+    server
+        .play(
+            r#"
+        until GET /topics/t/messages?isolation=read_committed => 200 {"next":"…,0:2,1:0"}
+        GET /topics/t/messages => 200 {"offset":0} {"next":"…,0:2,1:0"}
+    "#,
+        )
+        .await;
+}

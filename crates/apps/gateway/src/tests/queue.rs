@@ -1,0 +1,57 @@
+//! Shared reading.
+
+use client::admin::{ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
+
+use super::fixture::{Server, node};
+use crate::routes::Api;
+
+#[tokio::test]
+async fn a_record_comes_again_until_its_receipt_is_accepted() {
+    let node =
+        node().set("group.share.min.heartbeat.interval.ms", 50).set("group.share.heartbeat.interval.ms", 50);
+    let node = node.start().unwrap();
+    let (mut server, mut other) = (Server::beside(&node, &[]), Server::beside(&node, &[]));
+    let change = ConfigChange {
+        name: "share.auto.offset.reset".into(),
+        operation: ConfigOperation::Set("earliest".into()),
+    };
+    let changes = [(ConfigResource::new(ResourceType::Group, "g"), vec![change])].into();
+    server.admin.incremental_alter_configs(&changes, Effect::Apply).await.unwrap();
+    server.play("POST /topics/t/messages?lines=values < a⏎b⏎c => 200").await;
+
+    let first = server.get("/topics/t/messages?group=g&wait=5m").await["receipt"].to_string();
+    other.define("$FIRST", &first);
+    other.play(r#"POST /groups/g/ack < {"accept":[$FIRST]} => 409 {"failures":[{"receipt":$FIRST}]}"#).await;
+    server.define("$FIRST", &first);
+    server
+        .play(
+            r#"
+        GET /topics/t/messages?group=g&from=0 => 400
+        GET /topics/t/messages?group= => 400
+        POST /groups/g/ack < {"accept":["nonsense"]} => 422
+        POST /groups/g/ack < {"accept":[$FIRST],"reject":[$FIRST]} => 422
+        POST /groups/g/ack < {"renew":[$FIRST]} => 204
+        POST /groups/g/ack < {"release":[$FIRST]} => 204
+    "#,
+        )
+        .await;
+
+    let mut events = server.open("GET /topics/t/messages?group=g $EVENTS", Some(b"")).await;
+    for (value, deliveries, outcome) in [("a", 2, "accept"), ("b", 1, "reject"), ("c", 1, "accept")] {
+        let record = events.next().await.unwrap();
+        assert!(record["value"] == value && record["delivery_count"] == deliveries, "{record}");
+        server.play(r#"POST /groups/g/ack < {"accept":[$FIRST]} => 409"#).await;
+        server.play(&format!(r#"POST /groups/g/ack < {{"{outcome}":[{}]}} => 204"#, record["receipt"])).await;
+    }
+    server.play(r#"GET /topics/t/messages?group=g&wait=0 => 200 {"event":"end"}"#).await;
+    server.assert_has_served_all_of(Api::Messages);
+    server.stop().await.unwrap();
+    other
+        .play(
+            r#"
+        POST /topics/t/messages < d => 200
+        GET /topics/t/messages?group=g&limit=10&wait=5m => 200 {"value":"d"} {"event":"end"}
+    "#,
+        )
+        .await;
+}

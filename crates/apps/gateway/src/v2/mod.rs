@@ -1,0 +1,15 @@
+//! Version 2 of Confluent's REST Proxy.
+//!
+//! | file | content |
+//! |---|---|
+//! | `metadata` | topics, partitions and brokers |
+//! | `produce` | writes a list of records |
+//! | `instance` | creates, finds and deletes consumer instances |
+//! | `subscription`, `offsets`, `records` | the calls of an instance |
+
+pub(crate) mod instance;
+pub(crate) mod metadata;
+pub(crate) mod offsets;
+pub(crate) mod produce;
+pub(crate) mod records;
+pub(crate) mod subscription;
