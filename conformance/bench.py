@@ -63,6 +63,8 @@ metrics     the share of metrics in the instructions of Milena's process while k
 console     the console of a node (harness/costs/console_costs.py): its memory while nobody looks; the time of its first page
             and of its list of topics with 10,000 topics and 1,000 groups; the speed of a search for a text; and the 99th
             percentile of a client's waits while somebody looks, divided by the one while nobody does
+http        the HTTP API (harness/costs/http_costs.py): the CPU time of writing records of 1 KB, divided by that of
+            `milena produce`; the memory of an idle event stream
 clients     Milena's client library beside librdkafka: CPU-seconds (user and system) of a program that produces or consumes,
             for a gigabyte, and megabytes per second; in a table per broker (harness/costs/client_load.py)
 """
@@ -88,6 +90,7 @@ from harness.costs import (
     crowded_partition,
     failovers,
     group_load,
+    http_costs,
     many_partitions,
     metrics_costs,
     move_costs,
@@ -104,7 +107,7 @@ from harness.nodes import brokers, kafka
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
     *("cluster", "idle", "many", "moves", "tiers", "queues", "librdkafka", "cold", "crowded", "scaling"),
-    *("failover", "synced", "acls", "silent", "quota", "metrics", "console", "clients"),
+    *("failover", "synced", "acls", "silent", "quota", "metrics", "console", "http", "clients"),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
 SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb in throughput.VERBS for kind in throughput.KINDS}
@@ -195,6 +198,12 @@ def console(kind: type[brokers.Node], _: int) -> Iterator[console_costs.Figure]:
     """What the console costs."""
     if kind is brokers.Milena:
         yield from console_costs.measured()
+
+
+def http(kind: type[brokers.Node], megabytes: int) -> Iterator[http_costs.Figure]:
+    """What the HTTP API costs."""
+    if kind is brokers.Milena:
+        yield from http_costs.measured(megabytes)
 
 
 def cluster(kind, megabytes):

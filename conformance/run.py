@@ -52,6 +52,7 @@ SUITES = [
     "console_pages",
     "console_tasks",
     "console_secured",
+    "http_api",
     "languages",
     "released",
     "java_tools",
