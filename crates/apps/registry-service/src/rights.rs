@@ -67,7 +67,10 @@ impl Rights {
     pub(crate) fn allows(&self, operation: AclOperation, subject: &Subject) -> bool {
         let Some(login) = &self.login else { return true };
         let (topic, mut asked) = (topic_of(subject), self.asked.lock());
-        if !asked.known.contains_key(topic) && topic.len() <= NAME_BYTES_MAX {
+        // Another request can fill the cache at any time. An unknown right stays unknown, so that a write never succeeds in a run
+        // whose result is discarded.
+        if !asked.known.contains_key(topic) && !asked.unknown.contains(topic) && topic.len() <= NAME_BYTES_MAX
+        {
             match cache(login).lock().current().operations.get(topic) {
                 Some(bits) => _ = asked.known.insert(topic.to_owned(), *bits),
                 None => _ = asked.unknown.insert(topic.to_owned()),
