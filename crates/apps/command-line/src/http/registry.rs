@@ -4,7 +4,7 @@ use config::Properties;
 use registry_service::{Settings, Setup};
 
 use super::kind::{Kind, Serving, Start};
-use super::service::client_config;
+use super::service::{client_config, has_sasl};
 
 pub(crate) static KIND: Kind = Kind {
     name: "registry",
@@ -19,6 +19,10 @@ pub(crate) static KIND: Kind = Kind {
 
 fn prepare(file: &Properties, client: &[(String, String)]) -> Result<Start, String> {
     let settings = Settings::read(&|key| file.get(key).map(str::to_owned))?;
+    if has_sasl(client) && !client.iter().any(|(key, _)| key.starts_with("sasl.")) {
+        let keys = "kafkastore.sasl.mechanism and kafkastore.sasl.jaas.config";
+        return Err(format!("the brokers require a login, so it needs a user of its own in {keys}"));
+    }
     client_config(client).map_err(|reason| {
         format!("its own connection to the brokers, whose keys begin with \"kafkastore.\": {reason}")
     })?;

@@ -123,12 +123,17 @@ impl Prepared {
 
 /// Users log in if the cluster has SASL, unless the file explicitly says that they do not.
 fn http_settings(file: &ServiceFile) -> Result<web_api::Settings, String> {
-    let protocol = file.client.iter().rfind(|(key, _)| key == "security.protocol");
-    let has_sasl = protocol.is_some_and(|(_, name)| name.to_ascii_uppercase().contains("SASL"));
+    let has_sasl = has_sasl(&file.client);
     let is_open = file.get("authentication.method").is_some_and(|method| method.eq_ignore_ascii_case("none"));
     let get = |key: &str| file.properties.get(key).map(str::to_owned);
     let tls = (file.scheme() == "https").then(|| web_api::read_tls(&get)).transpose()?;
     web_api::Settings { tls, has_logins: has_sasl && !is_open, ..web_api::Settings::default() }.read(&get)
+}
+
+/// Whether these settings of a client choose a listener with logins.
+pub(super) fn has_sasl(settings: &[(String, String)]) -> bool {
+    let protocol = settings.iter().rfind(|(key, _)| key == "security.protocol");
+    protocol.is_some_and(|(_, name)| name.to_ascii_uppercase().contains("SASL"))
 }
 
 /// The configuration of an admin client. Settings without brokers can be checked, too.
