@@ -53,6 +53,8 @@ SUITES = [
     "console_tasks",
     "console_secured",
     "http_api",
+    "registry",
+    "registry_faults",
     "languages",
     "released",
     "java_tools",
