@@ -93,6 +93,8 @@ def exchange(registry: Registry, node: brokers.Node) -> None:
             written += [
                 {**task, "bytes": data} for task, data in zip(tasks, perform(command, "write", registry, tasks), strict=True)
             ]
+    with checks.case("Milena's commands decode what all wrote, and encode it again"):
+        written += [through_commands(registry, node, task) for task in written]
     for name, (command, types) in CLIENTS.items():
         with checks.case(f"{name} reads what all wrote"):
             tasks = [task for task in written if task["type"] in types]
@@ -101,6 +103,21 @@ def exchange(registry: Registry, node: brokers.Node) -> None:
         checks.equal(len({task["bytes"][:10] for task in written if task["type"] == "AVRO"}), 1, "different ids")
     with checks.case("franz-go administers a subject"):
         checks.equal(perform(GO.command(), "tour", registry, [{"topic": "tour"}]), [TOUR], "the results")
+
+
+def through_commands(registry: Registry, node: brokers.Node, task: dict[str, Any]) -> dict[str, Any]:
+    """Checks `consume --decode` with the bytes of a client, and returns the task with the bytes of `produce --schema`."""
+
+    def milena(verb: str, *options: str, stdin: bytes | None = None) -> bytes:
+        places = ["-b", node.bootstrap, "--registry", registry.url, "--partition", "0"]
+        return processes.run([brokers.Milena.binary(), verb, task["topic"], *places, *options], stdin)
+
+    record = {"value_base64": base64.b64encode(bytes.fromhex(task["bytes"])).decode()}
+    milena("produce", "--json", stdin=json.dumps(record).encode())
+    decoded = milena("consume", "--exit-at-end", "--decode")
+    checks.equal(json.loads(decoded), task["value"], f"the value in {task['topic']}")
+    milena("produce", "--schema", stdin=decoded)
+    return {**task, "bytes": milena("consume", "--exit-at-end", "--offset", "1", "--format", "%s{hex}").decode()}
 
 
 def refusals(node: brokers.Node) -> None:
