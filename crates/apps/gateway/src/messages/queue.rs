@@ -13,12 +13,12 @@ use client::share_consumer::{ShareConsumer, ShareConsumerConfig, ShareRecord};
 use io::BoxFuture;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, timeout};
-use types::{Offset, PartitionIndex, Uuid};
+use types::{ErrorCode, Offset, PartitionIndex, Uuid};
 
 use super::options::{Options, Wait, expected};
 use super::output::Output;
 use crate::call::Call;
-use crate::error::{Code, Result, only};
+use crate::error::{ApiError, Code, Result, only};
 use crate::json::object;
 use crate::lease::{Key, Lease, Leased, Opened};
 use crate::polled::Polled;
@@ -167,10 +167,20 @@ impl Worker {
                         .insert((index, offset), Locked { record, delivery, _awaited: awaited.subscribe() });
                     taken
                 };
-                return Ok(records?.into_iter().map(hand_out).collect());
+                return Ok(records.map_err(explained)?.into_iter().map(hand_out).collect());
             }
             lease.close(&self.user).await?;
         }
+    }
+}
+
+/// Joining creates a share group, so brokers fail to find it only if its name is taken.
+fn explained(error: ClientError) -> ApiError {
+    match error.code() {
+        Some(ErrorCode::GroupIdNotFound) => {
+            Code::RefusedByKafka.because("a group of another kind has this name")
+        }
+        _ => error.into(),
     }
 }
 

@@ -85,6 +85,7 @@ async fn a_stop_commits_only_what_was_returned_and_leaves_the_group() {
             r#"
         until GET $V3/consumer-groups/g => 200 {"state":"EMPTY"}
         GET $V3/consumer-groups/g/lags/t/partitions/0 => 200 {"current_offset":1,"lag":1}
+        GET /topics/t/messages?group=g&wait=5m => 200 {"event":"failure","message":"…another kind"} "broken"
     "#,
         )
         .await;
