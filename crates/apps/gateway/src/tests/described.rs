@@ -1,12 +1,10 @@
 //! Compares answers with the OpenAPI description.
 
-use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use serde_json::Value;
 use web_api::Routes;
 
-use super::fixture::Server;
 use crate::routes::{self, Api, Route};
 use crate::{Settings, openapi};
 
@@ -63,22 +61,5 @@ fn fits(value: &Value, schema: &Value) -> bool {
             (kind, value),
             ("integer", Value::Number(_)) | ("boolean", Value::Bool(_)) | ("null", Value::Null)
         ),
-    }
-}
-
-#[tokio::test]
-async fn the_served_description_has_exactly_the_routes_of_the_table() {
-    let (_node, server) = Server::with_node(&[]).await;
-    let served = server.get("/openapi.json").await;
-    let (mut described, mut ids) = (BTreeSet::new(), BTreeSet::new());
-    for (path, methods) in served["paths"].as_object().unwrap() {
-        for (method, operation) in methods.as_object().unwrap() {
-            described.insert(format!("{} {path}", method.to_uppercase()));
-            assert!(ids.insert(operation["operationId"].to_string()), "{operation}");
-        }
-    }
-    assert_eq!(described, table().map(|(_, route)| name(route)).collect());
-    for target in served.to_string().split('"').filter_map(|text| text.strip_prefix('#')) {
-        assert!(served.pointer(target).is_some(), "{target}");
     }
 }

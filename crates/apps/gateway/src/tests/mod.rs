@@ -4,6 +4,7 @@ mod described;
 mod fixture;
 mod logins;
 mod messages;
+mod openapi;
 mod queue;
 mod schemas;
 mod settings;
