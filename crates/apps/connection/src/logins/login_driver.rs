@@ -18,6 +18,9 @@ use super::verification::{PlainFallback, verify, verify_password};
 /// does not lock out the clients that have the new one.
 const FAILURE_TIME: Duration = Duration::from_secs(15);
 
+/// How long an attempt without an answer is remembered and counts against the limits, so that logins work soon after an outage.
+const OUTAGE_TIME: Duration = Duration::from_secs(1);
+
 /// A login ends when this many verifications in a row have no answer.
 const UNANSWERED_MAX: u32 = 5;
 
@@ -46,9 +49,25 @@ impl LoginDriver {
         if error == LoginError::Refused {
             tracing::info!(peer = %driver.ticket.address, "a login over HTTP was refused");
         }
-        if error != LoginError::Full {
-            sleep(FAILURE_TIME).await;
+        match error {
+            LoginError::Full => {}
+            // If another password for an open login were forgiven, passwords could be compared with the right one at any rate.
+            LoginError::Unavailable if !driver.has_rival() => {
+                sleep(OUTAGE_TIME).await;
+                if let Some(table) = driver.table.upgrade() {
+                    table.throttle.forgive(driver.ticket.attempt);
+                }
+            }
+            _ => sleep(FAILURE_TIME).await,
         }
+    }
+
+    /// Whether the same user is logged in with another password.
+    fn has_rival(&self) -> bool {
+        self.table
+            .upgrade()
+            .zip(self.ticket.credentials.user())
+            .is_some_and(|(table, user)| table.has_login(user))
     }
 
     /// Returns the configuration that the cluster has accepted.
@@ -64,7 +83,6 @@ impl LoginDriver {
             Credentials::Token(token) => verify(config.clone().with_token(token.clone())).await,
         });
         let table = self.table.upgrade().ok_or(LoginError::Unavailable)?;
-        // Attempts without an answer count, too. Otherwise passwords could be compared with those of open logins at any rate.
         let admin = verified?;
         table.throttle.forgive(self.ticket.attempt);
         let accepted = admin.client().config().clone();

@@ -163,3 +163,25 @@ async fn only_unused_logins_are_displaced_or_closed() {
     drop(logins);
     held.ended().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_outage_counts_only_against_those_who_guess_the_password_of_an_open_login() {
+    // The node needs real time.
+    tokio::time::resume();
+    let cluster = Cluster::start();
+    let logins = cluster.logins("PLAIN", LoginLimits::default());
+    let _open = logins.log_in(cluster.user("ann"), HERE).await.unwrap();
+    cluster.node.stop().await.unwrap();
+    let attempt = async |user: String, password: u8| {
+        logins.log_in(Credentials::Password { user, password: password.to_string().into() }, HERE).await.err()
+    };
+    for round in 0..5 {
+        for user in (0..8).map(|number| format!("{round}-{number}")).chain(["ann".to_owned()]) {
+            assert_eq!(attempt(user, round).await, Some(LoginError::Unavailable));
+        }
+        tokio::time::pause();
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        tokio::time::resume();
+    }
+    assert_eq!(attempt("ann".to_owned(), 5).await, Some(LoginError::Throttled));
+}

@@ -115,7 +115,7 @@ impl Table {
     /// Publishes a verified login if there is room. Only verified logins displace others.
     pub(super) fn accept(&self, ticket: &Ticket, login: Login) -> Result<(), LoginError> {
         let mut entries = self.entries.lock();
-        let accepted = entries.iter().filter(|(_, entry)| matches!(*entry.verdict.borrow(), Some(Ok(_))));
+        let accepted = entries.iter().filter(|(_, entry)| entry.is_accepted());
         if accepted.clone().count() >= self.limits.logins_max {
             let oldest =
                 accepted.filter(|(_, entry)| !entry.is_held()).min_by_key(|(_, entry)| entry.used_at);
@@ -124,6 +124,11 @@ impl Table {
         }
         ticket.verdict.send_replace(Some(Ok(Arc::new(login))));
         Ok(())
+    }
+
+    /// Whether the cluster has accepted a password of this user, and that login is still open.
+    pub(super) fn has_login(&self, user: &str) -> bool {
+        self.entries.lock().iter().any(|(known, entry)| known.user() == Some(user) && entry.is_accepted())
     }
 
     /// Removes the entry if it has been unused for too long. Otherwise returns when to ask again.
@@ -148,6 +153,10 @@ impl Table {
 }
 
 impl Entry {
+    fn is_accepted(&self) -> bool {
+        matches!(*self.verdict.borrow(), Some(Ok(_)))
+    }
+
     /// Whether a caller has the login, or is about to take it.
     fn is_held(&self) -> bool {
         self.verdict.receiver_count() > 0
