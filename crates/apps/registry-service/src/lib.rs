@@ -96,7 +96,7 @@ pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), Str
         watch::channel(Loading::Waiting("the brokers have not answered yet".to_owned()));
     let (leave, left) = oneshot::channel();
     let (leadership, leading) =
-        Leadership::new(settings.clone(), client.clone(), identity, loading.clone(), left);
+        Leadership::new(settings.clone(), http.clone(), client.clone(), identity, loading.clone(), left);
     let mut tasks = TaskSet::new();
     tasks.spawn(topic::read(Topic::new(settings.clone(), client), published));
     tasks.spawn(leading);

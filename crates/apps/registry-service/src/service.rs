@@ -1,7 +1,6 @@
 //! A request from its arrival to its response.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use connection::logins::Logins;
 use io::BoxFuture;
@@ -17,12 +16,8 @@ use crate::leading::{Leadership, Role, Write, Written};
 use crate::rights::Rights;
 use crate::routes::{self, About, Change, Route};
 use crate::settings::Settings;
-use crate::store::Store;
+use crate::store::{Lane, Store};
 use crate::topic::Loading;
-
-/// How long a follower tries to reach the end of the topic before it confirms a known schema. Producers must be able to start while
-/// the topic is unavailable.
-const KNOWN_SCHEMA_WAIT: Duration = Duration::from_secs(1);
 
 pub(crate) struct Service {
     pub settings: Arc<Settings>,
@@ -104,19 +99,19 @@ impl Exchange<'_> {
     async fn answer(&self) -> Result<Response, Error> {
         let rights = &self.call.rights;
         // The leader reads the topic to its end before it decides.
-        let mut is_current = matches!(self.route, Route::Register(_) | Route::Write(_));
+        let mut caught_up = matches!(self.route, Route::Register(_) | Route::Write(_)).then_some(Ok(()));
         loop {
             match self.run().await {
                 _ if rights.has_questions() => self.in_time(Box::pin(rights.ask())).await?,
-                Err(error) if error.may_be_outdated() && !is_current => {
-                    // A table without its topic can still be exported. Only an id must not be called unknown, because a consumer
-                    // would take its record for damaged.
-                    if self.store.fault().is_some() && error != RegistryError::SchemaNotFound.into() {
-                        return Err(error);
+                Err(error) if error.may_be_outdated() => match caught_up {
+                    None => caught_up = Some(Box::pin(self.catch_up()).await),
+                    // A table without its topic still answers. Only a schema must not be called unknown, because a consumer would take
+                    // its record for damaged.
+                    Some(Err(failure)) if error == RegistryError::SchemaNotFound.into() => {
+                        return Err(failure);
                     }
-                    self.in_time(Box::pin(self.store.catch_up())).await?;
-                    is_current = true;
-                }
+                    Some(_) => return Err(error),
+                },
                 // The user may have no right to see the referrer.
                 Err(Error::Registry(RegistryError::Referenced { target, .. })) if rights.are_limited() => {
                     return Err(
@@ -142,10 +137,11 @@ impl Exchange<'_> {
                 .to_string()
             }
             Route::Find(read) if !call.may_parse() => read(call, &store.table().await.registry)?,
-            Route::Find(read) | Route::Search(read) => {
+            Route::Find(read) | Route::Search(read) | Route::Check(read) => {
+                let lane = if matches!(self.route, Route::Check(_)) { Lane::Check } else { Lane::Search };
                 let call = call.clone();
                 let computed =
-                    timeout_at(self.deadline, store.compute(move |table| read(&call, &table.registry)));
+                    timeout_at(self.deadline, store.compute(lane, move |table| read(&call, &table.registry)));
                 computed.await.map_err(|_| Refusal::Busy("requests"))??
             }
             // The future of a write is large, and reads should not pay for it.
@@ -157,11 +153,14 @@ impl Exchange<'_> {
         let Self { service: Service { leadership, .. }, request, store, .. } = self;
         let is_repeatable = matches!(self.route, Route::Register(_));
         if !matches!(*leadership.role.borrow(), Role::Leader { .. }) {
-            _ = timeout(KNOWN_SCHEMA_WAIT, store.catch_up()).await;
+            _ = self.catch_up().await;
         }
         // The trial checks the rights, which Confluent's leader would not do, and keeps known schemas out of the leader's queue.
         let call = self.call.clone();
-        let trial = timeout_at(self.deadline, store.compute(move |table| change(&call, &table.registry)));
+        let trial = timeout_at(
+            self.deadline,
+            store.compute(Lane::Write, move |table| change(&call, &table.registry)),
+        );
         match trial.await.map_err(|_| Refusal::Busy("requests"))? {
             Ok(known) if is_repeatable && known.records.is_empty() => {
                 return Ok(self.ok(known.response.to_string()));
@@ -190,6 +189,16 @@ impl Exchange<'_> {
                 Ok(response)
             }
         }
+    }
+
+    /// Tries for a short time to reach the end of the topic.
+    async fn catch_up(&self) -> Result<(), Error> {
+        if let Ok(result) = timeout(self.service.settings.catch_up_time, self.store.catch_up()).await {
+            return result;
+        }
+        // The records may have arrived, and only wait for the end of a long check.
+        _ = timeout_at(self.deadline, self.store.replayed()).await;
+        Err(unavailable("its end was not reached in time"))
     }
 
     async fn in_time(&self, asked: BoxFuture<'_, Result<(), Error>>) -> Result<(), Error> {

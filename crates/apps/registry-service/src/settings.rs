@@ -23,6 +23,9 @@ pub struct Settings {
     pub(crate) advertised_port: Option<u16>,
     /// How long a request waits for the topic, the leader and the brokers together.
     pub(crate) request_time: Duration,
+    /// How long a node tries to reach the end of the topic before it answers from what it has. Clients must be able to start while the
+    /// topic is unavailable.
+    pub(crate) catch_up_time: Duration,
     /// For connections to a leader with TLS: the certificate and the trust of the listener.
     pub(crate) leader_tls: TlsSettings,
 }
@@ -39,6 +42,7 @@ impl Default for Settings {
             is_eligible: true,
             advertised_port: None,
             request_time: Duration::from_secs(30),
+            catch_up_time: Duration::from_secs(1),
             leader_tls: TlsSettings::read(|_| None).expect("the defaults of TLS are valid"),
         }
     }

@@ -1,6 +1,6 @@
 //! The content of the topic in memory. One task replays records into it, and requests read it.
 //!
-//! Lock order: a turn for long work, then the table.
+//! Lock order: the turn of a lane, the gate, the table.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -19,8 +19,17 @@ use crate::error::{Error, unavailable};
 /// The producer id that all of Milena's registries share: "MILENA" in ASCII. Clusters count their ids up from 0, and never reach it.
 pub(crate) const PRODUCER: ProducerId = ProducerId(0x4D49_4C45_4E41);
 
-/// Requests that parse schemas or build lists at one time. This limits their memory, and leaves processors for the broker.
-const LONG_WORK_MAX: usize = 2;
+/// A kind of long work. One of each kind runs at a time: that limits the memory, leaves processors for the broker, and lets no kind
+/// starve another.
+#[derive(Clone, Copy)]
+pub(crate) enum Lane {
+    /// Checks of compatibility, which every reader may ask for.
+    Check,
+    /// Look-ups, lists, and schemas in another format.
+    Search,
+    /// Registrations, also of known schemas, and all other decisions.
+    Write,
+}
 
 /// The place of a record among those of [`PRODUCER`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,15 +86,27 @@ pub(crate) struct Store {
     pub health: watch::Sender<Health>,
     pub progress: Progress,
     table: Arc<RwLock<Table>>,
-    turns: Arc<Semaphore>,
+    /// Long work shares this lock, and a change of the table takes it alone. If a change waited for long work at the table's own lock,
+    /// every quick read would wait behind that change.
+    gate: Arc<RwLock<()>>,
+    /// One for each [`Lane`].
+    turns: [Arc<Semaphore>; 3],
 }
 
 impl Store {
     pub(crate) fn new(rules: RegistrySettings, cluster_id: String, progress: Progress) -> Self {
         let position = Position { offset: Offset(0), link: Link(ProducerEpoch(0), Sequence(0)) };
         let table = Table { registry: Registry::new(rules), position, anomalies: 0, journal: None };
-        let (table, turns) = (Arc::new(RwLock::new(table)), Arc::new(Semaphore::new(LONG_WORK_MAX)));
-        Self { cluster_id, health: watch::Sender::new(Health::Good), progress, table, turns }
+        let (table, turns) =
+            (Arc::new(RwLock::new(table)), std::array::from_fn(|_| Arc::new(Semaphore::new(1))));
+        Self {
+            cluster_id,
+            health: watch::Sender::new(Health::Good),
+            progress,
+            table,
+            gate: Arc::default(),
+            turns,
+        }
     }
 
     /// The table, for work that takes microseconds.
@@ -96,12 +117,14 @@ impl Store {
     /// Does longer work with the table, on a thread that serves no connections. A panic fails only this work.
     pub(crate) async fn compute<T: Send + 'static>(
         &self,
+        lane: Lane,
         work: impl FnOnce(&Table) -> Result<T, Error> + Send + 'static,
     ) -> Result<T, Error> {
-        let turn = self.turns.clone().acquire_owned().await;
+        let turn = self.turns[lane as usize].clone().acquire_owned().await;
+        let gate = self.gate.clone().read_owned().await;
         let table = self.table.clone().read_owned().await;
         let done = Blocking::Threads.spawn(move || {
-            let _turn = turn;
+            let _held = (turn, gate);
             work(&table)
         });
         done.await.unwrap_or(Err(Refusal::Panicked.into()))
@@ -132,9 +155,15 @@ impl Store {
         }
     }
 
+    /// Waits until the table has the records that have arrived at this node.
+    pub(crate) async fn replayed(&self) {
+        drop(self.gate.read().await);
+    }
+
     /// All records that are replayed from now on. The caller must take them as they come.
     pub(crate) async fn journal(&self) -> mpsc::UnboundedReceiver<Replayed> {
         let (sender, receiver) = mpsc::unbounded_channel();
+        let _gate = self.gate.write().await;
         self.table.write().await.journal = Some(sender);
         receiver
     }
@@ -144,6 +173,7 @@ impl Store {
     /// # Errors
     /// If a batch is damaged. The table then lacks records.
     pub(crate) async fn replay(&self, records: PartitionRecords) -> Result<(), ClientError> {
+        let _gate = self.gate.write().await;
         let mut table = self.table.clone().write_owned().await;
         Blocking::Threads.run(move || table.replay(&records)).await
     }

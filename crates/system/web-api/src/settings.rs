@@ -99,7 +99,7 @@ impl Settings {
     }
 
     /// Whether credentials may come from this end of a connection.
-    pub(crate) fn takes_credentials_from(&self, peer: std::net::IpAddr) -> bool {
+    pub fn takes_credentials_from(&self, peer: std::net::IpAddr) -> bool {
         self.tls.is_some()
             || self.allows_cleartext_logins
             || peer.to_canonical().is_loopback()

@@ -13,6 +13,9 @@ use tokio::sync::watch;
 
 use crate::settings::Settings;
 
+const SAME_URL: &str =
+    "two nodes have the same URL; give each a listener and a host.name that the others reach";
+
 /// What a node does with writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
@@ -38,18 +41,19 @@ impl Role {
         }
     }
 
-    fn assigned(generation: i32, member_id: String, assignment: &[u8]) -> Self {
+    fn assigned(own_url: &str, generation: i32, member_id: String, assignment: &[u8]) -> Self {
         match parse_json(assignment).and_then(|json| Assignment::from_json(&json)) {
             Err(error) => Self::Leaderless(format!("the result of the election cannot be read: {error}")),
-            Ok(Assignment { duplicate_urls: true, .. }) => Self::Leaderless(
-                "two nodes have the same URL; give each a listener and a host.name that the others reach"
-                    .to_owned(),
-            ),
+            Ok(Assignment { duplicate_urls: true, .. }) => Self::Leaderless(SAME_URL.to_owned()),
             Ok(Assignment { leader: None, .. }) => {
                 Self::Leaderless("every node has leader.eligibility=false".to_owned())
             }
             Ok(Assignment { leader: Some((id, _)), .. }) if id == member_id => {
                 Self::Leader { generation, member_id }
+            }
+            // The leader listens on the loopback interface of another machine.
+            Ok(Assignment { leader: Some((_, node)), .. }) if node.url() == own_url => {
+                Self::Leaderless(SAME_URL.to_owned())
             }
             Ok(Assignment { leader: Some((_, node)), .. }) => Self::Follower(node.url()),
         }
@@ -64,7 +68,8 @@ pub(super) fn join<'a>(
     published: &'a watch::Sender<Role>,
 ) -> (Member, BoxFuture<'a, ()>) {
     let (url, has_led) = (identity.url(), Arc::new(AtomicBool::new(false)));
-    let candidate = Candidate { identity, election: settings.election, has_led: has_led.clone() };
+    let unique = connection::secret().unwrap_or_default();
+    let candidate = Candidate { identity, unique, election: settings.election, has_led: has_led.clone() };
     let member = Member::join(client, settings.group.clone(), Box::new(candidate));
     let mut memberships = member.membership();
     let roles = async move {
@@ -74,7 +79,7 @@ pub(super) fn join<'a>(
                 Membership::Failing(error) if !error.is_retriable() => Role::Leaderless(error.to_string()),
                 Membership::Joining | Membership::Failing(_) => Role::Electing,
                 Membership::Assigned { generation, member_id, assignment } => {
-                    Role::assigned(generation, member_id, &assignment)
+                    Role::assigned(&url, generation, member_id, &assignment)
                 }
                 Membership::Ended => return,
             };
@@ -103,6 +108,8 @@ pub(super) async fn leave(member: Option<Member>) {
 /// This node in an election.
 struct Candidate {
     identity: Identity,
+    /// A random word, for [`Identity::metadata`].
+    unique: String,
     election: Election,
     /// Whether it won the last election.
     has_led: Arc<AtomicBool>,
@@ -111,7 +118,7 @@ struct Candidate {
 impl Protocol for Candidate {
     fn metadata(&mut self) -> Vec<(String, Bytes)> {
         self.identity.leader = self.has_led.load(Ordering::Relaxed);
-        vec![(PROTOCOL_NAME.to_owned(), self.identity.to_json().to_string().into())]
+        vec![(PROTOCOL_NAME.to_owned(), self.identity.metadata(&self.unique).to_string().into())]
     }
 
     fn assign(&mut self, _protocol: &str, members: Vec<(String, Bytes)>) -> Vec<(String, Bytes)> {

@@ -14,7 +14,7 @@ use super::election_driver::Role;
 use super::writer::{Appended, Writer};
 use crate::error::{Error, unavailable};
 use crate::settings::Settings;
-use crate::store::Store;
+use crate::store::{Lane, Store};
 
 /// How often a decision is made while others keep writing.
 const ATTEMPTS_MAX: usize = 16;
@@ -38,30 +38,41 @@ pub(super) struct LeaderDriver {
 }
 
 /// The time between two elections in which this node leads.
-struct Term {
+struct Term<'a> {
     member_id: String,
-    writer: Writer,
+    writer: &'a mut Writer,
     has_end_marker: bool,
 }
 
 impl LeaderDriver {
     /// Returns when the election has ended for good.
     pub(super) async fn run(mut self) {
+        let mut writer = Writer::new(&self.settings, self.client.clone(), self.store.clone()).await;
         loop {
             let role = self.role.borrow_and_update().clone();
             if let Role::Leader { member_id, .. } = role {
-                let writer = Writer::new(&self.settings, self.client.clone(), self.store.clone()).await;
-                self.lead(Term { member_id, writer, has_end_marker: false }).await;
+                writer.needs_repair = true;
+                self.lead(Term { member_id, writer: &mut writer, has_end_marker: false }).await;
+            }
+            // A node that does not lead takes back only its own records.
+            writer.note_intrusions();
+            writer.foreign_undo.clear();
+            if !writer.own_undo.is_empty()
+                && let Err(error) = self.undo(&mut writer).await
+            {
+                tracing::warn!(%error, "a former leader of the registry cannot take back its late record yet");
             }
             tokio::select! {
                 biased;
                 changed = self.role.changed() => if changed.is_err() { return },
                 Some(job) = self.queue.recv() => drop(job.reply.send(Err(RegistryError::NoLeader.into()))),
+                () = sleep(RETRY_TIME), if !writer.own_undo.is_empty() => {}
+                () = writer.intrusion(), if writer.own_undo.is_empty() => {}
             }
         }
     }
 
-    async fn lead(&mut self, mut term: Term) {
+    async fn lead(&mut self, mut term: Term<'_>) {
         let mut failure = None;
         while self.leads() {
             let repaired = self.repair(&mut term).await.err();
@@ -88,12 +99,12 @@ impl LeaderDriver {
         self.role.has_changed().is_ok_and(|has_changed| !has_changed)
     }
 
-    async fn perform(&self, term: &mut Term, decide: &Decide) -> Result<Json, Error> {
+    async fn perform(&self, term: &mut Term<'_>, decide: &Decide) -> Result<Json, Error> {
         // A decision without records passes no check of the brokers, so it needs a table that is known to be current.
         self.store.catch_up().await?;
         for _ in 0..ATTEMPTS_MAX {
             self.repair(term).await?;
-            if let Some(response) = self.attempt(&mut term.writer, decide.clone()).await? {
+            if let Some(response) = self.attempt(term.writer, decide.clone()).await? {
                 return Ok(response);
             }
         }
@@ -101,7 +112,7 @@ impl LeaderDriver {
     }
 
     /// Begins the term, and takes back what others have broken. Without such work, it sends no request.
-    async fn repair(&self, Term { member_id, writer, has_end_marker }: &mut Term) -> Result<(), Error> {
+    async fn repair(&self, Term { member_id, writer, has_end_marker }: &mut Term<'_>) -> Result<(), Error> {
         for _ in 0..ATTEMPTS_MAX {
             writer.note_intrusions();
             if !writer.own_undo.is_empty() {
@@ -151,7 +162,7 @@ impl LeaderDriver {
 
     /// Decides and appends once. `None` if somebody else wrote in between.
     async fn attempt(&self, writer: &mut Writer, decide: Decide) -> Result<Option<Json>, Error> {
-        let decided = self.store.compute(move |table| {
+        let decided = self.store.compute(Lane::Write, move |table| {
             let mut decision = decide(&table.registry)?;
             // Compaction removes tombstones, and the next leader needs the sequence number of the last record.
             if decision.records.last().is_some_and(|record| record.value.is_none()) {

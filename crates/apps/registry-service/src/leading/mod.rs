@@ -46,6 +46,7 @@ pub(crate) struct Leadership {
     pub role: watch::Receiver<Role>,
     jobs: mpsc::Sender<Job>,
     settings: Arc<Settings>,
+    http: web_api::Settings,
 }
 
 /// A write on its way to the leader.
@@ -68,13 +69,15 @@ impl Leadership {
     /// Also returns the task that joins the group once the table is loaded. The task ends when the sender of `left` is dropped.
     pub(crate) fn new(
         settings: Arc<Settings>,
+        http: web_api::Settings,
         client: ClientConfig,
         identity: Identity,
         mut loading: watch::Receiver<Loading>,
         left: oneshot::Receiver<()>,
     ) -> (Self, BoxFuture<'static, ()>) {
         let ((published, role), (jobs, queue)) = (watch::channel(Role::Electing), mpsc::channel(QUEUE_MAX));
-        let leadership = Self { url: identity.url(), role: role.clone(), jobs, settings: settings.clone() };
+        let leadership =
+            Self { url: identity.url(), role: role.clone(), jobs, settings: settings.clone(), http };
         let task = async move {
             let mut member = None;
             let work = async {
@@ -117,8 +120,7 @@ impl Leadership {
                 Role::Follower(_) if forwarding::is_forwarded(write.request) => return Err(no_leader),
                 Role::Follower(url) => {
                     let is_other = |role: &Role| role.leader(&self.url).is_some_and(|leader| leader != url);
-                    let sent =
-                        forwarding::send(&self.settings, &url, write.request, write.body, write.deadline);
+                    let sent = forwarding::send(&self.settings, &self.http, &url, &write);
                     let outcome = tokio::select! {
                         biased;
                         outcome = sent => outcome,

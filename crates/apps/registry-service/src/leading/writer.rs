@@ -8,6 +8,7 @@
 //! A transactional id would fence, too, but needs further rights, and a transaction log that a single broker lacks by default.
 //! Other programs do not share the producer id. Their records are noticed by the offsets, and repaired.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -24,8 +25,10 @@ use crate::store::{Link, PRODUCER, Position, Replayed, Store};
 
 /// A larger decision is split into batches. A single record may be larger.
 const BATCH_BYTES_MAX: usize = 256 << 10;
+/// The batches with an unknown result that a writer remembers.
+const UNCONFIRMED_MAX: usize = 16;
 
-/// The writes of one term of a leader.
+/// The writes of a node. A writer outlives a term, because a record can arrive after the term has ended.
 pub(crate) struct Writer {
     client: NetworkClient,
     partition: TopicPartition,
@@ -34,6 +37,8 @@ pub(crate) struct Writer {
     journal: mpsc::UnboundedReceiver<Replayed>,
     /// The last epoch that this writer has tried to begin.
     epoch: ProducerEpoch,
+    /// The batches that may still appear in the topic, with the expected position of each record; oldest first.
+    unconfirmed: VecDeque<Vec<(Position, Record)>>,
     /// Takes back the contradicting records of this writer that came after unexpected records; oldest first.
     pub(super) own_undo: Vec<Record>,
     /// The same for the contradicting records of other programs.
@@ -60,6 +65,7 @@ impl Writer {
             journal: store.journal().await,
             store,
             epoch: ProducerEpoch(0),
+            unconfirmed: VecDeque::new(),
             own_undo: Vec::new(),
             foreign_undo: Vec::new(),
             needs_repair: true,
@@ -80,11 +86,13 @@ impl Writer {
             });
             let batch;
             (batch, records) = records.split_at(fitting.count().max(1));
-            self.send(batch, position.link).await?;
+            self.send(batch, position).await?;
             if self.confirm(batch, position) == Appended::Overtaken {
-                self.renew_epoch_if_stuck(position.link).await?;
+                self.renew_epoch_if_stuck(position).await?;
                 return Ok(Appended::Overtaken);
             }
+            // The sequence numbers of all earlier batches are used up now.
+            self.unconfirmed.clear();
             position = position.after(batch.len() as i32);
         }
         Ok(Appended::Whole)
@@ -104,7 +112,7 @@ impl Writer {
     }
 
     /// Offers a batch to the brokers, and waits until the table shows the result.
-    async fn send(&self, batch: &[Record], Link(epoch, sequence): Link) -> Result<(), Error> {
+    async fn send(&mut self, batch: &[Record], position: Position) -> Result<(), Error> {
         use ErrorCode::{
             InvalidProducerEpoch, MessageTooLarge, OutOfOrderSequenceNumber, ProducerFenced,
             UnknownProducerId,
@@ -112,6 +120,7 @@ impl Writer {
         self.client.topic(&self.partition.topic, AutoCreate::Forbidden).await?;
         let contents: Vec<_> =
             batch.iter().map(|record| (Some(&record.key[..]), record.value.as_deref(), Vec::new())).collect();
+        let Link(epoch, sequence) = position.link;
         let place = (self.partition.clone(), (PRODUCER, epoch, sequence));
         let fate =
             repeatable::send_numbered(&self.client, place, &contents, Compression::None, self.timeout).await;
@@ -130,10 +139,23 @@ impl Writer {
             Fate::Refused(error) => return Err(error.into()),
             Fate::Unknown(error) => {
                 tracing::warn!(%error, "a write to the topic of the schemas was not confirmed");
+                self.remember(batch, position);
                 return Err(RegistryError::Timeout.into());
             }
         }
-        self.store.catch_up().await
+        self.store.catch_up().await.inspect_err(|_| self.remember(batch, position))
+    }
+
+    /// Keeps a batch whose result is unknown. An undo is left out, because it is never taken back itself.
+    fn remember(&mut self, batch: &[Record], position: Position) {
+        let records = (0..).zip(batch).filter(|(_, record)| !self.own_undo.contains(record));
+        let expected = Vec::from_iter(records.map(|(at, record)| (position.after(at), record.clone())));
+        if !self.unconfirmed.contains(&expected) {
+            self.unconfirmed.push_back(expected);
+        }
+        if self.unconfirmed.len() > UNCONFIRMED_MAX {
+            self.unconfirmed.pop_front();
+        }
     }
 
     /// Looks for the batch among the replayed records.
@@ -161,22 +183,27 @@ impl Writer {
 
     fn note_unexpected(&mut self, replayed: Replayed) {
         self.needs_repair = true;
-        // A contradiction by one of our nodes may itself be an undo.
-        if let (None, Some(Anomaly::Contradiction { undo, .. })) = (replayed.link, replayed.anomaly) {
-            self.foreign_undo.push(undo);
+        let Some(Anomaly::Contradiction { undo, .. }) = replayed.anomaly else { return };
+        let Some(link) = replayed.link else { return self.foreign_undo.push(undo) };
+        // Any other contradiction by one of our nodes may itself be an undo.
+        let is_own_and_late = self.unconfirmed.iter().flatten().any(|(expected, record)| {
+            expected.link == link && expected.offset != replayed.offset && *record == replayed.record
+        });
+        if is_own_and_late {
+            self.own_undo.push(undo);
         }
     }
 
     /// The brokers remember a sequence number even if compaction has removed its record, so that no table can learn it. A new epoch
     /// begins at 0 again. Its first batch is appended whatever came before, so that batch is only an end marker.
-    async fn renew_epoch_if_stuck(&mut self, refused: Link) -> Result<(), Error> {
+    async fn renew_epoch_if_stuck(&mut self, refused: Position) -> Result<(), Error> {
         let table = self.store.table().await;
-        if table.position.link != refused {
+        if table.position.link != refused.link {
             return Ok(());
         }
         let marker = table.registry.decide_end_marker().records;
         drop(table);
-        self.epoch = ProducerEpoch(self.epoch.max(refused.0).0.saturating_add(1));
-        self.send(&marker, Link(self.epoch, Sequence(0))).await
+        self.epoch = ProducerEpoch(self.epoch.max(refused.link.0).0.saturating_add(1));
+        self.send(&marker, Position { link: Link(self.epoch, Sequence(0)), ..refused }).await
     }
 }

@@ -35,6 +35,8 @@ pub(crate) enum Route {
     Find(Read),
     /// Parses schemas, or goes through many.
     Search(Read),
+    /// Compares schemas.
+    Check(Read),
     /// A write that every node answers if there is nothing to write, and that can be repeated.
     Register(Change),
     Write(Change),
@@ -42,7 +44,7 @@ pub(crate) enum Route {
 
 #[rustfmt::skip]
 pub(crate) fn all() -> Routes<Route> {
-    use Route::{Find, Node, Register, Root, Search, Write};
+    use Route::{Check, Find, Node, Register, Root, Search, Write};
     Routes::new([
         (Method::GET, "/", Root),
         (Method::POST, "/", Root),
@@ -57,8 +59,8 @@ pub(crate) fn all() -> Routes<Route> {
         (Method::GET, "/subjects/{subject}/versions/{version}/schema", Find(subjects::text)),
         (Method::GET, "/subjects/{subject}/versions/{version}/referencedby", Search(subjects::referrers)),
         (Method::POST, "/subjects/{subject}/versions/{version}/tags", Write(subjects::tag)),
-        (Method::POST, "/compatibility/subjects/{subject}/versions", Search(subjects::check)),
-        (Method::POST, "/compatibility/subjects/{subject}/versions/{version}", Search(subjects::check)),
+        (Method::POST, "/compatibility/subjects/{subject}/versions", Check(subjects::check)),
+        (Method::POST, "/compatibility/subjects/{subject}/versions/{version}", Check(subjects::check)),
         (Method::GET, "/schemas", Search(schemas::list)),
         (Method::GET, "/schemas/types", Find(schemas::types)),
         (Method::GET, "/schemas/ids/{id}", Find(schemas::by_id)),

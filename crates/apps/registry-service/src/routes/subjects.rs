@@ -70,6 +70,12 @@ pub(super) fn register(call: &Call, registry: &Registry) -> Decided {
     if checks == Checks::Forced {
         call.subject(registry, AlterConfigs)?;
     }
+    // Each context takes room in the end marker for ever, and that room is limited.
+    let target = registry.follow_alias(&subject);
+    if !registry.knows_context(&target) && !call.rights.allows(AlterConfigs, &Subject::default()) {
+        let right = "the right AlterConfigs or Describe on the cluster, which a new context needs";
+        return Err(Error::Denied(right.to_owned()));
+    }
     let request = schema(call, registry, &subject)?;
     registered(call, registry, registry.decide_register(&subject, &request, normalize(call)?, checks)?)
 }

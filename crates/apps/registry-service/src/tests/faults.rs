@@ -23,6 +23,22 @@ async fn nothing_is_answered_before_the_topic_is_read() {
 }
 
 #[tokio::test]
+async fn while_the_topic_has_no_leader_only_an_unknown_schema_is_a_failure() {
+    let broker = broker();
+    let node =
+        Node::with(broker.bootstrap(), |setup| setup.settings.catch_up_time = Duration::from_millis(20));
+    node.play(r#"POST /subjects/a/versions {"schema":`"int"`} => {"id":1}"#).await;
+    let _rule = broker.on(Api::ListOffsets).always().answer_with(ErrorCode::NotLeaderOrFollower);
+    let script = "
+        GET /config/a => 40408 …
+        GET /mode/a => 40409 …
+        GET /subjects/b/versions => 40401 …
+        GET /schemas/ids/2 => 50001 …
+        ";
+    node.play(script).await;
+}
+
+#[tokio::test]
 async fn a_topic_with_several_partitions_is_refused() {
     let broker = broker();
     create_topic(broker.client("test"), 2, "compact").await;

@@ -1,23 +1,17 @@
 //! Writers that act on an outdated table, and other programs that write to the topic.
 
-use std::sync::Arc;
-
+use embedded::Api;
 use registry::{Checks, Normalize, Record, SchemaRequest, Subject, parse_json};
-use tokio::sync::watch;
+use types::ErrorCode;
 
 use super::*;
 use crate::leading::writer::{Appended, Writer};
 use crate::store::Position;
-use crate::topic::{self, Loading, Topic};
 
 /// A former leader that has decided to register `"string"` for the subject `a`, and has not sent the records yet.
 async fn paused_leader(broker: &Milena) -> (Writer, Vec<Record>, Position) {
-    let (settings, client) = (Arc::new(crate::Settings::default()), broker.client("former"));
-    let (published, mut loading) = watch::channel(Loading::Waiting(String::new()));
-    io::spawn(topic::read(Topic::new(settings.clone(), client.config().clone()), published));
-    let loaded = loading.wait_for(|it| matches!(it, Loading::Done(_))).await.unwrap().clone();
-    let Loading::Done(store) = loaded else { unreachable!() };
-    let writer = Writer::new(&settings, client, store.clone()).await;
+    let store = store(broker).await;
+    let writer = Writer::new(&crate::Settings::default(), broker.client("former"), store.clone()).await;
     let request = SchemaRequest::from_json(&parse_json(br#"{"schema":"\"string\""}"#).unwrap()).unwrap();
     let table = store.table().await;
     let decision =
@@ -50,6 +44,37 @@ async fn a_decision_that_collides_with_another_registry_is_not_acknowledged() {
 }
 
 #[tokio::test]
+async fn a_colliding_record_without_a_confirmation_is_taken_back_also_after_the_term() {
+    for is_replaced in [false, true] {
+        let broker = broker();
+        let node = Node::with(broker.bootstrap(), |setup| setup.host = "localhost".to_owned());
+        node.play("PUT /config {} => {}").await;
+        let delay = |client| {
+            broker.on(Api::Produce).of_client(client).always().answer_with(ErrorCode::NotEnoughReplicas)
+        };
+        // Like a leader of Confluent's, the next leader uses up no sequence number.
+        let (delayed, _silent) = (delay("milena-registry"), delay("next"));
+        let overtake = async {
+            delayed.struck().await;
+            let next = is_replaced
+                .then(|| Node::with(broker.bootstrap(), |it| it.client.client_id = "next".to_owned()));
+            if let Some(next) = &next {
+                node.until("GET /milena/status", &format!(r#"{{…"leader":"{}",…}}"#, next.url)).await;
+            }
+            intrude_schema(broker.bootstrap(), "a", 7, "long").await;
+            let blind = broker.on(Api::ListOffsets).always().answer_with(ErrorCode::UnknownServerError);
+            delayed.lift();
+            (blind, next)
+        };
+        let register = node.play(r#"POST /subjects/a/versions {"schema":`"int"`} => 50001 …"#);
+        let ((), (blind, _next)) = tokio::join!(register, overtake);
+        blind.lift();
+        until(async || !node.ask("GET /milena/status").await.contains(r#""anomalies":0"#)).await;
+        node.until("GET /subjects/a/versions/1", r#"{…"id":7,…}"#).await;
+    }
+}
+
+#[tokio::test]
 async fn two_leaders_at_one_time_give_no_id_twice() {
     let broker = broker();
     let nodes = ["x", "y"]
@@ -73,7 +98,7 @@ async fn a_write_whose_answer_is_lost_takes_effect_once() {
     let broker = broker();
     let node = Node::start(broker.bootstrap());
     node.play(r#"POST /subjects/a/versions {"schema":`"int"`} => {"id":1}"#).await;
-    let rule = broker.on(embedded::Api::Produce).lose_answer();
+    let rule = broker.on(Api::Produce).lose_answer();
     node.play("DELETE /subjects/a => [1]").await;
     assert_eq!(rule.strikes(), 1);
 }
@@ -83,8 +108,7 @@ async fn a_sequence_number_that_the_brokers_refuse_is_left_by_a_new_epoch() {
     let broker = broker();
     let node = Node::start(broker.bootstrap());
     node.play("PUT /config {} => {}").await;
-    let _rule =
-        broker.on(embedded::Api::Produce).times(3).answer_with(types::ErrorCode::OutOfOrderSequenceNumber);
+    let _rule = broker.on(Api::Produce).times(3).answer_with(ErrorCode::OutOfOrderSequenceNumber);
     node.play(r#"POST /subjects/b/versions {"schema":`"int"`} => {"id":1}"#).await;
     let (_, _, position) = paused_leader(&broker).await;
     assert_eq!(position.link.0, types::ProducerEpoch(2));

@@ -2,11 +2,13 @@
 
 mod faults;
 mod fencing;
+mod long_work;
 mod nodes;
 mod rights;
 mod routes;
 
 use std::net::TcpListener;
+use std::sync::Arc;
 use std::time::Duration;
 
 use client::NetworkClient;
@@ -14,10 +16,12 @@ use client::admin::Admin;
 use client::producer::{Producer, ProducerRecord};
 use embedded::Milena;
 use schemas::json::Quoted;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tokio::time::{interval, timeout};
 use web::client::{Client, Full, HttpAddress, Reach, Request};
 
+use crate::store::Store;
+use crate::topic::{self, Loading, Topic};
 use crate::{Setup, serve};
 
 /// A limit for slow machines; a successful test does not need it.
@@ -25,6 +29,15 @@ const PATIENCE: Duration = Duration::from_secs(120);
 
 fn broker() -> Milena {
     Milena::builder().set("offsets.topic.num.partitions", 1).start().unwrap()
+}
+
+/// A table that follows the topic, without a node around it.
+async fn store(broker: &Milena) -> Arc<Store> {
+    let (published, mut loading) = watch::channel(Loading::Waiting(String::new()));
+    io::spawn(topic::read(Topic::new(Arc::default(), broker.client("reader").config().clone()), published));
+    let loaded = loading.wait_for(|it| matches!(it, Loading::Done(_))).await.unwrap().clone();
+    let Loading::Done(store) = loaded else { unreachable!() };
+    store
 }
 
 /// A node of a registry.
@@ -42,6 +55,7 @@ impl Node {
     fn with(bootstrap: &str, change: impl FnOnce(&mut Setup)) -> Self {
         let mut setup = Setup::plain(bootstrap, TcpListener::bind("127.0.0.1:0").unwrap()).unwrap();
         setup.settings.request_time = PATIENCE;
+        setup.settings.catch_up_time = PATIENCE;
         setup.settings.group.heartbeat_interval = Duration::from_millis(100);
         let (url, (stop, stopped)) = (format!("http://127.0.0.1:{}", setup.port), oneshot::channel());
         change(&mut setup);

@@ -40,12 +40,14 @@ async fn a_follower_forwards_writes_once_and_serves_reads_without_a_leader() {
 }
 
 #[tokio::test]
-async fn two_nodes_with_one_url_say_so() {
+async fn a_node_with_the_loopback_url_of_the_leader_says_so_and_stops_nobody() {
     let broker = broker();
     let first = Node::start(broker.bootstrap());
+    first.play("PUT /config {} => {}").await;
     let port = HttpAddress::parse(&first.url).unwrap().port;
-    let _second = Node::with(broker.bootstrap(), |setup| setup.port = port);
-    first.until("DELETE /subjects/a", "50004 …the same URL…").await;
+    let second = Node::with(broker.bootstrap(), |setup| setup.port = port);
+    second.play("PUT /config {} => 50004 …the same URL…").await;
+    first.play("PUT /config {} => {}").await;
 }
 
 #[tokio::test]

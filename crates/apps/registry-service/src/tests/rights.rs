@@ -11,6 +11,7 @@ use connection::logins::{LoginLimits, Logins};
 use super::*;
 
 const MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+const TOKEN_MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
 
 struct Secured {
     broker: Milena,
@@ -26,7 +27,8 @@ impl Secured {
             .set("offsets.topic.num.partitions", 1)
             .set("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
             .set("inter.broker.listener.name", "PLAINTEXT")
-            .set("sasl.enabled.mechanisms", "PLAIN")
+            .set("sasl.enabled.mechanisms", "PLAIN,OAUTHBEARER")
+            .set("listener.name.plaintext.oauthbearer.sasl.jaas.config", TOKEN_MODULE)
             .set("sasl.mechanism.inter.broker.protocol", "PLAIN")
             .set(
                 "listener.name.plaintext.plain.sasl.jaas.config",
@@ -103,6 +105,7 @@ async fn a_user_sees_and_changes_only_the_subjects_of_their_topics() {
         POST /subjects/hidden/versions {"schema":`["O"]`,"references":[{"name":"O","subject":"own-key","version":1}]} => {…"id":3,…}
         POST /subjects/seen/versions {"schema":`["H"]`,"references":[{"name":"H","subject":"hidden-value","version":1}]} => {…"id":4,…}
         POST /subjects/:.dark:hidden/versions {"schema":`"int"`} => {…"id":1,…}
+        PUT /mode/:.lab: {"mode":"READWRITE"} => {…}
         PUT /config/secret {"alias":"own-key"} => {…}
         "#;
     secured.play(&leader, "root", of_root).await;
@@ -154,6 +157,46 @@ async fn a_user_sees_and_changes_only_the_subjects_of_their_topics() {
     secured
         .play(&node, "ann", &format!(r#"GET /schemas/guids/{shared}/ids => [{{"context":".lab","id":1}}]"#))
         .await;
+}
+
+#[tokio::test]
+async fn only_an_administrator_begins_a_context() {
+    let secured = Secured::start().await;
+    let node = Node::with(secured.broker.bootstrap(), |setup| secured.secure(setup, "registry"));
+    let of_ann = r#"
+        PUT /config/:.new:own {"compatibility":"NONE"} => {…}
+        POST /subjects/:.new:own/versions {"schema":`"int"`} => 40301 …a new context…
+        POST /contexts/.new/subjects/own/versions {"schema":`"int"`} => 40301 …a new context…
+        PUT /config/own-key {"alias":":.new:own"} => {…}
+        POST /subjects/own-key/versions {"schema":`"int"`} => 40301 …a new context…
+        "#;
+    secured.play(&node, "ann", of_ann).await;
+    secured.play(&node, "root", r#"POST /subjects/:.new:a/versions {"schema":`"long"`} => {…}"#).await;
+    secured.play(&node, "ann", r#"POST /subjects/:.new:own/versions {"schema":`"int"`} => {…}"#).await;
+}
+
+#[tokio::test]
+async fn a_bearer_token_has_the_rights_of_its_user_also_at_the_leader() {
+    let secured = Secured::start().await;
+    let leader = Node::with(secured.broker.bootstrap(), |setup| secured.secure(setup, "registry"));
+    secured.play(&leader, "root", r#"POST /subjects/hidden/versions {"schema":`"long"`} => {…}"#).await;
+    let follower = Node::with(secured.broker.bootstrap(), |setup| {
+        secured.secure(setup, "registry");
+        setup.settings.is_eligible = false;
+    });
+    let bearer = |expiry: u64| {
+        let parts = [r#"{"alg":"none"}"#.to_owned(), format!(r#"{{"sub":"ann","exp":{expiry}}}"#)];
+        format!("Bearer {}.", parts.map(|part| types::base64::encode_url(part.as_bytes())).join("."))
+    };
+    let script = r#"
+        POST /subjects/own/versions {"schema":`"int"`} => {"id":2}
+        POST /subjects/seen/versions {"schema":`"int"`} => 40301 …Write…
+        GET /subjects => ["own"]
+        "#;
+    follower.play_with(&[("authorization", &bearer(99_999_999_999))], script).await;
+    for refused in [&bearer(1), "Bearer a.b."] {
+        follower.play_with(&[("authorization", refused)], "GET /subjects => 401 …").await;
+    }
 }
 
 #[tokio::test]

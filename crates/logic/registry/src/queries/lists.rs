@@ -113,6 +113,15 @@ impl Registry {
         names.into_iter().filter(|name| name.starts_with(prefix)).collect()
     }
 
+    /// Whether the context of this subject is the default one, has ever had a schema, or has a config or a mode of its own.
+    pub fn knows_context(&self, subject: &Subject) -> bool {
+        let context = &subject.context();
+        subject.is_in_default_context()
+            || self.highest_ids.get(context).is_some()
+            || self.configs.contains_key(context)
+            || self.modes.contains_key(context)
+    }
+
     /// GET `/schemas/types`: the types that can be registered.
     pub fn schema_types() -> Vec<String> {
         SchemaType::SUPPORTED.iter().map(|each| each.name().to_owned()).collect()

@@ -51,3 +51,29 @@ fn an_identity_needs_a_valid_port_but_no_scheme() {
     assert_eq!(read(2).unwrap().url(), "http://h:2");
     assert!(read(65536).is_err());
 }
+
+#[test]
+fn a_loopback_address_leads_only_if_no_other_may() {
+    for host in ["127.0.0.1", "[::1]", "Localhost"] {
+        let elect = |ports: &[u16], election| {
+            let mut members = members(ports);
+            members.iter_mut().skip(1).for_each(|(_, node)| node.host = host.to_owned());
+            let assignment = Assignment::elect(&members, election);
+            assert!(!assignment.duplicate_urls);
+            assignment.leader.unwrap().1.port
+        };
+        assert_eq!(elect(&[9, 2, 2], Election::SmallestUrl), 9);
+        assert_eq!(elect(&[9, 81], Election::Sticky), 9);
+        assert_eq!(elect(&[1, 2, 2], Election::SmallestUrl), 2);
+    }
+}
+
+#[test]
+fn only_milena_sees_the_loopback_address_of_a_member() {
+    let (_, mut node) = members(&[81]).remove(0);
+    assert_eq!(node.metadata("x").to_string(), text(&node));
+    node.host = "127.0.0.1".to_owned();
+    let metadata = node.metadata("x");
+    assert!(metadata.to_string().starts_with(r#"{"host":"x.invalid","port":81,"master_eligibility":false,"#));
+    assert_eq!(Identity::from_json(&metadata), Ok(node));
+}
