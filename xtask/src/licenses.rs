@@ -38,6 +38,16 @@ CLAIM, DAMAGES OR OTHER LIABILITY, WHETHER IN AN ACTION OF CONTRACT,
 TORT OR OTHERWISE, ARISING FROM, OUT OF OR IN CONNECTION WITH THE
 SOFTWARE OR THE USE OR OTHER DEALINGS IN THE SOFTWARE.";
 
+/// The licence of the files `google/protobuf/*.proto`, which are built into the crate `schemas`.
+const PROTOBUF: &str = include_str!("../../crates/logic/schemas/src/protobuf/built_in/LICENSE-protobuf");
+
+/// The parts of the program that are not packages of cargo, with the texts of their licences.
+const OTHER_TEXTS: [(&str, &str); 2] = [("musl", MUSL), ("Google's google/protobuf/*.proto", PROTOBUF)];
+
+/// Such parts under the Apache License 2.0.
+const OTHERS_UNDER_APACHE: [&str; 3] =
+    ["Confluent's protobuf-types", "Google's google/type/*.proto", "Rust's standard library"];
+
 /// Texts that belong to parts of a library, whatever its own licence is.
 const BESIDE_APACHE: [&str; 3] = ["NOTICE", "LICENSE-THIRD-PARTY", "LICENSE-UNICODE"];
 
@@ -46,8 +56,10 @@ const BESIDE_APACHE: [&str; 3] = ["NOTICE", "LICENSE-THIRD-PARTY", "LICENSE-UNIC
 /// # Errors
 /// When cargo does not know the dependencies, or a library has no text of its licence.
 pub fn run() -> anyhow::Result<()> {
-    let mut under_apache = BTreeSet::from(["Rust's standard library".to_owned()]);
-    let mut texts = BTreeMap::from([(MUSL.to_owned(), BTreeSet::from(["musl".to_owned()]))]);
+    let mut under_apache = BTreeSet::from(OTHERS_UNDER_APACHE.map(str::to_owned));
+    let mut texts = BTreeMap::from(
+        OTHER_TEXTS.map(|(name, text)| (text.trim_end().to_owned(), BTreeSet::from([name.to_owned()]))),
+    );
     for package in linked()? {
         let name = package["name"].as_str().unwrap_or_default().to_owned();
         let manifest = package["manifest_path"].as_str().context("a package has a manifest")?;
@@ -147,8 +159,8 @@ fn every_linked_library_is_in_the_file() {
     let names: BTreeSet<&str> = page.lines().flat_map(|line| line.split(", ")).collect();
     let packages = linked().expect("cargo knows them");
     assert!(packages.len() > 50, "{}", packages.len());
-    for package in packages {
-        let name = package["name"].as_str().expect("it has one");
+    let of_packages = packages.iter().map(|package| package["name"].as_str().expect("it has one"));
+    for name in of_packages.chain(OTHERS_UNDER_APACHE).chain(OTHER_TEXTS.map(|(name, _)| name)) {
         assert!(names.contains(name), "{name} is not in {FILE}: run cargo xtask licenses");
     }
 }
