@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 23] = [
+const PAGES: [&str; 28] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -21,6 +21,8 @@ const PAGES: [&str; 23] = [
     "differences.md",
     "dynamic-settings.md",
     "errors.md",
+    "http-confluent.md",
+    "http.md",
     "install.md",
     "kafka-commands.md",
     "kcat.md",
@@ -31,6 +33,9 @@ const PAGES: [&str; 23] = [
     "production.md",
     "quickstart.md",
     "recovery.md",
+    "schema-commands.md",
+    "schema-data.md",
+    "schemas.md",
     "security.md",
     "settings.md",
     "share-groups.md",

@@ -1,12 +1,18 @@
-//! All paths in ARCHITECTURE.md exist.
+//! All paths in ARCHITECTURE.md and docs/tasks.md exist.
 
 use crate::tree;
 
 #[test]
 fn every_path_of_the_architecture_page_exists() {
     let page = tree::text("ARCHITECTURE.md").expect("ARCHITECTURE.md exists");
-    let missing: Vec<&str> = paths(&page).filter(|path| !tree::root().join(path).exists()).collect();
-    assert!(missing.is_empty(), "ARCHITECTURE.md names what does not exist:\n{}", missing.join("\n"));
+    let tasks = tree::text("docs/tasks.md").expect("the page of tasks exists");
+    let missing: Vec<&str> =
+        paths(&page).chain(paths(&tasks)).filter(|path| !tree::root().join(path).exists()).collect();
+    assert!(
+        missing.is_empty(),
+        "ARCHITECTURE.md or docs/tasks.md names what does not exist:\n{}",
+        missing.join("\n")
+    );
     assert!(page.lines().count() < 400, "ARCHITECTURE.md is a bird's-eye view: fewer than 400 lines");
 }
 
