@@ -15,9 +15,6 @@ use web_api::Refusal;
 use crate::error::Result;
 use crate::user::User;
 
-/// One login can use this fraction of `milena.consumers.max` for each kind of consumer, so that it keeps no other user out.
-const SHARE_OF_LOGIN: usize = 4;
-
 /// A group, and a name in the group.
 pub(crate) type Key = (String, String);
 
@@ -68,7 +65,7 @@ impl<T: Leased> Lease<T> {
         if let Some(lease) = table.get(&key) {
             return Ok(Opened::Existing(lease.clone()));
         }
-        if user.common.has_logins && table.len() >= user.settings().consumers_max.div_ceil(SHARE_OF_LOGIN) {
+        if table.len() >= user.share_of(user.settings().consumers_max) {
             return Err(Refusal::Busy("consumers of this user").into());
         }
         let permit =

@@ -1,4 +1,4 @@
-//! The schema registry, with the rights of the user who asks.
+//! The schema registry, as the user who asks can see it.
 
 use std::sync::Arc;
 
@@ -7,14 +7,17 @@ use registry_client::{RegistryClient, RegistryError};
 use crate::call::Call;
 use crate::error::{ApiError, Code, Result};
 
-/// The client of this login. It has a cache of its own, so nobody gets a schema that was fetched for somebody else.
+/// The client of this login. If the registry gets the logins of users, each has its own cache, so nobody gets the schemas of another.
 pub(crate) fn of(call: &Call) -> Result<Arc<RegistryClient>> {
     const MISSING: &str =
         "this server has no schema registry: start it with --registry, or set schema.registry.url";
     let common = &call.user.common;
     let registry = common.registry.as_ref().ok_or_else(|| Code::SchemaUnavailable.because(MISSING))?;
-    let credentials = common.has_logins.then(|| call.request.credentials()).transpose()?;
-    Ok(call.user.own(|| credentials.map_or_else(|| registry.clone(), |own| registry.with_credentials(own))))
+    let credentials =
+        (common.has_logins && registry.gets_logins).then(|| call.request.credentials()).transpose()?;
+    Ok(call.user.own(|| {
+        credentials.map_or_else(|| registry.client.clone(), |own| registry.client.with_credentials(own))
+    }))
 }
 
 impl From<RegistryError> for ApiError {

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use connection::logins::Logins;
 use io::BoxFuture;
-use registry_client::RegistryClient;
 use tokio::sync::{Semaphore, watch};
 use web_api::{Refusal, Request, Response, Routes, Service};
 
 use crate::call::{Answer, Call, JSON, V2_JSON};
 use crate::error::{ApiError, Code};
+use crate::messages::read::refuse_event_source;
 use crate::routes::{self, Api, Route};
 use crate::settings::Settings;
 use crate::user::{Common, User};
@@ -43,10 +43,10 @@ struct Gateway {
 /// Serves until `stop` returns, and then closes the consumers.
 ///
 /// # Errors
-/// If the settings for the schema registry cannot be used, or the system fails.
+/// If the trust store for the registry of the same node cannot be used, or the system fails.
 #[io::boxed]
 pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), String> {
-    let registry = registry(&setup)?;
+    let registry = setup.settings.registry.choose(setup.registry_url.as_deref())?;
     let Setup { settings, mut http, sockets, logins, .. } = setup;
     let advertised =
         settings.advertised_url.as_deref().and_then(|url| url.split('/').nth(2)?.split(':').next());
@@ -60,6 +60,8 @@ pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), Str
         registry,
         body_bytes_max: http.limits.body_bytes_max,
         consumers: Arc::new(Semaphore::new(settings.consumers_max)),
+        fetchers: Arc::new(Semaphore::new(settings.fetchers_max)),
+        streams_max: http.limits.streams_max,
         unfinished_bytes: Arc::new(Semaphore::new(http.limits.in_flight_bytes_max)),
         cluster_id: Default::default(),
         is_closing: watch::Sender::new(false),
@@ -76,44 +78,26 @@ pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), Str
     served.map_err(|error| error.to_string())
 }
 
-fn registry(setup: &Setup) -> Result<Option<RegistryClient>, String> {
-    const URL: &str = registry_client::Settings::URL;
-    let own = setup.settings.registry.iter().map(|(key, value)| (key.as_str(), value.as_str()));
-    let mut all: Vec<_> = setup.registry_url.iter().map(|url| (URL, url.as_str())).chain(own).collect();
-    all.retain(|(key, value)| *key != URL || !value.trim().is_empty());
-    if all.iter().all(|(key, _)| *key != URL) {
-        return Ok(None);
-    }
-    let settings = registry_client::Settings::read(&all).map_err(|error| error.to_string())?;
-    if setup.logins.everybody().is_none() {
-        if settings.login.is_some() {
-            return Err(format!(
-                "{URL}: each user's own login goes to the registry; remove the login for it from the file"
-            ));
-        }
-        if !settings.is_confidential() && !setup.http.allows_cleartext_logins {
-            return Err(format!(
-                "{URL}: each user's own login goes to the registry; use https://, or set milena.cleartext.logins"
-            ));
-        }
-    }
-    RegistryClient::with_settings(settings).map(Some).map_err(|error| error.to_string())
-}
-
 impl Service for Gateway {
     fn answer(self: Arc<Self>, request: Request) -> BoxFuture<'static, Response> {
         Box::pin(async move {
-            let mut media_type = JSON;
+            let (mut media_type, is_of_event_source) = (JSON, request.is_of_event_source());
             let answer = self.route(request, &mut media_type).await;
             // Records hold the text of users, which no browser may take for a page.
             answer
-                .unwrap_or_else(|error| error.response(media_type))
+                .unwrap_or_else(|error| {
+                    if is_of_event_source { refuse_event_source(&error) } else { error.response(media_type) }
+                })
                 .with_header("x-content-type-options", "nosniff")
         })
     }
 
     fn refuse(&self, refusal: Refusal) -> Response {
         ApiError::from(refusal).response(JSON)
+    }
+
+    fn refuse_event_source(&self, refusal: Refusal) -> Response {
+        refuse_event_source(&refusal.into())
     }
 }
 

@@ -8,18 +8,24 @@ use tokio::sync::{Semaphore, watch};
 use types::Mutex;
 
 use crate::error::{ApiError, Code};
-use crate::settings::Settings;
+use crate::settings::{Registry, Settings};
+
+/// One login can use this fraction of a limit, so that it keeps no other user out.
+const SHARE_OF_LOGIN: usize = 4;
 
 /// What all users share.
 pub(crate) struct Common {
     pub(crate) settings: Settings,
     pub(crate) entropy: io::Entropy,
     pub(crate) has_logins: bool,
-    pub(crate) registry: Option<registry_client::RegistryClient>,
+    pub(crate) registry: Option<Registry>,
     /// The limit for a body, and for one record of a stream.
     pub(crate) body_bytes_max: usize,
     /// A permit for each consumer that outlives its request.
     pub(crate) consumers: Arc<Semaphore>,
+    /// A permit for each reader that has a consumer of its own.
+    pub(crate) fetchers: Arc<Semaphore>,
+    pub(crate) streams_max: usize,
     /// A permit for each byte of a v3 record that has not arrived completely.
     pub(crate) unfinished_bytes: Arc<Semaphore>,
     /// The id that the cluster has told last.
@@ -37,6 +43,11 @@ pub(crate) struct User {
 impl User {
     pub(crate) fn settings(&self) -> &Settings {
         &self.common.settings
+    }
+
+    /// How much of a limit of the server this user can have.
+    pub(crate) fn share_of(&self, max: usize) -> usize {
+        if self.common.has_logins { max.div_ceil(SHARE_OF_LOGIN) } else { max }
     }
 
     /// The value of this type that belongs to the login, such as its producer; the first call creates it. No other login can reach the

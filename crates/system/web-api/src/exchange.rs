@@ -18,7 +18,7 @@ use crate::browsers::{Browsers, preflight};
 use crate::budget::{Budget, Share};
 use crate::outgoing::Outgoing;
 use crate::refusal::Refusal;
-use crate::request::Request;
+use crate::request::{Request, is_of_event_source};
 use crate::response::{Content, Response};
 use crate::settings::Settings;
 
@@ -30,6 +30,11 @@ pub trait Service: Send + Sync {
 
     /// Words a refusal of the server, with [`Refusal::response`].
     fn refuse(&self, refusal: Refusal) -> Response;
+
+    /// Words a refusal if [`Request::is_of_event_source`]. The response can be a stream that ends at once; no limit counts it.
+    fn refuse_event_source(&self, refusal: Refusal) -> Response {
+        self.refuse(refusal)
+    }
 }
 
 /// What all connections use.
@@ -79,16 +84,22 @@ impl Peer {
             (activity.idle_since, activity.awaits_body_since) = (None, None);
             activity.has_unread_body = !request.body().is_end_stream();
         }
+        let is_of_event_source = is_of_event_source(request.method(), request.headers());
         let (origin, answered) = match shared.browsers.admit(request.headers()) {
             Ok(origin) => (origin, self.answer(request).await),
             Err(refusal) => (None, Err(refusal)),
         };
         let answered = answered.and_then(|response| Ok((self.turn_for(&response)?, response)));
-        let (turn, mut response) = answered.unwrap_or_else(|refusal| (None, shared.service.refuse(refusal)));
+        let (turn, mut response) = match answered {
+            Ok(answered) => answered,
+            Err(refusal) if is_of_event_source => (None, shared.service.refuse_event_source(refusal)),
+            Err(refusal) => (None, shared.service.refuse(refusal)),
+        };
         shared.browsers.complete(&mut response.headers, origin);
-        if turn.is_some() {
+        if matches!(response.content, Content::Stream(_)) {
             self.activity.lock().ends_with_connection = version == Version::HTTP_10;
-        } else if self.is_excess || self.activity.lock().has_unread_body {
+        }
+        if turn.is_none() && (self.is_excess || self.activity.lock().has_unread_body) {
             // After an unread body, hyper may close the connection. The client must not send its next request there.
             response = response.with_header("connection", "close");
         }

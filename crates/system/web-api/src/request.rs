@@ -63,6 +63,11 @@ impl Request {
         accept::choose(&headers, offers).ok_or_else(|| Refusal::NotAcceptable(offers.join(", ")))
     }
 
+    /// Whether the request is a GET that accepts only server-sent events, like that of a browser's EventSource.
+    pub fn is_of_event_source(&self) -> bool {
+        is_of_event_source(&self.method, &self.headers)
+    }
+
     /// The credentials, for an application that requires them. They are not verified.
     ///
     /// # Errors
@@ -98,4 +103,8 @@ impl Request {
         }
         body
     }
+}
+
+pub(crate) fn is_of_event_source(method: &Method, headers: &HeaderMap) -> bool {
+    method == Method::GET && headers.get(header::ACCEPT).is_some_and(|types| types == "text/event-stream")
 }

@@ -16,8 +16,13 @@ pub(crate) static KIND: Kind = Kind {
     prepare,
 };
 
-fn prepare(file: &Properties, _client: &[(String, String)]) -> Result<Start, String> {
-    let mut settings = Settings::read(&file.iter().collect::<Vec<_>>())?;
+fn prepare(file: &Properties, client: &[(String, String)]) -> Result<Start, String> {
+    // The client of the schema registry can use these, which may come from the node or from --command-config.
+    let shared =
+        client.iter().filter(|(key, _)| key.starts_with("sasl.") || key.starts_with("ssl.truststore."));
+    let shared: Vec<_> = shared.map(|(key, value)| (format!("client.{key}"), value)).collect();
+    let all = file.iter().chain(shared.iter().map(|(key, value)| (key.as_str(), value.as_str())));
+    let mut settings = Settings::read(&all.collect::<Vec<_>>())?;
     let has_host_name = file.get("host.name").is_some_and(|name| !name.trim().is_empty());
     Ok(Box::new(move |Serving { sockets, http, logins, host, port, registry_url, stop, .. }| {
         if has_host_name {

@@ -17,7 +17,7 @@ const QUIET_TIME: Duration = Duration::from_secs(1);
 /// The age at which the metadata of the topic is requested again.
 const METADATA_AGE_MAX: Duration = Duration::from_secs(5);
 
-/// Thousands of readers can be behind at the same time, and each holds two responses of each broker.
+/// Each fetcher holds two responses of each broker.
 const FETCH_BYTES_MAX: i32 = 1 << 20;
 
 #[derive(Clone)]
@@ -36,6 +36,9 @@ pub(super) struct Fetcher {
     client: NetworkClient,
     topic: Arc<TopicMetadata>,
     checked_at: Instant,
+    created_at: Instant,
+    /// Whether the last poll had no records.
+    is_quiet: bool,
 }
 
 impl Fetcher {
@@ -55,7 +58,25 @@ impl Fetcher {
         let positions =
             cursor.next.iter().map(|(index, at)| (TopicPartition::new(topic.name.clone(), *index), *at));
         consumer.assign_at(positions).expect("a new consumer has no subscription");
-        Self { consumer: Some(consumer), client, topic, checked_at: Instant::now() }
+        let now = Instant::now();
+        Self { consumer: Some(consumer), client, topic, checked_at: now, created_at: now, is_quiet: false }
+    }
+
+    /// Whether brokers have accepted the position in each partition of the cursor.
+    pub(super) fn is_in_logs(&self, cursor: &Cursor) -> bool {
+        self.lags(cursor).all(|lag| lag.is_some())
+    }
+
+    /// Whether the fetcher only waits for new records. A new one never does, or a reader that is too slow for each burst of records
+    /// would need new connections after each.
+    pub(super) fn has_caught_up(&self, cursor: &Cursor) -> bool {
+        self.is_quiet
+            || (self.created_at.elapsed() >= QUIET_TIME && self.lags(cursor).all(|lag| lag == Some(0)))
+    }
+
+    fn lags(&self, cursor: &Cursor) -> impl Iterator<Item = Option<i64>> {
+        let partitions = cursor.next.keys().map(|index| TopicPartition::new(self.topic.name.clone(), *index));
+        partitions.map(|partition| self.consumer.as_ref()?.current_lag(&partition))
     }
 
     /// The future can be dropped without losing records.
@@ -65,6 +86,7 @@ impl Fetcher {
             return Fetched::Failed(error);
         }
         let polled = timeout(QUIET_TIME, self.consumer.as_ref().expect("it is not dropped").poll()).await;
+        self.is_quiet = polled.is_err();
         // This comes first: the consumer would read a new topic of the same name at the old offsets.
         if let Some(now) = self.client.known_topic(&self.topic.name)
             && (now.id != self.topic.id || now.partitions.len() > self.topic.partitions.len())

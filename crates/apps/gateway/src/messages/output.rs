@@ -3,7 +3,8 @@
 use std::mem::take;
 use std::sync::Arc;
 
-use registry_client::{JsonStyle, Part, RegistryClient, RegistryError, SchemaId};
+use registry_client::{Decoded, JsonStyle, Part, RegistryClient, RegistryError, SchemaId};
+use tokio::sync::OwnedSemaphorePermit;
 use web_api::{Broken, Event, Response, Sink};
 
 use super::cursor::Cursor;
@@ -32,6 +33,9 @@ pub(super) struct Output {
     part: Vec<u8>,
 }
 
+/// A key or a value as JSON, or why it could not be decoded; `None` if there is nothing to decode.
+type Decoding = Option<Result<Decoded, String>>;
+
 /// Writes a response.
 pub(super) type Writing = Box<dyn for<'a> FnOnce(&'a mut Output) -> io::BoxFuture<'a, Result<()>> + Send>;
 
@@ -48,10 +52,11 @@ impl Style {
         })
     }
 
-    /// After an error, the last notice has the reason, and the response breaks.
-    pub(super) fn respond(self, user: User, writing: Writing) -> Response {
+    /// After an error, the last notice has the reason, and the response breaks. The stream holds `permit`.
+    pub(super) fn respond(self, user: User, permit: OwnedSemaphorePermit, writing: Writing) -> Response {
         let has_events = self.has_events;
         let writer = move |sink: Sink| async move {
+            let _permit = permit;
             let mut output = Output { style: self, sink: sink.clone(), part: Vec::new() };
             let written = tokio::select! {
                 biased;
@@ -82,36 +87,57 @@ impl Style {
 impl Output {
     /// A record that cannot be decoded keeps its bytes, and gets the reason. Only a failure of the registry is an error.
     pub(super) async fn json(&self, record: &Polled) -> Result<Json> {
+        Ok(self.assembled(
+            record,
+            [self.decode(record, Part::Key).await?, self.decode(record, Part::Value).await?],
+        ))
+    }
+
+    /// A record that has to be sent although the registry has failed.
+    pub(super) fn undecoded(&self, record: &Polled, error: &ApiError) -> Json {
+        let parts =
+            [Part::Key, Part::Value].map(|part| record.part(part)?.id().map(|_| Err(error.message.clone())));
+        let has_schema = parts.iter().any(Option::is_some);
+        let json = self.assembled(record, parts);
+        if has_schema { json.with("registry_error_code", &error.code) } else { json }
+    }
+
+    async fn decode(&self, record: &Polled, part: Part) -> Result<Decoding> {
+        let (Some(registry), Some(encoded)) = (&self.style.registry, record.part(part)) else {
+            return Ok(None);
+        };
+        match registry.decode(encoded, JsonStyle::Plain).await {
+            Err(RegistryError::NoId(_)) => Ok(None),
+            Err(error) if !error.is_about_record() => Err(error.into()),
+            decoded => Ok(Some(decoded.map_err(|error| error.to_string()))),
+        }
+    }
+
+    fn assembled(&self, record: &Polled, [key, value]: [Decoding; 2]) -> Json {
         let (style, Polled { of, offset, timestamp, .. }) = (&self.style, record);
         let mut json = object! { "topic": of.topic, "partition": of.partition, "offset": offset, "timestamp": timestamp };
         json.0.reserve(record.data_bytes() + 64);
-        for (part, name) in [(Part::Key, "key"), (Part::Value, "value")] {
-            let encoded = record.part(part);
-            if let (Some(registry), Some(encoded)) = (&style.registry, encoded) {
-                match registry.decode(encoded, JsonStyle::Plain).await {
-                    Ok(decoded) => {
-                        let id = match decoded.id {
-                            SchemaId::Number(id) => Json::of(&id),
-                            guid @ SchemaId::Guid(_) => Json::of(&registry_client::id_text(guid)),
-                        };
-                        json = json
-                            .with(name, &Json(decoded.json.into()))
-                            .with(&format!("{name}_schema_id"), &id);
-                        continue;
-                    }
-                    Err(RegistryError::NoId(_)) => {}
-                    Err(error) if error.is_about_record() => {
-                        json = json.with(&format!("{name}_error"), &error.to_string())
-                    }
-                    Err(error) => return Err(error.into()),
+        for (name, bytes, decoding) in
+            [("key", record.key.as_deref(), key), ("value", record.value.as_deref(), value)]
+        {
+            json = match decoding {
+                Some(Ok(decoded)) => {
+                    let id = match decoded.id {
+                        SchemaId::Number(id) => Json::of(&id),
+                        guid @ SchemaId::Guid(_) => Json::of(&registry_client::id_text(guid)),
+                    };
+                    json.with(name, &Json(decoded.json.into())).with(&format!("{name}_schema_id"), &id)
                 }
-            }
-            json = style.with_bytes(json, name, encoded.map(|encoded| encoded.bytes));
+                Some(Err(reason)) => {
+                    style.with_bytes(json.with(&format!("{name}_error"), &reason), name, bytes)
+                }
+                None => style.with_bytes(json, name, bytes),
+            };
         }
         let headers = record.headers.iter().map(|(key, value)| {
             style.with_bytes(object! { "key": &*String::from_utf8_lossy(key) }, "value", value.as_deref())
         });
-        Ok(json.with("headers", &headers.collect::<Vec<_>>()))
+        json.with("headers", &headers.collect::<Vec<_>>())
     }
 
     /// `after` is the place behind the record.

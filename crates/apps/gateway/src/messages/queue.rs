@@ -33,6 +33,9 @@ const IDLE_TIME: Duration = Duration::from_secs(60);
 /// A poll keeps acknowledgements waiting for at most this time.
 const POLL_TIME: Duration = Duration::from_millis(100);
 
+/// A record waits this long for its schema, so that most of its lock is left for the worker.
+const DECODE_TIME: Duration = Duration::from_secs(10);
+
 const LIMIT_MAX: usize = 1000;
 
 /// A member does not learn that a lock has expired. With this many records that nobody has acknowledged, a new member replaces it.
@@ -120,14 +123,7 @@ impl Worker {
                 }
             };
             let expiry = Instant::now() + LOCK_TIME;
-            for (record, delivery_count, receipt) in taken {
-                let json = output
-                    .json(&record)
-                    .await?
-                    .with("delivery_count", &delivery_count)
-                    .with("receipt", &receipt);
-                output.record(&json, None).await?;
-            }
+            send(taken, output).await?;
             if self.wait != Wait::Forever {
                 output.notice("end", &object! {}, None);
                 return Ok(());
@@ -172,6 +168,22 @@ impl Worker {
             lease.close(&self.user).await?;
         }
     }
+}
+
+/// The brokers have counted a delivery of these records, so they are sent even if the registry fails. It is then not asked for the rest.
+#[io::boxed]
+async fn send(taken: Vec<(Polled, i16, String)>, output: &mut Output) -> Result<()> {
+    let late = |_| Err(Code::Retriable.because("the schema registry has not answered in time"));
+    let mut failure = None;
+    for (record, delivery_count, receipt) in taken {
+        let decoded = match failure.take() {
+            Some(error) => Err(error),
+            None => timeout(DECODE_TIME, output.json(&record)).await.unwrap_or_else(late),
+        };
+        let json = decoded.unwrap_or_else(|error| output.undecoded(&record, failure.insert(error)));
+        output.record(&json.with("delivery_count", &delivery_count).with("receipt", &receipt), None).await?;
+    }
+    Ok(())
 }
 
 /// Joining creates a share group, so brokers fail to find it only if its name is taken.

@@ -5,13 +5,16 @@ use std::time::Duration;
 
 use client::admin::acls::AclOperation;
 use client::{AutoCreate, TopicMetadata};
+use web_api::{Broken, Event, Response, StatusCode};
 
 use super::options::{Options, Wait};
 use super::output::{Style, Writing};
 use super::queue::Worker;
 use super::reader::Reader;
-use crate::call::{Answer, Call};
-use crate::error::{Code, Result};
+use super::turns::Share;
+use crate::call::{Answer, Call, EVENTS, JSON};
+use crate::error::{ApiError, Code, Result};
+use crate::json::object;
 
 /// The default of `wait` with a group. A new member gets its partitions only with its second or third heartbeat.
 const GROUP_WAIT: Duration = Duration::from_secs(20);
@@ -23,14 +26,21 @@ pub(crate) async fn read(call: Call) -> Answer {
         Some(_) => Wait::UpTo(GROUP_WAIT),
         None => Wait::UpTo(Duration::ZERO),
     };
-    let writing = match prepare(&call, Options::read(&call, default_wait)?).await {
-        // An EventSource gives up for ever at any other status than 200, but tries again after a break.
-        Err(error) if style.has_events && error.is(Code::Retriable) => {
-            return Ok(style.respond(call.user, Box::new(|_| Box::pin(async { Err(error) }))));
-        }
-        prepared => prepared?,
-    };
-    Ok(style.respond(call.user, writing))
+    let options = Options::read(&call, default_wait)?;
+    let permit = Share::of(&call.user).stream()?;
+    let writing = prepare(&call, options).await?;
+    Ok(style.respond(call.user, permit, writing))
+}
+
+/// An EventSource gives up for ever at any other status than 200, but tries again after a break. So an error that may pass becomes a
+/// stream that tells the error and breaks.
+pub(crate) fn refuse_event_source(error: &ApiError) -> Response {
+    if error.status() != StatusCode::TOO_MANY_REQUESTS && !error.status().is_server_error() {
+        return error.response(JSON);
+    }
+    let (mut part, notice) = (Vec::new(), object! { "event": "failure" }.and(&error.json()));
+    Event { name: Some("failure"), id: None, data: &String::from_utf8_lossy(&notice.0) }.write_to(&mut part);
+    Response::stream(EVENTS, |sink| async move { sink.send(part).await.and(Err(Broken)) })
 }
 
 async fn prepare(call: &Call, options: Options) -> Result<Writing> {

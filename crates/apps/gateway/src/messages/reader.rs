@@ -10,13 +10,14 @@ use client::consumer::{IsolationLevel, PartitionRecords};
 use client::{ClientError, ErrorCode, TopicMetadata};
 use tokio::time::{Instant, timeout_at};
 use types::{ColdCollect, Offset};
+use web_api::Refusal;
 
 use super::cursor::Cursor;
-use super::fetcher::{Fetched, Fetcher};
+use super::fetcher::Fetched;
 use super::options::{Options, Wait};
 use super::output::Output;
+use super::source::Source;
 use super::start::{self, Offsets, Selection};
-use super::tail::{Subscription, Tails};
 use crate::error::{Code, Result};
 use crate::json::object;
 use crate::polled::Polled;
@@ -34,9 +35,7 @@ pub(super) struct Reader {
     ends: Offsets,
     /// The number of records in the output.
     count: usize,
-    /// A reader has its own fetcher or a tail, or neither before its next fetch.
-    own: Option<Box<Fetcher>>,
-    tail: Option<Subscription>,
+    source: Source,
 }
 
 impl Reader {
@@ -49,7 +48,7 @@ impl Reader {
                 Selection::of(&topic, &options)?.offsets(admin, OffsetSpec::Latest, options.isolation).await?
             }
         };
-        Ok(Self { user, options, topic, cursor, ends, count: 0, own: None, tail: None })
+        Ok(Self { user, options, topic, cursor, ends, count: 0, source: Source::Undecided })
     }
 
     pub(super) async fn run(mut self, output: &mut Output) -> Result<()> {
@@ -64,10 +63,16 @@ impl Reader {
             let is_behind = self.ends.iter().any(|(index, end)| self.cursor.next[index] < *end);
             let deadline = match self.options.wait {
                 Wait::UpTo(wait) if !is_behind && (self.count > 0 || began.elapsed() >= wait) => break,
-                Wait::UpTo(wait) if !is_behind => began + wait,
-                _ => Instant::now() + STALL_TIME,
+                Wait::UpTo(wait) if !is_behind => Some(began + wait),
+                Wait::UpTo(_) => Some(Instant::now() + STALL_TIME),
+                Wait::Forever => None,
             };
-            match timeout_at(deadline, self.fetch()).await {
+            let next = self.source.next(&self.user, &self.topic, &self.cursor, self.options.isolation);
+            let fetched = match deadline {
+                Some(deadline) => timeout_at(deadline, next).await,
+                None => Ok(next.await),
+            };
+            match fetched {
                 Ok(Fetched::Records(records)) => self.write(records, output).await?,
                 Ok(Fetched::Changed(topic)) => {
                     if topic.id != self.topic.id {
@@ -76,6 +81,9 @@ impl Reader {
                     self.adopt(topic, output)?;
                 }
                 Ok(Fetched::Failed(error)) => self.skip_gaps(Some(error), output).await?,
+                Err(_) if is_behind && matches!(self.source, Source::Undecided) => {
+                    return Err(Refusal::Busy("readers that are behind").into());
+                }
                 Err(_) if is_behind => {
                     return Err(Code::Retriable.because("a partition has records that no broker sends"));
                 }
@@ -88,27 +96,6 @@ impl Reader {
 
     fn is_full(&self) -> bool {
         Some(self.count) == self.options.limit
-    }
-
-    /// Waits for anything but `Quiet`. The future can be dropped without losing records.
-    async fn fetch(&mut self) -> Fetched {
-        loop {
-            if let Some(tail) = &mut self.tail
-                && let Ok(fetched) = tail.recv().await
-            {
-                return Fetched::clone(&fetched);
-            }
-            if let Some(own) = &mut self.own {
-                match own.next().await {
-                    Fetched::Quiet => {}
-                    fetched => return fetched,
-                }
-            }
-            let Self { user, topic, cursor, options: Options { isolation, .. }, .. } = self;
-            self.tail = Tails::join(user, (topic.name.clone(), *isolation), cursor, self.own.take());
-            self.own =
-                self.tail.is_none().then(|| Box::new(Fetcher::new(user, topic.clone(), cursor, *isolation)));
-        }
     }
 
     #[io::boxed]
@@ -136,7 +123,7 @@ impl Reader {
         let next =
             Selection::of(&topic, &self.options)?.0.into_iter().map(|it| (it.partition, known(it.partition)));
         self.cursor = Cursor { topic_id: topic.id, next: next.cold_collect() };
-        (self.topic, self.own, self.tail) = (topic, None, None);
+        (self.topic, self.source) = (topic, Source::Undecided);
         if !is_same {
             output.notice("gap", &object! { "reason": "recreated" }, Some(&self.cursor));
         }
@@ -151,7 +138,7 @@ impl Reader {
             Some(error) if error.code() != Some(ErrorCode::OffsetOutOfRange) => return Err(error.into()),
             _ => None,
         };
-        (self.own, self.tail) = (None, None);
+        self.source = Source::Undecided;
         let selection = Selection::of(&self.topic, &self.options)?;
         let offsets =
             |spec| selection.offsets(self.user.login.admin(), spec, IsolationLevel::ReadUncommitted);

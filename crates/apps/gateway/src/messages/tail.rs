@@ -1,8 +1,8 @@
-//! One fetcher for all readers of a login that wait at the same place. A waiting reader then needs no connection to a broker.
+//! One fetcher for all readers of a login that have caught up in the same partitions. Such a reader needs no connection to a broker.
 //!
 //! A tail waits for nobody. A reader that falls behind leaves the tail, and continues at its cursor with a fetcher of its own.
 //!
-//! *Invariant:* a reader joins only at exactly the cursor of the tail, so it gets what its own fetcher would get.
+//! *Invariant:* a reader joins only if the tail is ahead of it in no partition, so the tail sends every record that the reader lacks.
 
 use std::sync::{Arc, Weak};
 
@@ -32,23 +32,33 @@ struct Tail {
 pub(super) struct Tails(Mutex<Vec<Weak<Tail>>>);
 
 impl Tails {
-    /// Joins the tail at this cursor. If there is none, `own` becomes that tail.
+    /// Joins the tail of the cursor's partitions, if that is possible now. If there is none and `own` has caught up, `own` is taken
+    /// and becomes that tail.
     pub(super) fn join(
         user: &User,
         reads: (TopicName, IsolationLevel),
         cursor: &Cursor,
-        own: Option<Box<Fetcher>>,
+        own: &mut Option<Box<Fetcher>>,
     ) -> Option<Subscription> {
         let tails = user.own(Self::default);
         let mut tails = tails.0.lock();
         tails.retain(|tail| tail.strong_count() > 0);
         for tail in tails.iter().filter_map(Weak::upgrade).filter(|tail| tail.reads == reads) {
             let place = tail.cursor.lock();
-            if *place == *cursor {
-                return Some(tail.sender.subscribe());
+            if place.topic_id == cursor.topic_id && place.next.keys().eq(cursor.next.keys()) {
+                // The cursor of a client can be beyond the end of a log. Only the reader's own fetcher would notice that.
+                let can_join = *place == *cursor
+                    || (place
+                        .next
+                        .values()
+                        .zip(cursor.next.values())
+                        .all(|(of_tail, of_reader)| of_tail <= of_reader)
+                        && own.as_ref().is_some_and(|own| own.is_in_logs(cursor)));
+                return can_join.then(|| tail.sender.subscribe());
             }
         }
-        let (fetcher, (sender, subscription)) = (own?, broadcast::channel(BACKLOG_MAX));
+        let fetcher = own.take_if(|own| own.has_caught_up(cursor))?;
+        let (sender, subscription) = broadcast::channel(BACKLOG_MAX);
         let tail = Arc::new(Tail { reads, cursor: Mutex::new(cursor.clone()), sender });
         tails.push(Arc::downgrade(&tail));
         io::spawn(tail.run(fetcher));

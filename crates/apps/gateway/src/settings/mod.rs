@@ -1,6 +1,7 @@
 //! The keys of `kafka-rest.properties` that concern the routes. Listeners, TLS and the connection to the cluster are read elsewhere.
 
 mod clients;
+mod registry;
 
 use std::time::Duration;
 
@@ -11,6 +12,8 @@ use registry_client::{Part, SchemaSource, SchemaText, SubjectStrategy};
 
 pub(crate) use clients::UNUSED_SERVERS;
 use clients::{CONSUMER_DEFAULTS, PRODUCER_DEFAULTS, client_key, of_client};
+pub(crate) use registry::Registry;
+use registry::{RegistryKeys, registry_key};
 
 /// The settings of the HTTP API.
 #[derive(Clone)]
@@ -24,13 +27,13 @@ pub struct Settings {
     pub(crate) consumer: ConsumerConfig,
     pub(crate) batch_entries_max: usize,
     pub(crate) consumers_max: usize,
+    pub(crate) fetchers_max: usize,
     pub(crate) instance_prefix: String,
     pub(crate) instance_idle_time: Duration,
     pub(crate) poll_wait: Duration,
     pub(crate) poll_enough_bytes: usize,
     pub(crate) poll_bytes_max: usize,
-    /// The keys for the client of the schema registry.
-    pub(crate) registry: Vec<(String, String)>,
+    pub(crate) registry: RegistryKeys,
     registers_schemas: bool,
     key_strategy: SubjectStrategy,
     value_strategy: SubjectStrategy,
@@ -62,13 +65,15 @@ const KEYS: &[(&str, &str, Apply)] = &[
     ("id", "a text", |it, text| { it.instance_prefix = format!("rest-consumer-{text}-"); Some(()) }),
     ("key.subject.name.strategy", STRATEGY, |it, text| SubjectStrategy::named(text).map(|named| it.key_strategy = named)),
     ("milena.consumers.max", COUNT, |it, text| count(text).map(|max| it.consumers_max = max)),
+    ("milena.fetchers.max", COUNT, |it, text| count(text).map(|max| it.fetchers_max = max)),
     ("milena.messages.enable", FLAG, |it, text| flag(text).map(|is_on| it.has_messages = is_on)),
     ("rate.limit.enable", NO_RATE_LIMIT, |_, text| (!flag(text)?).then_some(())),
     ("value.subject.name.strategy", STRATEGY, |it, text| SubjectStrategy::named(text).map(|named| it.value_strategy = named)),
 ];
 
 impl Settings {
-    /// Reads the keys and values of a file. Keys that [`Self::knows`] denies are ignored.
+    /// Reads the keys and values of a file. Of the keys that [`Self::knows`] denies, only those for logins and trust stores have an
+    /// effect, on the way to the schema registry.
     ///
     /// # Errors
     /// Names the key whose value cannot be used.
@@ -77,8 +82,6 @@ impl Settings {
             ProducerConfig::from_settings(of_client(file, ClientKind::Producer, PRODUCER_DEFAULTS)?);
         let consumer =
             ConsumerConfig::from_settings(of_client(file, ClientKind::Consumer, CONSUMER_DEFAULTS)?);
-        let registry =
-            file.iter().filter_map(|(key, value)| Some((registry_key(key)?.to_owned(), (*value).to_owned())));
         let mut settings = Self {
             has_messages: true,
             has_v2: true,
@@ -92,12 +95,13 @@ impl Settings {
             },
             batch_entries_max: 10,
             consumers_max: 1000,
+            fetchers_max: 128,
             instance_prefix: "rest-consumer-".to_owned(),
             instance_idle_time: Duration::from_secs(300),
             poll_wait: Duration::from_secs(1),
             poll_enough_bytes: usize::MAX,
             poll_bytes_max: 8 << 20,
-            registry: registry.collect(),
+            registry: RegistryKeys::read(file)?,
             registers_schemas: true,
             key_strategy: SubjectStrategy::TopicName,
             value_strategy: SubjectStrategy::TopicName,
@@ -142,10 +146,6 @@ fn own_key(key: &str) -> Option<&'static (&'static str, &'static str, Apply)> {
     let key =
         short.filter(|short| short.ends_with(".schemas") || short.ends_with(".strategy")).unwrap_or(key);
     KEYS.iter().find(|(known, ..)| *known == key)
-}
-
-fn registry_key(key: &str) -> Option<&str> {
-    Some(key.strip_prefix("client.").unwrap_or(key)).filter(|key| registry_client::Settings::knows(key))
 }
 
 /// A size at which a poll returns early. A negative one is never reached.

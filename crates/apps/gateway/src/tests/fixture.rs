@@ -32,6 +32,14 @@ pub(super) fn node() -> embedded::Builder {
     Milena::builder().set("group.initial.rebalance.delay.ms", 0).set("offsets.topic.num.partitions", 1)
 }
 
+/// The address of a server that closes each connection at once.
+pub(super) async fn failing_server() -> String {
+    let socket = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = socket.local_addr().unwrap().to_string();
+    io::spawn(async move { while socket.accept().await.is_ok() {} });
+    address
+}
+
 impl Server {
     /// With the topic `t`, which has two partitions.
     pub(super) async fn with_node(file: &[(&str, &str)]) -> (Milena, Self) {
@@ -47,17 +55,23 @@ impl Server {
     }
 
     pub(super) fn start(node: &Milena, logins: Logins, admin: Admin, file: &[(&str, &str)]) -> Self {
+        Self::with_settings(node, logins, admin, Settings::read(file).unwrap(), file)
+    }
+
+    /// `file` has the settings of the HTTP server.
+    pub(super) fn with_settings(
+        node: &Milena,
+        logins: Logins,
+        admin: Admin,
+        settings: Settings,
+        file: &[(&str, &str)],
+    ) -> Self {
         let socket = TcpListener::bind("127.0.0.1:0").unwrap();
         let (address, (stop, stopped)) = (socket.local_addr().unwrap(), oneshot::channel());
-        let mut http = web_api::Settings { has_logins: logins.everybody().is_none(), ..Default::default() };
+        let http = web_api::Settings { has_logins: logins.everybody().is_none(), ..Default::default() };
+        let mut http = http.read(&|key| Some(file.iter().find(|it| it.0 == key)?.1.to_owned())).unwrap();
         http.limits.body_bytes_max = BODY_BYTES_MAX;
-        let setup = Setup {
-            settings: Settings::read(file).unwrap(),
-            http,
-            sockets: vec![socket],
-            logins,
-            registry_url: None,
-        };
+        let setup = Setup { settings, http, sockets: vec![socket], logins, registry_url: None };
         let task = io::spawn(crate::serve(setup, Box::pin(async { _ = stopped.await })));
         let mut words = vec![
             ("$V3", format!("/v3/clusters/{}", node.cluster_id())),

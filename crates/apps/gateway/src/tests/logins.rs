@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use client::admin::{ScramAlteration, ScramMechanism, ScramPassword};
+use client::admin::{Admin, ScramAlteration, ScramMechanism, ScramPassword};
 use connection::logins::{LoginLimits, Logins};
 use embedded::Milena;
 use types::base64;
@@ -36,19 +36,19 @@ async fn start() -> (Milena, Server, String) {
     let node = node.start().unwrap();
     let admin =
         logins(&node).log_in(user("root", &password), [127, 0, 0, 1].into()).await.unwrap().admin().clone();
-    let url = registry(&node, |setup| {
-        (setup.client, setup.logins, setup.http.has_logins) =
-            (admin.client().config().clone(), logins(&node), true);
-    });
+    let url = registry_with_logins(&node, &admin);
     let mut server = Server::start(
         &node,
         logins(&node),
         admin,
-        &[("schema.registry.url", &url), ("milena.consumers.max", "8")],
+        &[
+            ("schema.registry.url", &url),
+            ("basic.auth.credentials.source", "SASL_INHERIT"),
+            ("milena.consumers.max", "8"),
+        ],
     );
     for word in [" $ROOT", " $ANN", " $BOB", " $NOBODY"] {
-        let pair = format!("{}:{password}", word[2..].to_lowercase());
-        server.define(word, &format!("\nauthorization: Basic {}", base64::encode(pair.as_bytes())));
+        server.define(word, &basic(&word[2..].to_lowercase(), &password));
     }
     let [head, claims] = [r#"{"alg":"none"}"#, r#"{"sub":"ann","exp":99999999999}"#]
         .map(|it| base64::encode_url(it.as_bytes()));
@@ -65,6 +65,17 @@ async fn start() -> (Milena, Server, String) {
         server.create(topic, 1).await;
     }
     (node, server, password)
+}
+
+fn registry_with_logins(node: &Milena, admin: &Admin) -> String {
+    registry(node, |setup| {
+        (setup.client, setup.logins, setup.http.has_logins) =
+            (admin.client().config().clone(), logins(node), true);
+    })
+}
+
+fn basic(user: &str, password: &str) -> String {
+    format!("\nauthorization: Basic {}", base64::encode(format!("{user}:{password}").as_bytes()))
 }
 
 fn logins(node: &Milena) -> Logins {
@@ -147,8 +158,44 @@ async fn streams_end_with_their_login_or_their_right() {
         .play("DELETE $V3/acls?resource_type=ANY&pattern_type=ANY&permission=ANY&operation=READ $ROOT => 200")
         .await;
     events.expect(r#"{} {"event":"failure","error_code":40301} "broken""#).await;
+}
 
-    let file = [("schema.registry.url", &*format!("http://root:{password}@127.0.0.1:1"))];
-    let refusal = Server::start(&node, logins(&node), server.admin.clone(), &file).stop().await.unwrap_err();
-    assert!(refusal.contains("own login") && !refusal.contains(&password), "{refusal}");
+#[tokio::test(flavor = "multi_thread")]
+async fn a_foreign_registry_gets_the_login_of_the_file_or_none() {
+    let (node, server, password) = start().await;
+    let (url, key) = (registry_with_logins(&node, &server.admin), format!("root:{password}"));
+    for (key, user, status) in [(&*key, "ann", 200), ("", "root", 403)] {
+        let file = [
+            ("schema.registry.url", &*url),
+            ("basic.auth.user.info", key),
+            ("value.subject.name.strategy", "RecordNameStrategy"),
+        ];
+        let mut other = Server::start(&node, logins(&node), server.admin.clone(), &file);
+        other.define(" $USER", &basic(user, &password));
+        other.define(
+            "$BODY",
+            r#"{"value_schema":"{\"type\":\"record\",\"name\":\"R\",\"fields\":[]}","records":[{}]}"#,
+        );
+        other.play(&format!("until POST /topics/t $USER $AVRO < $BODY => {status}")).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_login_cannot_take_all_streams() {
+    let (node, server, password) = start().await;
+    let mut server =
+        Server::start(&node, logins(&node), server.admin.clone(), &[("milena.streams.max", "4")]);
+    server.define(" $ROOT", &basic("root", &password));
+    server.define(" $ANN", &basic("ann", &password));
+    let _events = server.open("GET /topics/t/messages $ROOT $EVENTS", Some(b"")).await;
+    server
+        .play(
+            r#"
+        GET /topics/t/messages $ROOT => 429
+        GET /topics/t/messages $ROOT $EVENTS => 200 {"event":"failure","error_code":429} "broken"
+        GET /topics/t/messages $EVENTS => 401
+        GET /topics/t/messages $ANN => 200
+    "#,
+        )
+        .await;
 }

@@ -6,6 +6,7 @@ mod logins;
 mod messages;
 mod openapi;
 mod queue;
+mod readers;
 mod schemas;
 mod settings;
 mod v2;

@@ -1,22 +1,30 @@
 //! Shared reading.
 
 use client::admin::{ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
+use embedded::Milena;
 
-use super::fixture::{Server, node};
+use super::fixture::{Server, failing_server, node};
 use crate::routes::Api;
 
-#[tokio::test]
-async fn a_record_comes_again_until_its_receipt_is_accepted() {
+/// The group `g` begins at the first record.
+async fn start(file: &[(&str, &str)]) -> (Milena, Server) {
     let node =
         node().set("group.share.min.heartbeat.interval.ms", 50).set("group.share.heartbeat.interval.ms", 50);
     let node = node.start().unwrap();
-    let (mut server, mut other) = (Server::beside(&node, &[]), Server::beside(&node, &[]));
+    let server = Server::beside(&node, file);
     let change = ConfigChange {
         name: "share.auto.offset.reset".into(),
         operation: ConfigOperation::Set("earliest".into()),
     };
     let changes = [(ConfigResource::new(ResourceType::Group, "g"), vec![change])].into();
     server.admin.incremental_alter_configs(&changes, Effect::Apply).await.unwrap();
+    (node, server)
+}
+
+#[tokio::test]
+async fn a_record_comes_again_until_its_receipt_is_accepted() {
+    let (node, mut server) = start(&[]).await;
+    let mut other = Server::beside(&node, &[]);
     server.play("POST /topics/t/messages?lines=values < a⏎b⏎c => 200").await;
 
     let first = server.get("/topics/t/messages?group=g&wait=5m").await["receipt"].to_string();
@@ -54,4 +62,17 @@ async fn a_record_comes_again_until_its_receipt_is_accepted() {
     "#,
         )
         .await;
+}
+
+#[tokio::test]
+async fn acquired_records_are_sent_although_the_registry_fails() {
+    let registry = failing_server().await;
+    let (_node, mut server) =
+        start(&[("schema.registry.url", &registry), ("schema.registry.max.retries", "0")]).await;
+    server.define("$SENT", r#"{"value_base64":"AAAAAP8=","value_error":"…","key_error":null,"registry_error_code":50003,"delivery_count":1,"receipt":"…"}"#);
+    server.play(r#"
+        POST /topics/t < {"records":[{"key":"YQ==","value":"AAAAAP8="},{"value":"YQ=="},{"value":"AAAAAP8="}]} => 200
+        GET /topics/t/messages?schema=decode => 200 {"event":"failure","error_code":50003} "broken"
+        GET /topics/t/messages?schema=decode&group=g&limit=3&wait=5m => 200 $SENT {"value":"a","registry_error_code":null} $SENT {"event":"end"}
+    "#).await;
 }

@@ -107,3 +107,27 @@ async fn instances_are_limited_and_expire() {
         )
         .await;
 }
+
+#[tokio::test]
+async fn records_are_committed_automatically_only_after_their_answer() {
+    let (_node, mut server) =
+        Server::with_node(&[PROMPT[2], ("consumer.auto.commit.interval.ms", "1")]).await;
+    server.define("$T0", r#"{"partitions":[{"topic":"t","partition":0}]}"#);
+    server
+        .play(
+            r#"
+        POST /topics/t/messages?partition=0 < a => 200
+        POST /consumers/g < {"name":"i"} => 200
+        POST $INSTANCE/assignments < $T0 => 204
+        POST $INSTANCE/offsets < {"offsets":[{"topic":"t","partition":0,"offset":-1}]} => 200
+        until GET $INSTANCE/records => 200 [{"offset":0}]
+        GET $INSTANCE/offsets < $T0 => 200 {"offsets":[{"offset":0}]}
+        POST /topics/t/messages?partition=0 < b => 200
+        until GET $INSTANCE/records?timeout=200 => 200 [{"offset":1}]
+        until GET $INSTANCE/offsets < $T0 => 200 {"offsets":[{"offset":1}]}
+        DELETE $INSTANCE/subscription => 204
+        until GET $INSTANCE/offsets < $T0 => 200 {"offsets":[{"offset":2}]}
+    "#,
+        )
+        .await;
+}

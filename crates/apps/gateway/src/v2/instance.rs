@@ -9,6 +9,7 @@ use client::consumer::{Consumer, OffsetReset};
 use io::BoxFuture;
 use serde::Deserialize;
 
+use super::auto_commit::AutoCommit;
 use crate::call::{Answer, Call, escaped, no_content};
 use crate::error::{ApiError, Code, Result};
 use crate::format::Format;
@@ -27,11 +28,25 @@ pub(super) struct Instance {
     pub(super) wait: Duration,
     /// A poll returns early when its keys and values have more bytes.
     pub(super) enough_bytes: usize,
+    auto_commit: Option<AutoCommit>,
+}
+
+impl Instance {
+    /// Commits the records of earlier answers, if commits are automatic. Each request that can lose partitions begins with this.
+    pub(super) async fn commit_answered(&mut self) {
+        if let Some(auto_commit) = &mut self.auto_commit {
+            auto_commit.commit(&self.consumer).await;
+        }
+    }
 }
 
 impl Leased for Instance {
     fn close(self) -> BoxFuture<'static, Result<(), ClientError>> {
-        Box::pin(self.consumer.close())
+        Box::pin(async move {
+            let answered = self.auto_commit.map(|_| self.consumer.positions()).unwrap_or_default();
+            let committed = self.consumer.commit_sync(answered).await;
+            committed.and(self.consumer.close().await)
+        })
     }
 }
 
@@ -71,8 +86,14 @@ pub(crate) async fn create(mut call: Call) -> Answer {
     let name =
         name.unwrap_or_else(|| format!("{}{}", settings.instance_prefix, user.common.entropy.new_id()));
     let wait = wait.min(WAIT_MAX);
-    let create =
-        || Instance { consumer: Consumer::new(user.login.client(), config), format, wait, enough_bytes };
+    let auto_commit = std::mem::take(&mut config.enable_auto_commit).then(AutoCommit::default);
+    let create = || Instance {
+        consumer: Consumer::new(user.login.client(), config),
+        format,
+        wait,
+        enough_bytes,
+        auto_commit,
+    };
     if let Opened::Existing(_) =
         Lease::open(user, (group.to_owned(), name.clone()), settings.instance_idle_time, create)?
     {

@@ -5,8 +5,9 @@
 //! | `metadata` | topics, partitions and brokers |
 //! | `produce` | writes a list of records |
 //! | `instance` | creates, finds and deletes consumer instances |
-//! | `subscription`, `offsets`, `records` | the calls of an instance |
+//! | `subscription`, `offsets`, `records`, `auto_commit` | the calls of an instance |
 
+mod auto_commit;
 pub(crate) mod instance;
 pub(crate) mod metadata;
 pub(crate) mod offsets;

@@ -45,7 +45,8 @@ impl Drop for Rewind<'_> {
 }
 
 pub(crate) async fn poll(mut call: Call) -> Answer {
-    let instance = held(&call).await?;
+    let mut instance = held(&call).await?;
+    instance.commit_answered().await;
     let own_type = Format::V2_TYPES[instance.format as usize];
     let accepted = call.request.accepted(&[own_type, V2_JSON, JSON]);
     call.media_type =

@@ -30,7 +30,8 @@ struct Partition {
 
 pub(crate) async fn subscribe(mut call: Call) -> Answer {
     let wanted: Subscription = call.body().await?;
-    let instance = held(&call).await?;
+    let mut instance = held(&call).await?;
+    instance.commit_answered().await;
     match (wanted.topics, wanted.topic_pattern) {
         (Some(topics), None) if topics.is_empty() => instance.consumer.unsubscribe().await,
         (Some(topics), None) => instance.consumer.subscribe(limited(topics)?)?,
@@ -49,13 +50,17 @@ pub(crate) async fn topics(call: Call) -> Answer {
 }
 
 pub(crate) async fn unsubscribe(call: Call) -> Answer {
-    held(&call).await?.consumer.unsubscribe().await;
+    let mut instance = held(&call).await?;
+    instance.commit_answered().await;
+    instance.consumer.unsubscribe().await;
     no_content()
 }
 
 pub(crate) async fn assign(mut call: Call) -> Answer {
     let partitions = named_partitions(&mut call).await?;
-    held(&call).await?.consumer.assign(partitions)?;
+    let mut instance = held(&call).await?;
+    instance.commit_answered().await;
+    instance.consumer.assign(partitions)?;
     no_content()
 }
 
