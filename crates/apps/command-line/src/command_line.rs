@@ -209,6 +209,7 @@ mod tests {
                     "bootstrap_server",
                     "command_config",
                     "context",
+                    "registry",
                     "timeout",
                     "settings",
                     "join",
@@ -229,9 +230,9 @@ mod tests {
     fn the_verbs_of_other_tools_are_known_to_every_noun() {
         for noun in CommandLine::command().get_subcommands() {
             for (ours, theirs) in [("list", "ls"), ("delete", "rm"), ("describe", "get")] {
-                let is_known = noun
-                    .find_subcommand(ours)
-                    .is_none_or(|verb| verb.get_all_aliases().any(|alias| alias == theirs));
+                let is_known = noun.find_subcommand(ours).is_none_or(|verb| {
+                    verb.get_name() == theirs || verb.get_all_aliases().any(|alias| alias == theirs)
+                });
                 assert!(is_known, "{} {theirs}", noun.get_name());
             }
         }
