@@ -28,7 +28,8 @@ pub fn failure(error: RegistryError) -> Failure {
             failure.with("--registry URL names the registry, and milena start --registry starts one")
         }
         RegistryError::Refused { status: 401, .. } => failure.with(
-            "name the registry with --registry https://…, and the login in the file of --command-config",
+            "set schema.registry.url in the file of --command-config, and there also basic.auth.user.info or \
+             basic.auth.credentials.source=SASL_INHERIT",
         ),
         _ => failure,
     }

@@ -105,11 +105,20 @@ impl Settings {
 
     /// Whether no request crosses a network in clear text: each URL has TLS, or is a loopback address.
     pub fn is_confidential(&self) -> bool {
-        self.addresses.iter().all(|HttpAddress { has_tls, host, .. }| {
-            *has_tls
-                || host.eq_ignore_ascii_case("localhost")
-                || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+        self.addresses.iter().all(|address| address.has_tls || is_loopback(&address.host))
+    }
+
+    /// Whether each node of the registry is on one of these hosts. All names of the loopback interface count as one host.
+    pub fn is_on(&self, hosts: &[&str]) -> bool {
+        self.addresses.iter().all(|HttpAddress { host: own, .. }| {
+            let mut hosts = hosts.iter().map(|host| host.trim_matches(['[', ']']));
+            hosts.any(|host| host.eq_ignore_ascii_case(own) || is_loopback(host) && is_loopback(own))
         })
+    }
+
+    /// The URLs of the registry's nodes, without logins.
+    pub fn urls(&self) -> Vec<String> {
+        self.addresses.iter().map(HttpAddress::to_string).collect()
     }
 
     /// The login in the `sasl.jaas.config` of a Kafka client, for [`Self::login`].
@@ -123,6 +132,10 @@ impl Settings {
         }
         Login::of_cluster(&|key| value(settings, key))
     }
+}
+
+fn is_loopback(host: &str) -> bool {
+    host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
 }
 
 /// The last value of a key with or without the prefix, unless that value is empty.

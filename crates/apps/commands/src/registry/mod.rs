@@ -1,0 +1,86 @@
+//! From a command line to a schema registry: its address, and the login that may go there.
+
+mod login;
+
+use std::os::unix::fs::FileTypeExt;
+use std::path::Path;
+
+use clap::{Args, ValueHint};
+use config::Properties;
+use registry_client::{Settings, Version};
+use terminal::config_providers;
+use terminal::failure::Failure;
+use types::ColdCollect;
+
+pub(crate) use self::login::Registry;
+use crate::arguments::ClusterArguments;
+use crate::connect;
+
+const VARIABLE: &str = "MILENA_REGISTRY";
+
+/// How to reach a schema registry.
+#[derive(Args, Clone, Debug)]
+pub struct RegistryArguments {
+    /// The schema registry; commas separate its nodes [default: MILENA_REGISTRY, else that of the context, else
+    /// schema.registry.url of --command-config, else port 8081 at the bootstrap servers].
+    #[arg(long, alias = "schema-registry", value_name = "URL", value_hint = ValueHint::Url, help_heading = "Cluster")]
+    pub registry: Option<String>,
+}
+
+impl RegistryArguments {
+    /// `typed` are the settings of `-X`.
+    pub(crate) fn find(
+        &self,
+        cluster: &ClusterArguments,
+        typed: &[(String, String)],
+    ) -> Result<Registry, Failure> {
+        let of_file = connect::settings_file(cluster)?.as_deref().map(read).transpose()?.unwrap_or_default();
+        let of_context = of_context(cluster)?;
+        let is_kept = of_context.is_some() || of_file.iter().any(|(key, _)| key == Settings::URL);
+        // The registry of a context on the command line wins over that of the shell.
+        let of_shell = std::env::var(VARIABLE)
+            .ok()
+            .filter(|url| !url.is_empty())
+            .filter(|_| cluster.context.is_none() || !is_kept);
+        let later =
+            of_shell.map(url).into_iter().chain(typed.iter().cloned()).chain(self.registry.clone().map(url));
+        let settings = login::merged(of_file, of_context.map(url), later.collect())?;
+        let mut found =
+            Registry::of(&Vec::from_iter(connect::borrowed(&settings)), &connect::addresses(cluster)?)?;
+        found.settings.answer_timeout = found.settings.answer_timeout.min(cluster.timeout);
+        found.settings.connect_timeout = found.settings.connect_timeout.min(cluster.timeout / 2);
+        Ok(found)
+    }
+}
+
+fn of_context(cluster: &ClusterArguments) -> Result<Option<String>, Failure> {
+    let context = if cluster.bootstrap_server.is_empty() { connect::context(cluster)? } else { None };
+    Ok(context.and_then(|context| context.registry))
+}
+
+fn url(urls: String) -> (String, String) {
+    (Settings::URL.to_owned(), urls)
+}
+
+/// Splits `SUBJECT[:VERSION]`. A subject may have colons itself, as in `:.lab:orders-value`.
+pub(crate) fn subject_and_version(text: &str) -> (&str, Version) {
+    let split = text.rsplit_once(':').and_then(|(subject, version)| Some((subject, version.parse().ok()?)));
+    split.unwrap_or((text, Version::Latest))
+}
+
+/// All settings of a file, including those that Kafka's clients do not have.
+fn read(path: &Path) -> Result<Vec<(String, String)>, Failure> {
+    let unreadable = |error: &dyn std::fmt::Display| {
+        Failure::usage("setting", format!("cannot read the settings in {}: {error}", path.display()))
+    };
+    if path.metadata().is_ok_and(|facts| facts.file_type().is_fifo()) {
+        return Err(unreadable(
+            &"they are read for the cluster and again for the schema registry, which a pipe does not allow",
+        ));
+    }
+    let bytes = std::fs::read(path).map_err(|error| unreadable(&error))?;
+    let mut properties = Properties::parse(&bytes).map_err(|error| unreadable(&error))?;
+    config_providers::resolve(&mut properties, &std::env::vars_os().cold_collect())
+        .map_err(|error| unreadable(&error))?;
+    Ok(properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect())
+}
