@@ -6,7 +6,7 @@ use schemas::payload::SchemaId;
 use web::client::Method;
 
 use crate::RegistryClient;
-use crate::entities::{Registered, SchemaText, Version, as_i32, lacks, number, object, text};
+use crate::entities::{Registered, SchemaText, SubjectOptions, Version, as_i32, lacks, number, object, text};
 use crate::error::{Outcome, RegistryError};
 use crate::naming::{id_text, in_context_of};
 use crate::transport::Call;
@@ -66,9 +66,19 @@ impl RegistryClient {
         list(&self.get(path(subject, None) + "/versions", deleted).await?, as_i32)
     }
 
-    /// One version of a subject.
+    /// One version of a subject, and never of its namesake in another context.
     #[io::boxed]
     pub async fn version(&self, subject: &str, version: Version, deleted: Deleted) -> Outcome<Registered> {
+        self.unless_namesake(subject, self.version_in_any_context(subject, version, deleted).await?).await
+    }
+
+    /// For references: an answer by id may not tell in which context its references are meant.
+    pub(crate) async fn version_in_any_context(
+        &self,
+        subject: &str,
+        version: Version,
+        deleted: Deleted,
+    ) -> Outcome<Registered> {
         Registered::read(&self.get(path(subject, Some(version)), deleted).await?)
     }
 
@@ -107,10 +117,11 @@ impl RegistryClient {
         number(&self.post(path(subject, None) + "/versions", schema).await?, "id")
     }
 
-    /// The version of a subject that has this schema.
+    /// The version of a subject that has this schema. A namesake in another context does not count.
     #[io::boxed]
     pub async fn look_up(&self, subject: &str, schema: &SchemaText) -> Outcome<Registered> {
-        Registered::read(&self.post(path(subject, None), schema).await?)
+        let found = Registered::read(&self.post(path(subject, None), schema).await?)?;
+        self.unless_namesake(subject, found).await
     }
 
     /// Whether a schema can follow one version; without a version, all those that a registration would compare.
@@ -152,6 +163,16 @@ impl RegistryClient {
                 self.setting(None, setting).await
             }
             value => value?,
+        }
+    }
+
+    /// The options that are in force for a subject.
+    #[io::boxed]
+    pub async fn options(&self, subject: &str) -> Outcome<SubjectOptions> {
+        let path = Setting::Compatibility.path(Some(subject)) + "?defaultToGlobal=true";
+        match self.call(Method::GET, path, None).await {
+            Err(RegistryError::Refused { status: 404, .. }) => Ok(SubjectOptions::read(&Json::Null)),
+            config => Ok(SubjectOptions::read(&config?)),
         }
     }
 

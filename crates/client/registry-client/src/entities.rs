@@ -45,6 +45,13 @@ pub struct Registered {
     pub write_rules: Vec<String>,
 }
 
+/// The options of a subject beside its level of compatibility.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SubjectOptions {
+    /// The subject for which this one stands.
+    pub alias: Option<String>,
+}
+
 /// A version of a subject.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Version {
@@ -119,6 +126,13 @@ impl Registered {
                 .map(|rule| text(rule, "name").unwrap_or_default())
                 .collect(),
         })
+    }
+}
+
+impl SubjectOptions {
+    pub(crate) fn read(config: &Json) -> Self {
+        let option = |name| text(config, name).ok().filter(|value| !value.is_empty());
+        Self { alias: option("alias") }
     }
 }
 

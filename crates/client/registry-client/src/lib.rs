@@ -13,6 +13,7 @@
 
 mod cache;
 mod calls;
+mod contexts;
 mod decoding;
 mod encoding;
 mod entities;
@@ -32,7 +33,7 @@ use std::sync::Arc;
 pub use calls::{Deleted, Deletion, Setting};
 pub use decoding::{Decoded, Encoded};
 pub use encoding::{Encoder, SchemaChoice, SchemaSource};
-pub use entities::{Reference, Registered, SchemaText, Version};
+pub use entities::{Reference, Registered, SchemaText, SubjectOptions, Version};
 pub use error::RegistryError;
 pub use login::Login;
 pub use naming::{Part, SubjectStrategy, id_text, in_context_of};

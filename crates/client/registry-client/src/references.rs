@@ -45,7 +45,7 @@ impl RegistryClient {
                 Step::Finish { name, text } => texts.push((name, text)),
                 Step::Fetch(Reference { name, subject, version }) if seen.insert(name.clone()) => {
                     let schema = match self
-                        .version(&subject, Version::Number(version), Deleted::Included)
+                        .version_in_any_context(&subject, Version::Number(version), Deleted::Included)
                         .await
                     {
                         Err(error) if error.is_not_found() => {

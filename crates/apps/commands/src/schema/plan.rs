@@ -36,13 +36,6 @@ pub(super) async fn plan<'a>(
         // A registry can judge a schema only when it has all the imports.
         if let Some(schema) = linked(source, &steps) {
             registered = unless_invalid(client.look_up(subject, &schema).await)?;
-            // A look-up also searches the other contexts, whose versions this subject does not have.
-            registered.take_if(|found| {
-                found
-                    .subject
-                    .as_ref()
-                    .is_some_and(|name| name.starts_with(":.") && !subject.starts_with(":."))
-            });
             verdict = match registered.is_some() && against.is_none() {
                 true => Some(Verdict { is_compatible: true, ..Verdict::default() }),
                 false => unless_invalid(client.check(subject, against, &schema).await)?,

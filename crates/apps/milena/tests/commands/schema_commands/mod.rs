@@ -5,6 +5,7 @@ mod files;
 mod records;
 mod verbs;
 
+use std::io::{Read, Write};
 use std::process::Command;
 
 use crate::commands::node::{Node, Told, run};
@@ -32,6 +33,19 @@ impl Site {
         let path = self.node.directory().join(name);
         std::fs::create_dir_all(path.parent().expect("a folder")).expect("made");
         std::fs::write(path, content).expect("written");
+    }
+
+    /// Sets options of a subject that `milena schema set` does not have.
+    fn configure(&self, subject: &str, json: &str) {
+        let (address, length, mut answer) = (&self.address, json.len(), String::new());
+        let mut stream = std::net::TcpStream::connect(address).expect("it listens");
+        write!(
+            stream,
+            "PUT /config/{subject} HTTP/1.0\r\nHost: {address}\r\nContent-Length: {length}\r\n\r\n{json}"
+        )
+        .expect("it reads");
+        stream.read_to_string(&mut answer).expect("text");
+        assert!(answer.contains(" 200 "), "{answer}");
     }
 
     fn command(&self, line: &str) -> Command {

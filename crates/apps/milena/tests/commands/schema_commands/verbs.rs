@@ -73,3 +73,21 @@ fn what_deletes_says_so_and_a_dry_run_deletes_nothing() {
     site.done("schema delete a/ü --if-exists");
     site.ends("schema get --id 1", 3, "error[no-schema]");
 }
+
+#[test]
+fn a_namesake_in_another_context_is_not_the_subject() {
+    let site = Site::start(&[]);
+    site.done("schema register :.lab:t-value order.avsc");
+    site.save("input", r#"{"id":1}"#);
+    site.ends("produce t --schema input", 3, "t-value");
+    site.ends("schema get t-value", 3, "there is no subject t-value");
+    site.refused("schema register s order.avsc --reference a=t-value", 3, "there is no subject t-value");
+    for subject in ["t-value", ":.:t-value"] {
+        assert!(site.done(&format!("schema check {subject} order.avsc")).contains("has no version"));
+    }
+
+    let register = "schema register t-value order.avsc";
+    assert!(site.done(&format!("{register} --registry {}/contexts/.lab", site.address)).contains("already"));
+    site.configure("t-value", r#"{"alias":":.lab:t-value"}"#);
+    assert!(site.done(register).contains("already"));
+}
