@@ -3,8 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use schemas::SchemaType;
 use schemas::json::Json;
+use schemas::json_schema::Policy;
+use schemas::{SchemaType, Strictness};
 
 use crate::error::{Outcome, RegistryError};
 
@@ -50,6 +51,12 @@ pub struct Registered {
 pub struct SubjectOptions {
     /// The subject for which this one stands.
     pub alias: Option<String>,
+    /// `compatibilityPolicy`.
+    pub policy: Policy,
+    /// `compatibilityGroup`: only versions with the same value of this property of their metadata are compared.
+    pub group: Option<String>,
+    /// How new schemas are checked, by `validateNewSchemas`.
+    pub strictness: Strictness,
 }
 
 /// A version of a subject.
@@ -132,7 +139,14 @@ impl Registered {
 impl SubjectOptions {
     pub(crate) fn read(config: &Json) -> Self {
         let option = |name| text(config, name).ok().filter(|value| !value.is_empty());
-        Self { alias: option("alias") }
+        let is_lenient = option("compatibilityPolicy").is_some_and(|name| name == "LENIENT");
+        let validates = config.get("validateNewSchemas") != Some(&Json::Bool(false));
+        Self {
+            alias: option("alias"),
+            policy: if is_lenient { Policy::Lenient } else { Policy::Strict },
+            group: option("compatibilityGroup"),
+            strictness: if validates { Strictness::New } else { Strictness::Stored },
+        }
     }
 }
 

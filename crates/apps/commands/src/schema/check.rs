@@ -46,6 +46,7 @@ pub(super) async fn check(arguments: &CheckArguments, session: Session<'_>) -> R
     let steps = plan::plan(&session, &sources, arguments.version).await?;
     let (mut items, mut lines) = (Vec::new(), Vec::new());
     for step @ Step { source, verdict, .. } in &steps {
+        let Some(verdict) = verdict else { continue };
         let (file, subject) = (source.path.display().to_string(), &source.subject);
         let version = step.registered.as_ref().and_then(|it| it.version);
         match version {
@@ -68,5 +69,6 @@ pub(super) async fn check(arguments: &CheckArguments, session: Session<'_>) -> R
         ]));
     }
     let shown = session.show(Report::many(items, View::Texts(vec![lines.join("\n")])));
-    Failure::of_all(steps.iter().filter_map(Step::failure)).and(shown)
+    let doubts = steps.iter().filter_map(Step::doubt).map(|doubt| Failure::runtime("schema-registry", doubt));
+    Failure::of_all(steps.iter().filter_map(Step::failure).chain(doubts)).and(shown)
 }

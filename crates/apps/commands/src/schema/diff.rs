@@ -4,13 +4,14 @@ use std::path::Path;
 
 use clap::{Args, ValueHint};
 use registry_client::{Deleted, Version};
+use schemas::json_schema::Policy;
 use schemas::{Direction, Schema, Strictness};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::ColdSort;
 
 use super::imports::{self, FileArguments};
-use super::session::{Session, parse_subject};
+use super::session::{Session, if_allowed, parse_subject};
 use super::verdict::{self, Parsed};
 use super::{changes, layout};
 use crate::arguments::AskArguments;
@@ -63,8 +64,9 @@ pub(super) async fn diff(arguments: &DiffArguments, session: Session<'_>) -> Res
     };
     let (old, new) = (parsed(&old).await?, parsed(&new).await?);
     let changes = changes::between(&lines(&old), &lines(&new));
+    let policy = if_allowed(session.client.options(subject).await)?.map_or(Policy::Strict, |it| it.policy);
     let [backward, forward] =
-        [Direction::Backward, Direction::Forward].map(|direction| new.problems(&old, direction));
+        [Direction::Backward, Direction::Forward].map(|direction| new.problems(&old, direction, policy));
     let [reads_old, reads_new] = [&backward, &forward]
         .map(|it| if it.is_empty() { "yes".to_owned() } else { format!("no{}", verdict::in_words(it)) });
     let texts = match changes.is_empty() {

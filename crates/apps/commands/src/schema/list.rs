@@ -7,7 +7,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Format, Report, Value, View, column};
 use types::ColdSort;
 
-use super::session::{Session, if_found};
+use super::session::{Session, if_allowed, if_found};
 use crate::arguments::AskArguments;
 use crate::patterns;
 use crate::registry::RegistryArguments;
@@ -85,11 +85,7 @@ async fn rows(
         Deleted::Hidden => live.clone(),
         Deleted::Included => if_found(client.versions(&subject, deleted).await)?.unwrap_or_default(),
     };
-    // Other registries have a separate right for reading settings.
-    let level = match client.setting(Some(&subject), Setting::Compatibility).await.map_err(failure) {
-        Err(failure) if failure.is_denied() => None,
-        level => Some(level?),
-    };
+    let level = if_allowed(client.setting(Some(&subject), Setting::Compatibility).await)?;
     let mut rows = Vec::new();
     for number in &all[all.len().saturating_sub(rows_max)..] {
         let Some(found) = if_found(client.version(&subject, Version::Number(*number), deleted).await)? else {

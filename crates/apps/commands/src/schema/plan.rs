@@ -1,12 +1,11 @@
 //! What the registration of a file and its imports would do to each subject. Nothing is written here.
 
-use record_formats::registry::failure;
-use registry_client::{Registered, RegistryError, SchemaText, Setting, Verdict, Version};
+use registry_client::{Deleted, Registered, RegistryError, SchemaText, Setting, Verdict, Version};
 use schemas::Strictness;
 use terminal::failure::{Failure, FailureClass};
 
 use super::imports::Source;
-use super::session::{Session, if_found};
+use super::session::{Session, if_allowed, if_found};
 use super::verdict::{self, Parsed};
 
 /// The outlook for one file.
@@ -16,7 +15,8 @@ pub(super) struct Step<'a> {
     pub(super) registered: Option<Registered>,
     /// `None` if the user may not read the subject's level of compatibility.
     pub(super) level: Option<String>,
-    pub(super) verdict: Verdict,
+    /// `None` if only the registry can judge the schema, and has not done so.
+    pub(super) verdict: Option<Verdict>,
 }
 
 /// A step for each source. With `against`, the last source is compared with that version alone.
@@ -28,10 +28,7 @@ pub(super) async fn plan<'a>(
     let (client, mut steps) = (&session.client, Vec::new());
     for (at, source @ Source { subject, .. }) in sources.iter().enumerate() {
         let against = against.filter(|_| at + 1 == sources.len());
-        let level = match client.setting(Some(subject), Setting::Compatibility).await.map_err(failure) {
-            Err(failure) if failure.is_denied() => None,
-            level => Some(level?),
-        };
+        let level = if_allowed(client.setting(Some(subject), Setting::Compatibility).await)?;
         let (mut registered, mut verdict) = (None, None);
         // A registry can judge a schema only when it has all the imports.
         if let Some(schema) = linked(source, &steps) {
@@ -43,19 +40,38 @@ pub(super) async fn plan<'a>(
         }
         let verdict = match verdict {
             Some(verdict) if verdict.is_compatible || verdict.problems.iter().any(|it| it.kind.is_some()) => {
-                verdict
+                Some(verdict)
             }
             // The schema is invalid, or the registry has given no verdict or no clear reasons.
             unclear => {
-                let parsed = Parsed::of_file(session, &sources[..=at], Strictness::New).await?;
-                let own =
-                    parsed.judge(session, subject, level.as_deref().unwrap_or("BACKWARD"), against).await?;
-                unclear.filter(|_| own.is_compatible).unwrap_or(own)
+                let own = own_verdict(session, &sources[..=at], level.as_deref(), against).await?;
+                if own.as_ref().is_some_and(|own| !own.is_compatible) { own } else { unclear.or(own) }
             }
         };
         steps.push(Step { source, registered, level, verdict });
     }
     Ok(steps)
+}
+
+/// Judges the last source in this process; `None` if the verdict depends on what only the registry knows.
+async fn own_verdict(
+    session: &Session<'_>,
+    sources: &[Source],
+    level: Option<&str>,
+    against: Option<Version>,
+) -> Result<Option<Verdict>, Failure> {
+    let subject = &sources[sources.len() - 1].subject;
+    let options = if_allowed(session.client.options(subject).await)?;
+    let parsed =
+        Parsed::of_file(session, sources, options.as_ref().map_or(Strictness::Stored, |it| it.strictness))
+            .await?;
+    let Some((level, options)) = level.zip(options) else {
+        let is_first = session.versions(subject, Deleted::Hidden).await?.is_empty();
+        return Ok(is_first.then(|| Verdict { is_compatible: true, ..Verdict::default() }));
+    };
+    let verdict = parsed.judge(session, subject, level, options.policy, against).await?;
+    // The version that stands in the way may be in another group.
+    Ok(Some(verdict).filter(|verdict| verdict.is_compatible || options.group.is_none()))
 }
 
 /// The schema with the versions of its imports; `None` while an import is not registered.
@@ -84,16 +100,24 @@ impl Step<'_> {
         self.level.as_ref().map(|level| format!(" ({level}: {})", verdict::demand(level))).unwrap_or_default()
     }
 
-    /// `None` if the schema is compatible.
-    pub(super) fn failure(&self) -> Option<Failure> {
+    /// Why there is no verdict; `None` if there is one.
+    pub(super) fn doubt(&self) -> Option<String> {
         let (file, subject) = (self.source.path.display(), &self.source.subject);
-        let version =
-            self.verdict.old_version.map(|version| format!("version {version} of ")).unwrap_or_default();
+        self.verdict.is_none().then(|| {
+            format!("only the registry can tell whether {file} may follow {subject}, once it has the imports")
+        })
+    }
+
+    /// `None` unless the schema is incompatible.
+    pub(super) fn failure(&self) -> Option<Failure> {
+        let verdict = self.verdict.as_ref()?;
+        let (file, subject) = (self.source.path.display(), &self.source.subject);
+        let version = verdict.old_version.map(|version| format!("version {version} of ")).unwrap_or_default();
         let words = format!(
             "{file} cannot follow {version}{subject}{}{}",
             self.rule(),
-            verdict::in_words(&self.verdict.problems)
+            verdict::in_words(&verdict.problems)
         );
-        (!self.verdict.is_compatible).then(|| Failure::new(FailureClass::Refused, "incompatible", words))
+        (!verdict.is_compatible).then(|| Failure::new(FailureClass::Refused, "incompatible", words))
     }
 }

@@ -46,6 +46,7 @@ pub(super) async fn register(arguments: &RegisterArguments, mut session: Session
     let sources = imports::read(&session, &arguments.subject, &arguments.file, &arguments.reading).await?;
     let mut steps = plan::plan(&session, &sources, None).await?;
     Failure::of_all(steps.iter().filter_map(Step::failure))?;
+    steps.iter().filter_map(Step::doubt).for_each(|doubt| session.warn(doubt));
     for Step { source, .. } in steps.iter().filter(|step| step.registered.is_none()) {
         session.check_mode(Some(&source.subject), &["READONLY", "IMPORT"]).await?;
         if arguments.change.dry_run {

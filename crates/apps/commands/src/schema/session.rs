@@ -42,6 +42,14 @@ pub(super) fn if_found<T>(answer: Result<T, RegistryError>) -> Result<Option<T>,
     }
 }
 
+/// `None` for what the user may not read. Other registries have a separate right for reading settings.
+pub(super) fn if_allowed<T>(answer: Result<T, RegistryError>) -> Result<Option<T>, Failure> {
+    match answer.map_err(failure) {
+        Err(failure) if failure.is_denied() => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
 /// A refusal that the registry would give.
 pub(super) fn refusal(reason: String) -> Failure {
     Failure::new(FailureClass::Refused, "schema-registry", reason)

@@ -54,8 +54,8 @@ impl Parsed {
         Ok(Self { schema: schema.map_err(|error| failure(error.into()).about(&name))?, name, texts })
     }
 
-    pub(super) fn problems(&self, old: &Self, direction: Direction) -> Vec<Problem> {
-        let found = self.schema.incompatibilities(&old.schema, direction, Policy::Strict, &mut 0).into_iter();
+    pub(super) fn problems(&self, old: &Self, direction: Direction, policy: Policy) -> Vec<Problem> {
+        let found = self.schema.incompatibilities(&old.schema, direction, policy, &mut 0).into_iter();
         found
             .map(|it| Problem {
                 kind: Some(it.kind.to_owned()),
@@ -65,12 +65,13 @@ impl Parsed {
             .collect()
     }
 
-    /// The verdict that a registry with default options gives at this level: against one version, or against those that the level selects.
+    /// The verdict that a registry without a `compatibilityGroup` gives at this level: against one version, or against those that the level selects.
     pub(super) async fn judge(
         &self,
         session: &Session<'_>,
         subject: &str,
         level: &str,
+        policy: Policy,
         only: Option<Version>,
     ) -> Result<Verdict, Failure> {
         let versions = match only {
@@ -81,7 +82,7 @@ impl Parsed {
         for number in versions.into_iter().rev().take(count).filter(|_| !directions(level).is_empty()) {
             let old = Self::of_version(session, subject, Version::Number(number)).await?;
             let problems = Vec::from_iter(
-                directions(level).iter().flat_map(|direction| self.problems(&old, *direction)),
+                directions(level).iter().flat_map(|direction| self.problems(&old, *direction, policy)),
             );
             if !problems.is_empty() {
                 return Ok(Verdict { is_compatible: false, problems, old_version: Some(number) });

@@ -89,3 +89,25 @@ fn imports_stay_in_the_context_of_their_subject() {
         );
     }
 }
+
+#[test]
+fn a_changed_import_is_judged_with_the_options_of_the_subject() {
+    let site = Site::start(&[]);
+    site.save("order.json", r#"{"type":"object","properties":{"price":{"$ref":"m.json"}}}"#);
+    let money = |properties: &str| {
+        site.save("m.json", format!(r#"{{"type":"object","properties":{{{properties}}}}}"#))
+    };
+    let register = "schema register s order.json";
+    money("");
+    site.done(register);
+    site.done("schema set m.json --compatibility none");
+    money(r#""cents":{"type":"integer"}"#);
+    site.refused(register, 4, "cents");
+    site.configure("s", r#"{"compatibilityPolicy":"LENIENT"}"#);
+    site.done(register);
+
+    money(r#""cents":{"type":"string"}"#);
+    site.configure("s", r#"{"compatibilityGroup":"major","overrideMetadata":{"properties":{"major":"2"}}}"#);
+    site.ends("schema check s order.json", 1, "only the registry can tell");
+    assert!(site.ends(register, 0, "only the registry can tell").out.contains("s: registered as version 3"));
+}
