@@ -1,4 +1,5 @@
 //! The user's contexts: `milena/contexts.json` in the configuration directory (`XDG_CONFIG_HOME`, else `~/.config`).
+//! Their registries are in `registries.json` beside it, because released programs refuse a context with an unknown field.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -6,12 +7,15 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 
 /// The variable that sets the context of a shell.
 pub(crate) const VARIABLE: &str = "MILENA_CONTEXT";
+
+const REGISTRIES: &str = "registries.json";
 
 /// Clusters by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,8 +37,17 @@ pub(crate) struct Context {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) command_config: Option<PathBuf>,
     /// The URLs of the schema registry, separated by commas.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip)]
     pub(crate) registry: Option<String>,
+}
+
+/// The registry of a context.
+#[derive(Serialize, Deserialize)]
+struct SavedRegistry {
+    context: String,
+    /// An earlier release may give the name of the context to another cluster, which must not get this registry.
+    bootstrap_server: Vec<String>,
+    registry: String,
 }
 
 impl Contexts {
@@ -44,14 +57,15 @@ impl Contexts {
     }
 
     fn load_from(path: &Path) -> Result<Self, Failure> {
-        let unreadable = |reason: &dyn std::fmt::Display| {
-            Failure::usage("contexts", format!("cannot read the contexts in {}: {reason}", path.display()))
-        };
-        match fs::read(path) {
-            Ok(text) => serde_json::from_slice(&text).map_err(|error| unreadable(&error)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::default()),
-            Err(error) => Err(unreadable(&error)),
+        let mut all: Self = read(path)?;
+        for saved in read::<Vec<SavedRegistry>>(&path.with_file_name(REGISTRIES))? {
+            if let Some(context) = all.contexts.get_mut(&saved.context)
+                && context.bootstrap_server == saved.bootstrap_server
+            {
+                context.registry = Some(saved.registry);
+            }
         }
+        Ok(all)
     }
 
     /// Changes the file. Other processes that change it wait, and continue with the result.
@@ -74,10 +88,18 @@ impl Contexts {
     }
 
     fn save_to(&self, path: &Path) -> io::Result<()> {
-        // A process that reads the file at the same time sees either the old or the new content.
-        let mut file = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(path))?;
-        serde_json::to_writer_pretty(&mut file, self)?;
-        file.persist(path).map(drop).map_err(|error| error.error)
+        let registries = Vec::from_iter(self.contexts.iter().filter_map(|(name, it)| {
+            Some(SavedRegistry {
+                context: name.clone(),
+                bootstrap_server: it.bootstrap_server.clone(),
+                registry: it.registry.clone()?,
+            })
+        }));
+        let beside = path.with_file_name(REGISTRIES);
+        if !registries.is_empty() || beside.exists() {
+            write(&beside, &registries)?;
+        }
+        write(path, self)
     }
 
     /// The context with this name.
@@ -98,6 +120,24 @@ impl Contexts {
     pub(crate) fn chosen(&self, named: Option<&str>) -> Result<Option<&Context>, Failure> {
         named.or(self.current.as_deref()).map(|name| self.named(name)).transpose()
     }
+}
+
+fn read<T: DeserializeOwned + Default>(path: &Path) -> Result<T, Failure> {
+    let unreadable = |reason: &dyn std::fmt::Display| {
+        Failure::usage("contexts", format!("cannot read the contexts in {}: {reason}", path.display()))
+    };
+    match fs::read(path) {
+        Ok(text) => serde_json::from_slice(&text).map_err(|error| unreadable(&error)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),
+        Err(error) => Err(unreadable(&error)),
+    }
+}
+
+/// A process that reads the file at the same time sees either the old or the new content.
+fn write(path: &Path, content: &impl Serialize) -> io::Result<()> {
+    let mut file = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(path))?;
+    serde_json::to_writer_pretty(&mut file, content)?;
+    file.persist(path).map(drop).map_err(|error| error.error)
 }
 
 /// Locks a separate file next to `path` until the result is dropped. `path` itself is replaced, so a lock on it would be lost.
@@ -148,6 +188,21 @@ mod tests {
         fs::write(&path, "{\"curent\": 1}").expect("written");
         let message = Contexts::load_from(&path).expect_err("a slip").to_string();
         assert!(message.contains("contexts.json: unknown field `curent`"), "{message}");
+    }
+
+    #[test]
+    fn a_release_without_registries_can_read_and_change_the_contexts() {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, mut all) = (directory.path().join("contexts.json"), contexts());
+        all.contexts.get_mut("here").unwrap().registry = Some("a:8081".to_owned());
+        all.save_to(&path).unwrap();
+        assert_eq!(Contexts::load_from(&path).unwrap(), all);
+        let text = fs::read_to_string(&path).unwrap();
+        assert!(!text.contains("registry"), "{text}");
+        fs::write(&path, text.replace("a:1", "c:3")).unwrap();
+        assert_eq!(Contexts::load_from(&path).unwrap().contexts["here"].registry, None);
+        contexts().save_to(&path).unwrap();
+        assert_eq!(Contexts::load_from(&path).unwrap(), contexts());
     }
 
     #[test]
