@@ -27,7 +27,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Partition { verb } => partition::perform(&verb, &Caller::Shell),
         Command::Balance(arguments) => balance::balance(&arguments, &Caller::Shell),
         Command::Feature { verb } => feature::perform(&verb, &Caller::Shell),
-        Command::Schema { verb } => schema::perform(&verb),
+        Command::Schema { verb } => schema::perform(&verb, &Caller::Shell),
         Command::Quota { verb } => quota::perform(&verb, &Caller::Shell),
         Command::User { verb } => user::perform(&verb, &Caller::Shell),
         Command::Acl { verb } => acl::perform(&verb, &Caller::Shell),

@@ -1,12 +1,12 @@
 //! Who has called a verb: that decides which client it uses, and where its result goes.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use client::Secret;
 use client::admin::Admin;
 use connection::{block_in, no_threads};
+use registry_client::RegistryClient;
 use terminal::failure::Failure;
 use terminal::log_output;
 use terminal::output::Report;
@@ -26,12 +26,23 @@ pub enum Caller<'a> {
 
 /// A part of the program that calls a verb from a thread that may block. The options for cluster, output and log have no effect.
 pub struct Program<'a> {
-    admin: &'a Admin,
-    runtime: &'a Handle,
+    pub(crate) admin: &'a Admin,
+    pub(crate) runtime: &'a Handle,
+    pub(crate) registry: Option<&'a RegistryLogin>,
+    pub(crate) schema: &'a str,
     last_moves: &'a LastMoves,
     password: Option<Secret>,
-    report: RefCell<Option<Report>>,
-    warnings: RefCell<Vec<String>>,
+    report: Mutex<Option<Report>>,
+    warnings: Mutex<Vec<String>>,
+}
+
+/// A user at a schema registry.
+#[derive(Clone, Debug)]
+pub struct RegistryLogin {
+    /// It sends the user's login, if there is one.
+    pub client: RegistryClient,
+    /// Whether the login is that at the cluster.
+    pub is_of_cluster: bool,
 }
 
 /// What a program has last moved in each cluster, so that it can undo this. A shell has a file instead.
@@ -65,19 +76,26 @@ impl<'a> Program<'a> {
             runtime,
             last_moves,
             password,
-            report: RefCell::default(),
-            warnings: RefCell::default(),
+            registry: None,
+            schema: "",
+            report: Mutex::default(),
+            warnings: Mutex::default(),
         }
+    }
+
+    /// For the verbs of `milena schema`. `schema` takes the place of the file that a verb names: for a program, no file is read.
+    pub fn with_registry(self, registry: Option<&'a RegistryLogin>, schema: &'a str) -> Self {
+        Self { registry, schema, ..self }
     }
 
     /// Takes the warnings that the verb would have printed, such as the number of records that it deletes.
     pub fn take_warnings(&self) -> Vec<String> {
-        self.warnings.take()
+        std::mem::take(&mut *self.warnings.lock())
     }
 
     /// What the verb would have printed. It may also have failed, for other items or afterwards.
     pub fn into_report(self) -> Option<Report> {
-        self.report.into_inner()
+        self.report.lock().take()
     }
 
     pub(crate) fn password(&self) -> Result<Secret, Failure> {
@@ -102,7 +120,7 @@ impl Caller<'_> {
     pub(crate) fn warn(&self, warning: String) {
         match self {
             Self::Shell => log_output::print(format_args!("warning: {warning}")),
-            Self::Program(program) => program.warnings.borrow_mut().push(warning),
+            Self::Program(program) => program.warnings.lock().push(warning),
         }
     }
 
@@ -110,7 +128,7 @@ impl Caller<'_> {
     pub(crate) fn show(&self, arguments: &AskArguments, report: Report) -> Result<(), Failure> {
         match self {
             Self::Shell => return report.print(&arguments.output.output),
-            Self::Program(program) => *program.report.borrow_mut() = Some(report),
+            Self::Program(program) => *program.report.lock() = Some(report),
         }
         Ok(())
     }

@@ -42,7 +42,7 @@ pub mod produce;
 pub mod quota;
 pub mod reached;
 pub mod refusals;
-mod registry;
+pub mod registry;
 mod replicas;
 mod rights;
 pub mod schema;

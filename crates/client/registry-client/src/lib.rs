@@ -79,6 +79,11 @@ impl RegistryClient {
         Self::assemble(self.transport.clone(), Some(credentials.into()))
     }
 
+    /// The settings of this client, with its login.
+    pub fn settings(&self) -> Settings {
+        Settings { login: self.login.clone(), ..self.transport.settings.clone() }
+    }
+
     fn assemble(transport: Arc<transport::Transport>, login: Option<Login>) -> Self {
         Self { transport, login, codecs: Arc::default(), encoders: Arc::default() }
     }

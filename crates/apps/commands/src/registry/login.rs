@@ -16,16 +16,21 @@ const DEFAULT_PORT: u16 = 8081;
 type Pair = (String, String);
 
 /// The registry of a command.
-pub(crate) struct Registry {
-    pub(crate) settings: Settings,
+pub struct Registry {
+    /// How to reach it.
+    pub settings: Settings,
     /// False if the address is only the default.
     pub(crate) is_named: bool,
     /// Whether the login is that at the cluster.
-    pub(crate) has_cluster_login: bool,
+    pub has_cluster_login: bool,
 }
 
 impl Registry {
-    pub(super) fn of(given: &[(&str, &str)], servers: &[String]) -> Result<Self, Failure> {
+    /// The registry in the settings of a client of the brokers `servers`.
+    ///
+    /// # Errors
+    /// If a setting cannot be used.
+    pub fn of(given: &[(&str, &str)], servers: &[String]) -> Result<Self, Failure> {
         let is_named = value(given, Settings::URL).is_some();
         let mut settings =
             if is_named { read(given, servers) } else { read(&without_logins(given), servers) }?;
@@ -37,7 +42,27 @@ impl Registry {
         Ok(Self { has_cluster_login: settings.login.is_some() && !has_own_login, settings, is_named })
     }
 
-    pub(crate) fn client(&self) -> Result<RegistryClient, Failure> {
+    /// [`Self::of`] for a program whose users have their own passwords. The result has no login: `has_cluster_login` tells whether
+    /// the passwords of the users may go to the registry.
+    ///
+    /// # Errors
+    /// If a setting cannot be used.
+    pub fn for_users(given: &[(&str, &str)], servers: &[String]) -> Result<Self, Failure> {
+        let (mut settings, is_named) =
+            (read(&without_logins(given), servers)?, value(given, Settings::URL).is_some());
+        let has_own_login = settings.login.take().is_some()
+            || given.iter().any(|(key, _)| is_login(key) && key.contains(".auth."));
+        let has_cluster_login = is_named
+            && (asks_to_inherit(given) || !has_own_login)
+            && takes_cluster_login(given, &settings, servers);
+        Ok(Self { settings, is_named, has_cluster_login })
+    }
+
+    /// A client with these settings.
+    ///
+    /// # Errors
+    /// If the certificates or the proxy cannot be used.
+    pub fn client(&self) -> Result<RegistryClient, Failure> {
         RegistryClient::with_settings(self.settings.clone()).map_err(failure)
     }
 }
@@ -137,9 +162,14 @@ mod tests {
             let asking = [&given[..], &[("basic.auth.credentials.source", "SASL_INHERIT")]].concat();
             for (given, inherits) in [(&given, inherits_unasked), (&asking, inherits_if_asked)] {
                 assert_eq!(sent(given), (inherits, inherits), "{server} {url:?}");
+                assert_eq!(Registry::for_users(given, &servers).unwrap().has_cluster_login, inherits);
             }
             given.push(("basic.auth.user.info", &user_info));
             assert_eq!(sent(&given), (url.is_some(), false));
+            assert!(
+                Registry::for_users(&given, &servers)
+                    .is_ok_and(|it| it.settings.login.is_none() && !it.has_cluster_login)
+            );
         }
     }
 

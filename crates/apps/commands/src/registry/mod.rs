@@ -12,7 +12,7 @@ use terminal::config_providers;
 use terminal::failure::Failure;
 use types::ColdCollect;
 
-pub(crate) use self::login::Registry;
+pub use self::login::Registry;
 use crate::arguments::ClusterArguments;
 use crate::connect;
 
@@ -34,7 +34,7 @@ impl RegistryArguments {
         cluster: &ClusterArguments,
         typed: &[(String, String)],
     ) -> Result<Registry, Failure> {
-        let of_file = connect::settings_file(cluster)?.as_deref().map(read).transpose()?.unwrap_or_default();
+        let of_file = of_file(cluster)?;
         let of_context = of_context(cluster)?;
         let is_kept = of_context.is_some() || of_file.iter().any(|(key, _)| key == Settings::URL);
         // The registry of a context on the command line wins over that of the shell.
@@ -51,6 +51,26 @@ impl RegistryArguments {
         found.settings.connect_timeout = found.settings.connect_timeout.min(cluster.timeout / 2);
         Ok(found)
     }
+}
+
+/// The settings for [`Registry::of`], if `named` or the context names a registry. A program with several clusters cannot tell for which
+/// of them the URL in a variable or in a shared file is meant.
+///
+/// # Errors
+/// If the context or the file cannot be read.
+pub fn settings_if_named(
+    cluster: &ClusterArguments,
+    named: Option<String>,
+) -> Result<Option<Vec<(String, String)>>, Failure> {
+    let of_context = of_context(cluster)?;
+    if named.is_none() && of_context.is_none() {
+        return Ok(None);
+    }
+    login::merged(of_file(cluster)?, of_context.map(url), Vec::from_iter(named.map(url))).map(Some)
+}
+
+fn of_file(cluster: &ClusterArguments) -> Result<Vec<(String, String)>, Failure> {
+    Ok(connect::settings_file(cluster)?.as_deref().map(read).transpose()?.unwrap_or_default())
 }
 
 fn of_context(cluster: &ClusterArguments) -> Result<Option<String>, Failure> {

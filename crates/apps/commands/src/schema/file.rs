@@ -20,7 +20,16 @@ const JSON_KEYWORDS: [&str; 10] =
 
 /// Reads a schema, without references. Unless a type is given, the extension or the content tells it.
 pub(super) fn read(path: &Path, schema_type: Option<SchemaType>) -> Result<SchemaText, Failure> {
-    let text = input::whole_text(path, ReferencedTexts::BYTES_MAX)?.replace("\r\n", "\n");
+    of_text(&input::whole_text(path, ReferencedTexts::BYTES_MAX)?, path, schema_type)
+}
+
+/// [`read`] for the content of a file. `path` is only its name.
+pub(super) fn of_text(
+    text: &str,
+    path: &Path,
+    schema_type: Option<SchemaType>,
+) -> Result<SchemaText, Failure> {
+    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
     if text.trim().is_empty() {
         return Err(invalid(path, &"it is empty"));
     }

@@ -1,4 +1,6 @@
 //! A schema file with all files that it imports, in the order in which they can be registered.
+//!
+//! *Invariant:* for a program, such as the console, no file is read, whatever the arguments and the schema name.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -11,6 +13,7 @@ use terminal::failure::Failure;
 use super::file::{self, invalid};
 use super::folders::{Folders, Import, absolute};
 use super::session::{Session, if_found};
+use crate::caller::Caller;
 use crate::key_value;
 use crate::registry::subject_and_version;
 
@@ -42,7 +45,8 @@ pub(super) struct Source {
 }
 
 struct Reader<'a> {
-    folders: Folders,
+    /// `None` for a program.
+    folders: Option<Folders>,
     subject: &'a str,
     /// From `--reference`.
     given: Vec<Reference>,
@@ -63,10 +67,15 @@ pub(super) async fn read(
     path: &Path,
     arguments: &FileArguments,
 ) -> Result<Vec<Source>, Failure> {
-    let schema = file::read(
-        path,
-        arguments.schema_type.as_ref().map(|name| SchemaType::named(&name.to_ascii_uppercase())),
-    )?;
+    let schema_type =
+        arguments.schema_type.as_ref().map(|name| SchemaType::named(&name.to_ascii_uppercase()));
+    let (path, schema, folders) = match session.caller {
+        Caller::Shell => (path, file::read(path, schema_type)?, Some(Folders::new(path, &arguments.include))),
+        Caller::Program(program) => {
+            let name = Path::new("the schema");
+            (name, file::of_text(program.schema, name, schema_type)?, None)
+        }
+    };
     if let Some(folder) = arguments.include.iter().find(|folder| !folder.is_dir()) {
         return Err(Failure::not_found(
             "input",
@@ -86,16 +95,7 @@ pub(super) async fn read(
     let latest = if_found(session.client.version(subject, Version::Latest, Deleted::Hidden).await)?;
     let former = latest.map(|latest| latest.schema.references).unwrap_or_default();
     let (sources, by_name, open, bytes) = Default::default();
-    let mut reader = Reader {
-        folders: Folders::new(path, &arguments.include),
-        subject,
-        given,
-        former,
-        sources,
-        by_name,
-        open,
-        bytes,
-    };
+    let mut reader = Reader { folders, subject, given, former, sources, by_name, open, bytes };
     reader.add(path, subject.to_owned(), schema)?;
     Ok(reader.sources)
 }
@@ -166,7 +166,9 @@ impl Reader<'_> {
         if let Some(given) = among(&self.given) {
             return Ok(Some(given));
         }
-        match self.folders.find(schema_type, name, importer).map_err(|reason| invalid(importer, &reason))? {
+        let found =
+            self.folders.as_ref().map_or(Ok(None), |folders| folders.find(schema_type, name, importer));
+        match found.map_err(|reason| invalid(importer, &reason))? {
             Some(import) => {
                 let file = self.import(schema_type, &import, importer)?;
                 Ok(Some((Reference { name: import.name, subject: import.subject, version: -1 }, Some(file))))

@@ -7,8 +7,8 @@ const JOINED_WIDTH_MAX: usize = 100;
 /// The schema, and its list of fields or properties, have a line for each member.
 const OPEN_LEVELS: usize = 2;
 
-/// Text that is not JSON keeps its lines.
-pub(super) fn lines(schema: &str) -> Vec<String> {
+/// A schema as lines for people. Text that is not JSON keeps its lines.
+pub fn lines(schema: &str) -> Vec<String> {
     let Ok(json) = Json::parse(schema, Comments::Allowed) else {
         let is_unsafe = |sign: char| sign.is_control() && sign != '\t';
         return schema.lines().map(|line| line.replace(is_unsafe, "\u{fffd}")).collect();

@@ -51,14 +51,33 @@ pub(super) async fn list(arguments: &ListArguments, session: Session<'_>) -> Res
     subjects
         .retain(|name| arguments.pattern.as_ref().is_none_or(|pattern| patterns::is_meant(pattern, name)));
     subjects.cold_sort();
-    let (mut items, mut failures) = (Vec::new(), Vec::new());
-    if arguments.ask.output.output == Format::Name {
-        items.extend(subjects.drain(..).map(|name| Value::object([("name", name.into())])));
-    }
     let rows_max = if arguments.versions { usize::MAX } else { 1 };
+    let (items, failures) = match arguments.ask.output.output {
+        Format::Name => {
+            (subjects.into_iter().map(|name| Value::object([("name", name.into())])).collect(), Vec::new())
+        }
+        _ => describe(&session.client, &subjects, deleted, rows_max).await?,
+    };
+    let columns = if arguments.deleted { COLUMNS } else { &COLUMNS[..COLUMNS.len() - 1] };
+    session.show(Report::many(items, View::Table(columns)))?;
+    Failure::of_all(failures)
+}
+
+/// The rows of `milena schema list` for the newest `rows_max` versions of each subject, and the failures of single subjects.
+///
+/// # Errors
+/// If the registry does not answer.
+#[io::boxed]
+pub async fn describe(
+    client: &RegistryClient,
+    subjects: &[String],
+    deleted: Deleted,
+    rows_max: usize,
+) -> Result<(Vec<Value>, Vec<Failure>), Failure> {
+    let (mut items, mut failures) = (Vec::new(), Vec::new());
     for some in subjects.chunks(CONCURRENCY) {
         let tasks = Vec::from_iter(
-            some.iter().map(|name| io::spawn(rows(session.client.clone(), name.clone(), deleted, rows_max))),
+            some.iter().map(|name| io::spawn(rows(client.clone(), name.clone(), deleted, rows_max))),
         );
         for (task, name) in tasks.into_iter().zip(some) {
             match task.await.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic())) {
@@ -68,9 +87,7 @@ pub(super) async fn list(arguments: &ListArguments, session: Session<'_>) -> Res
             }
         }
     }
-    let columns = if arguments.deleted { COLUMNS } else { &COLUMNS[..COLUMNS.len() - 1] };
-    session.show(Report::many(items, View::Table(columns)))?;
-    Failure::of_all(failures)
+    Ok((items, failures))
 }
 
 /// The newest versions of a subject. What somebody deletes meanwhile has no row.

@@ -26,7 +26,10 @@ mod verdict;
 use clap::Subcommand;
 use terminal::failure::Failure;
 
+pub use self::layout::lines;
+pub use self::list::describe;
 use self::session::run;
+use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
@@ -52,18 +55,26 @@ pub enum SchemaVerb {
 }
 
 /// Runs the command.
-pub fn perform(verb: &SchemaVerb) -> Result<(), Failure> {
+pub fn perform(verb: &SchemaVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        SchemaVerb::List(it) => run(&it.ask, &it.registry, &|session| Box::pin(list::list(it, session))),
-        SchemaVerb::Get(it) => run(&it.ask, &it.registry, &|session| Box::pin(get::get(it, session))),
+        SchemaVerb::List(it) => {
+            run(caller, &it.ask, &it.registry, &|session| Box::pin(list::list(it, session)))
+        }
+        SchemaVerb::Get(it) => run(caller, &it.ask, &it.registry, &|session| Box::pin(get::get(it, session))),
         SchemaVerb::Register(it) => {
-            run(&it.change.ask, &it.registry, &|session| Box::pin(register::register(it, session)))
+            run(caller, &it.change.ask, &it.registry, &|session| Box::pin(register::register(it, session)))
         }
-        SchemaVerb::Check(it) => run(&it.ask, &it.registry, &|session| Box::pin(check::check(it, session))),
-        SchemaVerb::Diff(it) => run(&it.ask, &it.registry, &|session| Box::pin(diff::diff(it, session))),
+        SchemaVerb::Check(it) => {
+            run(caller, &it.ask, &it.registry, &|session| Box::pin(check::check(it, session)))
+        }
+        SchemaVerb::Diff(it) => {
+            run(caller, &it.ask, &it.registry, &|session| Box::pin(diff::diff(it, session)))
+        }
         SchemaVerb::Delete(it) => {
-            run(&it.change.ask, &it.registry, &|session| Box::pin(delete::delete(it, session)))
+            run(caller, &it.change.ask, &it.registry, &|session| Box::pin(delete::delete(it, session)))
         }
-        SchemaVerb::Set(it) => run(&it.change.ask, &it.registry, &|session| Box::pin(set::set(it, session))),
+        SchemaVerb::Set(it) => {
+            run(caller, &it.change.ask, &it.registry, &|session| Box::pin(set::set(it, session)))
+        }
     }
 }

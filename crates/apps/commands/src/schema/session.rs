@@ -6,18 +6,20 @@ use client::admin::Admin;
 use record_formats::registry::failure;
 use registry_client::{Deleted, Registered, RegistryClient, RegistryError, Setting, Version};
 use terminal::failure::{Failure, FailureClass};
+use terminal::logging;
 use terminal::output::Report;
 use terminal::output::suggest::{nearest, or_nearest};
-use terminal::{log_output, logging};
 
 use crate::arguments::AskArguments;
+use crate::caller::{Caller, RegistryLogin};
 use crate::connect;
-use crate::registry::{Registry, RegistryArguments};
+use crate::registry::RegistryArguments;
 use crate::rights::{self, Right};
 
 pub(super) struct Session<'a> {
     pub(super) client: RegistryClient,
-    registry: Registry,
+    pub(super) caller: &'a Caller<'a>,
+    has_cluster_login: bool,
     ask: &'a AskArguments,
 }
 
@@ -25,13 +27,22 @@ type Work<'a> = Pin<Box<dyn Future<Output = Result<(), Failure>> + 'a>>;
 
 /// Runs a verb. No broker is needed.
 pub(super) fn run<'a>(
+    caller: &'a Caller<'a>,
     ask: &'a AskArguments,
     registry: &RegistryArguments,
     verb: &dyn Fn(Session<'a>) -> Work<'a>,
 ) -> Result<(), Failure> {
+    let work = |RegistryLogin { client, is_of_cluster }| {
+        verb(Session { client, caller, has_cluster_login: is_of_cluster, ask })
+    };
+    if let Caller::Program(program) = caller {
+        let missing = || Failure::not_found("schema-registry", "this cluster has no schema registry");
+        return connection::block_in(program.runtime, work(program.registry.ok_or_else(missing)?.clone()));
+    }
     logging::start(&ask.log, "warn")?;
     let registry = registry.find(&ask.cluster, &[])?;
-    connection::block_on(&connection::runtime()?, verb(Session { client: registry.client()?, registry, ask }))
+    let login = RegistryLogin { client: registry.client()?, is_of_cluster: registry.has_cluster_login };
+    connection::block_on(&connection::runtime()?, work(login))
 }
 
 /// `None` for what the registry does not have.
@@ -66,17 +77,18 @@ pub(super) fn listed(numbers: &[i32]) -> String {
 
 impl Session<'_> {
     pub(super) fn show(&self, report: Report) -> Result<(), Failure> {
-        report.print(&self.ask.output.output)
+        self.caller.show(self.ask, report)
     }
 
     pub(super) fn warn(&self, warning: String) {
-        log_output::print(format_args!("warning: {warning}"));
+        self.caller.warn(warning);
     }
 
     /// Has the registry normalize the schemas of all later calls.
     pub(super) fn normalize(&mut self) -> Result<(), Failure> {
-        self.registry.settings.normalizes = true;
-        self.client = self.registry.client()?;
+        let mut settings = self.client.settings();
+        settings.normalizes = true;
+        self.client = RegistryClient::with_settings(settings).map_err(failure)?;
         Ok(())
     }
 
@@ -138,17 +150,20 @@ impl Session<'_> {
     /// there, the ACLs of a topic guard its subjects.
     #[io::boxed]
     pub(super) async fn check_right(&self, subject: Option<&str>, right: Right) -> Result<(), Failure> {
-        if !self.registry.has_cluster_login {
+        if !self.has_cluster_login {
             return Ok(());
         }
-        let mut anonymous = self.registry.settings.clone();
+        let mut anonymous = self.client.settings();
         anonymous.login = None;
         let answer =
             RegistryClient::with_settings(anonymous).map_err(failure)?.setting(None, Setting::Mode).await;
         if !matches!(answer, Err(RegistryError::Refused { status: 401, .. })) {
             return Ok(());
         }
-        let admin = connect::with_short_timeouts(&Admin::new(connect::client(&self.ask.cluster, "milena")?));
+        let admin = connect::with_short_timeouts(&match self.caller {
+            Caller::Shell => Admin::new(connect::client(&self.ask.cluster, "milena")?),
+            Caller::Program(program) => program.admin.clone(),
+        });
         Ok(match subject.and_then(topic_of) {
             Some(topic) => rights::on_name(&admin, topic, right).await,
             None => rights::on_cluster(&admin, right).await,

@@ -65,7 +65,8 @@ impl Parsed {
             .collect()
     }
 
-    /// The verdict that a registry without a `compatibilityGroup` gives at this level: against one version, or against those that the level selects.
+    /// The verdict that a registry without a `compatibilityGroup` gives at this level: against one version, or against those that the
+    /// level selects.
     pub(super) async fn judge(
         &self,
         session: &Session<'_>,
