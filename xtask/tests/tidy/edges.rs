@@ -209,6 +209,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "io",
             "web",
             "client",
+            "registry-client",
             "terminal",
             "commands",
             "internal-records",

@@ -61,9 +61,10 @@ pub(crate) async fn run(
     };
     let bootstrap = node.bootstrap();
     let callers = if config.roles.broker { "clients" } else { "brokers" };
+    let service_urls = services.start(&node)?;
     // Clients are served already, so the node goes on without it.
     let console = console.and_then(|console| {
-        let served = tokio::task::block_in_place(|| console.serve(&config, &node));
+        let served = tokio::task::block_in_place(|| console.serve(&config, &node, services.registry()));
         served.inspect_err(|failure| tracing::warn!(%failure, "there is no console")).ok()
     });
     let announcement = Announcement {
@@ -74,7 +75,7 @@ pub(crate) async fn run(
         bootstrap: bootstrap.clone(),
         monitoring: node.monitoring_address().map(str::to_owned),
         console,
-        services: services.start(&node)?,
+        services: service_urls,
         log_dirs: config.log_dirs.clone(),
         time_to_ready: started_at.elapsed(),
     };

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use client::admin::Admin;
 use client::{ClientConfig, NetworkClient, Secret};
+use commands::caller::RegistryLogin;
+use commands::registry::Registry;
 use connection::block_in;
 use connection::logins::{PlainFallback, takes_password, verify_password, without_login};
 use terminal::failure::Failure;
@@ -13,6 +15,7 @@ use tokio::runtime::Handle;
 use types::{Mutex, SecurityProtocol};
 
 use crate::access::refused;
+use crate::registry::{ClusterRegistry, RegistrySettings};
 use crate::watch::{History, Watch};
 
 /// The maximum number of users for whom the console keeps the sample history between logins.
@@ -34,11 +37,14 @@ pub struct ClusterSettings {
     pub timeout: Duration,
     /// The id and the metrics of the node in which the console runs, if the console runs in a node.
     pub node: Option<(i32, NodeMetrics)>,
+    /// The schema registry of the cluster, if it has one.
+    pub registry: Option<RegistrySettings>,
 }
 
 /// A cluster that the console shows.
 pub(crate) struct Cluster {
     pub(crate) settings: ClusterSettings,
+    pub(crate) registry: Option<ClusterRegistry>,
     /// If the cluster has no user logins, all sessions share these client settings and samples. Sampling begins when the console starts.
     shared: OnceLock<(ClientConfig, Arc<Watch>)>,
     /// The users who have logged in, each with a history of samples. The user with the latest login comes last.
@@ -58,6 +64,7 @@ pub(crate) struct Login {
     /// The name of the user; `None` after a login with the token.
     pub(crate) user: Option<String>,
     pub(crate) admin: Admin,
+    pub(crate) registry: Option<RegistryLogin>,
     pub(crate) watch: Arc<Watch>,
 }
 
@@ -99,7 +106,21 @@ impl ClusterSettings {
 impl Cluster {
     pub(crate) fn new(settings: ClusterSettings) -> Result<Arc<Self>, Failure> {
         settings.check()?;
-        Ok(Arc::new(Self { settings, shared: OnceLock::new(), users: Mutex::default() }))
+        let read = if settings.has_users() { Registry::for_users } else { Registry::of };
+        let servers = settings.get("bootstrap.servers").unwrap_or_default();
+        let registry = settings
+            .registry
+            .as_ref()
+            .map(|it| ClusterRegistry::new(it, read, servers, settings.timeout))
+            .transpose()?;
+        if settings.has_users() && registry.as_ref().is_some_and(|it| !it.shared.is_of_cluster) {
+            tracing::warn!(
+                cluster = settings.name,
+                "the schema registry is asked without a login: to send it the passwords of users, use https:// and set \
+                 basic.auth.credentials.source=SASL_INHERIT"
+            );
+        }
+        Ok(Arc::new(Self { settings, registry, shared: OnceLock::new(), users: Mutex::default() }))
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -131,6 +152,7 @@ impl Cluster {
         let (config, watch) = self.shared.get()?;
         Some(Login {
             user: None,
+            registry: self.registry.as_ref().map(|it| it.shared.clone()),
             admin: Admin::new(NetworkClient::new(config.clone())),
             watch: watch.clone(),
         })
@@ -156,7 +178,8 @@ impl Cluster {
             && let Some(admin) = block_in(runtime, verify_password(&config, user, password, plain))?
         {
             let watch = self.watch_of(user, password, admin.client().config(), runtime)?;
-            return Ok(Login { user: Some(user.to_owned()), admin, watch });
+            let registry = self.registry.as_ref().map(|it| it.login_of(user, password));
+            return Ok(Login { user: Some(user.to_owned()), admin, registry, watch });
         }
         Err(refused("the cluster does not accept this user and password"))
     }

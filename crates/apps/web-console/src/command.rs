@@ -3,9 +3,9 @@
 use clap::Parser;
 use client::Secret;
 use client::admin::Admin;
-use commands::caller::{Caller, Program};
+use commands::caller::{Caller, Program, RegistryLogin};
 use commands::{
-    acl, balance, cluster, config, feature, group, node, partition, quota, topic, txn, user, why,
+    acl, balance, cluster, config, feature, group, node, partition, quota, schema, topic, txn, user, why,
 };
 use terminal::failure::Failure;
 use terminal::output::{Report, Value};
@@ -34,6 +34,8 @@ enum Noun {
     #[command(subcommand)]
     Quota(quota::QuotaVerb),
     #[command(subcommand)]
+    Schema(schema::SchemaVerb),
+    #[command(subcommand)]
     Topic(topic::TopicVerb),
     #[command(subcommand)]
     Txn(txn::TxnVerb),
@@ -50,6 +52,8 @@ pub(crate) struct Command {
     verb: &'static str,
     options: Vec<String>,
     arguments: Vec<String>,
+    /// The schema that the command reads from standard input.
+    schema: Option<String>,
     pub(crate) role: Role,
 }
 
@@ -75,7 +79,7 @@ pub(crate) struct CommandResult {
 impl Command {
     /// Creates a command without options. `verb` is the subcommand: the fixed words after `milena`, such as `topic create`.
     pub(crate) fn new(verb: &'static str) -> Self {
-        Self { verb, options: Vec::new(), arguments: Vec::new(), role: Role::Previewed }
+        Self { verb, options: Vec::new(), arguments: Vec::new(), schema: None, role: Role::Previewed }
     }
 
     pub(crate) fn in_role(self, role: Role) -> Self {
@@ -110,6 +114,11 @@ impl Command {
         self
     }
 
+    /// Adds the file `-`, which has this content.
+    pub(crate) fn with_schema(self, text: &str) -> Self {
+        Self { schema: Some(text.to_owned()), ..self.argument("-") }
+    }
+
     /// Returns a copy of this command with `--dry-run` added. The copy only shows what would change.
     pub(crate) fn dry(&self) -> Self {
         let mut dry = self.clone();
@@ -119,7 +128,8 @@ impl Command {
 
     /// The command line, quoted for a shell. `cluster` holds the command-line options that select the cluster, such as `-b`.
     pub(crate) fn text(&self, cluster: &[String]) -> String {
-        self.words(cluster).into_iter().map(quoted).collect::<Vec<_>>().join(" ")
+        let input = self.schema.as_ref().map(|text| format!("printf '%s\\n' {} | ", quoted(text)));
+        input.unwrap_or_default() + &self.words(cluster).into_iter().map(quoted).collect::<Vec<_>>().join(" ")
     }
 
     fn words<'a>(&'a self, cluster: &'a [String]) -> Vec<&'a str> {
@@ -141,8 +151,15 @@ impl Command {
     }
 
     /// Runs the command on this thread. `password` takes the place of standard input.
-    pub(crate) fn run(&self, admin: &Admin, console: &Console, password: Option<Secret>) -> CommandResult {
-        let program = Program::new(admin, &console.runtime, &console.last_moves, password);
+    pub(crate) fn run(
+        &self,
+        admin: &Admin,
+        registry: Option<&RegistryLogin>,
+        console: &Console,
+        password: Option<Secret>,
+    ) -> CommandResult {
+        let program = Program::new(admin, &console.runtime, &console.last_moves, password)
+            .with_registry(registry, self.schema.as_deref().unwrap_or_default());
         let caller = &Caller::Program(&program);
         let ended = self.parse().and_then(|noun| match &noun {
             Noun::Acl(verb) => acl::perform(verb, caller),
@@ -154,6 +171,7 @@ impl Command {
             Noun::Node(verb) => node::perform(verb, caller),
             Noun::Partition(verb) => partition::perform(verb, caller),
             Noun::Quota(verb) => quota::perform(verb, caller),
+            Noun::Schema(verb) => schema::perform(verb, caller),
             Noun::Topic(verb) => topic::perform(verb, caller),
             Noun::Txn(verb) => txn::perform(verb, caller),
             Noun::User(verb) => user::perform(verb, caller),

@@ -13,11 +13,12 @@
 //! | `pages` | the pages, with one file for each subject |
 //! | `changes` | every change, with its form and its commands |
 //! | `records` | reading, searching and decoding records |
+//! | `registry` | the schema registry of a cluster, and the logins there |
 //! | `watch` | samples of a cluster, and six hours of their history |
 //! | `html` | the parts of pages |
 //!
 //! *Boundary:* the console reaches a cluster only through the Kafka protocol, as the user who is logged in. The console calls no other
-//! service, and persists nothing.
+//! service than the schema registry of a cluster, and persists nothing.
 
 mod access;
 mod answer;
@@ -30,6 +31,7 @@ mod openapi;
 mod pages;
 mod query;
 mod records;
+mod registry;
 mod response;
 mod routes;
 mod visit;
@@ -50,6 +52,7 @@ pub use web::site::TrustedProxy;
 use crate::access::{ConsoleAddress, Sessions};
 use crate::cluster::Cluster;
 pub use crate::cluster::{ClusterSettings, NodeMetrics};
+pub use crate::registry::RegistrySettings;
 
 /// The settings of a console: its clusters, its addresses, and whether changes are allowed.
 pub struct Settings {

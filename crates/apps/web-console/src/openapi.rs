@@ -3,8 +3,8 @@
 use serde_json::{Map, Value, json};
 use web::site::{Response, StatusCode};
 
-use crate::changes::{CHANGES, Change, Kind};
-use crate::routes::{ROUTES, Route, Show};
+use crate::changes::{CHANGES, Change, Kind, SCHEMA_CHANGES};
+use crate::routes::{ROUTES, Route, SCHEMA_ROUTES, Show};
 use crate::{Console, response};
 
 const JSON: &str = "application/json";
@@ -26,6 +26,9 @@ pub(crate) fn describe(console: &Console) -> Response {
     paths.insert("/login".to_owned(), log_in);
     paths.extend(ROUTES.iter().filter_map(reading));
     paths.extend(CHANGES.iter().map(changing));
+    if console.clusters.iter().any(|cluster| cluster.registry.is_some()) {
+        paths.extend(SCHEMA_ROUTES.iter().filter_map(reading).chain(SCHEMA_CHANGES.iter().map(changing)));
+    }
     let error = json!({"type": "object", "required": ["code", "message"],
         "properties": {"code": {"type": "string"}, "message": {"type": "string"}}});
     let description = json!({

@@ -9,8 +9,8 @@ use web::site::Response;
 
 use crate::html::Page;
 use crate::pages::{
-    access, analysis, export, groups, moves, nodes, overview, queue, record, records, streams, tail, topic,
-    topics, transactions,
+    access, analysis, export, groups, moves, nodes, overview, queue, record, records, streams, subject,
+    subjects, tail, topic, topics, transactions,
 };
 use crate::query::Query;
 use crate::visit::Visit;
@@ -58,10 +58,14 @@ const SEARCH: &[(&str, &str)] = &[
     ("from", "Not before this time, such as 2026-11-21T15:00:00Z."),
     ("until", "Before this time."),
     ("order", "newest or oldest first; the default is oldest with offset or from, and otherwise newest."),
-    ("key-as", "Read keys as integer, float, uuid or hex, if their length fits."),
+    (
+        "key-as",
+        "Read keys as integer, float, uuid or hex, if their length fits; with bytes, no schema is used.",
+    ),
     ("value-as", "The same for values."),
     ("show", "Fields of JSON values, such as id,customer.name."),
     ("columns", "With any value: an export as CSV has the fields of show in place of the value."),
+    ("exact", "With any value: an export has the stored bytes of the records that are found."),
     ("committed", "With any value: leave out open and aborted transactions."),
     ("limit", "The number of records on a page, from 1 to 200; the default is 50."),
     ("next", "Where to continue: the field next of the page before."),
@@ -114,9 +118,24 @@ pub(crate) const ROUTES: &[Route] = &[
     Route { path: "/change/{change}", summary: "A change", parameters: &[], show: Show::Change },
 ];
 
+const SUBJECT: &[(&str, &str)] = &[
+    ("name", "The subject."),
+    ("version", "The version whose schema is shown; the default is the latest."),
+    ("old", "The version with which it is compared; the default is the one before it."),
+];
+
+/// The pages of a cluster that has a schema registry.
+#[rustfmt::skip]
+pub(crate) const SCHEMA_ROUTES: &[Route] = &[
+    page("/subjects", "The subjects of the schema registry", &[FIND, ("deleted", "With any value: also what is deleted, but not permanently.")], subjects::list),
+    page("/subject", "The versions of a subject, one of its schemas, and what has changed in it", SUBJECT, subject::show),
+    page("/schemas/{id}", "The schema with an id", &[("subject", "The subject in whose context the id is meant.")], subject::by_id),
+    page("/topics/{topic}/schemas", "The subjects of a topic, and the latest schemas of its keys and values", &[], subjects::of_topic),
+];
+
 static ROUTER: LazyLock<matchit::Router<&Route>> = LazyLock::new(|| {
     let mut router = matchit::Router::new();
-    for route in ROUTES {
+    for route in ROUTES.iter().chain(SCHEMA_ROUTES) {
         router.insert(format!("/cluster{}", route.path), route).expect("each path has one route");
     }
     router

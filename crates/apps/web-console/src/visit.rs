@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use client::AutoCreate;
 use client::admin::{Admin, TopicDescription};
+use registry_client::RegistryClient;
 use terminal::failure::Failure;
 use web::site::{Response, Sink};
 
@@ -41,13 +42,20 @@ impl Visit {
         &self.login.admin
     }
 
+    /// The user's client of the schema registry. Fails if the cluster has none.
+    pub(crate) fn registry(&self) -> Result<&RegistryClient, Failure> {
+        let missing =
+            || Failure::not_found("schema-registry", "the console knows no schema registry of this cluster");
+        Ok(&self.login.registry.as_ref().ok_or_else(missing)?.client)
+    }
+
     /// Runs the future `work` to completion, and blocks this thread meanwhile.
     pub(crate) fn wait<T>(&self, work: impl Future<Output = T>) -> T {
         connection::block_in(&self.console.runtime, work)
     }
 
     pub(crate) fn run(&self, command: &Command) -> CommandResult {
-        command.run(self.admin(), &self.console, None)
+        command.run(self.admin(), self.login.registry.as_ref(), &self.console, None)
     }
 
     /// Requests the current description of a topic. Also refreshes the topic's metadata in the session's client, because the topic may have
@@ -128,4 +136,9 @@ pub(crate) fn topic_path(topic: &str) -> String {
 /// `..` and `/` in a path.
 pub(crate) fn group_path(group: &str) -> String {
     format!("/group{}", Query::of("name", group))
+}
+
+/// The path of a subject's page. Like a group id, the name of a subject may be any text.
+pub(crate) fn subject_path(subject: &str) -> String {
+    format!("/subject{}", Query::of("name", subject))
 }

@@ -17,7 +17,7 @@ use commands::connect::Connection;
 use config::{ConsoleListener, ConsoleUrl};
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
-use web_console::{ClusterSettings, Settings, TrustedProxy};
+use web_console::{ClusterSettings, RegistrySettings, Settings, TrustedProxy};
 
 pub(crate) use self::of_node::NodeConsole;
 use crate::http::alone::{self, expecting};
@@ -42,6 +42,10 @@ pub struct ConsoleArguments {
     /// their own password.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
     command_config: Option<PathBuf>,
+
+    /// The schema registry of the only cluster; commas separate its nodes [default: that of each context, else none].
+    #[arg(long, value_name = "URL", value_hint = ValueHint::Url, help_heading = "Cluster")]
+    registry: Option<String>,
 
     /// Where the console listens; :PORT for every interface [default: 127.0.0.1:9080, or a free port].
     #[arg(long, value_name = "HOST:PORT", value_parser = expecting(ConsoleListener::parse))]
@@ -89,9 +93,14 @@ fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failur
     if named.is_empty() {
         named.push((None, None));
     }
+    if named.len() > 1 && arguments.registry.is_some() {
+        return Err(Failure::unparsed(
+            "--registry is for one cluster: use contexts, and milena ctx set --registry",
+        ));
+    }
     let mut clusters: Vec<ClusterSettings> = Vec::new();
     for (servers, context) in named {
-        let Connection { servers, mut settings } = Connection::of(&ClusterArguments {
+        let cluster = ClusterArguments {
             bootstrap_server: servers
                 .iter()
                 .flat_map(|servers| servers.split(','))
@@ -100,7 +109,10 @@ fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failur
             context: context.cloned(),
             command_config: arguments.command_config.clone(),
             timeout: TIMEOUT,
-        })?;
+        };
+        let Connection { servers, mut settings } = Connection::of(&cluster)?;
+        let registry = commands::registry::settings_if_named(&cluster, arguments.registry.clone())?;
+        let registry = registry.map(|client| RegistrySettings { client, own_url: None });
         let name = context.or(servers.first()).cloned().unwrap_or_default();
         if clusters.iter().any(|cluster| cluster.name == name) {
             return Err(Failure::unparsed(format!("the cluster {name} is named twice")));
@@ -113,7 +125,14 @@ fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failur
             options.push(OWN_FILE.to_owned());
         }
         settings.push(("bootstrap.servers".to_owned(), servers.join(",")));
-        clusters.push(ClusterSettings { name, client: settings, options, timeout: TIMEOUT, node: None });
+        clusters.push(ClusterSettings {
+            name,
+            client: settings,
+            options,
+            timeout: TIMEOUT,
+            node: None,
+            registry,
+        });
     }
     Ok(clusters)
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use config::NodeConfig;
 use node::ServedNode;
 use terminal::failure::Failure;
-use web_console::{ClusterSettings, Settings, TrustedProxy};
+use web_console::{ClusterSettings, RegistrySettings, Settings, TrustedProxy};
 
 use super::{OWN_FILE, TIMEOUT, listener};
 use crate::http::way_in::{self, Proof, WayIn};
@@ -42,12 +42,19 @@ impl NodeConsole {
     }
 
     /// Serves it until the process ends, and returns its link.
-    pub(crate) fn serve(self, config: &NodeConfig, node: &ServedNode) -> Result<String, Failure> {
+    pub(crate) fn serve(
+        self,
+        config: &NodeConfig,
+        node: &ServedNode,
+        registry: Option<RegistrySettings>,
+    ) -> Result<String, Failure> {
         let (address, protocol) = (self.way_in.address(node), config.protocol(&self.way_in.listener));
         let mut client = self.way_in.client;
         client.push(("bootstrap.servers".to_owned(), address.clone()));
         let own_file = (protocol.uses_tls() || protocol.uses_sasl()).then(|| OWN_FILE.to_owned());
         let cluster = ClusterSettings {
+            registry: registry
+                .map(|it| RegistrySettings { client: [client.clone(), it.client].concat(), ..it }),
             client,
             options: ["-b".to_owned(), address.clone()].into_iter().chain(own_file).collect(),
             name: address,

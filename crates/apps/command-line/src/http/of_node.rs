@@ -5,6 +5,7 @@ use std::task::Poll;
 use config::NodeConfig;
 use node::ServedNode;
 use terminal::failure::Failure;
+use web_console::RegistrySettings;
 
 use super::file::ServiceFile;
 use super::service::{Prepared, Running, Surroundings};
@@ -69,6 +70,13 @@ impl NodeServices {
             self.running.push(service.start(around)?);
         }
         Ok(self.running.iter().map(|running| (running.kind.name, running.url.clone())).collect())
+    }
+
+    /// How the console reaches the node's schema registry, if one runs.
+    pub(crate) fn registry(&self) -> Option<RegistrySettings> {
+        let running = self.running.iter().find(|running| running.kind.name == registry::KIND.name)?;
+        let client = vec![("schema.registry.url".to_owned(), running.local_url.clone())];
+        Some(RegistrySettings { client, own_url: Some(running.url.clone()) })
     }
 
     /// Returns when a service has ended by itself. [`Self::outcome`] has the reason.

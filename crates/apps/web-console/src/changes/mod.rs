@@ -4,13 +4,16 @@
 //! | file | content |
 //! |---|---|
 //! | `table` | the changes |
+//! | `schemas` | the changes in a schema registry |
 //! | `send` | sending a record, the only change that does not run a command of `milena` |
 //! | `wording` | the errors of commands in the words of a form |
 
+pub(crate) mod schemas;
 pub(crate) mod send;
 mod table;
 pub(crate) mod wording;
 
+pub(crate) use schemas::SCHEMA_CHANGES;
 pub(crate) use table::CHANGES;
 
 use crate::command::Command;
@@ -132,4 +135,8 @@ pub(crate) fn with_resource(command: Command, values: &Query) -> Command {
         "transactional-id" => command.option("transactional-id", name),
         _ => command.option("topic", name),
     }
+}
+
+fn lines<'a>(values: &'a Query, name: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    values.text(name).lines().map(str::trim).filter(|line| !line.is_empty())
 }

@@ -1,10 +1,10 @@
-//! The table of all changes that the console offers.
+//! The table of all changes that the console offers for every cluster.
 //!
 //! Long string literals are continued with `\`, because rustfmt leaves the whole table unformatted if one literal exceeds the line width.
 
 use super::Kind::{Choice, Fixed, Flag, Lines, Number, Password, Text, Time};
 use super::Work::{Commands, Send};
-use super::{Change, Field, OPERATION, RESOURCE, send, with_resource};
+use super::{Change, Field, OPERATION, RESOURCE, lines, send, with_resource};
 use crate::command::{Command, Role};
 use crate::html::Place;
 use crate::query::{Query, segment};
@@ -539,10 +539,6 @@ pub(crate) const CHANGES: &[Change] = &[
         then: |_| "/quotas".to_owned(),
     },
 ];
-
-fn lines<'a>(values: &'a Query, name: &str) -> impl Iterator<Item = &'a str> + use<'a> {
-    values.text(name).lines().map(str::trim).filter(|line| !line.is_empty())
-}
 
 fn of_topic(verb: &'static str, values: &Query) -> Command {
     Command::new(verb).argument(values.text("topic"))

@@ -23,7 +23,9 @@ const FIELDS_OF_OPTIONS: [(&str, &str); 13] = [
 ];
 
 /// Phrases of commands and of Rust's parsers, each with its replacement.
-const PHRASES: [(&str, &str); 8] = [
+const PHRASES: [(&str, &str); 10] = [
+    ("add --type avro or --type json", "choose one"),
+    ("add --include FOLDER or --reference NAME=SUBJECT", "register it, and add it to “References”"),
     ("a partition and an offset, such as orders-0=1000 or orders-0=end", "an offset, such as 1000"),
     ("partition: expected a number", "Partition: expected a number"),
     ("invalid digit found in string", "expected a whole number"),

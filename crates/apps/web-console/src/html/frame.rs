@@ -130,7 +130,7 @@ impl Frame<'_> {
                         }
                     }
                     nav aria-label="Cluster" {
-                        @for entry in Place::ALL {
+                        @for entry in Place::ALL.into_iter().filter(|place| place.exists(visit)) {
                             @let link = entry.link(visit);
                             a href=(link.href) aria-current=[(place == Some(entry)).then_some("true")] { (link.text) }
                         }

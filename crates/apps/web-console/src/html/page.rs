@@ -14,6 +14,7 @@ use crate::visit::{Link, Visit};
 pub(crate) enum Place {
     Overview,
     Topics,
+    Schemas,
     Groups,
     Transactions,
     Nodes,
@@ -21,13 +22,26 @@ pub(crate) enum Place {
 }
 
 impl Place {
-    pub(super) const ALL: [Self; 6] =
-        [Self::Overview, Self::Topics, Self::Groups, Self::Transactions, Self::Nodes, Self::Access];
+    pub(super) const ALL: [Self; 7] = [
+        Self::Overview,
+        Self::Topics,
+        Self::Schemas,
+        Self::Groups,
+        Self::Transactions,
+        Self::Nodes,
+        Self::Access,
+    ];
+
+    /// Whether the cluster has this place.
+    pub(crate) fn exists(self, visit: &Visit) -> bool {
+        self != Self::Schemas || visit.cluster.registry.is_some()
+    }
 
     pub(super) fn link(self, visit: &Visit) -> Link {
         match self {
             Self::Overview => visit.link("Overview", ""),
             Self::Topics => visit.link("Topics", "/topics"),
+            Self::Schemas => visit.link("Schemas", "/subjects"),
             Self::Groups => visit.link("Groups", "/groups"),
             Self::Transactions => visit.link("Transactions", "/transactions"),
             Self::Nodes => visit.link("Nodes", "/nodes"),

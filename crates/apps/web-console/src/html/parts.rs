@@ -92,6 +92,7 @@ pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str)
         "name" => named,
         "topic" => Named::Topic,
         "group" => Named::Group,
+        "subject" => Named::Subject,
         "coordinator" => Named::Node,
         _ => Named::Nothing,
     };
@@ -132,7 +133,7 @@ pub(crate) fn facts(visit: Option<&Visit>, columns: &[Column], item: &Value) -> 
 pub(crate) fn failure(failure: &Failure) -> Markup {
     html! {
         @for (code, message) in failure.each() {
-            div.finding.bad role="alert" { p { (message) } p.quiet { code { (code) } } }
+            div.finding.bad role="alert" { p.lines[code == "incompatible"] { (message) } p.quiet { code { (code) } } }
         }
     }
 }

@@ -8,7 +8,7 @@ use types::ColdSort;
 
 use super::parts::{self, grouped};
 use crate::query::Query;
-use crate::visit::{Link, Visit, group_path, topic_path};
+use crate::visit::{Link, Visit, group_path, subject_path, topic_path};
 
 const ROWS: usize = 100;
 
@@ -24,6 +24,7 @@ pub(crate) enum Named {
     Group,
     Transaction,
     Node,
+    Subject,
 }
 
 /// The rows and columns of a table, and the options for rendering it.
@@ -75,7 +76,7 @@ impl<'a> Table<'a> {
 
     /// Sorts the table's `count` rows, and returns the indexes of the rows on the current page. The URL parameters choose the sort order and
     /// the page. `field(index, key)` returns the field `key` of row `index`.
-    pub(super) fn shown(
+    pub(crate) fn shown(
         &self,
         visit: &Visit,
         count: usize,
@@ -190,7 +191,7 @@ impl<'a> Table<'a> {
 }
 
 impl Named {
-    /// The path of the page about the topic, partition, group, transaction or node with this name.
+    /// The path of the page about the topic, partition, group, transaction, node or subject with this name.
     pub(super) fn path(self, name: &str) -> Option<String> {
         match self {
             Self::Nothing => None,
@@ -200,6 +201,7 @@ impl Named {
                 .map(|(topic, index)| format!("{}/partitions/{index}", topic_path(topic))),
             Self::Group => Some(group_path(name)),
             Self::Transaction => Some(format!("/transaction{}", Query::of("name", name))),
+            Self::Subject => Some(subject_path(name)),
             Self::Node => Some(format!("/nodes/{name}")),
         }
     }

@@ -78,7 +78,7 @@ fn run(
     let progress = |left: &_| 1.0 - length(left) as f64 / length(&ranges).max(1) as f64;
     let is_read = reader.read(&ranges, &mut |event| {
         match event {
-            Event::Record(partition, record) => {
+            Event::Record(partition, record, _) => {
                 analysis.add(partition, record);
                 left.entry(partition).and_modify(|range| range.start = record.offset.0 + 1);
             }

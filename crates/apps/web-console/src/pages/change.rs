@@ -8,9 +8,10 @@ use terminal::failure::Failure;
 use terminal::output::Value;
 use web::site::Response;
 
-use super::{list, record, settings, text, topic};
+use super::{list, record, schema, settings, text, topic};
+use crate::changes::schemas::REGISTER;
 use crate::changes::send::{self, Draft};
-use crate::changes::{CHANGES, Change, Kind, Work, wording};
+use crate::changes::{CHANGES, Change, Kind, SCHEMA_CHANGES, Work, wording};
 use crate::command::{Command, Role};
 use crate::html::{Frame, Named, Page, Place, Table, form, parts};
 use crate::query::Query;
@@ -21,7 +22,8 @@ use crate::visit::{Visit, topic_path};
 const SENT_AGAIN_MAX: usize = 1 << 20;
 
 pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {
-    let named = CHANGES.iter().find(|change| change.name == visit.parts.text("change"));
+    let mut offered = CHANGES.iter().chain(SCHEMA_CHANGES).filter(|change| change.place.exists(visit));
+    let named = offered.find(|change| change.name == visit.parts.text("change"));
     let change = named.ok_or_else(|| Failure::not_found("usage", "there is no such change"))?;
     let Some(form) = form else {
         return Ok(frame.page(ask(visit, change, &suggested(visit, change)?, None)));
@@ -110,6 +112,9 @@ fn check(frame: &Frame<'_>, change: &Change, values: &Query) -> Result<(), Failu
 /// topic's partition count, replication factor and settings. `again=PARTITION.OFFSET` copies that record. `group=ID` copies that group's
 /// committed offsets, if the form has a field for offsets.
 fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
+    if change.name == REGISTER {
+        return schema::suggested(visit);
+    }
     let mut values = visit.query.clone();
     if let Some(like) = visit.query.get("like") {
         let described = topic::describe(visit, like)?;
@@ -184,7 +189,9 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
 
 fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failure> {
     let mut page = page(change, values);
-    let cluster = &visit.cluster.settings.options;
+    let registry =
+        visit.cluster.registry.iter().filter(|_| change.place == Place::Schemas).map(|it| &it.option);
+    let cluster = &Vec::from_iter(visit.cluster.settings.options.iter().chain(registry).cloned());
     let mut warnings = Vec::new();
     let commands: Vec<String> = match change.work {
         Work::Send => {
@@ -217,6 +224,9 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
     };
     if matches!(change.name, "set" | "unset") {
         compare_setting(&mut page, visit, change, values);
+    }
+    if change.name == REGISTER {
+        schema::add_verdict(&mut page, visit, values);
     }
     let buttons = html! {
         input type="hidden" name="preview" value=(connection::entropy()?.next_u64());
@@ -309,7 +319,7 @@ fn run(
     command: &Command,
     password: Option<Secret>,
 ) -> Result<Vec<String>, Failure> {
-    let mut result = command.run(visit.admin(), &visit.console, password);
+    let mut result = command.run(visit.admin(), visit.login.registry.as_ref(), &visit.console, password);
     let failure = result.failure.take();
     if result.items().is_empty() && failure.is_none() {
         page.html(html! { p.sentence { "There is nothing to change." } });

@@ -110,7 +110,7 @@ fn export(
     write: Write,
 ) -> Result<Response, Failure> {
     let request = SearchRequest::of(&visit.query)?;
-    let mut reader = Reader::of_log(visit, request.isolation_level)?;
+    let mut reader = open(visit, &request)?;
     let ranges = request.ranges(&mut reader)?;
     if let Some(partition) = reader.offline.first() {
         let text = format!("partition {partition} has no leader, so its records would be missing");
@@ -118,18 +118,23 @@ fn export(
     }
     // A trial read, which stops at the first record, checks that the user may read the topic. Only a Fetch reveals a missing permission,
     // and the failure has to be reported before the download begins.
-    reader
-        .read(&ranges, &mut |event| Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop }))?;
+    reader.read(&ranges, &mut |event| {
+        check_decoding(visit, &request, &event)?;
+        Ok(if matches!(event, Event::Tick) { Next::Read } else { Next::Stop })
+    })?;
+    let is_exact = visit.query.has("exact");
     let id = reader.id;
     let mut chunk = Vec::from(head);
     let send = move |visit: &Visit, sink: &Sink| {
         let topic = visit.topic()?;
         let failed = |error| Failure::output(&error);
-        Reader::of_log(visit, request.isolation_level)?.without_gaps().read(&ranges, &mut |happened| {
-            if let Event::Record(partition, record) = happened
+        open(visit, &request)?.without_gaps().read(&ranges, &mut |happened| {
+            check_decoding(visit, &request, &happened)?;
+            if let Event::Record(partition, record, origin) = happened
                 && request.filter.wants(partition, record)
             {
                 check_headers(partition, record)?;
+                let record = if is_exact { &origin.stored } else { record };
                 write(&mut chunk, topic, partition, record, &request.fields).map_err(failed)?;
             }
             if let Some((_, reason)) = request.filter.skipped() {
@@ -152,4 +157,22 @@ fn export(
         })
     })?;
     Ok(response::download(response, &format!("{}.{extension}", visit.topic()?)))
+}
+
+/// An export of the stored bytes needs no registry, unless its search does.
+fn open<'a>(visit: &'a Visit, request: &SearchRequest) -> Result<Reader<'a>, Failure> {
+    let reader = Reader::of_log(visit, request.isolation_level)?;
+    Ok(if visit.query.has("exact") && !request.reads_content { reader.undecoded() } else { reader })
+}
+
+/// A record that cannot be decoded is exported as bytes. That is not enough if the registry is away, or if the search or the columns
+/// need the content: the file would lack records or cells without a sign.
+fn check_decoding(visit: &Visit, request: &SearchRequest, event: &Event<'_>) -> Result<(), Failure> {
+    let Event::Record(partition, record, origin) = event else { return Ok(()) };
+    let error =
+        if request.reads_content || visit.query.has("columns") { origin.error() } else { origin.outage() };
+    error.map_or(Ok(()), |error| {
+        let place = format!("record {} of partition {partition} cannot be decoded", record.offset);
+        Err(record_formats::registry::failure(error.clone()).about(place))
+    })
 }

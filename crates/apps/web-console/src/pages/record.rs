@@ -6,6 +6,7 @@ use ::record::TimestampType;
 use client::consumer::IsolationLevel;
 use maud::html;
 use record_formats::text_search::TextSearch;
+use registry_client::{Part, SchemaId, id_text};
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 use types::ColdCollect;
@@ -13,7 +14,7 @@ use web::site::Response;
 
 use crate::html::{Page, Place, record};
 use crate::query::Query;
-use crate::records::{Event, Found, Next, Reader};
+use crate::records::{BySchema, Event, Found, Next, Reader};
 use crate::response;
 use crate::visit::{Visit, topic_path};
 
@@ -53,6 +54,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     page.actions.extend(visit.change("Send again", "send", &again));
     let tombstone = visit.change("Delete its key", "send", &again.with("tombstone", "on"));
     page.actions.extend(tombstone.filter(|_| found.key.is_some()));
+    let [key, value] = found.stored();
     let facts = Value::object([
         ("topic", topic.into()),
         ("partition", partition.into()),
@@ -69,10 +71,11 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         ),
         ("compression", reader.attributes.and_then(|it| Some(it.codec().ok()?.name())).into()),
         ("is_transactional", reader.attributes.map(|it| it.is_transactional()).into()),
-        ("key_bytes", found.key.as_ref().map(|key| Value::bytes(key.length)).into()),
-        ("bytes", found.value.as_ref().map(|value| Value::bytes(value.length)).into()),
+        ("key_bytes", key.map(|key| Value::bytes(key.length)).into()),
+        ("bytes", value.map(|value| Value::bytes(value.length)).into()),
     ]);
     page.facts(visit, "about", FACTS, &facts);
+    page.html(schemas(visit, topic, &found));
     let search = visit.query.get("text").map(TextSearch::new).transpose()?;
     page.html(marked_content(&found, search.as_ref()));
     page.is_partial = !found.is_whole();
@@ -81,6 +84,24 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     }
     page.data("record", found.item());
     Ok(page)
+}
+
+/// Tells which schemas have decoded the key and the value, or why they have not.
+fn schemas(visit: &Visit, topic: &str, found: &Found) -> maud::Markup {
+    html! {
+        @for (part, schema) in [Part::Key, Part::Value].into_iter().zip(&found.schemas) {
+            @if let Some(BySchema::Decoded { id, .. }) = schema {
+                p.quiet {
+                    "The " (part.name()) " is decoded with "
+                    @if let SchemaId::Number(id) = id {
+                        a href=(visit.href(format!("/schemas/{id}{}", Query::of("subject", part.subject(topic))))) { "schema " (id) }
+                    } @else { "schema " (id_text(*id)) }
+                    ". " a href=(visit.here(&visit.query.clone().with(&format!("{}-as", part.name()), "bytes"))) { "Show its bytes" }
+                }
+            }
+            @if let Some(BySchema::Undecoded(reason)) = schema { p.finding { "The " (part.name()) " is not decoded: " (reason) "." } }
+        }
+    }
 }
 
 /// The key, the headers and the value of a record as HTML.
@@ -127,8 +148,8 @@ fn read(visit: &Visit, reader: &mut Reader<'_>, max: usize) -> Result<Found, Fai
     };
     let mut found = None;
     reader.read(&once((partition, range)).cold_collect(), &mut |event| {
-        if let Event::Record(_, record) = event {
-            found = Some(Found::of(partition, record, max));
+        if let Event::Record(_, record, origin) = event {
+            found = Some(Found::of(partition, record, origin, max));
         }
         Ok(Next::Read)
     })?;

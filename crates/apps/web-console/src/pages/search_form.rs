@@ -6,7 +6,7 @@ use crate::changes::{Field, Kind};
 use crate::html::form;
 use crate::visit::Visit;
 
-const FORMS: Kind = Kind::Choice(&[
+const FORMS: &[(&str, &str)] = &[
     ("", "text, else bytes"),
     ("integer", "whole numbers"),
     ("float", "numbers with a fraction"),
@@ -14,7 +14,19 @@ const FORMS: Kind = Kind::Choice(&[
     ("hex", "hex digits"),
     ("cbor", "CBOR"),
     ("messagepack", "MessagePack"),
-]);
+];
+
+/// [`FORMS`] in a cluster with a schema registry.
+const FORMS_WITH_SCHEMAS: &[(&str, &str)] = &[
+    ("", "their schemas say"),
+    ("bytes", FORMS[0].1),
+    FORMS[1],
+    FORMS[2],
+    FORMS[3],
+    FORMS[4],
+    FORMS[5],
+    FORMS[6],
+];
 
 /// The filters beside the search field.
 const MAIN: &[Field] = &[
@@ -30,8 +42,8 @@ const FILTERS: &[Field] = &[
     Field::new("offset", "From offset", Kind::Number),
     Field::new("order", "Order", Kind::Choice(&[("", "automatic"), ("newest", "newest first"), ("oldest", "oldest first")])),
     Field::new("limit", "Records on a page", Kind::Number).hint("50 if empty, at most 200"),
-    Field::new("key-as", "Read keys as", FORMS),
-    Field::new("value-as", "Read values as", FORMS),
+    Field::new("key-as", "Read keys as", Kind::Choice(FORMS)),
+    Field::new("value-as", "Read values as", Kind::Choice(FORMS)),
     Field::new("show", "JSON fields", Kind::Text).hint("For rows and CSV columns, such as id,customer.name"),
     Field::new("expression", "Expression (CEL)", Kind::Lines)
         .hint("Such as record.value.amount > 100. Also record.key, .keyAsText, .valueAsText, .headers, .partition, .offset, .timestampMs."),
@@ -42,9 +54,14 @@ pub(super) fn of(visit: &Visit) -> Markup {
     let query = &visit.query;
     let path = visit.href(&visit.path);
     let exported = query.clone().without("next").without("live");
+    let has_schemas = visit.cluster.registry.is_some();
+    let offered = |field: &Field| match has_schemas && matches!(field.name, "key-as" | "value-as") {
+        true => Field { kind: Kind::Choice(FORMS_WITH_SCHEMAS), ..*field },
+        false => *field,
+    };
     let filters = |is_set| {
         html! {
-            div.fields { @for field in FILTERS { @if query.has(field.name) == is_set { (form::field(field, query)) } } }
+            div.fields { @for field in FILTERS { @if query.has(field.name) == is_set { (form::field(&offered(field), query)) } } }
         }
     };
     html! {
@@ -63,6 +80,7 @@ pub(super) fn of(visit: &Visit) -> Markup {
                         summary.button { "Export" }
                         div {
                             a href={ (path) ".jsonl" (exported) } { "JSON lines" }
+                            @if has_schemas { a href={ (path) ".jsonl" (exported.clone().with("exact", "on")) } { "JSON lines of the stored bytes" } }
                             a href={ (path) ".csv" (exported.clone().without("show")) } { "CSV" }
                             @if query.has("show") { a href={ (path) ".csv" (exported.clone().with("columns", "on")) } { "CSV of the JSON fields" } }
                         }

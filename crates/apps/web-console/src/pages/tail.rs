@@ -35,8 +35,8 @@ fn follow(visit: &Visit, sink: &Sink) -> Result<(), Failure> {
     let mut count = 0_u64;
     reader.follow(&request.next.clone().unwrap_or_default(), &mut |happened| {
         match happened {
-            Event::Record(partition, record) => {
-                if let Some(found) = request.matched(partition, record) {
+            Event::Record(partition, record, origin) => {
+                if let Some(found) = request.matched(partition, record, origin) {
                     new.truncate(request.limit - 1);
                     new.push_front(found);
                     count += 1;

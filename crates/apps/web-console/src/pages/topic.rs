@@ -48,6 +48,9 @@ pub(super) fn page(visit: &Visit) -> Result<Page, Failure> {
         ("Analysis", "/analysis"),
     ];
     page.tabs = tabs.map(|(text, path)| visit.link(text, topic_path(topic) + path)).into();
+    if Place::Schemas.exists(visit) {
+        page.tabs.insert(2, visit.link("Schemas", topic_path(topic) + "/schemas"));
+    }
     let own = Query::of("topic", topic);
     let like = Query::of("like", topic);
     page.actions.extend(visit.change("Send a record", "send", &own));

@@ -35,6 +35,8 @@ const OFFSET_SYNC: Decoder =
 /// The format in which the user wants keys or values to be read.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Form {
+    /// As they are, even with a schema id.
+    Bytes,
     Integer,
     Float,
     Uuid,
@@ -46,6 +48,7 @@ pub(super) enum Form {
 impl Form {
     pub(super) fn named(name: &str) -> Option<Self> {
         let all = [
+            ("bytes", Self::Bytes),
             ("integer", Self::Integer),
             ("float", Self::Float),
             ("uuid", Self::Uuid),

@@ -1,10 +1,12 @@
 //! A record, copied so that a page can keep it.
 
 use record::RecordView;
+use registry_client::{SchemaId, id_text};
 use terminal::output::Value;
 use types::base64;
 
 use super::Hits;
+use super::schemas::{Decoding, Origin};
 
 /// A copy of a record. A long key, a long value and long headers are truncated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -21,6 +23,17 @@ pub(crate) struct Found {
     pub(crate) hits: Hits,
     /// The JSON text of each field that the search has chosen; `None` if the value lacks the field.
     pub(crate) fields: Vec<Option<Part>>,
+    /// For the key and for the value, if it has a schema id.
+    pub(crate) schemas: [Option<BySchema>; 2],
+}
+
+/// What its schema has made of a key or value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum BySchema {
+    /// The copy of the record has JSON in place of the `stored` bytes.
+    Decoded { id: SchemaId, stored: Part },
+    /// The copy has the stored bytes, for this reason.
+    Undecoded(String),
 }
 
 /// A copy of a key, a value, or a header's name or value. The copy may be truncated.
@@ -37,7 +50,7 @@ impl Found {
 
     /// Copies a record. The copy keeps at most `max` bytes of the value, `max / 4` bytes of the key, and about `max / 4` bytes of all
     /// headers together.
-    pub(crate) fn of(partition: i32, record: &RecordView<'_>, max: usize) -> Self {
+    pub(crate) fn of(partition: i32, record: &RecordView<'_>, origin: &Origin<'_>, max: usize) -> Self {
         let mut room = max / 4;
         let headers = record.headers.iter().map_while(|header| {
             let kept = (Part::of(header.key, room), header.value.map(|value| Part::of(value, room)));
@@ -46,8 +59,16 @@ impl Found {
             room = room.saturating_sub(size);
             has_room.then_some(kept)
         });
+        let by_schema = |decoding: &Decoding, stored: Option<&[u8]>, max| {
+            Some(match decoding.as_ref()? {
+                Ok(decoded) => BySchema::Decoded { id: decoded.id, stored: Part::of(stored?, max) },
+                Err(error) => BySchema::Undecoded(error.to_string()),
+            })
+        };
+        let Origin { stored, decodings: [key, value] } = origin;
         Self {
             partition,
+            schemas: [by_schema(key, stored.key, max / 4), by_schema(value, stored.value, max)],
             offset: record.offset.0,
             timestamp: record.timestamp,
             key: record.key.map(|key| Part::of(key, max / 4)),
@@ -58,21 +79,43 @@ impl Found {
         }
     }
 
+    /// The key and the value without the decoding by their schemas.
+    pub(crate) fn stored(&self) -> [Option<&Part>; 2] {
+        [(&self.schemas[0], &self.key), (&self.schemas[1], &self.value)].map(|pair| match pair {
+            (Some(BySchema::Decoded { stored, .. }), _) => Some(stored),
+            (_, shown) => shown.as_ref(),
+        })
+    }
+
     /// Whether the copy has the whole record.
     pub(crate) fn is_whole(&self) -> bool {
         let of_headers = self.headers.iter().flat_map(|(name, value)| [name].into_iter().chain(value));
-        let mut parts = self.key.iter().chain(&self.value).chain(of_headers);
+        let mut parts =
+            self.key.iter().chain(&self.value).chain(self.stored().into_iter().flatten()).chain(of_headers);
         self.headers.len() == self.header_count && parts.all(|part| part.bytes.len() == part.length)
     }
 
-    /// The record for the JSON API, with the fields of `milena consume --json`.
+    /// The record for the JSON API, with the fields of `milena consume --json`. A schema adds fields, and changes none.
     pub(crate) fn item(&self) -> Value {
         let place =
             [("partition", self.partition.into()), ("offset", self.offset), ("timestamp", self.timestamp)];
         let mut fields: Vec<_> =
             place.into_iter().map(|(name, number)| (name.to_owned(), number.into())).collect();
-        fields.extend(field("key", self.key.as_ref()));
-        fields.extend(field("value", self.value.as_ref()));
+        for (at, (name, shown)) in [("key", &self.key), ("value", &self.value)].into_iter().enumerate() {
+            fields.extend(field(name, self.stored()[at]));
+            match &self.schemas[at] {
+                Some(BySchema::Decoded { id, .. }) => {
+                    let id =
+                        if let SchemaId::Number(number) = *id { number.into() } else { id_text(*id).into() };
+                    fields.push((format!("{name}_schema_id"), id));
+                    fields.extend(field(&format!("{name}_decoded"), shown.as_ref()));
+                }
+                Some(BySchema::Undecoded(reason)) => {
+                    fields.push((format!("{name}_error"), reason.as_str().into()))
+                }
+                None => {}
+            }
+        }
         fields.push(("headers".to_owned(), self.header_items()));
         fields.push(("is_whole".to_owned(), self.is_whole().into()));
         Value::Object(fields)

@@ -5,6 +5,7 @@
 //! | `reader` | reads ranges of offsets from the partitions of a topic |
 //! | `decode` | the records of Kafka's own topics as JSON, and numbers as text |
 //! | `packed` | CBOR and MessagePack as JSON |
+//! | `schemas` | keys and values with a schema id as JSON |
 //! | `found` | the copy of a record that a page keeps |
 //! | `hits` | the surroundings of a searched text in a record |
 //! | `fields` | the fields of JSON values that the user has chosen |
@@ -20,6 +21,7 @@ mod hits;
 mod packed;
 mod reader;
 mod request;
+mod schemas;
 mod search;
 
 use std::collections::BTreeMap;
@@ -27,7 +29,7 @@ use std::ops::Range;
 
 pub(crate) use analysis::Analysis;
 pub(crate) use fields::ChosenFields;
-pub(crate) use found::{Found, Part};
+pub(crate) use found::{BySchema, Found, Part};
 pub(crate) use hits::Hits;
 pub(crate) use reader::{Event, Next, Reader};
 pub(crate) use request::SearchRequest;

@@ -8,13 +8,16 @@ use client::admin::{OffsetSpec, TopicDescription};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
 use record::{Attributes, RecordView};
 use record_formats::for_each_record;
+use registry_client::Part;
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
 use types::{ColdCollect, Offset, TopicName, TopicPartition, Uuid};
 
 use super::Ranges;
 use super::decode::{Decoder, Form};
+use super::schemas::{Origin, SchemaDecoder};
 use crate::visit::Visit;
+use crate::watch::Figures;
 
 /// The time between two [`Event::Tick`]s.
 const TICK: Duration = Duration::from_millis(250);
@@ -24,8 +27,8 @@ pub(super) const PARTITIONS_MAX: usize = 16;
 
 /// An event that a reader reports to its listener.
 pub(crate) enum Event<'a> {
-    /// A record, with the index of its partition.
-    Record(i32, &'a RecordView<'a>),
+    /// The index of a partition, a record of it as it is shown, and the origin of that record.
+    Record(i32, &'a RecordView<'a>, &'a Origin<'a>),
     /// The reader has reached the end of the range in the partition with this index.
     Finished(i32),
     /// A periodic event, every 250 ms. The reader sends ticks whether or not records arrive.
@@ -52,6 +55,7 @@ pub(crate) struct Reader<'a> {
     /// The consumer; `None` only while the reader is being dropped.
     consumer: Option<Consumer>,
     decoder: Option<Decoder>,
+    schemas: Option<SchemaDecoder<'a>>,
     /// The formats that the user has chosen for keys and for values.
     forms: [Option<Form>; 2],
     /// The attributes of the batch that contains the last record read; `None` for the old message formats.
@@ -100,6 +104,12 @@ impl<'a> Reader<'a> {
             forms: ["key-as", "value-as"].map(|name| Form::named(visit.query.text(name))),
             id,
             decoder: Decoder::of(topic),
+            // The binary records of Kafka's own topics begin with a version, which looks like a schema id.
+            schemas: visit
+                .registry()
+                .ok()
+                .filter(|_| !Figures::is_internal(topic))
+                .map(|registry| SchemaDecoder::new(registry, &visit.console.runtime)),
             next_tick: Instant::now() + TICK,
             passed: 0,
             attributes: None,
@@ -123,6 +133,7 @@ impl<'a> Reader<'a> {
     /// Switches decoding off, so that the reader returns the original bytes of all records.
     pub(crate) fn undecoded(mut self) -> Self {
         self.decoder = None;
+        self.schemas = None;
         self.forms = [None; 2];
         self
     }
@@ -269,15 +280,26 @@ impl<'a> Reader<'a> {
         listen: &mut Listener<'_>,
     ) -> Result<Next, Failure> {
         let chosen = |form: Option<Form>, bytes: Option<&[u8]>| form?.decode(bytes?);
-        let (key, value) = match self.decoder.and_then(|decoder| decoder.decode(record.key?, record.value)) {
-            Some((key, value)) => (Some(key), value),
-            None => (chosen(self.forms[0], record.key), chosen(self.forms[1], record.value)),
+        let mut origin = Origin { stored: record, decodings: [None, None] };
+        let texts = match self.decoder.and_then(|decoder| decoder.decode(record.key?, record.value)) {
+            Some((key, value)) => [Some(key), value],
+            None => {
+                if let Some(schemas) = &mut self.schemas {
+                    origin.decodings =
+                        [(Part::Key, self.forms[0]), (Part::Value, self.forms[1])].map(|(part, form)| {
+                            if form.is_none() { schemas.decode(&self.topic, part, &record) } else { None }
+                        });
+                }
+                [chosen(self.forms[0], record.key), chosen(self.forms[1], record.value)]
+            }
         };
-        let key = key.as_deref().map(str::as_bytes);
-        let value = value.as_deref().map(str::as_bytes);
+        let [key, value] = [0, 1].map(|at| match &origin.decodings[at] {
+            Some(Ok(decoded)) => Some(decoded.json.as_bytes()),
+            _ => texts[at].as_deref().map(str::as_bytes),
+        });
         let record = RecordView { key: key.or(record.key), value: value.or(record.value), ..record };
         self.passed += 1;
-        match listen(Event::Record(index, &record))? {
+        match listen(Event::Record(index, &record, &origin))? {
             // The time is checked every 16 records, because a filter expression may take long for each record.
             Next::Read if self.passed.is_multiple_of(16) => self.tick(listen),
             next => Ok(next),

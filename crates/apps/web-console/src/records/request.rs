@@ -8,6 +8,7 @@ use record::RecordView;
 use record_formats::filter::{Conditions, Filter};
 use terminal::failure::Failure;
 
+use super::schemas::{Origin, Undecoded};
 use super::{ChosenFields, Event, Found, Hits, Next, Order, Part, Ranges, Reader, Search};
 use crate::query::{Query, number};
 
@@ -22,6 +23,9 @@ const FIELD_BYTES_MAX: usize = 128;
 pub(crate) struct SearchRequest {
     pub(crate) filter: Filter,
     pub(crate) fields: ChosenFields,
+    /// Whether it depends on the decoding which records match.
+    pub(crate) reads_content: bool,
+    pub(crate) undecoded: Undecoded,
     pub(crate) order: Order,
     pub(crate) limit: usize,
     pub(crate) isolation_level: IsolationLevel,
@@ -59,6 +63,8 @@ impl SearchRequest {
                 expression: query.get("expression"),
             })?,
             fields: ChosenFields::parse(query.text("show"))?,
+            reads_content: ["text", "key", "expression"].iter().any(|name| query.has(name)),
+            undecoded: Undecoded::default(),
             order,
             limit: query.number("limit")?.unwrap_or(LIMIT).clamp(1, LIMIT_MAX),
             isolation_level: match query.has("committed") {
@@ -77,12 +83,18 @@ impl SearchRequest {
 
     /// Copies a record for the list of search results, truncating long keys, values and headers. Returns `None` if the record does not match
     /// the search's filter.
-    pub(crate) fn matched(&self, partition: i32, record: &RecordView<'_>) -> Option<Found> {
+    pub(crate) fn matched(
+        &self,
+        partition: i32,
+        record: &RecordView<'_>,
+        origin: &Origin<'_>,
+    ) -> Option<Found> {
+        self.undecoded.note(partition, origin);
         let field = |json: Option<&str>| json.map(|json| Part::of(json.as_bytes(), FIELD_BYTES_MAX));
         self.filter.wants(partition, record).then(|| Found {
             hits: self.filter.text().map(|text| Hits::of(record, text)).unwrap_or_default(),
             fields: self.fields.of(record.value).into_iter().map(field).collect(),
-            ..Found::of(partition, record, Found::IN_LIST)
+            ..Found::of(partition, record, origin, Found::IN_LIST)
         })
     }
 
@@ -143,9 +155,9 @@ impl SearchRequest {
     ) -> Result<(), Failure> {
         while !search.is_complete() {
             let is_read = reader.read(&search.windows(), &mut |event| match event {
-                Event::Record(partition, record) => {
+                Event::Record(partition, record, origin) => {
                     let bytes = record.key.into_iter().chain(record.value).map(<[u8]>::len).sum();
-                    let matched = self.matched(partition, record);
+                    let matched = self.matched(partition, record, origin);
                     Ok(if search.take(partition, record.offset.0, bytes, matched) {
                         Next::Read
                     } else {

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::node_with;
 use super::visitor::{Visitor, form};
 
-const SECURED: [&str; 8] = [
+pub(super) const SECURED: [&str; 8] = [
     "--override=milena.console.trusted.proxies=127.0.0.0/8",
     "--override=listeners=SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
     "--override=inter.broker.listener.name=SASL_PLAINTEXT",

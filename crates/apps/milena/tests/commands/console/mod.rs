@@ -3,6 +3,7 @@
 mod changes;
 mod logins;
 mod records;
+mod schemas;
 mod visitor;
 
 use std::io::{BufRead, BufReader};
