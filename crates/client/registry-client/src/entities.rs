@@ -3,8 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use schemas::SchemaType;
 use schemas::json::Json;
+use schemas::json_schema::Policy;
+use schemas::{SchemaType, Strictness};
 
 use crate::error::{Outcome, RegistryError};
 
@@ -43,6 +44,19 @@ pub struct Registered {
     pub schema: SchemaText,
     /// The names of the enabled rules that a writer has to carry out.
     pub write_rules: Vec<String>,
+}
+
+/// The options of a subject beside its level of compatibility.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SubjectOptions {
+    /// The subject for which this one stands.
+    pub alias: Option<String>,
+    /// `compatibilityPolicy`.
+    pub policy: Policy,
+    /// `compatibilityGroup`: only versions with the same value of this property of their metadata are compared.
+    pub group: Option<String>,
+    /// How new schemas are checked, by `validateNewSchemas`.
+    pub strictness: Strictness,
 }
 
 /// A version of a subject.
@@ -119,6 +133,20 @@ impl Registered {
                 .map(|rule| text(rule, "name").unwrap_or_default())
                 .collect(),
         })
+    }
+}
+
+impl SubjectOptions {
+    pub(crate) fn read(config: &Json) -> Self {
+        let option = |name| text(config, name).ok().filter(|value| !value.is_empty());
+        let is_lenient = option("compatibilityPolicy").is_some_and(|name| name == "LENIENT");
+        let validates = config.get("validateNewSchemas") != Some(&Json::Bool(false));
+        Self {
+            alias: option("alias"),
+            policy: if is_lenient { Policy::Lenient } else { Policy::Strict },
+            group: option("compatibilityGroup"),
+            strictness: if validates { Strictness::New } else { Strictness::Stored },
+        }
     }
 }
 

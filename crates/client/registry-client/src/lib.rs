@@ -13,6 +13,7 @@
 
 mod cache;
 mod calls;
+mod contexts;
 mod decoding;
 mod encoding;
 mod entities;
@@ -32,7 +33,7 @@ use std::sync::Arc;
 pub use calls::{Deleted, Deletion, Setting};
 pub use decoding::{Decoded, Encoded};
 pub use encoding::{Encoder, SchemaChoice, SchemaSource};
-pub use entities::{Reference, Registered, SchemaText, Version};
+pub use entities::{Reference, Registered, SchemaText, SubjectOptions, Version};
 pub use error::RegistryError;
 pub use login::Login;
 pub use naming::{Part, SubjectStrategy, id_text, in_context_of};
@@ -76,6 +77,11 @@ impl RegistryClient {
     /// A client for another user, over the same connections. Its caches are separate, because users may see different schemas.
     pub fn with_credentials(&self, credentials: Credentials) -> Self {
         Self::assemble(self.transport.clone(), Some(credentials.into()))
+    }
+
+    /// The settings of this client, with its login.
+    pub fn settings(&self) -> Settings {
+        Settings { login: self.login.clone(), ..self.transport.settings.clone() }
     }
 
     fn assemble(transport: Arc<transport::Transport>, login: Option<Login>) -> Self {
