@@ -135,7 +135,7 @@ async fn packer(call: &Call, format: Format, part: Part, given: &GivenSchema<'_>
     let source = match (format.schema_type(), given.id, &given.text) {
         (Some(_), Some(id), _) => SchemaSource::Id(id),
         (Some(schema_type), None, Some(text)) => {
-            call.user.settings().source(SchemaText::new(schema_type, &**text))
+            call.user.settings().source(SchemaText::new(schema_type, text))
         }
         _ => return Ok(Packer::plain(format)),
     };

@@ -91,7 +91,7 @@ impl<'a> Data<'a> {
     pub(super) fn choice(&self, part: Part, settings: &Settings) -> SchemaChoice {
         let source = match (self.schema_id, self.format.and_then(Format::schema_type), &self.schema) {
             (Some(id), ..) => SchemaSource::Id(id),
-            (None, Some(schema_type), Some(text)) => settings.source(SchemaText::new(schema_type, &**text)),
+            (None, Some(schema_type), Some(text)) => settings.source(SchemaText::new(schema_type, text)),
             _ => SchemaSource::Version(self.schema_version.map_or(Version::Latest, Version::Number)),
         };
         let strategy = self.strategy.unwrap_or(settings.strategy(part));
