@@ -115,5 +115,5 @@ macro_rules! scalars {
 }
 
 scalars!(it => it; (), bool, i16, i32, i64, usize);
-scalars!(it => it; str, String, Arc<str>);
+scalars!(it => AsRef::<str>::as_ref(it); str, String, Arc<str>);
 scalars!(it => &it.0; NodeId, Offset, PartitionIndex);
