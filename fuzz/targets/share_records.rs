@@ -55,8 +55,8 @@ fn ask<R: Ask<ShareShard>>(shard: &mut ShareShard, request: R) -> R::Answer {
 
 fn deliver(partition: &mut SharePartition, kind: AcknowledgeType) {
     if let Some(from) = partition.next_offset(&LIMITS) {
-        let batch =
-            LogBatch { offsets: from.0..from.0.saturating_add(20), is_aborted: false, is_marker: false };
+        let is_empty = from.0 % 5 == 4;
+        let batch = LogBatch { offsets: from.0..from.0.saturating_add(20), is_aborted: false, is_empty };
         let request = AcquireRequest {
             member: "m".into(),
             records_max: 10,
@@ -64,7 +64,7 @@ fn deliver(partition: &mut SharePartition, kind: AcknowledgeType) {
             is_exact: from.0 % 2 == 0,
         };
         let acquired = partition.acquire(from, &[batch], &request, &LIMITS, 0);
-        assert!(!acquired.is_empty(), "the next record is delivered");
+        assert_eq!(acquired.is_empty(), is_empty, "the next record is delivered, but no empty batch alone");
         let all: Vec<_> = acquired
             .iter()
             .map(|it| Acknowledgement { offsets: it.offsets.start..=it.offsets.end - 1, kind })

@@ -203,6 +203,11 @@ class TieredCluster(Cluster):
         kafka.tool("kafka-topics", "--bootstrap-server", self.bootstrap, "--delete", "--topic", topic)
 
 
+def committed(transactions: int) -> list[bytes]:
+    """The committed values of `TieredCluster.transact`."""
+    return [b"committed %d %d" % (number, at) for number in range(transactions) if number % 3 != 1 for at in range(3)]
+
+
 def records(first: int, end: int) -> list[bytes]:
     """The values for these offsets."""
     return [b"%01000d" % number for number in range(first, end)]

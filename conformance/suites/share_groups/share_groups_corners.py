@@ -9,7 +9,7 @@ from harness import processes
 from harness.checks import case, equal
 from harness.clients import kcat
 from harness.nodes import kafka, moves
-from harness.nodes.tiers import SECONDS, TieredCluster, await_value, records
+from harness.nodes.tiers import SECONDS, TieredCluster, await_value, committed, records
 from suites.tiered_storage.cluster_tiered import filled
 
 SETTINGS = {
@@ -18,6 +18,7 @@ SETTINGS = {
     "group.share.heartbeat.interval.ms": 500,
     "log.cleaner.backoff.ms": 500,
 }
+ONE_AT_A_TIME = ("--command-property", "share.acquire.mode=record_limit", "--command-property", "max.poll.records=1")
 
 
 def run(world: Any) -> None:
@@ -38,10 +39,16 @@ def run(world: Any) -> None:
             with case("markers that are alone in their segments do not stall the consumer"):
                 cluster.create_topic("marked", [[2]], internal_segment_bytes=150)
                 cluster.transact("marked", 3)
-                committed = [b"committed %d %d" % (number, at) for number in (0, 2) for at in range(3)]
-                drains(cluster, "marked", committed, "share.isolation.level=read_committed")
+                drains(cluster, "marked", committed(3), "share.isolation.level=read_committed")
+            with case("nor do markers stall a consumer that reads uncommitted records one at a time"):
+                cluster.create_topic("single", [[2]])
+                cluster.transact("single", 3)
+                every = kcat.consume(cluster, "single", "-X", "isolation.level=read_uncommitted")
+                drains(cluster, "single", every, "share.isolation.level=read_uncommitted", *ONE_AT_A_TIME)
+            with case("nor does the empty batch that compaction keeps for an idempotent producer"):
+                compacted(cluster, "emptied", "-X", "enable.idempotence=true", "-X", "linger.ms=500")
         with case("a hole of compaction that is larger than the limit of locks does not block"):
-            compacted(cluster)
+            compacted(cluster, "compacted")
         with case("a partition that is added is read from its first record, and so is a topic that is made anew"):
             changing(cluster)
         with case("after kill -9 of all brokers nothing that was accepted is delivered again"):
@@ -65,13 +72,13 @@ def sends_back(cluster: TieredCluster) -> None:
     drains(cluster, "rejected", records(0, 6))
 
 
-def compacted(cluster: TieredCluster) -> None:
+def compacted(cluster: TieredCluster, topic: str, *producing: str) -> None:
     settings = {"cleanup_policy": "compact", "segment_ms": 1, "min_cleanable_dirty_ratio": 0}
-    cluster.create_topic("compacted", [[1, 2]], **settings)
-    for lines in ([b"first:1"], [b"same:2"] * 5000, [b"same:3"], [b"last:4"]):
-        kcat.produce(cluster, "compacted", lines, "-K", ":")
-    await_value(lambda: kcat.consume(cluster, "compacted"), [b"1", b"3", b"4"], "the records")
-    drains(cluster, "compacted", [b"1", b"3", b"4"])
+    cluster.create_topic(topic, [[1, 2]], **settings)
+    for lines in ([b"first:1"], [b"same:2"] * 5000, [b"same:2"] * 5000, [b"same:3"], [b"last:4"]):
+        kcat.produce(cluster, topic, lines, "-K", ":", *producing)
+    await_value(lambda: kcat.consume(cluster, topic), [b"1", b"3", b"4"], "the records")
+    drains(cluster, topic, [b"1", b"3", b"4"])
 
 
 def changing(cluster: TieredCluster) -> None:

@@ -14,7 +14,7 @@ from harness.faults.store_proxy import StoreProxy
 from harness.nodes import kafka, moves
 from harness.nodes.clusters import Member
 from harness.nodes.secured_clusters import CLIENTS, USERS, SecuredCluster
-from harness.nodes.tiers import SECONDS, Bucket, TieredCluster, await_value, plug_ins, records
+from harness.nodes.tiers import SECONDS, Bucket, TieredCluster, await_value, committed, plug_ins, records
 from harness.security import protection
 from harness.services.seaweed import Seaweed
 from scenarios import transactions
@@ -55,7 +55,6 @@ def changes_hands(cluster: TieredCluster, target: str) -> None:
     node.settings["remote.log.storage.manager.class.path"] = plug_ins()
     filled(cluster, "t", [1])
     cluster.tiered_topic("transacted", [[1]], internal_segment_bytes=400)
-    committed = [b"committed %d %d" % (number, at) for number in range(12) if number % 3 != 1 for at in range(3)]
     turns = [(node.stop, target), (node.stop, "oracle"), (node.kill, target), (node.kill, target), (node.kill, "oracle")]
     for start, (leaves, kind) in enumerate(turns, 1):
         with case(f"after a {leaves.__name__} of {node.kind}, {kind} serves all with the same file, and copies and deletes on"):
@@ -68,7 +67,7 @@ def changes_hands(cluster: TieredCluster, target: str) -> None:
             cluster.await_offsets("t", start, end - 1, end - 2, end)
             cluster.is_read("t", start, end)
             await_value(lambda: cluster.offset("transacted", -5) > 48 * start - 12, True, "whether transactions are copied")
-            equal(kcat.consume(cluster, "transacted"), committed * start, "the committed records")
+            equal(kcat.consume(cluster, "transacted"), committed(12) * start, "the committed records")
             cluster.write("t", end, end := end + 3)
             cluster.await_offsets("t", start, end - 1, end - 2, end)
 

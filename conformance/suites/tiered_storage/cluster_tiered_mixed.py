@@ -13,7 +13,7 @@ from harness.faults import anomalies, cluster_faults
 from harness.faults.anomalies import Polled
 from harness.faults.cluster_load import recorded
 from harness.nodes import brokers, kafka
-from harness.nodes.tiers import OF_KAFKAS_TESTS, SECONDS, Bucket, TieredCluster, await_value, local_segments
+from harness.nodes.tiers import OF_KAFKAS_TESTS, SECONDS, Bucket, TieredCluster, await_value, committed, local_segments
 from harness.services.seaweed import Seaweed
 from suites.faults.crash import Recorder
 from suites.tiered_storage.cluster_tiered import filled, move
@@ -126,11 +126,8 @@ def hides_divided(cluster: TieredCluster, topic: str, writer: int, other: int) -
     await_value(lambda: cluster.offset(topic, -4), 7, "the first offset on the disk")
     move(cluster, topic, [other])
     equal(kcat.consume(cluster, topic), committed(2), "the records")
-
-
-def committed(transactions: int) -> list[bytes]:
-    """The committed values of `TieredCluster.transact`."""
-    return [b"committed %d %d" % (number, at) for number in range(transactions) if number % 3 != 1 for at in range(3)]
+    cluster.delete_topic(topic)
+    cluster.await_empty(topic)
 
 
 def while_leaders_move(cluster: TieredCluster) -> None:

@@ -18,8 +18,8 @@ pub struct BatchPlace {
     pub bytes: Range<u64>,
     /// Its producer, if it has records of a transaction.
     pub transaction: Option<ProducerId>,
-    /// Whether it is a control batch, such as the marker of a transaction.
-    pub is_control: bool,
+    /// Whether it has no records for applications: it is a control batch, or compaction has left only its header.
+    pub is_empty: bool,
 }
 
 /// The whole batches in the result of a read from the offset `from`, until they span at least `offsets_min` offsets from there on.
@@ -49,7 +49,7 @@ pub fn batch_places(
             offsets,
             bytes: position..position + header.size,
             transaction,
-            is_control: header.is_control(),
+            is_empty: header.is_control() || header.record_count == 0,
         });
     }
     Ok(places)

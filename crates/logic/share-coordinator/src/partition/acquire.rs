@@ -15,8 +15,8 @@ pub struct LogBatch {
     pub offsets: Range<i64>,
     /// Whether the batch belongs to an aborted transaction, and the group reads only committed records.
     pub is_aborted: bool,
-    /// Whether the batch is the marker that ends a transaction.
-    pub is_marker: bool,
+    /// Whether the batch has no records for applications: it is a transaction's marker, or compaction has left only its header.
+    pub is_empty: bool,
 }
 
 /// How many records a member asks for, and in which mode.
@@ -63,9 +63,9 @@ impl SharePartition {
         let mut position = from.0;
         let window_end = self.window_end(limits).max(self.runs.end());
         for batch in batches {
-            // A delivery never begins with a marker, so it never consists only of markers. After such a delivery, Kafka's Java client would
-            // not fetch again until its `poll` times out. A marker that follows records is delivered, which keeps their range in one piece.
-            let is_skipped = batch.is_aborted || batch.is_marker && selection.selected.is_empty();
+            // A delivery never begins with an empty batch. After a delivery of only such batches, Kafka's Java client would not fetch again
+            // until its `poll` times out. An empty batch that follows records is delivered, which keeps their range in one piece.
+            let is_skipped = batch.is_aborted || batch.is_empty && selection.selected.is_empty();
             self.skip(position..if is_skipped { batch.offsets.end } else { batch.offsets.start });
             let end = if request.is_exact { batch.offsets.end.min(window_end) } else { batch.offsets.end };
             let mut available =

@@ -68,7 +68,7 @@ mod tests {
         let state = ShareState { start_offset: Offset(0), ..ShareState::NONE };
         let mut partition = SharePartition::new(state, LeaderEpoch(0), &LIMITS);
         let request = AcquireRequest { member: "m".into(), records_max: 4, batch_records: 4, is_exact: true };
-        let batch = LogBatch { offsets: 0..4, is_aborted: false, is_marker: false };
+        let batch = LogBatch { offsets: 0..4, is_aborted: false, is_empty: false };
         partition.acquire(Offset(0), &[batch], &request, &LIMITS, 0);
         for (offset, kind) in (4 - said.len() as i64..).zip(said) {
             let one = Acknowledgement { offsets: offset..=offset, kind: *kind };

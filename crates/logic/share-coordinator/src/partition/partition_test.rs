@@ -35,11 +35,7 @@ fn fetch(
 
 fn batches_of_ten() -> Vec<LogBatch> {
     (0..10)
-        .map(|number| LogBatch {
-            offsets: number * 10..number * 10 + 10,
-            is_aborted: false,
-            is_marker: false,
-        })
+        .map(|number| LogBatch { offsets: number * 10..number * 10 + 10, is_aborted: false, is_empty: false })
         .collect()
 }
 
@@ -66,8 +62,8 @@ fn deliveries_wait_until_the_start_is_written() {
 
 #[test]
 fn markers_are_delivered_only_after_records() {
-    let records = |offsets, is_aborted| LogBatch { offsets, is_aborted, is_marker: false };
-    let marker = |offsets| LogBatch { offsets, is_aborted: false, is_marker: true };
+    let records = |offsets, is_aborted| LogBatch { offsets, is_aborted, is_empty: false };
+    let marker = |offsets| LogBatch { offsets, is_aborted: false, is_empty: true };
     let log = [marker(0..1), records(1..4, true), marker(4..5), records(5..8, false), marker(8..9)];
     let mut partition = starting_at(0, &LIMITS);
     let all = request("a", 100, false);
@@ -117,7 +113,7 @@ fn the_last_delivery_of_a_record_is_alone() {
     assert_eq!(sizes, [(0..10, 1), (0..10, 2), (0..10, 3), (0..5, 4), (0..1, 5), (1..2, 5)]);
 }
 
-/// A simulated queue: members, a log with gaps, and a share coordinator. A change of leader loses the changes that are not written.
+/// A simulated queue: members, a log with gaps and empty batches, and a share coordinator. A change of leader loses unwritten changes.
 struct World {
     dice: Entropy,
     limits: Limits,
@@ -144,7 +140,11 @@ impl World {
         for _ in 0..40 {
             let first = end + if dice.below(6) == 0 { dice.below(100) as i64 } else { 0 };
             end = first + 1 + dice.below(12) as i64;
-            log.push(LogBatch { offsets: first..end, is_aborted: dice.below(6) == 0, is_marker: false });
+            log.push(LogBatch {
+                offsets: first..end,
+                is_aborted: dice.below(6) == 0,
+                is_empty: dice.below(4) == 0,
+            });
         }
         let limits = Limits {
             deliveries_max: 2 + dice.below(9) as i16,
@@ -192,13 +192,14 @@ impl World {
         let all = fetch(&mut self.partition, &self.log, &request, &self.limits, self.now_ms);
         let count: i64 = all.iter().map(|it| it.offsets.end - it.offsets.start).sum();
         assert!(!request.is_exact || count <= request.records_max, "the limit is exact");
+        assert!(all.first().is_none_or(|it| self.has_record(it.offsets.start)), "a record comes first");
         for AcquiredRecords { offsets, delivery_count } in all {
             assert!(delivery_count <= self.limits.deliveries_max, "no record is delivered too often");
             for offset in offsets {
                 let before = self.locks.insert(offset, (member, self.now_ms + self.limits.lock_ms));
                 assert_eq!(before, None, "record {offset} has one holder");
                 assert!(!self.confirmed.contains(&offset), "record {offset} does not return");
-                assert!(self.records().any(|it| it == offset), "offset {offset} has a record to deliver");
+                assert!(self.batch_at(offset).is_some(), "offset {offset} may be delivered");
                 self.ended.extend((delivery_count == self.limits.deliveries_max).then_some(offset));
             }
         }
@@ -241,10 +242,13 @@ impl World {
         self.locks.retain(|_, (_, until_ms)| *until_ms > self.now_ms);
     }
 
-    /// The offsets of the records that a member may get.
-    fn records(&self) -> impl Iterator<Item = i64> {
-        let batches = self.log.iter().filter(|batch| !batch.is_aborted);
-        batches.flat_map(|batch| batch.offsets.clone()).filter(|offset| *offset >= self.log_start)
+    /// The batch of an offset that a member may get.
+    fn batch_at(&self, offset: i64) -> Option<&LogBatch> {
+        self.log.iter().find(|it| it.offsets.contains(&offset) && !it.is_aborted && offset >= self.log_start)
+    }
+
+    fn has_record(&self, offset: i64) -> bool {
+        self.batch_at(offset).is_some_and(|batch| !batch.is_empty)
     }
 
     fn end(&self) -> i64 {
@@ -264,7 +268,9 @@ fn every_record_has_one_holder_and_one_end_whatever_happens() {
             world.write();
         }
         assert_eq!(world.durable.lag(Offset(world.end())), Some(0), "nothing blocks the queue");
-        let lost: Vec<_> = world.records().filter(|offset| !world.ended.contains(offset)).collect();
+        let lost: Vec<_> = (0..world.end())
+            .filter(|offset| world.has_record(*offset) && !world.ended.contains(offset))
+            .collect();
         assert!(lost.is_empty(), "{lost:?} are neither accepted, rejected nor counted out");
     });
 }

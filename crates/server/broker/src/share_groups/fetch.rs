@@ -271,7 +271,7 @@ impl PendingFetch {
                 .map(|it| LogBatch {
                     offsets: it.offsets.clone(),
                     is_aborted: is_aborted(it, &read),
-                    is_marker: it.is_control,
+                    is_empty: it.is_empty,
                 })
                 .collect();
             let now_ms = self.service.parts.ports.uptime_ms();
