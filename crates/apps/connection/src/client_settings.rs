@@ -30,12 +30,22 @@ pub fn servers(path: &Path) -> Result<Option<Vec<String>>, Failure> {
 
 /// All settings of a file by the names of Kafka's clients.
 fn all(path: &Path) -> Result<Vec<(String, String)>, Failure> {
-    let unreadable = |error: &dyn std::fmt::Display| {
-        Failure::usage("setting", format!("cannot read the settings in {}: {error}", path.display()))
-    };
-    let bytes = std::fs::read(path).map_err(|error| unreadable(&error))?;
-    let properties = Properties::parse(&bytes).map_err(|error| unreadable(&error))?;
-    resolved(properties).map_err(|error| unreadable(&error))
+    librdkafka::renamed(as_written(path)?).map_err(|error| unreadable(path, &error))
+}
+
+/// All settings of a file by the names that they have there, with the values of providers.
+///
+/// # Errors
+/// If the file cannot be read, or a value cannot be fetched from its provider.
+pub fn as_written(path: &Path) -> Result<Vec<(String, String)>, Failure> {
+    let bytes = std::fs::read(path).map_err(|error| unreadable(path, &error))?;
+    let properties = Properties::parse(&bytes).map_err(|error| unreadable(path, &error))?;
+    resolved(properties).map_err(|error| unreadable(path, &error))
+}
+
+/// The failure for a file of settings that cannot be used.
+pub fn unreadable(path: &Path, reason: &dyn std::fmt::Display) -> Failure {
+    Failure::usage("setting", format!("cannot read the settings in {}: {reason}", path.display()))
 }
 
 /// The settings for a client of this kind, of all that a command has collected.
@@ -43,17 +53,16 @@ fn all(path: &Path) -> Result<Vec<(String, String)>, Failure> {
 /// # Errors
 /// If a value cannot be fetched from its provider, or a key of librdkafka has no counterpart.
 pub fn of_kind(properties: Properties, kind: ClientKind) -> Result<Vec<(String, String)>, String> {
-    let mut settings = resolved(properties)?;
+    let mut settings = librdkafka::renamed(resolved(properties)?)?;
     settings.retain(|(key, value)| is_for(kind, key, value));
     Ok(settings)
 }
 
-/// With the values of providers, and by the names of Kafka's clients.
+/// With the values of providers.
 fn resolved(mut properties: Properties) -> Result<Vec<(String, String)>, String> {
     config_providers::resolve(&mut properties, &std::env::vars_os().cold_collect())
         .map_err(|error| error.to_string())?;
-    let settings = properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
-    librdkafka::renamed(settings).map_err(|error| error.to_string())
+    Ok(properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect())
 }
 
 /// Whether a client of this kind gets the setting. The file may be that of an application: what only its other clients, its

@@ -66,7 +66,7 @@ impl Rights {
     /// For a context or the whole registry, the operation must be allowed on the cluster.
     pub(crate) fn allows(&self, operation: AclOperation, subject: &Subject) -> bool {
         let Some(login) = &self.login else { return true };
-        let (topic, mut asked) = (topic_of(subject), self.asked.lock());
+        let (topic, mut asked) = (types::topic_of_subject(subject.name()), self.asked.lock());
         // Another request can fill the cache at any time. An unknown right stays unknown, so that a write never succeeds in a run
         // whose result is discarded.
         if !asked.known.contains_key(topic) && !asked.unknown.contains(topic) && topic.len() <= NAME_BYTES_MAX
@@ -85,7 +85,7 @@ impl Rights {
         }
         // Brokers tell no rights to a user without Describe, which the other operations imply.
         let also = if operation == AclOperation::AlterConfigs { " or Describe" } else { "" };
-        Err(Error::Denied(match topic_of(subject) {
+        Err(Error::Denied(match types::topic_of_subject(subject.name()) {
             CLUSTER => format!("the right {operation:?}{also} on the cluster"),
             topic => format!("the right {operation:?}{also} on the topic '{topic}'"),
         }))
@@ -154,13 +154,4 @@ impl Cache {
 
 fn cache(login: &Login) -> &Mutex<Cache> {
     login.attachment(Mutex::default)
-}
-
-/// `T-value` and `T-key` belong to the topic T, in every context. Any other name is taken as the name of a topic.
-fn topic_of(subject: &Subject) -> &str {
-    let name = subject.name();
-    name.strip_suffix("-value")
-        .or(name.strip_suffix("-key"))
-        .filter(|topic| !topic.is_empty())
-        .unwrap_or(name)
 }

@@ -1,6 +1,7 @@
 //! Timestamps and durations: their ranges and their texts.
 
-use types::calendar::{Date, DateTime};
+use types::calendar::DateTime;
+use types::rfc3339;
 
 const SECOND: i128 = 1_000_000_000;
 
@@ -36,27 +37,8 @@ impl Nanoseconds {
 
 /// Reads RFC 3339, such as `2024-05-01T12:00:00.5+02:00`.
 pub(crate) fn parse_timestamp(text: &str) -> Option<Nanoseconds> {
-    let (year, rest) = digits(text, "", 4, 9999)?;
-    let (month, rest) = digits(rest, "-", 2, 12)?;
-    let (day, rest) = digits(rest, "-", 2, 31)?;
-    let (hour, rest) = digits(rest, "T", 2, 23)?;
-    let (minute, rest) = digits(rest, ":", 2, 59)?;
-    let (second, rest) = digits(rest, ":", 2, 59)?;
-    let (billionths, zone) = fraction(rest);
-    let east_minutes = if zone == "Z" {
-        0
-    } else {
-        let (sign, factor) = if zone.starts_with('-') { ("-", -1) } else { ("+", 1) };
-        let (hours, rest) = digits(zone, sign, 2, 23)?;
-        let (minutes, "") = digits(rest, ":", 2, 59)? else { return None };
-        factor * (hours * 60 + minutes)
-    };
-    let date = Date { year, month, day };
-    if !date.exists() {
-        return None;
-    }
-    let seconds = DateTime { date, hour, minute, second }.seconds_since_1970() - east_minutes * 60;
-    Nanoseconds::timestamp(i128::from(seconds) * SECOND + billionths)
+    let time = rfc3339::strict_instant(text)?;
+    Nanoseconds::timestamp(i128::from(time.seconds) * SECOND + i128::from(time.nanos))
 }
 
 /// Reads a signed sequence of numbers with units, such as `-1h30m` or `1.5s`.
@@ -97,13 +79,6 @@ pub(crate) fn duration_text(duration: Nanoseconds) -> String {
     let sign = if duration.get() < 0 { "-" } else { "" };
     let length = duration.get().abs();
     format!("{sign}{}{}s", (length / SECOND) as i64, fraction_text(length % SECOND))
-}
-
-/// The number of `count` digits after `prefix`, and the text after it.
-fn digits<'a>(text: &'a str, prefix: &str, count: usize, max: i64) -> Option<(i64, &'a str)> {
-    let (digits, rest) = split_digits(text.strip_prefix(prefix)?);
-    let number = digits.parse().ok()?;
-    (digits.len() == count && number <= max).then_some((number, rest))
 }
 
 /// An optional point with digits, in billionths, and the text after it.

@@ -6,11 +6,9 @@ use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
 
 use clap::{Args, ValueHint};
-use config::Properties;
+use connection::client_settings;
 use registry_client::{Settings, Version};
-use terminal::config_providers;
 use terminal::failure::Failure;
-use types::ColdCollect;
 
 pub use self::login::Registry;
 use crate::arguments::ClusterArguments;
@@ -90,17 +88,11 @@ pub(crate) fn subject_and_version(text: &str) -> (&str, Version) {
 
 /// All settings of a file, including those that Kafka's clients do not have.
 fn read(path: &Path) -> Result<Vec<(String, String)>, Failure> {
-    let unreadable = |error: &dyn std::fmt::Display| {
-        Failure::usage("setting", format!("cannot read the settings in {}: {error}", path.display()))
-    };
     if path.metadata().is_ok_and(|facts| facts.file_type().is_fifo()) {
-        return Err(unreadable(
+        return Err(client_settings::unreadable(
+            path,
             &"they are read for the cluster and again for the schema registry, which a pipe does not allow",
         ));
     }
-    let bytes = std::fs::read(path).map_err(|error| unreadable(&error))?;
-    let mut properties = Properties::parse(&bytes).map_err(|error| unreadable(&error))?;
-    config_providers::resolve(&mut properties, &std::env::vars_os().cold_collect())
-        .map_err(|error| unreadable(&error))?;
-    Ok(properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect())
+    client_settings::as_written(path)
 }

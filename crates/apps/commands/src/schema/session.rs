@@ -175,6 +175,5 @@ impl Session<'_> {
 fn topic_of(subject: &str) -> Option<&str> {
     let name =
         subject.strip_prefix(":.").map_or(subject, |rest| rest.split_once(':').map_or("", |(_, name)| name));
-    Some(name.strip_suffix("-value").or(name.strip_suffix("-key")).unwrap_or(name))
-        .filter(|name| !name.is_empty())
+    (!name.is_empty()).then(|| types::topic_of_subject(name))
 }

@@ -1,12 +1,8 @@
 //! Defaults and properties as Java reads, sorts and prints them.
-//!
-//! Fractions have the digits of Java 19 and later. Earlier versions print more digits for some numbers, such as 2e23.
 
 use std::cmp::Ordering;
-use std::fmt::LowerExp;
-use std::str::FromStr;
 
-use types::ColdSort;
+use types::{ColdSort, java_numbers};
 
 use crate::json::Json;
 
@@ -38,27 +34,13 @@ pub(super) fn parse_double(text: &str) -> Option<f64> {
 
 /// The number as `Double.toString` prints it. What JSON has no number for becomes a string.
 pub(super) fn double(number: f64) -> Json {
-    if !number.is_finite() {
-        return Json::String(number.to_string().replace("inf", "Infinity"));
-    }
-    if number != 0.0 && !(1e-3..1e7).contains(&number.abs()) {
-        return Json::Number(scientific(number).replace('e', "E"));
-    }
-    let decimals = number.to_string().split_once('.').map_or(1, |(_, decimals)| decimals.len());
-    Json::Number(format!("{number:.decimals$}"))
+    let text = java_numbers::double_text(number);
+    if number.is_finite() { Json::Number(text) } else { Json::String(text) }
 }
 
 /// The number with only the digits that a float keeps.
 pub(super) fn float(number: f64) -> Json {
-    double(scientific(number as f32).parse().unwrap_or(number))
-}
-
-/// The fewest digits that identify the number. Unlike Rust, Java prints at least two, and rounds a tie to the even digit.
-fn scientific<T: LowerExp + FromStr + PartialEq>(number: T) -> String {
-    let shortest = format!("{number:e}");
-    let decimals = shortest.split_once('.').and_then(|(_, rest)| rest.find('e')).unwrap_or(1);
-    let nearest = format!("{number:.decimals$e}");
-    if nearest.parse().ok() == Some(number) { nearest } else { shortest }
+    double(java_numbers::widened(number as f32))
 }
 
 /// The value with the members of all its objects sorted by name.

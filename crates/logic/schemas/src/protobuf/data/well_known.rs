@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use types::calendar::{Date, DateTime};
+use types::calendar::DateTime;
+use types::rfc3339;
 
 use crate::protobuf::pool::{Id, Pool, ROOT, Type};
 use crate::protobuf::tree::camel_case;
@@ -114,24 +115,9 @@ impl TextForm {
     }
 }
 
-/// Reads RFC 3339.
 fn timestamp(text: &str) -> Option<(i64, i64)> {
-    let (local, zone) = text.split_at(text.rfind(['Z', '+', '-'])?);
-    let part = |range: Range<usize>| digits(local.get(range)?);
-    let (second, nanos) = seconds_and_nanos(local.get(17..)?)?;
-    let date = Date { year: part(0..4)?, month: part(5..7)?, day: part(8..10)? };
-    let seconds = DateTime { date, hour: part(11..13)?, minute: part(14..16)?, second: second.min(60) }
-        .seconds_since_1970();
-    let east_minutes = match zone.as_bytes() {
-        b"Z" => 0,
-        [sign @ (b'+' | b'-'), b'0'..=b'2', _, b':', b'0'..=b'5', _] => {
-            (digits(&zone[1..3])? * 60 + digits(&zone[4..])?) * if *sign == b'+' { 1 } else { -1 }
-        }
-        _ => return None,
-    };
-    // Printing the time again checks the separators and the ranges of all parts.
-    let exists = local.split('.').next()? == DateTime::of_seconds(seconds).to_string();
-    Some((seconds - east_minutes * 60, nanos)).filter(|(utc, _)| exists && TIMESTAMP_SECONDS.contains(utc))
+    let time = rfc3339::strict_instant(text)?;
+    (time.is_exact && TIMESTAMP_SECONDS.contains(&time.seconds)).then_some((time.seconds, time.nanos))
 }
 
 fn seconds_and_nanos(text: &str) -> Option<(i64, i64)> {

@@ -3,7 +3,6 @@
 mod ber;
 mod error;
 mod jks;
-mod md5;
 mod password_encryption;
 mod pem;
 mod pkcs12;

@@ -3,13 +3,13 @@
 use cbc::cipher::block_padding::Pkcs7;
 use cbc::cipher::{BlockCipherDecrypt, BlockModeDecrypt, InnerIvInit, KeyInit};
 use hmac::digest::{Digest, Mac};
+use md5::Md5;
 use pbkdf2::pbkdf2_hmac;
 use security::der::{DerReader, tag};
 use sha1::Sha1;
 use sha2::{Sha224, Sha256, Sha384, Sha512};
 
 use super::StoreError;
-use super::md5::md5;
 
 /// Rounds above this are refused, as in Java: a file can ask for hours of computing.
 const ROUNDS_MAX: u32 = 5_000_000;
@@ -206,4 +206,8 @@ fn unsupported(kind: &str, identifier: &str) -> StoreError {
         other => other,
     };
     StoreError::Unsupported { what: format!("{kind} {name}") }
+}
+
+fn md5(message: &[u8]) -> [u8; 16] {
+    Md5::digest(message).into()
 }
