@@ -63,7 +63,7 @@ impl SchemaType {
 /// A text of a schema other than the stored one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// Avro with the referenced types inside, and with sorted members.
+    /// Avro with the referenced types inside.
     Resolved,
     /// Protobuf as a `FileDescriptorProto` in base64.
     Serialized,
@@ -171,7 +171,7 @@ impl Schema {
     /// If a resolved schema would be nested too deeply.
     pub fn formatted(&self, format: Format) -> Result<String, SchemaError> {
         match (self, format) {
-            (Self::Avro(schema), Format::Resolved) => schema.comparable_text().ok_or_else(|| {
+            (Self::Avro(schema), Format::Resolved) => schema.resolved().ok_or_else(|| {
                 SchemaError::invalid("/", "with its references inside, the schema is nested too deeply")
             }),
             (Self::Protobuf(schema), Format::Serialized) => Ok(schema.serialized()),

@@ -58,7 +58,7 @@ fn formats_resolve_references_and_drop_custom_options() {
     let mut topic = Topic::default();
     topic.register("f", &plain(r#"{"type":"fixed","name":"F","size":1}"#)).unwrap();
     topic.register("a", &referring(r#"["F"]"#, &[("f", 1)])).unwrap();
-    assert_eq!(formatted(&topic, 2, "resolved"), r#"[{"name":"F","size":1,"type":"fixed"}]"#);
+    assert_eq!(formatted(&topic, 2, "resolved"), r#"[{"type":"fixed","name":"F","size":1}]"#);
     topic.register("p", &protobuf("message A { option (x) = 1; }", &[])).unwrap();
     assert_eq!(formatted(&topic, 3, "ignore_extensions"), "syntax = \"proto3\";\n\nmessage A {}\n");
 }

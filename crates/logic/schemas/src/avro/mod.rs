@@ -85,6 +85,11 @@ impl AvroSchema {
             .to_string()
     }
 
+    /// The canonical text with the referenced types inside. `None` if it would have more than [`DEPTH_MAX`] levels.
+    pub(crate) fn resolved(&self) -> Option<String> {
+        Some(printer::print(&self.types, self.root, &BTreeSet::new())?.to_string())
+    }
+
     /// A text that depends neither on the order of properties nor on whether a type is defined in a reference. `None` if
     /// it would have more than [`DEPTH_MAX`] levels.
     pub fn comparable_text(&self) -> Option<String> {

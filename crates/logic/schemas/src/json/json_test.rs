@@ -20,6 +20,7 @@ fn a_file_is_read_as_people_save_it() {
     let text = "\u{feff}[\r\n\"ö\", // first\r\n/* second */ 2] // end";
     assert_eq!(printed(text, Comments::Allowed), r#"["ö",2]"#);
     assert_eq!(printed(text, Comments::Refused), "not JSON: expected a value in line 2, column 6");
+    assert!(printed("[1,\n]", Comments::Allowed).contains("no comma before the closing bracket in line 2"));
 }
 
 #[test]

@@ -40,7 +40,10 @@ impl Json {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let mut parser = Parser { rest: text, comments };
         parser.document().map_err(|expected| {
-            let lines = text[..text.len() - parser.rest.len()].rsplit('\n');
+            let read = &text[..text.len() - parser.rest.len()];
+            let has_last_comma = read.trim_end().ends_with(',') && parser.rest.starts_with([']', '}']);
+            let expected = if has_last_comma { "no comma before the closing bracket" } else { expected };
+            let lines = read.rsplit('\n');
             let column = lines.clone().next().map_or(0, |line| line.chars().count()) + 1;
             JsonError { expected, line: lines.count(), column }
         })

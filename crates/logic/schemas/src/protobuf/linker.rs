@@ -94,6 +94,7 @@ impl<'f> Linker<'_, 'f> {
                 self.pool.symbols[id].nested.push(inner);
             }
             if inner == next {
+                self.pool.symbols[inner].implied = message.implied.len();
                 self.pool.symbols[inner].oneofs =
                     message.oneofs.iter().map(|oneof| oneof.name.clone()).collect();
                 self.declare(inner, message, bodies)?;
@@ -154,7 +155,7 @@ impl<'f> Linker<'_, 'f> {
                     self.pool,
                     scope,
                     &field.name,
-                    &format!("the type {:.200} is not defined", field.type_name),
+                    &format!("the type {:.200} is neither defined nor imported", field.type_name),
                 ));
             }
         };

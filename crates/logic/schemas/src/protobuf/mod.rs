@@ -4,7 +4,8 @@
 //! are kept. The normal form rounds no number, and keeps zero first in an enum of proto3. Groups are compared like messages. A new schema
 //! must import the types that it uses, and must keep the rules in `checks`.
 //!
-//! The indexes of a payload count the statements `message` of the stored text, and so neither `map` nor `group`.
+//! The indexes of a payload count the statements `message` of the stored text, and so neither `map` nor `group`. Serializers
+//! disagree on this, so `pick` also reads an index that only their way of counting explains.
 
 mod built_in;
 mod checks;
@@ -32,7 +33,7 @@ use types::{ColdCollect, base64};
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
 pub use data::DataError;
 use linker::Linked;
-use pool::{Id, Kind, ROOT};
+use pool::{Id, Kind, Pool, ROOT};
 use printer::Extensions;
 pub(crate) use tagging::visit_tags;
 
@@ -136,7 +137,8 @@ impl ProtobufSchema {
     pub fn message_indexes(&self, name: &str) -> Option<Vec<i32>> {
         let Linked { pool, package, top_level, .. } = &*self.linked;
         [ROOT, *package].into_iter().find_map(|scope| {
-            let message = pool.resolve(scope, name)?.message()?;
+            let message =
+                pool.resolve(scope, name)?.message().filter(|id| pool[*id].kind != Kind::MapEntry)?;
             let mut indexes = Vec::new();
             for id in pool.outwards(message).take_while(|id| pool[*id].kind != Kind::Package) {
                 let parent = &pool[pool[id].parent];
@@ -183,13 +185,29 @@ impl ProtobufSchema {
     }
 
     fn message(&self, indexes: &[i32]) -> Result<Id, DataError> {
-        let pick = |messages: &[Id], index: &i32| messages.get(usize::try_from(*index).ok()?).copied();
+        let Linked { pool, top_level, .. } = &*self.linked;
         let (first, inner) = indexes.split_first().unwrap_or((&0, &[]));
-        pick(&self.linked.top_level, first)
+        pick(pool, top_level, 0, *first)
             .and_then(|outer| {
-                inner.iter().try_fold(outer, |id, index| pick(&self.linked.pool[id].nested, index))
+                inner
+                    .iter()
+                    .try_fold(outer, |id, index| pick(pool, &pool[id].nested, pool[id].implied, *index))
             })
             .ok_or_else(|| format!("the schema has no message with the indexes {indexes:?}").into())
+    }
+}
+
+/// The message that one index means among `messages`, whose parent also has `implied` maps and groups.
+fn pick(pool: &Pool, messages: &[Id], implied: usize, index: i32) -> Option<Id> {
+    let index = usize::try_from(index).ok()?;
+    let is_record = |id: &Id| pool[*id].kind != Kind::MapEntry;
+    match (messages.get(index), messages.get(index.saturating_sub(implied)..)) {
+        (Some(id), _) if is_record(id) => Some(*id),
+        // JavaScript's serializer registers the entries of maps as messages, but does not count them.
+        (Some(_), _) => messages.iter().copied().filter(is_record).nth(index),
+        // Those of Go and Python count maps and groups. The stored text has lost their places, so only one candidate may remain.
+        (None, Some([only])) => Some(*only),
+        (None, _) => None,
     }
 }
 

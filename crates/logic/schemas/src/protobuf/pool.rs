@@ -36,6 +36,8 @@ pub(super) struct Symbol {
     pub full_name_bytes: usize,
     /// The messages that are declared in a message, in the order of the indexes of payloads.
     pub nested: Vec<Id>,
+    /// The number of the maps and groups of a message, which `nested` lacks.
+    pub implied: usize,
     pub oneofs: Vec<String>,
     /// The numbers of the required fields.
     pub required: Vec<i32>,

@@ -27,7 +27,7 @@ fn a_mistake_is_named_with_its_place() {
         ("\n int32 a = 1", "expected ';', but found '}' (at line 2, column 14)"),
         ("/* a", "a comment has no end"),
         ("int32 a = 0;", "a number from 1 to 536870911"),
-        ("B b = 1;", "the type B is not defined (at A.b)"),
+        ("B b = 1;", "the type B is neither defined nor imported (at A.b)"),
         ("int32 a = 1; bool b = 1;", "the same number (at A.b)"),
         ("int32 a = 1; enum E { a = 0; }", "defined twice"),
         ("int32 a_b = 1; bool aB = 2;", "the same name in JSON"),
@@ -142,4 +142,17 @@ fn json_can_have_other_spellings_but_no_other_meaning() {
         assert!(encoded(&schema, json).unwrap_err().contains(expected), "{json}");
     }
     assert!(encoded(&parsed(LEGACY.text), "{}").unwrap_err().contains("the required field 'id'"));
+}
+
+#[test]
+fn an_index_that_counts_maps_differently_is_read_if_only_one_message_fits() {
+    let names = |maps: &str| {
+        let schema = parsed(&proto3(&format!("message A {{ {maps} message B {{}} message C {{}} }}")));
+        [0, 1, 2, 3, 4].map(|index| schema.message_name(&[0, index]).unwrap_or_default())
+    };
+    assert_eq!(names("map<bool, A> m = 1;"), ["A.B", "A.C", "A.C", "", ""]);
+    assert_eq!(names("map<bool, A> m = 1; map<bool, A> n = 2;"), ["A.B", "A.C", "", "A.C", ""]);
+    let entry =
+        "repeated MEntry m = 1; message MEntry { option map_entry = true; bool key = 1; A value = 2; }";
+    assert_eq!(names(entry), ["A.B", "A.B", "A.C", "", ""]);
 }
