@@ -37,12 +37,18 @@ pub enum Setting {
     Compatibility,
     /// Which changes are accepted, such as `READONLY`.
     Mode,
+    /// Whether a JSON Schema may add properties to an open object: `STRICT` or `LENIENT`.
+    Policy,
 }
 
 impl Setting {
-    /// `compatibility` or `mode`.
+    /// The name in requests.
     pub fn name(self) -> &'static str {
-        if self == Self::Mode { "mode" } else { "compatibility" }
+        match self {
+            Self::Compatibility => "compatibility",
+            Self::Mode => "mode",
+            Self::Policy => "compatibilityPolicy",
+        }
     }
 
     fn path(self, subject: Option<&str>) -> String {
@@ -155,9 +161,9 @@ impl RegistryClient {
     #[io::boxed]
     pub async fn setting(&self, subject: Option<&str>, setting: Setting) -> Outcome<String> {
         let answer = self.call(Method::GET, setting.path(subject) + "?defaultToGlobal=true", None).await;
-        match answer
-            .map(|answer| text(&answer, "compatibilityLevel").or_else(|_| text(&answer, setting.name())))
-        {
+        let key = if setting == Setting::Compatibility { "compatibilityLevel" } else { setting.name() };
+        match answer.map(|answer| text(&answer, key).or_else(|_| text(&answer, setting.name()))) {
+            Ok(Err(_)) if setting == Setting::Policy => Ok("STRICT".to_owned()),
             // Older registries ignore the parameter, and the config of a subject may have no level.
             Err(RegistryError::Refused { status: 404, .. }) | Ok(Err(_)) if subject.is_some() => {
                 self.setting(None, setting).await
@@ -176,12 +182,23 @@ impl RegistryClient {
         }
     }
 
-    /// Changes a setting. `None` removes the mode, or the whole config that contains the compatibility.
+    /// Changes a setting. `None` removes the mode, or the whole config that contains the compatibility and the policy.
     #[io::boxed]
     pub async fn set(&self, subject: Option<&str>, setting: Setting, value: Option<&str>) -> Outcome<()> {
         let method = if value.is_some() { Method::PUT } else { Method::DELETE };
-        let body = value.map(|value| object(vec![(setting.name(), value.into())]));
-        self.call(method, setting.path(subject), body).await.map(drop)
+        let mut members = Vec::from_iter(value.map(|value| (setting.name(), value.into())));
+        if setting == Setting::Policy {
+            // A subject with a config of its own no longer inherits the level, so the level in force becomes a part of that config.
+            let level = self.setting(subject, Setting::Compatibility).await?;
+            members.push((Setting::Compatibility.name(), Json::String(level)));
+        }
+        let body = value.map(|_| object(members));
+        let answer = self.call(method, setting.path(subject), body).await?;
+        // A registry without policies ignores the member, and does not repeat it in the answer.
+        if setting == Setting::Policy && value.is_some() {
+            text(&answer, setting.name())?;
+        }
+        Ok(())
     }
 
     async fn get(&self, path: String, deleted: Deleted) -> Outcome<Json> {

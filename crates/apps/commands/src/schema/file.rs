@@ -34,6 +34,13 @@ pub(super) fn of_text(
         return Err(invalid(path, &"it is empty"));
     }
     let json = Json::parse(&text, Comments::Allowed);
+    // As a JSON Schema, such a file would be valid, and would allow every value.
+    if json.as_ref().is_ok_and(is_envelope) {
+        return Err(invalid(
+            path,
+            &"this is a request or an answer of a registry: use only the text in its member \"schema\", as jq -r .schema prints it",
+        ));
+    }
     let extension = path.extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
     let schema_type = match (schema_type, extension.as_str(), &json) {
         (Some(given), ..) => given,
@@ -68,6 +75,25 @@ pub(super) fn needed_names(schema: &SchemaText) -> Result<Vec<String>, SchemaErr
 
 pub(super) fn invalid(path: &Path, reason: &dyn Display) -> Failure {
     Failure::usage("schema", reason).about(path.display())
+}
+
+/// The error for a name that neither a file nor a reference defines.
+pub(super) fn undefined(path: &Path, schema_type: &SchemaType, name: &str) -> Failure {
+    let hint = match name.rsplit('.').next().filter(|_| *schema_type == SchemaType::Avro) {
+        Some(word @ ("array" | "map" | "enum" | "fixed" | "record")) => {
+            format!(r#"; this type needs an object of its own, as in "type": {{"type": "{word}", …}}"#)
+        }
+        Some(word) if word.starts_with(char::is_lowercase) => {
+            "; Avro's simple types are null, boolean, int, long, float, double, bytes and string".to_owned()
+        }
+        _ => String::new(),
+    };
+    let elsewhere = "if it is defined elsewhere, add --include FOLDER or --reference NAME=SUBJECT";
+    invalid(path, &format_args!("{name:?} is not found{hint}; {elsewhere}"))
+}
+
+fn is_envelope(json: &Json) -> bool {
+    json.get("schema").and_then(Json::as_str).is_some() && type_of(json).is_none()
 }
 
 /// `None` if both languages, or neither, have such a schema. Any object is a valid JSON Schema, so a wrong guess would go unnoticed.

@@ -51,7 +51,10 @@ impl Folders {
         let is_url = name.contains("://");
         let relative = name.rsplit('/').next().filter(|_| is_url).unwrap_or(name);
         let beside = (*schema_type == SchemaType::Json).then(|| importer.join(".."));
-        Ok(beside.iter().chain(&self.roots).find_map(|folder| {
+        // `shop/order.proto` imports its neighbour as `shop/money.proto`, by the path from the root of its project.
+        let above =
+            self.roots.last().filter(|_| beside.is_none()).into_iter().flat_map(|own| own.ancestors());
+        Ok(beside.iter().chain(&self.roots).map(PathBuf::as_path).chain(above).find_map(|folder| {
             let path = absolute(&folder.join(relative));
             let inside = self.roots.iter().find_map(|root| path.strip_prefix(root).ok())?;
             let subject =

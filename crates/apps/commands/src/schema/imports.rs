@@ -176,12 +176,7 @@ impl Reader<'_> {
             None if let Some(former) = among(&self.former) => Ok(Some(former)),
             // A given reference may define the name inside. The parser decides that.
             None if !self.given.is_empty() => Ok(None),
-            None => Err(invalid(
-                importer,
-                &format_args!(
-                    "{name:?} is not found; if it is defined elsewhere, add --include FOLDER or --reference NAME=SUBJECT"
-                ),
-            )),
+            None => Err(file::undefined(importer, schema_type, name)),
         }
     }
 

@@ -40,6 +40,10 @@ pub struct SetArguments {
     #[arg(long, group = "setting", value_name = "LEVEL", value_parser = LEVELS, ignore_case = true)]
     pub compatibility: Option<String>,
 
+    /// The compatibilityPolicy for JSON Schema: with lenient, a new version may add and remove optional properties.
+    #[arg(long, group = "setting", value_parser = ["strict", "lenient"], ignore_case = true)]
+    pub policy: Option<String>,
+
     /// Which changes the registry accepts.
     #[arg(long, group = "setting", value_parser = MODES, ignore_case = true)]
     pub mode: Option<String>,
@@ -57,15 +61,19 @@ pub struct SetArguments {
 
 pub(super) async fn set(arguments: &SetArguments, session: Session<'_>) -> Result<(), Failure> {
     let subject = arguments.subject.as_deref();
-    let setting = if arguments.mode.is_some() { Setting::Mode } else { Setting::Compatibility };
-    let typed = arguments.mode.as_ref().or(arguments.compatibility.as_ref());
+    let (setting, typed) = match (&arguments.mode, &arguments.policy) {
+        (Some(mode), _) => (Setting::Mode, Some(mode)),
+        (_, Some(policy)) => (Setting::Policy, Some(policy)),
+        _ => (Setting::Compatibility, arguments.compatibility.as_ref()),
+    };
     let value = typed.filter(|it| !it.eq_ignore_ascii_case(DEFAULT)).map(|it| it.to_ascii_uppercase());
     let former = session.client.setting(subject, setting).await.map_err(failure)?;
-    if setting == Setting::Compatibility {
+    if setting != Setting::Mode {
         session.check_mode(subject, &["READONLY"]).await?;
         if value.is_none() {
             session.warn(
-                "this also deletes the rest of the config, such as an alias or default rules".to_owned(),
+                "this also deletes the rest of the config, such as the policy, an alias or default rules"
+                    .to_owned(),
             );
         }
     }

@@ -1,7 +1,7 @@
 //! Compares schemas in this process, and words the reasons against a schema.
 
 use record_formats::registry::failure;
-use registry_client::{Deleted, Problem, ReferencedTexts, Verdict, Version};
+use registry_client::{Deleted, Problem, ReferencedTexts, Setting, Verdict, Version};
 use schemas::json_schema::Policy;
 use schemas::{Direction, Schema, Strictness};
 use terminal::failure::Failure;
@@ -117,8 +117,13 @@ pub(super) fn in_words(problems: &[Problem]) -> String {
     let hint = |problem: &Problem| {
         problem.hint.as_ref().map(|hint| format!("\n    hint: {hint}")).unwrap_or_default()
     };
-    Vec::from_iter(problems.iter().map(|problem| format!("\n  * {}{}", problem.reason, hint(problem))))
-        .concat()
+    let mut text =
+        Vec::from_iter(problems.iter().map(|problem| format!("\n  * {}{}", problem.reason, hint(problem))))
+            .concat();
+    if text.contains(Setting::Policy.name()) {
+        text.push_str("\n  to set the policy: milena schema set SUBJECT --policy lenient");
+    }
+    text
 }
 
 pub(super) fn as_value(problems: &[Problem]) -> Value {

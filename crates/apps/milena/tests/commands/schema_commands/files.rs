@@ -103,11 +103,40 @@ fn a_changed_import_is_judged_with_the_options_of_the_subject() {
     site.done("schema set m.json --compatibility none");
     money(r#""cents":{"type":"integer"}"#);
     site.refused(register, 4, "cents");
-    site.configure("s", r#"{"compatibilityPolicy":"LENIENT"}"#);
+    site.refused(register, 4, "--policy lenient");
+    assert_eq!(
+        site.done("schema set s --policy lenient"),
+        "s: compatibilityPolicy set from STRICT to LENIENT\n"
+    );
     site.done(register);
 
     money(r#""cents":{"type":"string"}"#);
     site.configure("s", r#"{"compatibilityGroup":"major","overrideMetadata":{"properties":{"major":"2"}}}"#);
     site.ends("schema check s order.json", 1, "only the registry can tell");
     assert!(site.ends(register, 0, "only the registry can tell").out.contains("s: registered as version 3"));
+}
+
+#[test]
+fn usual_mistakes_in_a_file_are_named() {
+    let site = Site::start(&[]);
+    for (schema_type, content, words) in [
+        ("avro", &*order(r#",{"name":"n","type":"integer"}"#), "boolean, int, long"),
+        ("avro", &order(r#",{"name":"n","type":"array","items":"int"}"#), "an object of its own"),
+        ("avro", &order(","), "no comma before"),
+        ("json", r#"{"schemaType":"JSON","schema":"{}"}"#, "jq -r .schema"),
+        ("protobuf", "message A { optional google.protobuf.Timestamp at = 1; }", "nor imported"),
+    ] {
+        site.save("wrong", content);
+        site.refused(&format!("schema register s wrong --type {schema_type}"), 2, words);
+    }
+}
+
+#[test]
+fn a_neighbour_is_found_by_its_path_in_the_project_but_no_file_above_the_folder() {
+    let site = Site::start(&[]);
+    site.save("shop/v1/money.proto", "message Money {}");
+    site.save("shop/v1/order.proto", r#"import "shop/v1/money.proto";"#);
+    assert_eq!(site.done("schema register s shop/v1/order.proto -o name"), "shop/v1/money.proto\ns\n");
+    site.save("shop/v2/order.proto", r#"import "shop/v1/money.proto";"#);
+    site.refused("schema register t shop/v2/order.proto", 2, "--include");
 }

@@ -91,3 +91,12 @@ fn a_namesake_in_another_context_is_not_the_subject() {
     site.configure("t-value", r#"{"alias":":.lab:t-value"}"#);
     assert!(site.done(register).contains("already"));
 }
+
+#[test]
+fn a_policy_does_not_weaken_the_inherited_level() {
+    let site = Site::start(&[]);
+    site.done("schema register s order.avsc");
+    site.done("schema set --global --compatibility full");
+    site.done("schema set s --policy lenient");
+    assert_eq!(site.done("schema list -o template={compatibility}"), "FULL\n");
+}
