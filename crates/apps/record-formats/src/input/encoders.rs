@@ -7,6 +7,7 @@ use registry_client::{DataError, Encoder, JsonStyle, Part};
 use schemas::json::{Comments, Json, Quoted};
 
 use super::line::Line;
+use crate::record_json::RecordToProduce;
 
 /// Limits the attempts to encode one row.
 const CONVERSIONS_MAX: usize = 1000;
@@ -27,6 +28,16 @@ pub struct Encoders {
 }
 
 impl Encoders {
+    /// Encodes a single record.
+    ///
+    /// # Errors
+    /// Why the key or the value does not fit its schema.
+    pub fn encode_record(&mut self, record: RecordToProduce) -> Result<RecordToProduce, String> {
+        let Line { key, value, headers, timestamp } = self.encode(Line::of_json(record))?;
+        let [key, value] = [key, value].map(|bytes| bytes.map(Cow::into_owned));
+        Ok(RecordToProduce { key, value, headers: headers.into_owned(), timestamp })
+    }
+
     pub(super) fn encode(&mut self, line: Line<'_>) -> Result<Line<'static>, String> {
         let mut headers = line.headers.into_owned();
         let mut encode = |part: Part, encoder: &Option<Encoder>, bytes: Option<&[u8]>| {

@@ -6,8 +6,10 @@
 //! | `table` | the changes |
 //! | `schemas` | the changes in a schema registry |
 //! | `send` | sending a record, the only change that does not run a command of `milena` |
+//! | `encoding` | encodes that record with the topic's schemas |
 //! | `wording` | the errors of commands in the words of a form |
 
+pub(crate) mod encoding;
 pub(crate) mod schemas;
 pub(crate) mod send;
 mod table;

@@ -27,6 +27,11 @@ const LEVELS: &[(&str, &str)] = &[
     ("default", "the default"),
 ];
 
+const POLICIES: &[(&str, &str)] = &[
+    ("lenient", "LENIENT: a new JSON Schema may add and remove optional properties"),
+    ("strict", "STRICT: records may have properties that their schema does not declare"),
+];
+
 const MODES: &[(&str, &str)] = &[
     ("readwrite", "READWRITE: changes are accepted"),
     ("readonly", "READONLY: changes are refused"),
@@ -75,6 +80,15 @@ pub(crate) const SCHEMA_CHANGES: &[Change] = &[
         loss: "",
         fields: &[SCOPE, Field::new("compatibility", "Compatibility", Choice(LEVELS)).required()],
         work: Commands(|values| vec![set("compatibility", values)]),
+        then: to_subjects,
+    },
+    Change {
+        name: "set-policy",
+        title: "Change the compatibility policy",
+        place: Place::Schemas,
+        loss: "",
+        fields: &[SCOPE, Field::new("policy", "Policy", Choice(POLICIES)).required()],
+        work: Commands(|values| vec![set("policy", values)]),
         then: to_subjects,
     },
     Change {

@@ -6,12 +6,14 @@ use client::producer::{Acks, Producer, ProducerConfig, ProducerRecord, RecordMet
 use commands::refusals;
 use record::HeaderRef;
 use record_formats::record_json::{self, RecordToProduce};
+use registry_client::Encoder;
 use serde_json::{Value, json};
 use terminal::failure::Failure;
 use types::base64;
 
 use super::Field;
 use super::Kind::{Choice, Lines, Number, Text};
+use super::encoding::{self, BY_SCHEMA};
 use crate::command::{Command, quoted};
 use crate::query::Query;
 use crate::records::{Found, Part};
@@ -20,7 +22,11 @@ use crate::visit::Visit;
 pub(super) const FIELDS: &[Field] = &[
     Field::new("topic", "Topic", Text).required(),
     Field::new("key", "Key", Text).hint("Empty for none."),
-    Field::new("key-form", "The key is", Choice(&[("text", "text"), ("base64", "bytes in Base64")])),
+    Field::new(
+        "key-form",
+        "The key is",
+        Choice(&[("text", "text"), ("base64", "bytes in Base64"), BY_SCHEMA]),
+    ),
     Field::new("value", "Value", Lines),
     Field::new(
         "value-form",
@@ -29,6 +35,7 @@ pub(super) const FIELDS: &[Field] = &[
             ("text", "text"),
             ("base64", "bytes in Base64"),
             ("null", "null: a tombstone, which deletes the key"),
+            BY_SCHEMA,
         ]),
     ),
     Field::new("headers", "Headers", Lines)
@@ -42,6 +49,8 @@ pub(crate) struct Draft<'a> {
     line: String,
     record: RecordToProduce,
     partition: Option<i32>,
+    /// The schemas that have encoded the key and the value.
+    pub(crate) schemas: [Option<Encoder>; 2],
 }
 
 /// Fills in the form "send a record" from `record`, so that the form sends the same bytes again.
@@ -86,12 +95,23 @@ impl<'a> Draft<'a> {
         }
         let line = line.to_string();
         let record = record_json::parse(line.as_bytes()).map_err(Failure::unparsed)?;
-        Ok(Self { values, line, record, partition: values.number("partition")? })
+        Ok(Self { values, line, record, partition: values.number("partition")?, schemas: [None, None] })
     }
 
-    /// The shell command that sends the same record. `cluster` holds the command-line options that select the cluster, such as `-b`.
-    pub(crate) fn command(&self, cluster: &[String]) -> String {
+    /// Encodes the key and the value where the form asks for the topic's schema.
+    pub(crate) fn encoded(self, visit: &Visit) -> Result<Self, Failure> {
+        let mut encoders = encoding::encoders(visit, self.values)?;
+        let record = encoders.encode_record(self.record).map_err(Failure::unparsed)?;
+        Ok(Self { record, schemas: [encoders.key, encoders.value], ..self })
+    }
+
+    /// The shell command that sends the same record.
+    pub(crate) fn command(&self, visit: &Visit) -> String {
+        let [key, value] = self.schemas.each_ref().map(Option::is_some);
+        let registry = visit.cluster.registry.iter().filter(|_| key || value).map(|it| &it.option);
+        let cluster = &Vec::from_iter(visit.cluster.settings.options.iter().chain(registry).cloned());
         let produce = Command::new("produce").argument(self.values.text("topic")).flag("json");
+        let produce = produce.flag_if("key-schema", key).flag_if("schema", value);
         let produce = produce.option("partition", self.values.get("partition"));
         format!("printf '%s\\n' {} | {}", quoted(&self.line), produce.text(cluster))
     }

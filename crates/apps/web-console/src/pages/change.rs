@@ -11,7 +11,7 @@ use web::site::Response;
 use super::{list, record, schema, settings, text, topic};
 use crate::changes::schemas::REGISTER;
 use crate::changes::send::{self, Draft};
-use crate::changes::{CHANGES, Change, Kind, SCHEMA_CHANGES, Work, wording};
+use crate::changes::{CHANGES, Change, Kind, SCHEMA_CHANGES, Work, encoding, wording};
 use crate::command::{Command, Role};
 use crate::html::{Frame, Named, Page, Place, Table, form, parts};
 use crate::query::Query;
@@ -156,7 +156,7 @@ fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
         }
         values = send::fields_of(&found, values);
     }
-    Ok(values)
+    Ok(if matches!(change.work, Work::Send) { encoding::suggested(visit, values) } else { values })
 }
 
 fn page(change: &Change, values: &Query) -> Page {
@@ -175,7 +175,7 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
     page.html(html! {
         form.card.narrow method="post" action=(visit.here(&fixed)) {
             @for field in change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password)) {
-                (form::field(field, values))
+                (form::field(&encoding::offered(visit, field), values))
             }
             @if let Some(known) = values.get("key").and_then(|key| settings::known(values.text("resource"), key)) {
                 p.quiet { (parts::with_code(known.doc)) }
@@ -194,13 +194,7 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
     let cluster = &Vec::from_iter(visit.cluster.settings.options.iter().chain(registry).cloned());
     let mut warnings = Vec::new();
     let commands: Vec<String> = match change.work {
-        Work::Send => {
-            let draft = Draft::of(values)?;
-            draft.check(visit)?;
-            page.html(html! { p.sentence { "This record would be sent to " strong { (values.text("topic")) } "." } });
-            page.html(record::content(&draft.found()));
-            vec![draft.command(cluster)]
-        }
+        Work::Send => vec![preview_record(&mut page, visit, values)?],
         Work::Commands(commands) => {
             let commands = commands(values);
             for (number, command) in
@@ -248,6 +242,22 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
     Ok(page)
 }
 
+/// Adds the record as the user has typed it, and the schemas that encode it. Returns the equivalent command.
+fn preview_record(page: &mut Page, visit: &Visit, values: &Query) -> Result<String, Failure> {
+    let draft = Draft::of(values)?;
+    let typed = draft.found();
+    let draft = draft.encoded(visit)?;
+    draft.check(visit)?;
+    page.html(html! {
+        p.sentence { "This record would be sent to " strong { (values.text("topic")) } "." }
+        @for (part, schema) in ["key", "value"].into_iter().zip(&draft.schemas) {
+            @if let Some(schema) = schema { p.quiet { "The " (part) " is encoded with schema " (schema.id) "." } }
+        }
+    });
+    page.html(record::content(&typed));
+    Ok(draft.command(visit))
+}
+
 /// Adds the present value of a setting to a preview, and the new value with the unit in which the brokers will read it.
 fn compare_setting(page: &mut Page, visit: &Visit, change: &Change, values: &Query) {
     let key = values.text("key");
@@ -284,7 +294,7 @@ fn perform(
     password: Option<Secret>,
 ) -> Result<String, Failure> {
     let Work::Commands(commands) = change.work else {
-        let sent = Draft::of(values)?.send(visit)?;
+        let sent = Draft::of(values)?.encoded(visit)?.send(visit)?;
         let partition = sent.partition.partition.0;
         let offset = sent.offset.map_or(0, |offset| offset.0);
         let href = visit.href(format!("{}/records/{partition}/{offset}", topic_path(values.text("topic"))));

@@ -131,7 +131,7 @@ fn export(
         open(visit, &request)?.without_gaps().read(&ranges, &mut |happened| {
             check_decoding(visit, &request, &happened)?;
             if let Event::Record(partition, record, origin) = happened
-                && request.filter.wants(partition, record)
+                && request.wants(partition, record, origin)
             {
                 check_headers(partition, record)?;
                 let record = if is_exact { &origin.stored } else { record };

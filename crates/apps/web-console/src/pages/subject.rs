@@ -46,6 +46,9 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let own = Query::of("subject", name);
     page.actions.extend(visit.change("Register a new version", REGISTER, &own.clone().with("like", number)));
     let [compatibility, mode] = subjects::offer_settings(&mut page, visit, Some(name))?;
+    if text(&item, "type") == "JSON" {
+        page.more_actions.extend(visit.change("Change the compatibility policy", "set-policy", &own));
+    }
     page.more_actions.extend(visit.change("Delete the subject", "delete-schemas", &own));
     let [version, id, schema_type] = ["version", "id", "type"].map(|key| (key, item.at(key).cloned().into()));
     page.facts(

@@ -29,6 +29,8 @@ pub(crate) struct SearchRequest {
     pub(crate) order: Order,
     pub(crate) limit: usize,
     pub(crate) isolation_level: IsolationLevel,
+    /// The searched key as it was typed, and as a JSON string.
+    key: Option<(String, String)>,
     /// The partitions to search; empty means all partitions.
     partitions: Vec<i32>,
     offset: Option<i64>,
@@ -65,6 +67,7 @@ impl SearchRequest {
             fields: ChosenFields::parse(query.text("show"))?,
             reads_content: ["text", "key", "expression"].iter().any(|name| query.has(name)),
             undecoded: Undecoded::default(),
+            key: query.get("key").map(|key| (key.to_owned(), serde_json::Value::from(key).to_string())),
             order,
             limit: query.number("limit")?.unwrap_or(LIMIT).clamp(1, LIMIT_MAX),
             isolation_level: match query.has("committed") {
@@ -81,6 +84,15 @@ impl SearchRequest {
         })
     }
 
+    /// Whether a record matches. A key that its schema decodes to a string is also found without the quotes.
+    pub(crate) fn wants(&self, partition: i32, record: &RecordView<'_>, origin: &Origin<'_>) -> bool {
+        let key = match (&self.key, &origin.decodings[0]) {
+            (Some((typed, quoted)), Some(Ok(decoded))) if decoded.json == *quoted => Some(typed.as_bytes()),
+            _ => record.key,
+        };
+        self.filter.wants(partition, &RecordView { key, ..*record })
+    }
+
     /// Copies a record for the list of search results, truncating long keys, values and headers. Returns `None` if the record does not match
     /// the search's filter.
     pub(crate) fn matched(
@@ -91,7 +103,7 @@ impl SearchRequest {
     ) -> Option<Found> {
         self.undecoded.note(partition, origin);
         let field = |json: Option<&str>| json.map(|json| Part::of(json.as_bytes(), FIELD_BYTES_MAX));
-        self.filter.wants(partition, record).then(|| Found {
+        self.wants(partition, record, origin).then(|| Found {
             hits: self.filter.text().map(|text| Hits::of(record, text)).unwrap_or_default(),
             fields: self.fields.of(record.value).into_iter().map(field).collect(),
             ..Found::of(partition, record, origin, Found::IN_LIST)

@@ -59,6 +59,19 @@ fn searches_and_exports_see_json_and_the_routes_keep_the_bytes() {
 }
 
 #[test]
+fn a_sent_record_is_encoded_and_found_by_its_key() {
+    let (_node, visitor) = node_with(&[REGISTRY]);
+    fill(&visitor);
+    make(&visitor, "register-schema", &[("subject", "t-key"), ("schema", "\"string\"")]);
+    let fields = |value| {
+        [("topic", "t"), ("key", "ann"), ("key-form", "schema"), ("value", value), ("value-form", "schema")]
+    };
+    assert!(visitor.change("send", &fields(r#"{"id":"x"}"#))["errors"].to_string().contains("(at /id)"));
+    make(&visitor, "send", &fields(r#"{"id":4711}"#));
+    assert_eq!(visitor.api("/topics/t/records?key=ann")["records"][0]["value_base64"], "AAAAAAHOSQ==");
+}
+
+#[test]
 fn a_subject_is_registered_compared_and_deleted_and_its_texts_stay_text() {
     let (_node, visitor) = node_with(&[REGISTRY]);
     let subject = ("subject", "--<i>/../*");
