@@ -2,6 +2,7 @@
 
 pub mod logs;
 pub mod mended;
+pub mod registry_properties;
 #[path = "../../crates/logic/schemas/src/mutations/properties.rs"]
 pub mod schema_properties;
 pub mod shards;

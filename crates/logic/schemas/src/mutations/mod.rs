@@ -50,6 +50,11 @@ proptest! {
     }
 
     #[test]
+    fn a_changed_descriptor_is_refused_or_usable(bytes in select(seeds::descriptors()), changes in changes()) {
+        properties::hold_for_descriptor(&changed(&bytes, &changes));
+    }
+
+    #[test]
     fn changed_data_is_refused_or_keeps_its_value((schema, data) in select(seeds::all()), changes in changes()) {
         properties::hold_for_data(&[schema.into_bytes(), changed(&data, &changes)].join(&0));
     }

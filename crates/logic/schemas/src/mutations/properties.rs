@@ -1,4 +1,4 @@
-//! What must hold for any input. The fuzz targets `schema_texts` and `schema_data` include this file.
+//! What must hold for any input. The fuzz targets `schema_*` include this file.
 //!
 //! An input is a schema, a zero byte, and a second part. The schema is tried as each type.
 
@@ -7,7 +7,8 @@ use schemas::avro::{JsonStyle, Outline};
 use schemas::json::{Comments, Indented, Json};
 use schemas::json_schema::{JsonSchema, Policy};
 use schemas::payload::{Payload, SchemaId};
-use schemas::{Codec, DataError, Direction, Format, Referenced, Schema, SchemaType};
+use schemas::{Codec, DataError, Direction, Format, Referenced, Schema, SchemaType, tags};
+use types::base64;
 
 /// The printed texts of an accepted schema are accepted again, and then stay the same. The second part is another schema:
 /// the earlier version, and the reference `other`.
@@ -22,7 +23,15 @@ pub fn hold_for_texts(input: &[u8]) {
     let _ = (Outline::of(&text), JsonSchema::outside_names(&text), schemas::protobuf::imports(&text));
     for schema_type in &SchemaType::SUPPORTED {
         let parse = |text: &str, strictness| Schema::parse(schema_type, text, &[], strictness);
-        let _ = Schema::parse(schema_type, &text, &[Referenced { name: "other", text: &other }], Stored);
+        if let Ok(linked) =
+            Schema::parse(schema_type, &text, &[Referenced { name: "other", text: &other }], Stored)
+        {
+            let formats = [Format::Resolved, Format::Serialized, Format::IgnoreExtensions];
+            let _ = (linked.normalized(), formats.map(|format| linked.formatted(format)));
+        }
+        if let Ok(found) = tags::find(schema_type, &text) {
+            let _ = tags::edit(schema_type, &text, &[], &found);
+        }
         let Ok(schema) = parse(&text, Stored) else { continue };
         let (canonical, normalized) = (schema.canonical(), schema.normalized());
         let serialized = schema.formatted(Format::Serialized).expect("this format has no limit");
@@ -36,20 +45,30 @@ pub fn hold_for_texts(input: &[u8]) {
             parse(&serialized, Stored).expect(&text);
         }
         let Ok(old) = parse(&other, Stored) else { continue };
-        for direction in [Direction::Backward, Direction::Forward] {
-            assert!(schema.incompatibilities(&old, direction, Policy::Strict, &mut 0).len() <= 100);
+        for (direction, policy) in
+            [(Direction::Backward, Policy::Strict), (Direction::Forward, Policy::Lenient)]
+        {
+            assert!(schema.incompatibilities(&old, direction, policy, &mut 0).len() <= 100);
         }
     }
 }
 
+/// [`hold_for_texts`] for the bytes of a `FileDescriptorProto`, whose structure a fuzzer cannot see in base64.
+pub fn hold_for_descriptor(input: &[u8]) {
+    let text = base64::encode(input);
+    hold_for_texts(format!("{text}\0{text}").as_bytes());
+}
+
 /// Encoded data can be decoded, and decoded data encodes to the same value. The second part is tried as binary data, as
-/// JSON, and as a whole payload.
+/// JSON, as a whole payload, and as the header with the id.
 pub fn hold_for_data(input: &[u8]) {
     let (text, data) = parts(input);
     for schema_type in &SchemaType::SUPPORTED {
         let Ok(codec) = Codec::new(schema_type, &text, &[]) else { continue };
         for style in [JsonStyle::Plain, JsonStyle::Avro] {
-            if let Ok(payload) = Payload::read(None, data) {
+            for payload in
+                [None, Some(data)].into_iter().filter_map(|header| Payload::read(header, data).ok())
+            {
                 let _ = codec.decode(&payload, style, &mut String::new());
             }
             if let Ok(written) = encoded(&codec, &String::from_utf8_lossy(data), style) {

@@ -27,12 +27,21 @@ pub fn all() -> Vec<(String, Vec<u8>)> {
         }
     }
     for (text, table) in PROTOBUF {
-        let schema = Schema::parse(&SchemaType::Protobuf, text, &[], Strictness::New);
-        let serialized = schema.and_then(|it| it.formatted(Format::Serialized)).expect("the schema is valid");
+        let serialized = serialized(text);
         for (data, json) in table.lines().filter_map(|line| line.split_once('\t')).take(10) {
             seeds.push((text.to_owned(), types::base64::decode(data).expect("the column is base64")));
             seeds.push((serialized.clone(), json.into()));
         }
     }
     seeds
+}
+
+/// The bytes of `FileDescriptorProto`s.
+pub fn descriptors() -> Vec<Vec<u8>> {
+    PROTOBUF.map(|(text, _)| types::base64::decode(&serialized(text)).expect("the format is base64")).into()
+}
+
+fn serialized(text: &str) -> String {
+    let schema = Schema::parse(&SchemaType::Protobuf, text, &[], Strictness::New);
+    schema.and_then(|it| it.formatted(Format::Serialized)).expect("the schema is valid")
 }
