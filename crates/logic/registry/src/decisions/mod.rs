@@ -1,6 +1,7 @@
 //! The writes of the API, and the records that a leader writes by itself.
 
 mod delete;
+mod known;
 mod register;
 mod settings;
 mod tags;

@@ -36,9 +36,8 @@ impl Registry {
 
         let given =
             Some(given).filter(|given| given.has_text() && !search.config.has_defaults_or_overrides());
-        if let Some(known) =
-            self.known_version(&search, request, given.into_iter().chain([content.clone()]).collect())
-        {
+        let variants = given.into_iter().chain([content.clone()]).collect();
+        if let Some(known) = self.known_version(&search, request, variants, &Work::default()) {
             return Ok(self.decision(Vec::new(), known.clone()));
         }
         self.check_writable(subject)?;
@@ -65,25 +64,6 @@ impl Registry {
             }
         }
         Ok(self.decision(records, version))
-    }
-
-    fn known_version<'a>(
-        &self,
-        search: &Search<'a>,
-        request: &SchemaRequest,
-        variants: Vec<Content>,
-    ) -> Option<&'a Version> {
-        let place = match request.version {
-            Some(version) => Some(&self.table.select(&search.subject, version, Deleted::Hidden)?.place),
-            None => None,
-        };
-        let admits = |known: &Version| {
-            !known.deleted
-                && request.imported_id().is_none_or(|id| id == known.id)
-                && place.is_none_or(|place| *place == known.place)
-        };
-        // An invalid schema is reported later, when it is parsed as strictly as the mode requires.
-        search.find(variants, &admits, &Work::default()).ok()?
     }
 
     fn next_version(

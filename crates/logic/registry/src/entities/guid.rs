@@ -13,6 +13,11 @@ impl Guid {
             Some(text.replace('-', "")).filter(|digits| digits.len() == 32 && !digits.starts_with('+'))?;
         Some(Self(u128::from_str_radix(&digits, 16).ok()?.to_be_bytes()))
     }
+
+    /// The last eight bytes, which are enough for an index.
+    pub(crate) fn half(self) -> u64 {
+        u128::from_be_bytes(self.0) as u64
+    }
 }
 
 impl fmt::Display for Guid {

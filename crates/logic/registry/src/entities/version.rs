@@ -149,6 +149,13 @@ impl Version {
         })
     }
 
+    /// This version with a digest in the place of its text. Replay still sees whether two texts claim one id.
+    pub(crate) fn without_content(self) -> Self {
+        let digest = Content { text: self.content.text, ..Content::default() }.guid();
+        let content = Content { text: base64::encode(&digest.0).into(), ..Content::default() };
+        Self { content, unknown: Box::default(), ..self }
+    }
+
     /// The value of the record, as Confluent 7 writes it.
     pub(crate) fn to_record(&self) -> Json {
         let mut value = self.to_json(View::InSubject, Fields::Classic);

@@ -37,6 +37,11 @@ impl Registry {
         self.highest_ids.get(&subject.context())
     }
 
+    /// The number of ids that resolve, in all contexts. The time grows with the number of versions.
+    pub fn id_count(&self) -> usize {
+        self.table.id_count()
+    }
+
     /// GET `/schemas/ids/{id}/versions`, sorted.
     ///
     /// # Errors

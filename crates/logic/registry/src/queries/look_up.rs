@@ -110,7 +110,7 @@ pub(crate) struct Search<'a> {
     registry: &'a Registry,
     pub subject: Subject,
     pub config: Config,
-    normalizes: bool,
+    pub normalizes: bool,
 }
 
 impl<'a> Search<'a> {

@@ -6,6 +6,7 @@ mod record;
 mod replay;
 mod spellings;
 mod table;
+mod usual;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -68,6 +69,8 @@ pub struct Registry {
     pub(crate) highest_ids: HighestIds,
     pub(crate) spellings: Spellings,
     pub(crate) conflicts: Conflicts,
+    /// Set in the copy of a broker, which only looks up ids.
+    pub(crate) drops_contents: bool,
 }
 
 impl Registry {

@@ -1,10 +1,9 @@
 //! Applies the records of the topic, whichever registry wrote them. No schema is parsed.
 
-use schemas::json::Json;
-
 use super::Registry;
 use super::highest_ids::Marker;
 use super::record::{Key, RESTORED, Record};
+use super::usual;
 use crate::entities::{Config, Mode, Subject, SubjectVersion, Version};
 use crate::json::{Malformed, parse_json, required};
 
@@ -41,14 +40,22 @@ pub enum Anomaly {
     },
 }
 
+/// Why the record of a version was written.
+#[derive(PartialEq)]
+enum Purpose {
+    Write,
+    Repair,
+}
+
 impl Registry {
     /// Applies the next record of the topic. For a record without a key, pass an empty key.
     #[must_use]
     pub fn replay(&mut self, key: &[u8], value: Option<&[u8]>, timestamp_ms: i64) -> Option<Anomaly> {
-        let (spelling, key) = match Key::read(key) {
-            Ok(read) => (key, read),
-            Err(reason) => return Some(Anomaly::UnreadableKey(reason)),
-        };
+        let (spelling, key) =
+            match usual::place(key).map_or_else(|| Key::read(key), |place| Ok(Key::Schema(place))) {
+                Ok(read) => (key, read),
+                Err(reason) => return Some(Anomaly::UnreadableKey(reason)),
+            };
         match &key {
             Key::Noop => self.highest_ids.forget_marker(),
             Key::Schema(place) => self.conflicts.remove(place, spelling),
@@ -59,7 +66,7 @@ impl Registry {
             return self.replay_tombstone(&key, spelling);
         };
         self.spellings.note_value(&key, spelling);
-        let applied = parse_json(value).and_then(|value| self.replay_value(&key, &value, timestamp_ms));
+        let applied = self.replay_value(&key, value, timestamp_ms);
         let anomaly = applied.unwrap_or_else(|reason| Some(Anomaly::UnreadableValue(reason)))?;
         if let Key::Schema(place) = &key {
             match anomaly {
@@ -85,11 +92,25 @@ impl Registry {
     fn replay_value(
         &mut self,
         key: &Key,
-        value: &Json,
+        value: &[u8],
         timestamp_ms: i64,
     ) -> Result<Option<Anomaly>, Malformed> {
+        if let Key::Schema(place) = key
+            && let Some(new) = usual::version(place, value, timestamp_ms)
+        {
+            self.highest_ids.raise(place.subject.context(), new.id);
+            return Ok(self.replay_version(new, Purpose::Write));
+        }
+        let value = &parse_json(value)?;
         match key {
-            Key::Schema(place) => return self.replay_version(place, value, timestamp_ms),
+            Key::Schema(place) => {
+                // Data may carry the id even if the rest of the value is unreadable.
+                self.highest_ids.raise(place.subject.context(), required(value, "id")?);
+                let new = Version::from_record(place.clone(), value, timestamp_ms)?;
+                return Ok(
+                    self.replay_version(new, value.get(RESTORED).map_or(Purpose::Write, |_| Purpose::Repair))
+                );
+            }
             Key::Config(subject) => _ = self.configs.insert(subject.clone(), Config::read(value)?),
             Key::Mode(subject) => _ = self.modes.insert(subject.clone(), Mode::read(value)?),
             Key::Context(context) => _ = self.contexts.insert(context.clone()),
@@ -100,31 +121,23 @@ impl Registry {
         Ok(None)
     }
 
-    fn replay_version(
-        &mut self,
-        place: &SubjectVersion,
-        value: &Json,
-        timestamp_ms: i64,
-    ) -> Result<Option<Anomaly>, Malformed> {
-        // Data may carry the id even if the rest of the value is unreadable.
-        let id = required(value, "id")?;
-        self.highest_ids.raise(place.subject.context(), id);
-        let new = Version::from_record(place.clone(), value, timestamp_ms)?;
-
+    fn replay_version(&mut self, new: Version, purpose: Purpose) -> Option<Anomaly> {
+        let new = if self.drops_contents { new.without_content() } else { new };
+        let (place, id) = (&new.place, new.id);
         // Compaction can stop between a skipped record and its repair. The skipped record then comes first and takes
         // the id, so the repair must be able to replace it.
-        let restores = value.get(RESTORED).is_some();
+        let restores = purpose == Purpose::Repair;
         let holder =
             self.table.with_id(&place.subject, id).find(|holder| !restores || holder.place != *place);
         if holder.is_some_and(|holder| holder.content.text != new.content.text) {
-            return Ok(Some(Anomaly::IdTaken { place: place.clone(), id }));
+            return Some(Anomaly::IdTaken { place: place.clone(), id });
         }
         let contradicts = holder.is_some_and(|holder| {
             !holder.has(&new.content, new.guid) && !new.has(&holder.content, holder.guid)
         }) || self.table.get(place).is_some_and(|old| old.id != id);
         let anomaly = (contradicts && !restores).then(|| self.contradiction(place));
         self.table.insert(new);
-        Ok(anomaly)
+        anomaly
     }
 
     fn replay_tombstone(&mut self, key: &Key, spelling: &[u8]) -> Option<Anomaly> {

@@ -1,21 +1,23 @@
 //! All versions, with indexes. Nothing here depends on the order of insertions, which compaction changes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use crate::entities::{ContextId, Deleted, Guid, Subject, SubjectVersion, Version, VersionId};
+use schemas::payload::SchemaId;
 
-/// For each key, the places of the versions that have it.
+use crate::entities::{Content, Deleted, Guid, Subject, SubjectVersion, Version, VersionId};
+
+/// For each key, the places of the versions that have it. Keys begin with a number where they can, because a start
+/// compares millions of them.
 type Index<K> = BTreeSet<(K, SubjectVersion)>;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Table {
     /// Boxed, because the nodes of a B-tree are often half empty.
     versions: BTreeMap<SubjectVersion, Box<Version>>,
-    by_id: Index<ContextId>,
-    by_guid: Index<Guid>,
-    /// Equal texts are one allocation.
-    by_text: Index<Arc<str>>,
+    /// By id and context.
+    by_id: Index<(i32, Subject)>,
+    /// By each of the [`digests`].
+    by_digest: Index<u64>,
     by_target: Index<SubjectVersion>,
 }
 
@@ -64,18 +66,33 @@ impl Table {
 
     /// The versions with this id in the context of `subject`.
     pub fn with_id(&self, subject: &Subject, id: i32) -> impl Iterator<Item = &Version> + use<'_> {
-        self.find(&self.by_id, ContextId { context: subject.context(), id }, &Subject::default())
+        self.find(&self.by_id, (id, subject.context()), &Subject::default())
     }
 
     pub fn with_guid(&self, guid: Guid) -> impl Iterator<Item = &Version> {
-        self.find(&self.by_guid, guid, &Subject::default())
+        self.find(&self.by_digest, guid.half(), &Subject::default()).filter(move |found| found.guid == guid)
+    }
+
+    /// The first subject with this id that does not sort before `from`. A number counts in the context of `from`.
+    pub fn first_holder(&self, id: SchemaId, from: &Subject) -> Option<&Subject> {
+        let holder = match id {
+            SchemaId::Number(id) => self.find(&self.by_id, (id, from.context()), from).next(),
+            SchemaId::Guid(bytes) => {
+                self.find(&self.by_digest, Guid(bytes).half(), from).find(|found| found.guid.0 == bytes)
+            }
+        };
+        holder.map(|version| &version.place.subject)
     }
 
     /// The versions of a subject that have exactly this text, oldest first.
-    pub fn with_text<'a>(&'a self, subject: &Subject, text: &Arc<str>) -> Vec<&'a Version> {
-        self.find(&self.by_text, text.clone(), subject)
-            .take_while(|found| found.place.subject == *subject)
-            .collect()
+    pub fn with_text(&self, subject: &Subject, text: &str) -> Vec<&Version> {
+        self.of(subject, Deleted::Included).filter(|version| *version.content.text == *text).collect()
+    }
+
+    /// The number of ids in all contexts.
+    pub fn id_count(&self) -> usize {
+        let mut last = None;
+        self.by_id.iter().filter(|(id, _)| last.replace(id) != Some(id)).count()
     }
 
     pub fn referrers(&self, target: &SubjectVersion) -> impl Iterator<Item = &Version> + use<'_> {
@@ -94,14 +111,15 @@ impl Table {
 
     pub(super) fn insert(&mut self, mut version: Version) {
         self.remove(&version.place);
-        if let Some(twin) = self.find(&self.by_text, version.content.text.clone(), &Subject::default()).next()
-        {
+        let (of_guid, of_text) = digests(&version);
+        // Equal texts are one allocation.
+        let twin = self.find(&self.by_digest, of_text.unwrap_or(of_guid), &Subject::default()).next();
+        if let Some(twin) = twin.filter(|twin| twin.content.text == version.content.text) {
             version.content.text = twin.content.text.clone();
         }
         let place = &version.place;
-        self.by_id.insert((version.context_id(), place.clone()));
-        self.by_guid.insert((version.guid, place.clone()));
-        self.by_text.insert((version.content.text.clone(), place.clone()));
+        self.by_id.insert(((version.id, place.subject.context()), place.clone()));
+        self.by_digest.extend(of_text.into_iter().chain([of_guid]).map(|digest| (digest, place.clone())));
         self.by_target.extend(version.targets().map(|target| (target, place.clone())));
         self.versions.insert(place.clone(), Box::new(version));
     }
@@ -109,9 +127,11 @@ impl Table {
     /// Returns whether the version existed.
     pub(super) fn remove(&mut self, place: &SubjectVersion) -> bool {
         let Some(version) = self.versions.remove(place) else { return false };
-        self.by_id.remove(&(version.context_id(), place.clone()));
-        self.by_guid.remove(&(version.guid, place.clone()));
-        self.by_text.remove(&(version.content.text.clone(), place.clone()));
+        self.by_id.remove(&((version.id, place.subject.context()), place.clone()));
+        let (of_guid, of_text) = digests(&version);
+        for digest in of_text.into_iter().chain([of_guid]) {
+            self.by_digest.remove(&(digest, place.clone()));
+        }
         for target in version.targets() {
             self.by_target.remove(&(target, place.clone()));
         }
@@ -123,4 +143,11 @@ impl Table {
             version.deleted = true;
         }
     }
+}
+
+/// Half of the GUID, and half of the GUID of the bare text if the schema is more than its text.
+fn digests(Version { guid, content, .. }: &Version) -> (u64, Option<u64>) {
+    let is_bare = content.references.is_empty() && content.metadata.is_none() && content.rule_set.is_none();
+    let bare = || Content { text: content.text.clone(), ..Content::default() };
+    (guid.half(), (!is_bare).then(|| bare().guid().half()))
 }

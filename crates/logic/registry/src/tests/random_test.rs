@@ -96,7 +96,13 @@ impl History {
             let used_id = self.topic.registry.table.latest(subject).map_or(new_id, |latest| latest.id);
             (request.id, request.version) = (Some([new_id, used_id][self.below(2)]), Some(version));
         }
-        let registered = self.write(self.topic.decide(subject.as_str(), &request));
+        let decided = self.topic.decide(subject.as_str(), &request);
+        if let Some(known) =
+            self.topic.registry.registered_verbatim(subject, &request, Normalize::IfConfigured)
+        {
+            assert!(decided.as_ref().is_ok_and(|it| it.records.is_empty() && it.response == *known));
+        }
+        let registered = self.write(decided);
         self.acknowledged.extend(registered);
     }
 

@@ -173,3 +173,17 @@ fn the_config_can_allow_an_invalid_default() {
     topic.configure("a", r#"{"validateNewSchemas":false}"#).unwrap();
     assert_eq!(topic.register("a", &sloppy), Ok((1, 1)));
 }
+
+#[test]
+fn only_the_stored_spelling_is_known_without_a_decision() {
+    let mut topic = Topic::default();
+    topic.register("a", &plain(INT)).unwrap();
+    let known = |topic: &Topic, text, normalize| {
+        topic.registry.registered_verbatim(&name("a"), &plain(text), normalize).map(|version| version.id)
+    };
+    assert_eq!(known(&topic, INT, Normalize::IfConfigured), Some(1));
+    assert_eq!(known(&topic, INT, Normalize::Always), None);
+    assert_eq!(known(&topic, r#"{"type":"int"}"#, Normalize::IfConfigured), None);
+    topic.delete("a", Deletion::Soft).unwrap();
+    assert_eq!(known(&topic, INT, Normalize::IfConfigured), None);
+}
