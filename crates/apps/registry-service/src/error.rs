@@ -17,7 +17,7 @@ pub(crate) enum Error {
 
 impl Error {
     /// The `error_code` of the response. Its first three digits are the status.
-    fn code(&self) -> u16 {
+    pub(crate) fn code(&self) -> u16 {
         match self {
             Self::Registry(error) => error.error_code(),
             Self::Http(refusal) => refusal.status().as_u16(),

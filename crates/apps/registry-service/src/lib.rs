@@ -7,6 +7,7 @@
 //! | `leading` | the election, the writes of the leader, and the way of a write to the leader |
 //! | `routes`, `call`, `rights`, `error` | what each request reads or decides, and who may send it |
 //! | `service` | a request from its arrival to its response |
+//! | `metrics_page` | the numbers for Prometheus |
 //!
 //! *Invariant:* no request is answered from a table that is still loading.
 //! *Invariant:* the brokers append a decision only if it was made on all earlier decisions of Milena's registries (`leading::writer`).
@@ -15,6 +16,7 @@
 mod call;
 mod error;
 mod leading;
+mod metrics_page;
 mod rights;
 mod routes;
 mod service;
@@ -100,7 +102,14 @@ pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), Str
     let mut tasks = TaskSet::new();
     tasks.spawn(topic::read(Topic::new(settings.clone(), client), published));
     tasks.spawn(leading);
-    let service = Arc::new(Service { settings, logins, loading, leadership, routes: routes::all() });
+    let service = Arc::new(Service {
+        settings,
+        logins,
+        loading,
+        leadership,
+        routes: routes::all(),
+        requests: Default::default(),
+    });
     let served = tokio::select! {
         biased;
         ended = tasks.join_next() => {

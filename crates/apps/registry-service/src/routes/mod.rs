@@ -18,7 +18,9 @@ use web_api::{Method, Routes, decode_segment};
 
 use crate::call::{Answer, Call};
 use crate::error::Error;
+use crate::metrics_page;
 pub(crate) use node::About;
+pub(crate) use subjects::registered_already;
 
 /// The decision of a write. The response `null` stands for 204.
 pub(crate) type Decided = Result<Decision<Json>, Error>;
@@ -31,6 +33,8 @@ pub(crate) enum Route {
     Root,
     /// Describes this node.
     Node(fn(&Call, &About<'_>) -> Json),
+    /// The page for Prometheus.
+    Metrics,
     /// Finds one thing by its key.
     Find(Read),
     /// Parses schemas, or goes through many.
@@ -44,7 +48,7 @@ pub(crate) enum Route {
 
 #[rustfmt::skip]
 pub(crate) fn all() -> Routes<Route> {
-    use Route::{Check, Find, Node, Register, Root, Search, Write};
+    use Route::{Check, Find, Metrics, Node, Register, Root, Search, Write};
     Routes::new([
         (Method::GET, "/", Root),
         (Method::POST, "/", Root),
@@ -87,6 +91,7 @@ pub(crate) fn all() -> Routes<Route> {
         (Method::GET, "/v1/metadata/id", Node(node::id)),
         (Method::GET, "/v1/metadata/version", Node(node::version)),
         (Method::GET, "/v1/metadata/deployment", Node(node::deployment)),
+        (Method::GET, metrics_page::PATH, Metrics),
         (Method::GET, "/milena/status", Node(node::status)),
         (Method::DELETE, "/milena/conflicts/{subject}/{version}", Write(node::discard_conflict)),
     ])

@@ -11,6 +11,9 @@ use super::{Decided, decided};
 use crate::call::{Answer, Call};
 use crate::error::Error;
 
+/// The largest body that is read on a thread that serves connections.
+const QUICK_BODY_BYTES_MAX: usize = 32 << 10;
+
 pub(super) fn list(call: &Call, registry: &Registry) -> Answer {
     let everything = if call.context.is_some() { "" } else { ":*:" };
     let prefix = call.qualified(call.query.get("subjectPrefix").unwrap_or(everything));
@@ -65,6 +68,26 @@ pub(super) fn check(call: &Call, registry: &Registry) -> Answer {
 }
 
 pub(super) fn register(call: &Call, registry: &Registry) -> Decided {
+    let (subject, request) = registration(call, registry)?;
+    registered(
+        call,
+        registry,
+        registry.decide_register(&subject, &request, normalize(call)?, call.checks()?)?,
+    )
+}
+
+/// The response of [`register`], if it needs neither a write nor long work. That function also reports the errors.
+pub(crate) fn registered_already(call: &Call, registry: &Registry) -> Option<String> {
+    if call.body.len() > QUICK_BODY_BYTES_MAX || call.may_parse() {
+        return None;
+    }
+    let (subject, request) = registration(call, registry).ok()?;
+    let known = registry.registered_verbatim(&subject, &request, normalize(call).ok()?)?;
+    Some(call.present(registry, known, View::Registered).ok()?.to_string())
+}
+
+/// What a request wants to register, if its user may.
+fn registration(call: &Call, registry: &Registry) -> Result<(Subject, SchemaRequest), Error> {
     let (subject, checks) = (call.subject(registry, Write)?, call.checks()?);
     // Skipping the check has the effect of the level NONE.
     if checks == Checks::Forced {
@@ -77,7 +100,7 @@ pub(super) fn register(call: &Call, registry: &Registry) -> Decided {
         return Err(Error::Denied(right.to_owned()));
     }
     let request = schema(call, registry, &subject)?;
-    registered(call, registry, registry.decide_register(&subject, &request, normalize(call)?, checks)?)
+    Ok((subject, request))
 }
 
 pub(super) fn tag(call: &Call, registry: &Registry) -> Decided {

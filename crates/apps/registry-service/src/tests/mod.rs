@@ -2,6 +2,7 @@
 
 mod faults;
 mod fencing;
+mod histories;
 mod long_work;
 mod nodes;
 mod rights;

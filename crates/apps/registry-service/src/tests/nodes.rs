@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn follower(bootstrap: &str) -> Node {
+pub(super) fn follower(bootstrap: &str) -> Node {
     Node::with(bootstrap, |setup| setup.settings.is_eligible = false)
 }
 
@@ -73,4 +73,30 @@ async fn the_topic_gets_replicas_on_brokers_that_start_later() {
     }
     until(async || has_replicas(3).await).await;
     node.play(r#"POST /subjects/a/versions {"schema":`"int"`} => {"id":1}"#).await;
+}
+
+#[tokio::test]
+async fn each_node_has_a_page_of_metrics() {
+    let broker = broker();
+    create_topic(broker.client("test"), 1, "compact").await;
+    for (subject, id, primitive) in
+        [("a", 1, "int"), ("b", 1, "int"), ("c", 1, "long"), (":.lab:a", 1, "int")]
+    {
+        intrude_schema(broker.bootstrap(), subject, id, primitive).await;
+    }
+    intrude(broker.bootstrap(), "no JSON", None).await;
+    let values = async |node: &Node| {
+        let page = node.ask_with(&[("accept", "text/plain")], "GET /metrics").await;
+        Vec::from_iter(page.lines().filter_map(|line| line.strip_prefix("milena_registry_"))).join(", ")
+    };
+    let follower = follower(broker.bootstrap());
+    follower.play("PUT /config {} => 50004 …\nGET /nothing => 404 …\nGET /mode/a => 40409 …").await;
+    assert_eq!(
+        values(&follower).await,
+        "anomalies_total 2, conflicts 1, has_leader 0, is_leader 0, offset 5, requests_total{status=\"2xx\"} 0, \
+         requests_total{status=\"4xx\"} 2, requests_total{status=\"5xx\"} 1, schemas 2, subjects 3, topic_fault 0"
+    );
+    let leader = Node::start(broker.bootstrap());
+    until(async || values(&leader).await.contains("has_leader 1, is_leader 1")).await;
+    until(async || values(&follower).await.contains("has_leader 1, is_leader 0")).await;
 }

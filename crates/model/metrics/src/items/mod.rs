@@ -31,6 +31,7 @@ pub mod process;
 pub mod purgatories;
 pub mod queues;
 pub mod quotas;
+pub mod registry;
 pub mod replicas;
 pub mod requests;
 pub mod tiering;
@@ -54,6 +55,7 @@ pub const SOURCES: &[(&str, &[&Metric])] = &[
     ("Clients that report their own metrics", clients::ALL),
     ("Controller and metadata quorum", controller::ALL),
     ("Process", process::ALL),
+    ("Schema registry, at its own listener", registry::ALL),
 ];
 
 /// All metrics, in the order of the documentation.
