@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `sockets`, `way_in` | listening, and connecting to the own node; the console uses them, too |
 //! | `kind` | what differs between the services |
-//! | `file` | the properties file of a service |
+//! | `file`, `trust` | the properties file of a service, and its trust stores |
 //! | `service` | a service from its settings to its end |
 //! | `of_node`, `alone` | the services of `milena start`, and a service as a command |
 //! | `registry`, `rest` | the schema registry, and the HTTP API |
@@ -17,6 +17,7 @@ pub(crate) mod registry;
 pub(crate) mod rest;
 mod service;
 pub(crate) mod sockets;
+mod trust;
 pub(crate) mod way_in;
 
 pub(crate) use self::alone::serve_alone;

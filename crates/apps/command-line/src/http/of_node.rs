@@ -10,7 +10,7 @@ use web_console::RegistrySettings;
 use super::file::ServiceFile;
 use super::service::{Prepared, Running, Surroundings};
 use super::way_in::{self, Proof, WayIn};
-use super::{KINDS, registry};
+use super::{KINDS, registry, trust};
 use crate::start_arguments::StartArguments;
 
 /// The services of one node.
@@ -19,6 +19,8 @@ pub(crate) struct NodeServices {
     waiting: Vec<Waiting>,
     running: Vec<Running>,
     failure: Option<Failure>,
+    /// The settings with which a client trusts the node's registry.
+    registry_trust: Vec<(String, String)>,
 }
 
 /// A service that listens, and waits for its node.
@@ -46,6 +48,11 @@ impl NodeServices {
             let choose = || WayIn::choose(config, kind.name, kind.title, Proof::PasswordOrToken);
             let way_in = file.servers.is_empty().then(choose).transpose()?;
             file.client.splice(..0, way_in.iter().flat_map(|way_in| way_in.client.clone()));
+            if kind.name == registry::KIND.name {
+                services.registry_trust = trust::in_registry(&file);
+            } else {
+                trust::pass_on(&services.registry_trust, &mut file);
+            }
             let service = Prepared::new(kind, file, own.listener.as_ref())?;
             services.waiting.push(Waiting { service, way_in, host_names: own.host_names.clone() });
         }
@@ -75,7 +82,8 @@ impl NodeServices {
     /// How the console reaches the node's schema registry, if one runs.
     pub(crate) fn registry(&self) -> Option<RegistrySettings> {
         let running = self.running.iter().find(|running| running.kind.name == registry::KIND.name)?;
-        let client = vec![("schema.registry.url".to_owned(), running.local_url.clone())];
+        let mut client = self.registry_trust.clone();
+        client.push((trust::REGISTRY_URL.to_owned(), running.local_url.clone()));
         Some(RegistrySettings { client, own_url: Some(running.url.clone()) })
     }
 
@@ -101,5 +109,53 @@ impl NodeServices {
     /// The failure of the service that has ended the node, if one has.
     pub(crate) fn outcome(self) -> Result<(), Failure> {
         self.failure.map_or(Ok(()), Err)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::http::kind::Kind;
+    use crate::http::sockets::loopback;
+
+    /// A service that ends in the way that its host names.
+    static MORTAL: Kind = Kind {
+        prepare: |_, _| {
+            Ok(Box::new(|serving| {
+                Box::pin(async move {
+                    match serving.host.as_str() {
+                        "panic" => panic!("on purpose"),
+                        "error" => return Err("error".to_owned()),
+                        "ended" => {}
+                        _ => serving.stop.await,
+                    }
+                    Ok(())
+                })
+            }))
+        },
+        ..registry::KIND
+    };
+
+    #[tokio::test]
+    async fn the_death_of_a_service_is_the_failure_of_its_node() {
+        let broker = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let start = |end: &str| {
+            let file = ServiceFile::read(&MORTAL, None, &[format!("host.name={end}")]).unwrap();
+            let servers = broker.local_addr().unwrap().to_string();
+            let around =
+                Surroundings { servers, host: String::new(), host_names: Vec::new(), registry_url: None };
+            Prepared::new(&MORTAL, file, Some(&loopback(0))).unwrap().start(around).unwrap()
+        };
+        for end in ["panic", "error", "ended"] {
+            let mut services =
+                NodeServices { running: vec![start("stop"), start(end)], ..Default::default() };
+            services.failed().await;
+            services.stop().await;
+            let told = services.outcome().unwrap_err().to_string();
+            assert!(
+                told.split_once("the schema registry has failed: ").is_some_and(|it| it.1.contains(end)),
+                "{told}"
+            );
+        }
     }
 }

@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 
 use super::file::{SERVERS, ServiceFile};
 use super::kind::{Kind, Serving, Start};
-use super::sockets;
+use super::{sockets, trust};
 
 /// The most threads that serve the connections of one service.
 const THREADS_MAX: usize = 4;
@@ -53,6 +53,7 @@ impl Prepared {
     ) -> Result<Self, Failure> {
         let refusal = |reason| kind.refusal(reason);
         let http = http_settings(&file).map_err(refusal)?;
+        trust::check(&file).map_err(refusal)?;
         let start = (kind.prepare)(&file.properties, &file.client).map_err(refusal)?;
         let of_file = file.listeners(kind.default_port).map_err(refusal)?;
         let listeners = listener.map_or(of_file, |listener| vec![listener.clone()]);
