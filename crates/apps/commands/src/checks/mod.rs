@@ -13,6 +13,7 @@ mod moves;
 mod new_topics;
 mod partitions;
 mod replication;
+mod schemas_topic;
 mod silent_broker;
 
 use client::ClientError;
@@ -103,6 +104,9 @@ async fn topics(
     let holdings = holders::around(admin, &partitions::offline(&topics)).await.unwrap_or_default();
     findings.extend(partitions::check(&topics, &holdings, brokers));
     findings.extend(or_unanswered("internal", internal_topics::check(admin).await));
+    if topics.iter().any(|it| it.topic.name == schemas_topic::NAME) {
+        findings.extend(schemas_topic::check(admin).await);
+    }
     Ok((findings, empty))
 }
 
