@@ -1,5 +1,6 @@
 """The schema registry loses no acknowledged schema and gives no id twice: with a killed leader, a paused leader, two leaders,
-and a restart after compaction. kcat reads the topic, to show that no record of an outdated leader is in it."""
+and a restart after compaction. kcat reads the topic, to show that no record of an outdated leader is in it.
+The nodes also survive extreme schemas."""
 
 import concurrent.futures
 import contextlib
@@ -66,6 +67,35 @@ def three_nodes(count: int) -> None:
             load.register(count, lambda: replace_leader(clusters.Member.pause, clusters.Member.resume))
         with checks.case("compaction and a restart change no answer"):
             compact(load, lambda: [node.kill() for node in cluster.brokers], cluster.start)
+        for (name, (kind, texts, statuses)), registry in zip(extreme_schemas().items(), itertools.cycle(load.registries)):
+            with checks.case(f"a schema with {name} gets its answer, and every node goes on"):
+                path = f"/subjects/Extreme{next(load.numbers)}/versions"
+                answers = [registry.ask("POST", path, {"schemaType": kind, "schema": text}) for text in texts]
+                checks.equal([status for status, _ in answers], statuses, f"the statuses of {answers!s:.300}")
+                for node, each in zip(cluster.brokers, load.registries):
+                    load.register_one(f"Next{next(load.numbers)}", [each])
+                    checks.true(processes.resident_megabytes(node.pid, "VmHWM") < 500, "the node never had 500 MB")
+
+
+def extreme_schemas() -> dict[str, tuple[str, list[str], list[int]]]:
+    """The type of each case, the versions of a subject, and the statuses of their registrations."""
+
+    def chain(length: int, link: Callable[[object], object], last: object) -> str:
+        links = {f"d{at}": link({"$ref": f"#/definitions/d{at + 1}"}) for at in range(length)}
+        return json.dumps({"$ref": "#/definitions/d0", "definitions": {**links, f"d{length}": last}})
+
+    ends = [{"type": "array", "items": {"$ref": "#/definitions/d0"}, "maxItems": count} for count in (2, 1)]
+    cycles = [chain(10_000, lambda it: {"type": "array", "items": it}, end) for end in ends]
+    unions = [chain(60, lambda it: {"oneOf": [it, it]}, {"type": end}) for end in ("string", "integer")]
+    long = [json.dumps({"type": "int", "note": "x" * size}) for size in (1_000_000, 1_100_000)]
+    return {
+        "a cycle of 10,000 references": ("JSON", cycles, [200, 409]),
+        "2^60 ways through oneOf": ("JSON", unions, [200, 409]),
+        "a megabyte": ("AVRO", long, [200, 422]),
+        "10,000 levels of Avro": ("AVRO", ['{"type":"array","items":' * 10_000 + '"int"' + "}" * 10_000], [422]),
+        "10,000 levels of JSON Schema": ("JSON", ['{"not":' * 10_000 + "{}" + "}" * 10_000], [422]),
+        "10,000 levels of Protobuf": ("PROTOBUF", ["message M {" * 10_000 + "}" * 10_000], [422]),
+    }
 
 
 def await_leader(asked: Registry, leader: Registry) -> None:
