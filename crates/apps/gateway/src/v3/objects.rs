@@ -4,7 +4,6 @@ use std::mem::take;
 use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
-use record_formats::json_parts::take_raw;
 use tokio::sync::OwnedSemaphorePermit;
 use web_api::{Body, Refusal};
 
@@ -25,8 +24,8 @@ impl Objects {
         Self { body, common, part: Bytes::new(), permit: None }
     }
 
-    /// The next text from `{` to its `}`, which need not be valid JSON; `None` at the end of the body.
-    pub(super) async fn next(&mut self) -> Result<Option<Bytes>, Refusal> {
+    /// What has arrived from the `{` of the next object on, up to the limit for an object; `None` at the end of the body.
+    pub(super) async fn peek(&mut self) -> Result<Option<Bytes>, Refusal> {
         self.permit = None;
         loop {
             self.part.advance(self.part.len() - without_bom(&self.part).trim_ascii_start().len());
@@ -41,15 +40,17 @@ impl Objects {
                 },
             }
         }
-        match take_raw(&mut &self.part[..]).map(str::len) {
-            Ok(length) if length <= self.common.body_bytes_max => Ok(Some(self.part.split_to(length))),
-            _ => self.collect().await.map(Some),
-        }
+        Ok(Some(self.part.slice(..self.part.len().min(self.common.body_bytes_max))))
     }
 
-    /// The slow way, for an object that is invalid or continues in later parts.
+    /// Passes an object of this length, which the caller has found at the front of [`Self::peek`].
+    pub(super) fn skip(&mut self, bytes: usize) {
+        self.part.advance(bytes);
+    }
+
+    /// The text from the `{` of [`Self::peek`] to its `}`. This slow way is for an object that is invalid or continues in later parts.
     #[io::boxed]
-    async fn collect(&mut self) -> Result<Bytes, Refusal> {
+    pub(super) async fn collect(&mut self) -> Result<Bytes, Refusal> {
         let (mut object, mut nesting) = (Vec::new(), Nesting::default());
         loop {
             let end = self.part.iter().position(|byte| nesting.ends_with(*byte));

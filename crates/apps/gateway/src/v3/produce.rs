@@ -46,8 +46,19 @@ pub(crate) async fn stream(mut call: Call) -> Answer {
 
 impl Upload for Stream {
     async fn submit_next(&mut self) -> Result<Option<Submitted>> {
-        let Some(text) = self.0.next().await? else { return Ok(None) };
-        Ok(Some(self.1.submit(&text).await))
+        let Self(objects, writer) = self;
+        let Some(arrived) = objects.peek().await? else { return Ok(None) };
+        // The parser also finds the end of the object, which saves a pass over its data.
+        let mut rest = &arrived[..];
+        let collected;
+        let record = if let Ok(record) = Record::take(&mut rest) {
+            objects.skip(arrived.len() - rest.len());
+            Ok(record)
+        } else {
+            collected = objects.collect().await?;
+            Record::take(&mut &collected[..])
+        };
+        Ok(Some(writer.submit(record).await))
     }
 
     async fn report(submitted: Submitted) -> Json {
@@ -61,7 +72,7 @@ pub(crate) async fn batch(mut call: Call) -> Answer {
     let entries = entries.map_err(|reason| Code::InvalidBatch.because(reason))?;
     let (mut writer, mut sent) = (Writer::new(&call).await, Vec::new());
     for (id, entry) in entries {
-        sent.push((object! { "id": id }, writer.submit(entry.as_bytes()).await));
+        sent.push((object! { "id": id }, writer.submit(Record::take(&mut entry.as_bytes())).await));
     }
     let (mut successes, mut failures) = (Vec::new(), Vec::new());
     for (id, submitted) in sent {
@@ -108,15 +119,15 @@ impl Writer {
         Self { user: call.user.clone(), outlet, registry, topic, time: (-1, String::new()) }
     }
 
-    async fn submit(&mut self, text: &[u8]) -> Submitted {
-        match self.send(text).await {
+    async fn submit(&mut self, record: Result<Record<'_>, String>) -> Submitted {
+        match self.send(record).await {
             Ok((delivery, known)) => Submitted { delivery: Ok(delivery), known },
             Err(error) => Submitted { delivery: Err(error), known: object! {} },
         }
     }
 
-    async fn send(&mut self, text: &[u8]) -> Result<(Delivery, Json)> {
-        let record = Record::parse(text).map_err(|reason| Code::BadRequest.because(reason))?;
+    async fn send(&mut self, record: Result<Record<'_>, String>) -> Result<(Delivery, Json)> {
+        let record = record.map_err(|reason| Code::BadRequest.because(reason))?;
         let outlet = self.outlet.as_ref().map_err(ApiError::clone)?;
         let (mut known, mut packed) = (Json::with_capacity(256).and(&self.topic), [None, None]);
         let parts = [(Part::Key, "key", &record.key), (Part::Value, "value", &record.value)];

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use record_formats::datetime;
-use record_formats::json_parts::{each_field, take_fields, take_items};
+use record_formats::json_parts::{take_fields, take_items};
 use registry_client::{Part, SchemaChoice, SchemaSource, SchemaText, SubjectStrategy, Version};
 
 use crate::fields::{take_data, take_number, take_text, unknown};
@@ -33,13 +33,16 @@ pub(super) struct Data<'a> {
 }
 
 impl<'a> Record<'a> {
-    pub(super) fn parse(text: &'a [u8]) -> Result<Self, String> {
+    /// Reads the object at the front of `rest`.
+    pub(super) fn take(rest: &mut &'a [u8]) -> Result<Self, String> {
         let mut record = Self::default();
-        each_field(text, |name, rest| record.take(name, rest).map_err(|reason| format!("{name}: {reason}")))?;
+        take_fields(rest, &mut |name, rest| {
+            record.take_field(name, rest).map_err(|reason| format!("{name}: {reason}"))
+        })?;
         Ok(record)
     }
 
-    fn take(&mut self, name: &str, rest: &mut &'a [u8]) -> Result<(), String> {
+    fn take_field(&mut self, name: &str, rest: &mut &'a [u8]) -> Result<(), String> {
         match name {
             // The id of an entry in a batch is read before the entry.
             _ if name == "id" || rest.trim_ascii_start().starts_with(b"null") => drop(take_data(rest)?),
