@@ -15,10 +15,11 @@ class Gateway(NamedTuple):
 
     port: int
     pid: int
+    scheme: str = "http"
 
     @property
     def url(self) -> str:
-        return f"http://127.0.0.1:{self.port}"
+        return f"{self.scheme}://127.0.0.1:{self.port}"
 
     def ready(self) -> "Gateway":
         processes.wait_until(lambda: processes.answers(self.port), 60, "the HTTP API listens")
@@ -33,9 +34,9 @@ class Gateway(NamedTuple):
 
 
 @contextlib.contextmanager
-def alone(*options: str) -> Iterator[Gateway]:
+def alone(*options: str, port: int | None = None) -> Iterator[Gateway]:
     """Runs `milena rest` with these options."""
-    port = processes.free_port()
+    port = port or processes.free_port()
     command = [brokers.Milena.binary(), "rest", "--listener", f"127.0.0.1:{port}", *options]
     process = processes.start(command, stdout=subprocess.DEVNULL)
     try:

@@ -1,22 +1,32 @@
 """The HTTP API with curl, kcat on the other side, npm's EventSource, a client of REST v2, and a validator of OpenAPI.
 
-The same cases run against a node, and against `milena rest` in front of Apache Kafka. Then a node dies under a stream.
+The same cases run against a node, and against `milena rest` in front of Apache Kafka. Further cases have TLS with logins, slow
+readers, and a node that dies under a stream, also under that of Chromium.
 """
 
 import base64
+import contextlib
+import http.client
 import json
+import secrets
 import subprocess
 
 from harness import processes
 from harness.checks import case, equal, titled, true
-from harness.clients import browser_packages, kcat, libraries
+from harness.clients import browser, browser_packages, kcat, libraries, wire
 from harness.nodes import brokers, clusters, gateways
 from harness.nodes.gateways import Gateway
+from harness.security import certificates
 
 MILENA_ONLY = "Kafka has no HTTP API; the suite runs `milena rest` in front of Kafka, too"
 
 EVENT_SOURCE = libraries.Node("eventsource", "4.1.1")
 V2_CLIENT = libraries.Python("rest-v2", "1.0.0")
+LISTEN = """(url) => {
+    Object.assign(window, {values: [], starts: 0, source: new EventSource(url)});
+    source.addEventListener("start", () => starts++);
+    source.onmessage = (event) => values.push(JSON.parse(event.data).value);
+}"""
 
 
 def run(world) -> None:
@@ -26,6 +36,12 @@ def run(world) -> None:
     before_kafka()
     with case("an EventSource gets each record once although its node is killed"):
         node_dies()
+    with case("Chromium continues at the next record after its node was killed"):
+        in_a_browser()
+    with case("slow readers get every record, and the server's memory stays"):
+        slow_readers()
+    with case("over TLS, a login writes and reads, and nobody else does"):
+        over_tls()
 
 
 def in_a_node() -> None:
@@ -130,3 +146,85 @@ def node_dies() -> None:
         processes.wait_until(lambda: reader.poll() is not None, 120, "all records arrive", pause=0.1)
         true(printed().count(b"start") > 1, "the stream has connected again")
         equal(sorted(line for line in printed() if line != b"start"), sorted(values), "the values")
+
+
+def in_a_browser() -> None:
+    """The page has another origin. Records are written while no HTTP API runs, which `from=latest` alone would skip."""
+    port, page_port, node = processes.free_port(), processes.free_port(), brokers.Milena()
+    origin, file = f"http://127.0.0.1:{page_port}", node.scratch / "rest.properties"
+    file.write_text(f"access.control.allow.origin={origin}\n")
+    node.overrides = serving = {"milena.rest.listener": f"127.0.0.1:{port}", "milena.rest.config": file}
+    values = [str(number) for number in range(300)]
+    write = lambda some: kcat.produce(node, "events", [value.encode() for value in some])
+    with node, browser.chromium() as chromium:
+        write(["too early"])
+        page = chromium.new_page()
+        with gateways.alone("-b", node.bootstrap, port=page_port):
+            page.goto(f"{origin}/v3/clusters")
+        until = lambda holds: processes.wait_until(lambda: page.evaluate(holds), browser.SECONDS, holds, pause=0.05)
+        page.evaluate(LISTEN, f"http://127.0.0.1:{port}/topics/events/messages?from=latest")
+        until("starts > 0")
+        write(values[:100])
+        until("values.length > 0")
+        for node.overrides, some in (({}, values[100:200]), (serving, values[200:])):
+            node.kill()
+            node.start()
+            write(some)
+        until(f"values.includes('{values[-1]}')")
+        equal(page.evaluate("values"), values, "the values")
+
+
+def slow_readers() -> None:
+    """Two readers take a tenth of the 200 MB while those are written. One reader then leaves, and the other takes the rest."""
+    steps, records = 10, 2000
+    with brokers.Milena() as node, gateways.alone("-b", node.bootstrap) as gateway, contextlib.ExitStack() as stack:
+        wire.create_topic(node.port, "t", 1, {})
+        streams, megabytes = [], []
+        for _ in range(2):
+            connection = stack.enter_context(contextlib.closing(http.client.HTTPConnection("127.0.0.1", gateway.port, 120)))
+            connection.request("GET", "/topics/t/messages", headers={"Accept": "text/event-stream"})
+            lines = connection.getresponse()
+            streams.append(enumerate(json.loads(line[5:])["offset"] for line in lines if line.startswith(b'data: {"topic"')))
+
+        def read(count: int) -> None:
+            for stream in streams * count:
+                expected, offset = next(stream)
+                equal(offset, expected, "the next offset")
+            megabytes.append(processes.resident_megabytes(gateway.pid, "RssAnon"))
+
+        for _ in range(steps):
+            kcat.produce(node, "t", [b"x" * 10_000] * records)
+            read(records // 10)
+        streams.pop()
+        connection.close()
+        for _ in range(steps - 1):
+            read(records)
+        true(max(megabytes) < megabytes[0] + 40, f"the memory in MB after each step: {megabytes}")
+
+
+def over_tls() -> None:
+    node, password, users = brokers.Milena(), secrets.token_hex(), f"127.0.0.1:{processes.free_port()}"
+    signer, module = certificates.Authority(node.scratch), "org.apache.kafka.common.security.plain.PlainLoginModule required"
+    listeners, port = f"PLAINTEXT://{node.bootstrap},SASL_PLAINTEXT://{users}", processes.free_port()
+    own = {"listeners": f"https://127.0.0.1:{port}", "ssl.keystore.type": "PEM", "ssl.keystore.location": signer.identity("rest")}
+    (node.scratch / "own").write_text("".join(f"{key}={value}\n" for key, value in own.items()))
+    node.overrides = {
+        "listeners": f"{listeners},CONTROLLER://127.0.0.1:0",
+        "advertised.listeners": listeners,
+        "sasl.enabled.mechanisms": "PLAIN",
+        "listener.name.sasl_plaintext.plain.sasl.jaas.config": f'{module} user_ann="{password}";',
+        "milena.rest.listener": f"127.0.0.1:{port}",
+        "milena.rest.config": node.scratch / "own",
+    }
+    trust, ann, path = ("--cacert", str(signer.certificate)), ("-u", f"ann:{password}"), "/topics/t/messages"
+    values = [f"{number:0100}" for number in range(10_000)]
+    with node:
+        gateway = Gateway(port, node.pid, "https").ready()
+        for options, status in (((*trust, "-u", "ann:wrong"), b"401"), (trust, b"401"), (ann, b"000")):
+            command = ["curl", "-s", "--noproxy", "*", "-w", "%{http_code}", "-d", "refused", *options, gateway.url + path]
+            equal(processes.finish(command).stdout[-3:], status, "the status with a wrong login, with none, or without trust")
+        gateway.curl(f"{path}?lines=values", *trust, *ann, body="\n".join(values).encode())
+        equal([value.decode() for value in kcat.consume(node, "t")], values, "what kcat reads")
+        equal([record["value"] for record in gateway.curl(path, *trust, *ann)[:-1]], values, "what curl reads")
+        link = gateway.curl("/v3/clusters", *trust, *ann)[0]["metadata"]["self"]
+        true(link.startswith("https://"), f"the scheme of {link}")
