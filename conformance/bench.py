@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Milena beside Apache Kafka on one machine in one run, and prints a table in Markdown.
 
-    bench.py [--megabytes N] [--only milena|oracle] [MEASUREMENT ...]
+    bench.py [--megabytes N] [--schemas N] [--only milena|oracle] [MEASUREMENT ...]
 
 A figure of CPU time for some work is that of the cheapest round. Rounds end after three in a row that are not 10 % cheaper than
 those before, because a JVM compiles its bytecode for a long time. Both brokers are measured in this way. If 20 rounds are not
@@ -63,8 +63,14 @@ metrics     the share of metrics in the instructions of Milena's process while k
 console     the console of a node (harness/costs/console_costs.py): its memory while nobody looks; the time of its first page
             and of its list of topics with 10,000 topics and 1,000 groups; the speed of a search for a text; and the 99th
             percentile of a client's waits while somebody looks, divided by the one while nobody does
-http        the HTTP API (harness/costs/http_costs.py): the CPU time of writing records of 1 KB, divided by that of
-            `milena produce`; the memory of an idle event stream
+http        the HTTP API (harness/costs/http_costs.py): the CPU time of writing records of 1 KB, letters and JSON, beside that
+            of `milena produce`, in alternating rounds of N/10 megabytes; the memory of an idle event stream
+registry    the schema registry beside a warm Apicurio, in a table of its own (harness/costs/registry_costs.py): the CPU time of
+            a GET by id and of registering a known schema, and the memory, with 10,000 schemas (--schemas N: so many); Milena's
+            start with ten times as many
+services    CPU and memory of an idle node, with and without the schema registry and the HTTP API
+validation  CPU-seconds for a gigabyte that kcat produces to topics with and without confluent.value.schema.validation: records
+            of 100 B and 1 KB, plain and with lz4, in alternating rounds of N/10 megabytes (harness/costs/validation_costs.py)
 clients     Milena's client library beside librdkafka: CPU-seconds (user and system) of a program that produces or consumes,
             for a gigabyte, and megabytes per second; in a table per broker (harness/costs/client_load.py)
 """
@@ -78,7 +84,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from harness import checks, processes
 from harness.clients import kcat, wire
@@ -95,19 +101,34 @@ from harness.costs import (
     metrics_costs,
     move_costs,
     queue_costs,
+    registry_costs,
     rounds,
     security_costs,
     slopes,
     throughput,
     tier_costs,
     tls_floor,
+    validation_costs,
 )
 from harness.nodes import brokers, kafka
 
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
     *("cluster", "idle", "many", "moves", "tiers", "queues", "librdkafka", "cold", "crowded", "scaling"),
-    *("failover", "synced", "acls", "silent", "quota", "metrics", "console", "http", "clients"),
+    *(
+        "failover",
+        "synced",
+        "acls",
+        "silent",
+        "quota",
+        "metrics",
+        "console",
+        "http",
+        "registry",
+        "services",
+        "validation",
+        "clients",
+    ),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
 SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb in throughput.VERBS for kind in throughput.KINDS}
@@ -203,7 +224,19 @@ def console(kind: type[brokers.Node], _: int) -> Iterator[console_costs.Figure]:
 def http(kind: type[brokers.Node], megabytes: int) -> Iterator[http_costs.Figure]:
     """What the HTTP API costs."""
     if kind is brokers.Milena:
-        yield from http_costs.measured(megabytes)
+        yield from http_costs.measured(megabytes / 10)
+
+
+def services(kind: type[brokers.Node], _: int) -> Iterator[throughput.Figure]:
+    """What the schema registry and the HTTP API cost while nobody uses them."""
+    if kind is brokers.Milena:
+        yield from registry_costs.idle()
+
+
+def validation(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.Figure]:
+    """What the check of schema ids costs."""
+    if kind is brokers.Milena:
+        yield from validation_costs.measured(megabytes / 10)
 
 
 def cluster(kind, megabytes):
@@ -444,6 +477,18 @@ def clients(name, megabytes):
     table(rows, client_load.LIBRARIES)
 
 
+def registry(kinds: Iterable[str], schemas: int) -> None:
+    """Kafka has no schema registry, so Apicurio takes its place."""
+    registries = {"milena": ("milena", registry_costs.of_milena), "oracle": ("apicurio", registry_costs.of_apicurio)}
+    chosen = dict(registries[kind] for kind in kinds)
+    rows: dict[str, tuple[str, dict[str, float]]] = {}
+    for name, measured in chosen.items():
+        for title, figure, unit in measured(schemas):
+            print(f"{name}: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
+            rows.setdefault(title, (unit, {}))[1][name] = figure
+    table(rows, [*chosen])
+
+
 def table(rows, names):
     """Measured figures side by side, with the ratio of the first to the second."""
     print(f"\n| measured | {' | '.join(names)} |{' ratio |' if len(names) == 2 else ''}")
@@ -470,6 +515,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--megabytes", type=int, default=1000)
     parser.add_argument("--kills", type=int, default=failovers.kills)
+    parser.add_argument("--schemas", type=int, default=registry_costs.SCHEMAS)
     parser.add_argument("--only", choices=sorted(brokers.KINDS))
     parser.add_argument("measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join([*MEASUREMENTS, *SINGLE])}")
     options = parser.parse_args()
@@ -481,6 +527,9 @@ def main():
     brokers.Oracle.jvm = ["-Xmx1G", "-Xms1G", "-XX:+UseG1GC"]
     rows: dict[str, tuple[str, dict[str, float]]] = {}
     for measurement in options.measurements or MEASUREMENTS:
+        if measurement == "registry":
+            registry(names, options.schemas)
+            continue
         for name in names:
             if measurement == "clients":
                 clients(name, options.megabytes)

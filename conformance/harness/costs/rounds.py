@@ -2,7 +2,7 @@
 
 import math
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 ROUNDS_MAX = 20
 # So many rounds in a row that are hardly cheaper than the cheapest one are the last ones.
@@ -30,3 +30,15 @@ def cheapest(what: str, cost: Callable[[int], float], rounds_max: int = ROUNDS_M
             return best
     unsteady.append(f"{what}: still becoming cheaper after {rounds_max} rounds")
     return best
+
+
+def in_turns(costs: Mapping[str, Callable[[], float]], count: int) -> dict[str, list[float]]:
+    """The costs of several kinds of work in `count` rounds, after one that does not count.
+
+    Every other round has the reverse order, so that a machine whose speed drifts favours no kind.
+    """
+    found: dict[str, list[float]] = {name: [] for name in costs}
+    for number in range(count + 1):
+        for name in list(costs)[:: -1 if number % 2 else 1]:
+            found[name].append(costs[name]())
+    return {name: figures[1:] for name, figures in found.items()}
