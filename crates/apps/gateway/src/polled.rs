@@ -12,7 +12,7 @@ use types::{Offset, TopicPartition};
 use crate::error::{Code, Result};
 
 /// About this much is copied at one time. A compressed poll can hold far more.
-const COPIED_BYTES_MAX: usize = 1 << 20;
+pub(crate) const COPIED_BYTES_MAX: usize = 1 << 20;
 
 type Header = (Vec<u8>, Option<Vec<u8>>);
 
@@ -27,11 +27,11 @@ pub(crate) struct Polled {
 }
 
 impl Polled {
-    /// Copies the first records, and moves the position of `records` past them. The result is empty if none are left.
+    /// Copies records until they have `bytes_max`, and moves the position of `records` past them. The result is empty if none are left.
     ///
     /// # Errors
     /// If the first record cannot be read. A later one fails the next call.
-    pub(crate) fn take_first(records: &mut PartitionRecords) -> Result<Vec<Self>> {
+    pub(crate) fn take_first(records: &mut PartitionRecords, bytes_max: usize) -> Result<Vec<Self>> {
         let (mut copies, mut bytes) = (Vec::<Self>::new(), 0);
         if records.position >= records.next_position {
             return Ok(copies);
@@ -56,7 +56,7 @@ impl Polled {
             bytes +=
                 size_of::<Self>() + copy.data_bytes() + copy.headers.iter().map(of_header).sum::<usize>();
             copies.push(copy);
-            if bytes < COPIED_BYTES_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(None) }
+            if bytes < bytes_max { ControlFlow::Continue(()) } else { ControlFlow::Break(None) }
         });
         records.position = match (visited, copies.last()) {
             (Err(_) | Ok(ControlFlow::Break(_)), Some(last)) => last.offset.plus(1),

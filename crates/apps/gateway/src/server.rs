@@ -61,6 +61,8 @@ pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), Str
         body_bytes_max: http.limits.body_bytes_max,
         consumers: Arc::new(Semaphore::new(settings.consumers_max)),
         fetchers: Arc::new(Semaphore::new(settings.fetchers_max)),
+        tails: Arc::new(Semaphore::new(settings.tails_max)),
+        tail_bytes: Arc::new(Semaphore::new(settings.tail_bytes_max)),
         streams_max: http.limits.streams_max,
         unfinished_bytes: Arc::new(Semaphore::new(http.limits.in_flight_bytes_max)),
         cluster_id: Default::default(),

@@ -25,6 +25,10 @@ pub(crate) struct Common {
     pub(crate) consumers: Arc<Semaphore>,
     /// A permit for each reader that has a consumer of its own.
     pub(crate) fetchers: Arc<Semaphore>,
+    /// A permit for each consumer that readers share.
+    pub(crate) tails: Arc<Semaphore>,
+    /// A permit for each byte that a shared consumer has fetched, and that one of its readers still needs.
+    pub(crate) tail_bytes: Arc<Semaphore>,
     pub(crate) streams_max: usize,
     /// A permit for each byte of a v3 record that has not arrived completely.
     pub(crate) unfinished_bytes: Arc<Semaphore>,

@@ -102,7 +102,7 @@ impl Reader {
     async fn write(&mut self, mut records: PartitionRecords, output: &mut Output) -> Result<()> {
         let index = records.partition.partition;
         while records.position < records.next_position {
-            for record in Polled::take_first(&mut records)? {
+            for record in Polled::take_first(&mut records, self.source.copied_bytes_max())? {
                 let json = output.json(&record).await?;
                 self.cursor.next.insert(index, record.offset.plus(1));
                 output.record(&json, Some(&self.cursor)).await?;

@@ -11,6 +11,7 @@ use super::cursor::Cursor;
 use super::fetcher::{Fetched, Fetcher};
 use super::tail::{Subscription, Tails};
 use super::turns::{Share, Turn};
+use crate::polled::COPIED_BYTES_MAX;
 use crate::user::User;
 
 #[derive(Default)]
@@ -23,6 +24,11 @@ pub(super) enum Source {
 }
 
 impl Source {
+    /// How much of a poll the reader may copy at one time. The readers of tails need no turn, so thousands can hold copies.
+    pub(super) fn copied_bytes_max(&self) -> usize {
+        if matches!(self, Self::Tail(_)) { COPIED_BYTES_MAX / 8 } else { COPIED_BYTES_MAX }
+    }
+
     /// Waits for what follows the cursor, which is never `Quiet`. The future can be dropped without losing records.
     pub(super) async fn next(
         &mut self,
@@ -57,16 +63,16 @@ impl Source {
                     Fetched::Quiet => {}
                     fetched => return fetched,
                 },
-                Self::Tail(tail) => match tail.recv().await.map(Arc::unwrap_or_clone) {
+                Self::Tail(tail) => match tail.next().await {
                     // The tail can be behind a reader that has just joined.
-                    Ok(Fetched::Records(mut records)) => {
+                    Some(Fetched::Records(mut records)) => {
                         records.position = records.position.max(cursor.next[&records.partition.partition]);
                         if records.position < records.next_position {
                             return Fetched::Records(records);
                         }
                     }
-                    Ok(fetched) => return fetched,
-                    Err(_) => *self = Self::Undecided,
+                    Some(fetched) => return fetched,
+                    None => *self = Self::Undecided,
                 },
             }
         }

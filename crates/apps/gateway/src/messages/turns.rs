@@ -1,4 +1,4 @@
-//! What readers may take of the server: streams, and turns with a fetcher of their own, which costs megabytes and connections.
+//! What readers may take of the server: streams, tails, and turns with a fetcher of their own, which costs megabytes and connections.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,9 +15,16 @@ const TURN_TIME: Duration = Duration::from_secs(5);
 /// The part of the server's limits that one login can use.
 pub(super) struct Share {
     streams: Arc<Semaphore>,
-    /// The turns of the login, and those of the server. In this order, a login that waits for its own turns holds up no other.
-    turns: [Arc<Semaphore>; 2],
+    turns: Limit,
+    pub(super) tails: Limit,
+    pub(super) tail_bytes: Limit,
 }
+
+/// The permits of the login, and those of the server. In this order, a login that waits for its own permits holds up no other.
+pub(super) struct Limit([Arc<Semaphore>; 2]);
+
+/// What was taken of a [`Limit`].
+pub(super) type Permits = [OwnedSemaphorePermit; 2];
 
 /// The right to have a fetcher.
 pub(super) struct Turn {
@@ -28,9 +35,12 @@ pub(super) struct Turn {
 impl Share {
     pub(super) fn of(user: &User) -> Arc<Self> {
         let part = |max| Arc::new(Semaphore::new(user.share_of(max).min(Semaphore::MAX_PERMITS)));
+        let limit = |max, of_server: &Arc<Semaphore>| Limit([part(max), of_server.clone()]);
         user.own(|| Self {
             streams: part(user.common.streams_max),
-            turns: [part(user.settings().fetchers_max), user.common.fetchers.clone()],
+            turns: limit(user.settings().fetchers_max, &user.common.fetchers),
+            tails: limit(user.settings().tails_max, &user.common.tails),
+            tail_bytes: limit(user.settings().tail_bytes_max, &user.common.tail_bytes),
         })
     }
 
@@ -42,10 +52,18 @@ impl Share {
     #[io::boxed]
     pub(super) async fn turn(&self) -> Turn {
         let mut permits = Vec::new();
-        for turns in &self.turns {
+        for turns in &self.turns.0 {
             permits.push(turns.clone().acquire_owned().await.expect("nobody closes the semaphore"));
         }
         Turn { permits, began: Instant::now() }
+    }
+}
+
+impl Limit {
+    /// `None` if the login or the server has less than `amount` left.
+    pub(super) fn take(&self, amount: usize) -> Option<Permits> {
+        let take = |of: &Arc<Semaphore>| of.clone().try_acquire_many_owned(amount.try_into().ok()?).ok();
+        Some([take(&self.0[0])?, take(&self.0[1])?])
     }
 }
 
@@ -59,11 +77,27 @@ impl Turn {
 mod tests {
     use super::*;
 
+    #[test]
+    fn an_amount_that_the_server_refuses_costs_the_login_nothing() {
+        let all = Arc::new(Semaphore::new(6));
+        let [ann, bob] = [(); 2].map(|()| Limit([Arc::new(Semaphore::new(4)), all.clone()]));
+        let taken = ann.take(4).unwrap();
+        assert!(ann.take(1).is_none() && bob.take(3).is_none());
+        drop(taken);
+        assert!(bob.take(4).is_some());
+    }
+
     #[tokio::test]
     async fn turns_are_limited_for_each_login_and_for_all_and_end_only_if_none_is_free() {
         let permits = |count| Arc::new(Semaphore::new(count));
         let all = permits(3);
-        let [ann, bob] = [(); 2].map(|()| Share { streams: permits(0), turns: [permits(2), all.clone()] });
+        let limit = || Limit([permits(2), all.clone()]);
+        let [ann, bob] = [(); 2].map(|()| Share {
+            streams: permits(0),
+            turns: limit(),
+            tails: limit(),
+            tail_bytes: limit(),
+        });
         let waits = async |share: &Share| tokio::time::timeout(Duration::ZERO, share.turn()).await.is_err();
         let first = ann.turn().await;
         assert!(!first.is_over(first.began + TURN_TIME));

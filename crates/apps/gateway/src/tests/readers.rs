@@ -20,20 +20,26 @@ impl ConsumerInterceptor for Polls {
     }
 }
 
-#[tokio::test]
-async fn readers_of_a_topic_that_is_never_quiet_come_to_share_one_consumer() {
-    let (node, polls, mut settings) =
-        (node().start().unwrap(), Polls::default(), Settings::read(&[]).unwrap());
+/// A server with the topic `t` of two partitions.
+async fn counting(node: &embedded::Milena, file: &[(&str, &str)]) -> (Server, Polls) {
+    let (polls, mut settings) = (Polls::default(), Settings::read(file).unwrap());
     settings.consumer = settings.consumer.interceptor(polls.clone());
     let client = node.client("test");
     let server = Server::with_settings(
-        &node,
+        node,
         Logins::shared(client.config().clone()),
         Admin::new(client),
         settings,
         &[],
     );
     server.create("t", 2).await;
+    (server, polls)
+}
+
+#[tokio::test]
+async fn readers_of_a_topic_that_is_never_quiet_come_to_share_one_consumer() {
+    let node = node().start().unwrap();
+    let (server, polls) = counting(&node, &[]).await;
     let mut streams = Vec::new();
     for _ in 0..8 {
         streams.push(server.open("GET /topics/t/messages?wait=forever", Some(b"")).await);
@@ -48,6 +54,36 @@ async fn readers_of_a_topic_that_is_never_quiet_come_to_share_one_consumer() {
         }
     }
     panic!("each record is still fetched several times");
+}
+
+#[tokio::test]
+async fn readers_beyond_the_limits_of_shared_consumers_fetch_alone_and_miss_nothing() {
+    let node = node().start().unwrap();
+    let limits = [("milena.shared.fetchers.max", "1"), ("milena.shared.bytes.max", "1000")];
+    let (server, polls) = counting(&node, &limits).await;
+    let (mut streams, mut offset) = (Vec::new(), 0);
+    // Two pairs of readers, which would have a shared consumer each.
+    for partitions in ["0", "0,1", "0", "0,1"] {
+        streams.push(
+            server
+                .open(&format!("GET /topics/t/messages?wait=forever&partition={partitions}"), Some(b""))
+                .await,
+        );
+    }
+    let mut fetches_of = async |value: &str| {
+        server.play(&format!("POST /topics/t/messages?partition=0 < {value} => 200")).await;
+        for stream in &mut streams {
+            assert_eq!(stream.next().await.unwrap()["offset"], offset);
+        }
+        offset += 1;
+        assert!(offset < 10_000, "no readers share a consumer");
+        polls.0.swap(0, Ordering::SeqCst)
+    };
+    while fetches_of("a").await > 3 {}
+    for _ in 0..50 {
+        assert!(fetches_of("a").await >= 3);
+    }
+    assert!(fetches_of(&"a".repeat(1000)).await > 3);
 }
 
 #[tokio::test(flavor = "multi_thread")]

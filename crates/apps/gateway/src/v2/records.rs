@@ -14,7 +14,7 @@ use crate::call::{Answer, Call, JSON, V2_JSON};
 use crate::error::{Code, Result};
 use crate::format::Format;
 use crate::json::{Json, object};
-use crate::polled::Polled;
+use crate::polled::{COPIED_BYTES_MAX, Polled};
 use crate::registry;
 
 /// An answer while it grows.
@@ -98,7 +98,7 @@ impl Poll<'_> {
     /// Adds the records that fit, and moves `next` past them. The first record always fits, or the instance would never get past it.
     async fn add(&mut self, records: &mut PartitionRecords, next: &mut Offset) -> Result<()> {
         while *next < records.next_position {
-            for record in Polled::take_first(records)? {
+            for record in Polled::take_first(records, COPIED_BYTES_MAX)? {
                 self.data_bytes += record.data_bytes();
                 if !self.records.is_empty() && (self.data_bytes > self.data_bytes_max || self.bytes_left == 0)
                 {

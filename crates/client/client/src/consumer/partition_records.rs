@@ -61,6 +61,11 @@ impl SharedCursor {
 }
 
 impl PartitionRecords {
+    /// The size of the batches that hold the records, as the broker has sent them.
+    pub fn batch_bytes(&self) -> usize {
+        self.batches.len()
+    }
+
     /// Calls `visit` with each record in order, until it returns `Break`. Records of aborted transactions are
     /// skipped with `read_committed`.
     ///
