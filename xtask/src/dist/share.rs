@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 28] = [
+const PAGES: [&str; 29] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -35,6 +35,7 @@ const PAGES: [&str; 28] = [
     "recovery.md",
     "schema-commands.md",
     "schema-data.md",
+    "schema-validation.md",
     "schemas.md",
     "security.md",
     "settings.md",

@@ -53,7 +53,12 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
         "the table of all keys has the type of its rows",
     ),
     ("config", "node_listeners", &["roles"], "which listeners a node needs depends on its roles"),
-    ("config", "topic_key", &["topic_keys"], "the table of topic keys has the type of its rows"),
+    (
+        "config",
+        "topic_key",
+        &["schema_validation", "topic_keys"],
+        "the tables of topic keys have the type of their rows",
+    ),
     (
         "config",
         "topic_layers",

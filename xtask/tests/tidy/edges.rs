@@ -32,7 +32,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("quota", 2, &["types"]),
     ("cel-filter", 2, &["types"]),
     ("schemas", 2, &["types"]),
-    ("registry", 2, &["types", "schemas"]),
+    ("registry", 2, &["types", "config", "schemas"]),
     ("telemetry", 2, &["types", "config", "security"]),
     ("tiering", 2, &["types", "protocol", "config", "replication"]),
     ("boxed", 3, &[]),
@@ -84,6 +84,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "share-coordinator",
             "transaction-coordinator",
             "tiering",
+            "registry",
             "io",
             "net",
             "storage",
@@ -242,7 +243,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     (
         "registry-service",
         7,
-        &["types", "schemas", "registry", "io", "net", "web", "web-api", "client", "connection"],
+        &["types", "metrics", "schemas", "registry", "io", "net", "web", "web-api", "client", "connection"],
     ),
     (
         "command-line",

@@ -34,4 +34,6 @@ pub use record_framing::{decode_fields, decode_record, encode_record};
 pub use release_levels::{
     ELIGIBLE_LEADER_REPLICAS, FEATURE_DEPENDENCIES, feature_dependencies, release_levels,
 };
-pub use supported_features::{NO_REMOTE_STORAGE, supported_features};
+pub use supported_features::{
+    NO_REMOTE_STORAGE, SCHEMA_VALIDATION, brokers_without_schema_validation, supported_features,
+};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use types::ColdCollect;
 
-use crate::VersionRange;
+use crate::{MetadataImage, VersionRange};
 
 /// By feature.
 const SUPPORTED: &[(&str, VersionRange)] = &[
@@ -25,3 +25,13 @@ pub fn supported_features() -> BTreeMap<String, VersionRange> {
 /// The feature by which a broker's registration says that the broker has no remote storage. Its only level is 0, which every controller
 /// accepts and stores. It marks the lack, because the registrations of Apache Kafka's brokers say nothing in either case.
 pub const NO_REMOTE_STORAGE: &str = "milena.no.remote.storage";
+
+/// The feature by which a broker's registration says that the broker can validate schema ids. Its only level is 0, too.
+pub const SCHEMA_VALIDATION: &str = "milena.schema.validation";
+
+/// The ids of the registered brokers that lack [`SCHEMA_VALIDATION`], as a list for messages; `None` if there are none.
+pub fn brokers_without_schema_validation(image: &MetadataImage) -> Option<String> {
+    let lacking = image.cluster.brokers().filter(|it| !it.supported_features.contains_key(SCHEMA_VALIDATION));
+    let ids: Vec<_> = lacking.map(|broker| broker.id.to_string()).collect();
+    (!ids.is_empty()).then(|| ids.join(", "))
+}

@@ -17,6 +17,7 @@ mod json;
 pub mod leader;
 mod queries;
 mod state;
+pub mod validation;
 
 #[cfg(test)]
 mod tests;

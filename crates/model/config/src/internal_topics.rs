@@ -5,6 +5,7 @@
 
 use types::REMOTE_LOG_METADATA_TOPIC;
 
+use crate::schema_validation::SchemaValidation;
 use crate::topic_key::{TopicKey, shown};
 
 /// The topics in which brokers keep their own state.
@@ -61,6 +62,8 @@ const RULES: &[InternalRule] = &[
     rule(&INTERNAL_TOPICS, "internal.segment.bytes", Allowed::AtLeast, "1048576", REFUSED),
     rule(&INTERNAL_TOPICS, "message.timestamp.before.max.ms", Allowed::AtLeast, "3600000", REFUSED),
     rule(&INTERNAL_TOPICS, "message.timestamp.after.max.ms", Allowed::AtLeast, "3600000", REFUSED),
+    rule(&INTERNAL_TOPICS, SchemaValidation::OF_KEYS, Allowed::Same, "false", REFUSED),
+    rule(&INTERNAL_TOPICS, SchemaValidation::OF_VALUES, Allowed::Same, "false", REFUSED),
 ];
 
 impl InternalRule {

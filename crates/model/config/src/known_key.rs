@@ -76,7 +76,7 @@ impl KnownKey {
             key: *key,
             doc: key.doc().unwrap_or_default(),
         });
-        let of_topics = TopicKey::all().iter();
+        let of_topics = TopicKey::accepted();
         let of_groups = GroupKey::all().iter();
         let of_metrics = ClientMetricsKey::all().iter();
         of_brokers

@@ -24,7 +24,10 @@ fn every_key_of_kafka_is_there() {
         (BROKER.lines().count(), count(KeyFamily::Broker)),
         (379, 379 + ONLY_ALTERED + OF_AUTHORIZER.len())
     );
-    assert_eq!((TOPIC.lines().count(), count(KeyFamily::Topic)), (38, 38));
+    assert_eq!(
+        (TOPIC.lines().count(), count(KeyFamily::Topic)),
+        (38, 38 + crate::schema_validation::KEYS.len())
+    );
     assert_eq!(
         (GROUP.lines().count(), count(KeyFamily::Group), count(KeyFamily::ClientMetrics)),
         (30, 27, 3)

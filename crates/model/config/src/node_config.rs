@@ -103,6 +103,8 @@ pub struct NodeConfig {
     pub monitoring: MonitoringConfig,
     /// The console of this node.
     pub console: ConsoleConfig,
+    /// `milena.schema.validation.topic`.
+    pub schemas_topic: String,
     /// The schema registry of this node.
     pub registry: HttpServiceConfig,
     /// The HTTP API of this node.
@@ -372,6 +374,7 @@ impl NodeConfig {
             tiering: tiering(&values, &properties)?,
             monitoring: monitoring(&values)?,
             console: console(&values)?,
+            schemas_topic: values.text("milena.schema.validation.topic").unwrap_or_default(),
             registry: http_service(&values, "milena.registry")?,
             rest: http_service(&values, "milena.rest")?,
             properties,

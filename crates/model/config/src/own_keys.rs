@@ -56,6 +56,8 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("Further host names under which clients reach the HTTP API, or * for any. Without logins, requests for unknown names are refused, so that web pages cannot reach the HTTP API under a name of their own."),
     implemented("milena.rest.listener", Text, None, Any)
         .meaning("Where the node serves the HTTP API: host:port, or :port for every interface. If not set, the HTTP API runs only with milena start --rest, at the address in the file of milena.rest.config, or else at 127.0.0.1:8082."),
+    implemented("milena.schema.validation.topic", Text, Some("_schemas"), Any)
+        .meaning("The topic of the schema registry (its kafkastore.topic), in which the broker looks up ids for topics with confluent.key.schema.validation or confluent.value.schema.validation."),
     implemented("milena.tiering.price.download", Double, Some("0"), PRICE).with(&[Dynamic])
         .meaning("What it costs to read a GiB from remote storage."),
     implemented("milena.tiering.price.reads", Double, Some("0.0004"), PRICE).with(&[Dynamic])

@@ -3,6 +3,7 @@
 use types::TimestampType;
 
 use crate::replication_throttles::ThrottledReplicas;
+use crate::schema_validation::SchemaValidation;
 
 /// What happens to old records (`cleanup.policy`). Both may be set; neither means: keep forever (KIP-1161).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,6 +77,8 @@ pub struct TopicConfig {
     pub retention_bytes: i64,
     /// −1: no bound.
     pub retention_ms: i64,
+    /// The four keys `confluent.…`.
+    pub schema_validation: SchemaValidation,
     pub segment_bytes: i32,
     pub segment_index_bytes: i32,
     pub segment_jitter_ms: i64,
@@ -151,6 +154,7 @@ impl Default for TopicConfig {
             remote_storage_enable: false,
             retention_bytes: -1,
             retention_ms: 604_800_000,
+            schema_validation: SchemaValidation::default(),
             segment_bytes: 1_073_741_824,
             segment_index_bytes: 10_485_760,
             segment_jitter_ms: 0,

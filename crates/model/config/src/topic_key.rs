@@ -7,7 +7,7 @@ use types::ColdCollect;
 
 use crate::node_error::ConfigError;
 use crate::node_key::{KeyType, NodeKey, Support, Valid, Value};
-use crate::topic_keys;
+use crate::{schema_validation, topic_keys};
 
 /// How a broker key's value becomes the topic key's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub struct BrokerSynonym {
     pub unit: Unit,
 }
 
-/// A topic key of Apache Kafka 4.4.0.
+/// A topic key.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct TopicKey {
     /// Name, type, default and valid values.
@@ -45,15 +45,20 @@ pub struct TopicKey {
 }
 
 impl TopicKey {
-    /// Every key, by name.
+    /// Every key of Apache Kafka 4.4.0, by name.
     pub fn all() -> &'static [TopicKey] {
         topic_keys::KEYS
     }
 
-    /// The key of this name.
+    /// Kafka's keys, and then those that only Milena has.
+    pub(crate) fn accepted() -> impl Iterator<Item = &'static TopicKey> {
+        Self::all().iter().chain(schema_validation::KEYS)
+    }
+
+    /// The key of this name, also if Kafka does not have it.
     pub fn find(name: &str) -> Option<&'static TopicKey> {
         static BY_NAME: LazyLock<BTreeMap<&str, &TopicKey>> =
-            LazyLock::new(|| TopicKey::all().iter().map(|key| (key.name(), key)).cold_collect());
+            LazyLock::new(|| TopicKey::accepted().map(|key| (key.name(), key)).cold_collect());
         BY_NAME.get(name).copied()
     }
 
@@ -65,6 +70,12 @@ impl TopicKey {
     /// The key with another answer to what Milena does with it.
     pub(crate) const fn but(mut self, support: Support) -> Self {
         self.key.support = support;
+        self
+    }
+
+    /// The key, hidden from topics that do not set it.
+    pub(crate) const fn internal(mut self) -> Self {
+        self.is_internal = true;
         self
     }
 
@@ -128,29 +139,9 @@ pub(crate) fn shown(value: &Value) -> String {
     match value {
         Value::Boolean(value) => value.to_string(),
         Value::Number(value) => value.to_string(),
-        Value::Double(value) => shown_double(*value),
+        Value::Double(value) => types::java_numbers::double_text(*value),
         Value::Text(value) => value.clone(),
         Value::List(entries) => entries.join(","),
-    }
-}
-
-/// A double as Java writes it: with at least one digit after the point, and an exponent where it is large or small.
-fn shown_double(value: f64) -> String {
-    let with_point = |text: String| if text.contains('.') { text } else { format!("{text}.0") };
-    if !value.is_finite() {
-        return match value {
-            f64::INFINITY => "Infinity".to_owned(),
-            f64::NEG_INFINITY => "-Infinity".to_owned(),
-            _ => "NaN".to_owned(),
-        };
-    }
-    if value == 0.0 || (1e-3..1e7).contains(&value.abs()) {
-        return with_point(value.to_string());
-    }
-    let scientific = format!("{value:e}");
-    match scientific.split_once('e') {
-        Some((digits, exponent)) => format!("{}E{exponent}", with_point(digits.to_owned())),
-        None => scientific,
     }
 }
 
@@ -169,26 +160,3 @@ pub(crate) const fn topic_key(
 
 /// A topic's own settings, as they were set.
 pub type TopicOverrides = BTreeMap<String, String>;
-
-#[cfg(test)]
-mod tests {
-    use super::shown_double;
-
-    #[test]
-    fn doubles_are_written_as_java_writes_them() {
-        for (value, text) in [
-            (0.0, "0.0"),
-            (0.5, "0.5"),
-            (1.0, "1.0"),
-            (9_999_999.0, "9999999.0"),
-            (1e7, "1.0E7"),
-            (0.001, "0.001"),
-            (0.000_12, "1.2E-4"),
-            (f64::MAX, "1.7976931348623157E308"),
-            (-2.5e10, "-2.5E10"),
-            (f64::INFINITY, "Infinity"),
-        ] {
-            assert_eq!(shown_double(value), text);
-        }
-    }
-}

@@ -10,6 +10,7 @@ use crate::node_error::ConfigError;
 use crate::node_key::{KeyType, Value};
 use crate::properties::Properties;
 use crate::replication_throttles::ThrottledReplicas;
+use crate::schema_validation::SchemaValidation;
 use crate::tiering_config;
 use crate::topic_key::{TopicKey, TopicOverrides, shown};
 use crate::topic_keys::{FOLLOWER_THROTTLED, LEADER_THROTTLED};
@@ -158,6 +159,7 @@ impl<'a> TopicLayers<'a> {
             remote_storage_enable,
             retention_bytes: long("retention.bytes"),
             retention_ms: long("retention.ms"),
+            schema_validation: SchemaValidation::read(&text),
             segment_bytes: match value("internal.segment.bytes") {
                 Some(Value::Number(_)) => int("internal.segment.bytes"),
                 _ => int("segment.bytes"),
@@ -194,7 +196,7 @@ impl<'a> TopicLayers<'a> {
     /// Those of [`Self::entries`] that have one of these names; all if `names` is empty.
     pub fn entries_named(&self, names: &[String], overrides: &TopicOverrides) -> Vec<ConfigEntry> {
         let is_named = |key: &&TopicKey| names.is_empty() || names.iter().any(|name| name == key.name());
-        let listed = TopicKey::all().iter().filter(is_named);
+        let listed = TopicKey::accepted().filter(is_named);
         let listed = listed.filter(|key| !key.is_internal || overrides.contains_key(key.name()));
         listed.map(|key| self.entry(key, overrides)).collect()
     }
@@ -262,7 +264,7 @@ impl<'a> TopicLayers<'a> {
         for (name, text) in overrides {
             let key = TopicKey::find(name).ok_or_else(|| TopicConfigError::UnknownKey {
                 name: name.clone(),
-                nearest: nearest(name, TopicKey::all().iter().map(TopicKey::name)),
+                nearest: nearest(name, TopicKey::accepted().map(TopicKey::name)),
             })?;
             key.parse(text)?;
         }

@@ -28,7 +28,7 @@ pub use rejected::{REJECTED_MAX, RejectedRecord, RejectedRecords, Rejection, Rej
 
 use crate::{
     Attributes, BatchBuilder, BatchError, BatchHeader, BatchOptions, Batches, BuildError, Codec, Compression,
-    HEADER_SIZE, Limits, RecordBatch, RecordError, TimestampType, batches::AnyBatch,
+    HEADER_SIZE, Limits, RecordBatch, RecordError, RecordView, TimestampType, batches::AnyBatch,
 };
 
 /// The compression of the topic's batches (`compression.type`).
@@ -62,7 +62,7 @@ pub struct AppendRules {
     /// `max.message.bytes`: largest batch in bytes, before and after compression; `None` for no limit.
     pub batch_bytes_max: Option<usize>,
     /// The limits of reading the records. The limit of a single record only applies if records are read one by one: if
-    /// the batch is written again now, or will be by a cleaning.
+    /// the batch is inspected, is written again now, or will be by a cleaning.
     pub limits: Limits,
 }
 
@@ -213,14 +213,7 @@ pub fn validate_and_assign(
 /// One pass for the checksum, one over the records; a second one over the body only if the records are written again,
 /// or the header's timestamp was wrong.
 pub fn validate(batch: &RecordBatch, rules: &AppendRules) -> Result<ValidatedBatch, ValidateError> {
-    match check(batch, rules, &|_| Some(rules.limits)) {
-        Err(Unchecked::Refused(ValidateError::Records(RecordError::TooLarge { size, limit }))) => {
-            Err(ValidateError::TooLarge { size, limit })
-        }
-        Err(Unchecked::Refused(error)) => Err(error),
-        Err(Unchecked::TooLong) => unreachable!("there is no limit on time"),
-        Ok(validated) => Ok(validated),
-    }
+    Ok(validate_inspected(batch, rules, None, None)?.expect("there is no limit on time"))
 }
 
 /// As [`validate`], if this takes at most about `time`; else `None`.
@@ -229,12 +222,30 @@ pub fn validate_within(
     rules: &AppendRules,
     time: Duration,
 ) -> Result<Option<ValidatedBatch>, ValidateError> {
-    match check(batch, rules, &|work| work::limits_within(batch, rules, work, time)) {
-        // A batch may exceed these limits only because of the time. A call with more time will decide.
-        Err(
-            Unchecked::TooLong | Unchecked::Refused(ValidateError::Records(RecordError::TooLarge { .. })),
-        ) => Ok(None),
+    validate_inspected(batch, rules, Some(time), None)
+}
+
+/// Sees each record once, in order, while its batch is validated. So further rules need no second decompression.
+pub type Inspector<'a> = &'a mut dyn FnMut(&RecordView<'_>);
+
+/// As [`validate_within`], or as [`validate`] without a `time`. The inspector has seen all records if a batch is returned.
+pub fn validate_inspected(
+    batch: &RecordBatch,
+    rules: &AppendRules,
+    time: Option<Duration>,
+    inspector: Option<Inspector<'_>>,
+) -> Result<Option<ValidatedBatch>, ValidateError> {
+    let limits = |work| time.map_or(Some(rules.limits), |time| work::limits_within(batch, rules, work, time));
+    match check(batch, rules, &limits, inspector) {
+        Err(Unchecked::Refused(ValidateError::Records(RecordError::TooLarge { size, limit }))) => {
+            match time {
+                // A batch may exceed these limits only because of the time. A call with more time will decide.
+                Some(_) => Ok(None),
+                None => Err(ValidateError::TooLarge { size, limit }),
+            }
+        }
         Err(Unchecked::Refused(error)) => Err(error),
+        Err(Unchecked::TooLong) => Ok(None),
         Ok(validated) => Ok(Some(validated)),
     }
 }
@@ -256,6 +267,7 @@ fn check(
     batch: &RecordBatch,
     rules: &AppendRules,
     limits: &dyn Fn(Work) -> Option<Limits>,
+    inspector: Option<Inspector<'_>>,
 ) -> Result<ValidatedBatch, Unchecked> {
     let limits_to_read = limits(Work::Read).ok_or(Unchecked::TooLong)?;
     check_batch(batch, rules)?;
@@ -268,25 +280,33 @@ fn check(
         }
         TargetCompression::Fixed(compression) => compression,
     };
-    let rebuild = || {
+    let rebuild = |inspector: Option<Inspector<'_>>| {
         let limits = limits(Work::Rewrite(target)).ok_or(Unchecked::TooLong)?;
-        rebuild(batch, rules, target, limits).map_err(Unchecked::Refused)
+        rebuild(batch, rules, target, limits, inspector).map_err(Unchecked::Refused)
     };
     if target.codec() != source {
-        return rebuild();
+        return rebuild(inspector);
     }
     let mut tally = Tally::new(batch.header(), rules);
-    let is_read_later = rules.compacted && source != Codec::None;
-    let record_bytes_max = if is_read_later { rules.limits.record_bytes_max } else { usize::MAX };
-    for summary in batch.summaries(limits_to_read)? {
-        let summary = summary?;
-        if summary.size > record_bytes_max {
-            return Err(ValidateError::TooLarge { size: summary.size, limit: record_bytes_max }.into());
+    if let Some(inspect) = inspector {
+        let mut records = batch.records(limits_to_read)?;
+        while let Some(record) = records.next()? {
+            tally.see(record.offset, record.timestamp, record.key.is_some())?;
+            inspect(&record);
         }
-        tally.see(summary.offset, summary.timestamp, summary.key_size.is_some())?;
+    } else {
+        let is_read_later = rules.compacted && source != Codec::None;
+        let record_bytes_max = if is_read_later { rules.limits.record_bytes_max } else { usize::MAX };
+        for summary in batch.summaries(limits_to_read)? {
+            let summary = summary?;
+            if summary.size > record_bytes_max {
+                return Err(ValidateError::TooLarge { size: summary.size, limit: record_bytes_max }.into());
+            }
+            tally.see(summary.offset, summary.timestamp, summary.key_size.is_some())?;
+        }
     }
     if !tally.consecutive {
-        return rebuild();
+        return rebuild(None);
     }
     let (max_timestamp, max_timestamp_index) = tally.finish()?;
     let header = with_timestamps(batch, rules.timestamp_type, max_timestamp);
@@ -347,6 +367,7 @@ fn rebuild(
     rules: &AppendRules,
     target: Compression,
     limits: Limits,
+    mut inspector: Option<Inspector<'_>>,
 ) -> Result<ValidatedBatch, ValidateError> {
     let header = batch.header();
     // A growing buffer would be in memory twice each time it grows.
@@ -368,6 +389,9 @@ fn rebuild(
     let mut records = batch.records(limits)?;
     while let Some(record) = records.next()? {
         tally.see(record.offset, record.timestamp, record.key.is_some())?;
+        if let Some(inspect) = &mut inspector {
+            inspect(&record);
+        }
         if tally.rejected.is_empty() {
             builder.append_view(builder.next_offset(), &record)?;
             // Else a few bytes that decompress to gigabytes would be written before their size is noticed.

@@ -41,7 +41,7 @@ use crate::transaction_verification::{JoinRetries, TransactionVerifier};
 use crate::txn_markers::TransactionMarkers;
 use crate::{
     AppliedMetadata, AutomaticTopicSettings, ClientQuotas, ClientTelemetry, DynamicConfig, Peers,
-    ProducerIds, Purgatory, TopicCreation,
+    ProducerIds, Purgatory, TopicCreation, schemas_driver,
 };
 
 /// The services of a broker.
@@ -90,6 +90,8 @@ pub struct BrokerSettings {
     pub automatic_topics: AutomaticTopicSettings,
     /// The node's file, which also contains the defaults of topics.
     pub properties: Properties,
+    /// `milena.schema.validation.topic`.
+    pub schemas_topic: String,
     /// Groups and committed offsets.
     pub groups: GroupSettings,
     /// `group.coordinator.rebalance.protocols` contains the consumer protocol.
@@ -180,7 +182,8 @@ impl Broker {
             Arc::new(ReplicationQuotas::new(windows, settings.directory_quota_windows, ports.started_at));
         let client_quotas = ClientQuotas::new(settings.client_quota_windows, ports.started_at);
         let client_telemetry = ClientTelemetry::new(settings.telemetry_bytes_max, ports.clone());
-        let produce = Arc::new(ProduceService::new(listeners.clone(), &ports));
+        let produce =
+            Arc::new(ProduceService::new(listeners.clone(), settings.schemas_topic.clone(), &ports));
         let tiered_storage = parts.remote_storage.map(|store| {
             let ledger =
                 LedgerTopic::new(partitions.clone(), produce.clone(), peers.apart(), store.1.ledger_topic);
@@ -298,6 +301,17 @@ impl Broker {
     /// Appends for producers.
     pub fn produce(&self) -> &Arc<ProduceService> {
         &self.produce
+    }
+
+    /// The task on which waiting Produce requests depend: it ends their waits in time, and reads schema ids once a topic needs them.
+    /// It runs until it is dropped.
+    pub fn produce_task(&self) -> io::BoxFuture<'static, ()> {
+        let (partitions, produce) = (self.partitions.clone(), self.produce.clone());
+        let leaders =
+            Leaders { partitions, produce, peers: self.peers.apart(), client_id: "schema-validation" };
+        Box::pin(async move {
+            futures_util::future::join(leaders.produce.deadlines(), schemas_driver::run(leaders)).await;
+        })
     }
 
     /// Reads for consumers and replicas.

@@ -13,7 +13,9 @@ use types::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition, TopicName,
 use waits::WaitingClient;
 
 use crate::Peers;
-use crate::partition::{AppendError, Isolation, OffsetsRequest, Partition, PartitionAppendError, ReadFrom};
+use crate::partition::{
+    AppendError, Isolation, OffsetsRequest, Partition, PartitionAppendError, ReadFrom, SchemaError,
+};
 use crate::partitions::Partitions;
 use crate::produce::{ProduceEntry, ProduceOutcome, ProduceService};
 
@@ -227,7 +229,10 @@ impl Leaders {
             return Err(match error {
                 PartitionAppendError::Append(
                     AppendError::Invalid(_) | AppendError::SegmentTooSmall { .. },
-                ) => WriteFailure::Refused(error.to_string()),
+                )
+                | PartitionAppendError::Schema(SchemaError::Refused(_)) => {
+                    WriteFailure::Refused(error.to_string())
+                }
                 _ => error.into(),
             });
         }

@@ -66,8 +66,11 @@ pub mod purgatory;
 #[cfg(test)]
 mod purgatory_test;
 pub mod record_times;
+mod replayed;
 pub mod replica_fetcher;
 mod replication_quotas;
+mod schema_validation;
+mod schemas_driver;
 pub mod share_groups;
 pub mod tiered_storage;
 mod topic_creation;

@@ -119,7 +119,7 @@ impl Node {
     /// See [`NodeError`].
     pub async fn open(&mut self, progress: impl Progress) -> Result<BeginReport, NodeError> {
         let broker = &self.handlers.broker;
-        self.tasks.spawn(broker.produce().deadlines());
+        self.tasks.spawn(broker.produce_task());
         self.tasks.spawn(broker.fetch().deadlines());
         for time in broker.coordinators().timers() {
             self.tasks.spawn(time);

@@ -146,6 +146,7 @@ pub(crate) fn broker_settings(config: &NodeConfig) -> BrokerSettings {
             segment_bytes: config.groups.offsets_topic_segment_bytes,
         },
         share_coordinator: share_coordinator_settings(&config.share),
+        schemas_topic: config.schemas_topic.clone(),
         share_sessions_max: usize::try_from(config.share.max_share_sessions).unwrap_or(0),
         transactions: transaction_settings(&config.transactions),
         transaction_coordinator: CoordinatorSettings {

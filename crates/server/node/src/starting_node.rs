@@ -10,7 +10,7 @@ use controller_channel::{ChannelError, ControllerChannel};
 use controller_node::ControllerHandle;
 use handlers::Handlers;
 use io::TaskSet;
-use metadata::{MetadataImage, NO_REMOTE_STORAGE, VersionRange, supported_features};
+use metadata::{MetadataImage, NO_REMOTE_STORAGE, SCHEMA_VALIDATION, VersionRange, supported_features};
 use quorum::QuorumActivity;
 use remote_storage::RemoteSegments;
 use storage::log_dirs::LogDirs;
@@ -184,6 +184,7 @@ fn registration(
     listeners: &[BoundListener],
 ) -> Registration {
     let mut features = supported_features();
+    features.insert(SCHEMA_VALIDATION.to_owned(), VersionRange { min: 0, max: 0 });
     if config.tiering.is_none() {
         features.insert(NO_REMOTE_STORAGE.to_owned(), VersionRange { min: 0, max: 0 });
     }

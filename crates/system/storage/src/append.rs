@@ -10,8 +10,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use config::{CompressionSetting, TimestampType, TopicConfig};
-use record::validate::{self, ValidateError, ValidatedBatch};
+use config::{CompressionSetting, SchemaValidation, TimestampType, TopicConfig};
+use record::validate::{self, Inspector, ValidateError, ValidatedBatch};
 use record::{Batches, Compression, RecordBatch};
 use replication::producer_state::{
     AppendOrigin, AppendRules, BatchContent, BatchMetadata, ProducerBatch, ProducerStateError,
@@ -113,6 +113,13 @@ pub struct CheckedBatch {
     config: Arc<TopicConfig>,
 }
 
+impl CheckedBatch {
+    /// The header, without its final offset and leader epoch.
+    pub const fn header(&self) -> &record::BatchHeader {
+        self.batch.header()
+    }
+}
+
 /// Batches in their final form, not yet written.
 struct Ready {
     chunks: SmallVec<[Bytes; 2]>,
@@ -160,14 +167,27 @@ impl Log {
         records: Bytes,
         context: AppendContext,
         time_max: Option<Duration>,
+        inspector: Option<Inspector<'_>>,
     ) -> Result<Option<CheckedBatch>, AppendError> {
         let config = self.config.load_full();
         let (batch, rules) = (validate::single_batch(records)?, validation_rules(&config, context));
-        let checked = match time_max {
-            Some(time_max) => validate::validate_within(&batch, &rules, time_max)?,
-            None => Some(validate::validate(&batch, &rules)?),
-        };
+        let checked = validate::validate_inspected(&batch, &rules, time_max, inspector)?;
         Ok(checked.map(|batch| CheckedBatch { batch, config }))
+    }
+
+    /// Which parts of records need a schema id. The log does not check that itself.
+    pub fn schema_validation(&self) -> SchemaValidation {
+        self.config.load().schema_validation
+    }
+
+    /// Whether a producer's batch is a retry, which [`Log::append_checked`] answers without writing it.
+    pub fn is_duplicate(&self, checked: &CheckedBatch) -> bool {
+        let header = parse(&checked.header().to_bytes()).ok();
+        let Some(batch) = header.and_then(|header| producer_batch(&header, || None)) else { return false };
+        self.lock()
+            .producers
+            .producer(batch.producer_id)
+            .is_some_and(|known| known.duplicate_of(&batch).is_some())
     }
 
     /// Appends a batch that was checked for this log with the same `context`, but that the leader's epoch may have changed.

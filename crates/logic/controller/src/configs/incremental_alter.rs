@@ -143,6 +143,7 @@ impl Controller {
         before: &TopicOverrides,
     ) -> Result<(), ControllerError> {
         self.topic_layers().validate_change(name, after, before)?;
+        self.check_schema_validation(after, before)?;
         match self.image().topics.by_name(name) {
             Some(topic) if self.is_tiered(name, after) && !self.is_tiered(name, before) => {
                 self.check_remote_storage(&mut topic.partitions.values().map(AsRef::as_ref))

@@ -196,6 +196,7 @@ impl Controller {
         }
         crate::configs::check_value_sizes(&overrides)?;
         self.topic_layers().validate(&overrides, &TopicOverrides::new())?;
+        self.check_schema_validation(&overrides, &TopicOverrides::new())?;
         Ok(overrides)
     }
 

@@ -6,6 +6,7 @@ pub mod delete;
 pub mod name_rules;
 pub mod partition_budget;
 mod tiered;
+mod validated;
 
 use std::collections::BTreeMap;
 

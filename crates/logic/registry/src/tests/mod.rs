@@ -14,6 +14,7 @@ mod references_test;
 mod register_test;
 mod tags_test;
 mod two_leaders_test;
+mod validation_test;
 mod work_test;
 
 use std::collections::BTreeMap;

@@ -174,6 +174,7 @@ fn failure(error: &PartitionAppendError) -> AppendFailure {
         ) => AppendFailure::TooLarge,
         PartitionAppendError::Leadership(_)
         | PartitionAppendError::Append(_)
+        | PartitionAppendError::Schema(_)
         | PartitionAppendError::Flush(_) => AppendFailure::NotLeader,
     }
 }

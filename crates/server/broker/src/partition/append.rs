@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use record::validate::Inspector;
 use storage::{AppendContext, AppendError, AppendInfo, AppendOrigin, CheckedBatch, VerificationGuard};
 use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
@@ -28,7 +29,7 @@ pub struct Appended {
 /// A batch that may be appended to the partition that checked it.
 #[derive(Debug)]
 pub struct CheckedAppend {
-    batch: CheckedBatch,
+    pub(crate) batch: CheckedBatch,
     origin: AppendOrigin,
     acks: i16,
     now_ms: i64,
@@ -116,8 +117,9 @@ impl Partition {
         acks: i16,
         now_ms: i64,
         time_max: Option<Duration>,
+        inspector: Option<Inspector<'_>>,
     ) -> Result<Option<CheckedAppend>, PartitionAppendError> {
-        self.check_from(AppendOrigin::Client, records, acks, now_ms, time_max)
+        self.check_from(AppendOrigin::Client, records, acks, now_ms, time_max, inspector)
     }
 
     /// Appends a batch that was checked; otherwise as [`Partition::append`].
@@ -164,7 +166,7 @@ impl Partition {
         now_ms: i64,
     ) -> Result<Appended, PartitionAppendError> {
         let bytes = records.len();
-        let checked = self.check_from(origin, records, acks, now_ms, None).transpose();
+        let checked = self.check_from(origin, records, acks, now_ms, None, None).transpose();
         let checked = checked.expect("there is no limit on time");
         let appended = checked.and_then(|checked| self.append_checked(checked, terms));
         self.traffic.note_append(bytes, &appended);
@@ -178,9 +180,11 @@ impl Partition {
         acks: i16,
         now_ms: i64,
         time_max: Option<Duration>,
+        inspector: Option<Inspector<'_>>,
     ) -> Result<Option<CheckedAppend>, PartitionAppendError> {
         let leader_epoch = self.check_for_append(acks)?;
-        let batch = self.log.check(records, AppendContext::of(origin, leader_epoch, now_ms), time_max)?;
+        let batch =
+            self.log.check(records, AppendContext::of(origin, leader_epoch, now_ms), time_max, inspector)?;
         Ok(batch.map(|batch| CheckedAppend { batch, origin, acks, now_ms }))
     }
 

@@ -1,5 +1,6 @@
 //! Why a partition refuses.
 
+use registry::validation::Violation;
 use remote_storage::StoreError;
 use storage::{AppendError, LogError, ReadError};
 use types::{LeaderEpoch, NodeId, Offset};
@@ -55,6 +56,25 @@ pub enum PartitionAppendError {
     /// The records were appended and could not be flushed.
     #[error(transparent)]
     Flush(#[from] LogError),
+    /// The topic validates schema ids, and the batch has not passed.
+    #[error(transparent)]
+    Schema(#[from] SchemaError),
+}
+
+/// Why a batch has not passed the validation of schema ids.
+#[derive(Debug, thiserror::Error)]
+pub enum SchemaError {
+    /// The records with these indexes in the batch have no valid id. The list is not empty.
+    #[error("schema validation refuses the batch because of its record {index}: {first}", index = .0[0].0, first = .0[0].1)]
+    Refused(Vec<(i32, Violation)>),
+    /// The broker cannot tell now, and the producer should send the batch again.
+    #[error("schema ids cannot be looked up in the topic {topic}: {reason}")]
+    Unavailable {
+        /// The registry's topic.
+        topic: String,
+        /// What is wrong with that topic.
+        reason: String,
+    },
 }
 
 /// Why nothing could be read.

@@ -40,7 +40,7 @@ pub use ::replication::producer_state::{ProducerEntry, ProducerStateError};
 pub use append::{Appended, CheckedAppend, TransactionTerms};
 pub use context::{IsrChanges, PartitionContext};
 pub use delete_records::DeleteRecordsError;
-pub use error::{LeadershipError, PartitionAppendError, PartitionReadError, TierError};
+pub use error::{LeadershipError, PartitionAppendError, PartitionReadError, SchemaError, TierError};
 pub(crate) use follower::{Fetched, FollowError};
 pub use high_watermark::Advance;
 pub use leading::{Acknowledgement, FetchingReplica, ReplicationProgress};

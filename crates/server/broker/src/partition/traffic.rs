@@ -140,7 +140,7 @@ fn is_too_large(error: &PartitionAppendError) -> bool {
 fn is_expected(error: &PartitionAppendError) -> bool {
     match error {
         PartitionAppendError::Leadership(_) | PartitionAppendError::Flush(_) => true,
-        PartitionAppendError::NotEnoughReplicas { .. } => false,
+        PartitionAppendError::NotEnoughReplicas { .. } | PartitionAppendError::Schema(_) => false,
         PartitionAppendError::Append(error) => matches!(
             error,
             AppendError::Invalid(ValidateError::TooLarge { .. } | ValidateError::Corrupt(_))

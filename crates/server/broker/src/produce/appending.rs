@@ -13,6 +13,7 @@ use tokio::time::Instant;
 
 use super::{ProduceEntry, ProduceOutcome, ProduceService, Unacknowledged};
 use crate::partition::{CheckedAppend, PartitionAppendError, TransactionTerms};
+use crate::schema_validation::{Attempt, ReadOutcome, Unfinished};
 
 /// How long the thread of the connection may work on a request. Passing work to another thread costs a twentieth of it.
 const SERVING_TIME_MAX: Duration = Duration::from_millis(1);
@@ -30,7 +31,8 @@ pub struct Appends {
 pub enum Appending {
     /// They are there, or refused.
     Done(Appends),
-    /// They queue at a crowded partition, or another thread works on them. What is not appended when this is dropped is not appended any more.
+    /// They queue at a crowded partition, wait for schema ids, or another thread works on them. What is not appended when this is
+    /// dropped is not appended any more.
     UnderWay(Pin<Box<dyn Future<Output = Appends> + Send>>),
 }
 
@@ -115,45 +117,69 @@ impl ProduceService {
         while let Some(entry) = entries.next() {
             let spent = since.map_or(Duration::ZERO, |since| since.elapsed());
             let time_max = SERVING_TIME_MAX.saturating_sub(spent);
-            let checked = entry.partition.check(entry.records.clone(), acks, now_ms, Some(time_max));
-            let Some(checked) = checked.transpose() else {
-                let left = std::iter::once(entry).chain(entries).collect();
-                return Appending::UnderWay(Box::pin(self.clone().append_left(appends, left, acks)));
-            };
-            self.append_checked(&mut appends, entry, checked, acks);
+            let attempt = Attempt { acks, now_ms, time_max: Some(time_max), read: None };
+            match self.schemas.check(&entry.partition, entry.records.clone(), attempt) {
+                Ok(checked) => self.append_checked(&mut appends, entry, checked, acks),
+                Err(need) => {
+                    let left = std::iter::once(entry).chain(entries).collect();
+                    return Appending::UnderWay(Box::pin(
+                        self.clone().append_left(appends, left, acks, need),
+                    ));
+                }
+            }
         }
         Appending::Done(appends)
     }
 
-    /// Appends the remaining entries of a request on another thread.
+    /// Appends the remaining entries of a request. The request waits at most once for unknown schema ids, and holds no thread meanwhile.
     async fn append_left(
         self: Arc<Self>,
         mut appends: Appends,
-        left: Vec<ProduceEntry>,
+        mut left: Vec<ProduceEntry>,
         acks: i16,
+        need: Unfinished,
     ) -> Appends {
-        let batch_bytes = left.iter().map(|entry| entry.records.len()).max().unwrap_or(0);
+        if need == Unfinished::NeedsTime {
+            (appends, left) = self.clone().append_apart(appends, left, acks, None).await;
+        }
+        if !left.is_empty() {
+            let read = self.schemas.next_read().await;
+            (appends, left) = self.append_apart(appends, left, acks, Some(read)).await;
+        }
+        assert!(left.is_empty(), "with a read and without a limit on time, every check ends");
+        appends
+    }
+
+    /// Appends entries on another thread, until an entry needs a read of schema ids. Returns that entry and the later ones.
+    async fn append_apart(
+        self: Arc<Self>,
+        mut appends: Appends,
+        entries: Vec<ProduceEntry>,
+        acks: i16,
+        read: Option<ReadOutcome>,
+    ) -> (Appends, Vec<ProduceEntry>) {
+        let batch_bytes = entries.iter().map(|entry| entry.records.len()).max().unwrap_or(0);
         let turn = self.long_appends.turn(batch_bytes).await;
         // Dropped with this future, when a node that stops has waited long enough: it closes its logs then.
         let wanted = Arc::new(());
         let is_wanted = Arc::downgrade(&wanted);
         let blocking = self.blocking;
         let work = move || {
-            for entry in left {
-                let now_ms = self.clock.now_ms();
-                let checked = entry.partition.check(entry.records.clone(), acks, now_ms, None).transpose();
-                if is_wanted.strong_count() == 0 {
-                    break;
+            let (_turn, mut entries) = (turn, entries.into_iter());
+            while let Some(entry) = entries.next() {
+                let attempt =
+                    Attempt { acks, now_ms: self.clock.now_ms(), time_max: None, read: read.as_ref() };
+                match self.schemas.check(&entry.partition, entry.records.clone(), attempt) {
+                    _ if is_wanted.strong_count() == 0 => break,
+                    Ok(checked) => self.append_checked(&mut appends, entry, checked, acks),
+                    Err(_) => return (appends, std::iter::once(entry).chain(entries).collect()),
                 }
-                let checked = checked.expect("there is no limit on time");
-                self.append_checked(&mut appends, entry, checked, acks);
             }
-            drop(turn);
-            appends
+            (appends, Vec::new())
         };
-        let appends = blocking.run(work).await;
+        let progress = blocking.run(work).await;
         drop(wanted);
-        appends
+        progress
     }
 
     fn append_checked(

@@ -20,6 +20,7 @@ use crate::partition::{
 };
 use crate::partitions::PartitionListeners;
 use crate::ports::Ports;
+use crate::schema_validation::SchemaValidator;
 
 use appending::LongAppends;
 pub use appending::{Appending, Appends};
@@ -30,6 +31,7 @@ pub struct ProduceService {
     delayed: DelayedProduces,
     listeners: Arc<PartitionListeners>,
     long_appends: LongAppends,
+    schemas: SchemaValidator,
     clock: Clock,
     blocking: Blocking,
 }
@@ -176,14 +178,19 @@ pub fn check_records(records: &Bytes, version: i16) -> Result<Option<InTransacti
 }
 
 impl ProduceService {
-    pub(crate) fn new(listeners: Arc<PartitionListeners>, ports: &Ports) -> Self {
+    pub(crate) fn new(listeners: Arc<PartitionListeners>, schemas_topic: String, ports: &Ports) -> Self {
         Self {
             delayed: listeners.delayed_produces().clone(),
             listeners,
             long_appends: LongAppends::new(ports.blocking),
+            schemas: SchemaValidator::new(schemas_topic),
             clock: ports.clock.clone(),
             blocking: ports.blocking,
         }
+    }
+
+    pub(crate) fn schemas(&self) -> &SchemaValidator {
+        &self.schemas
     }
 
     /// Requests that wait for their acknowledgement.

@@ -8,8 +8,7 @@ use bytes::Bytes;
 use config::LedgerTopicConfig;
 use futures_util::future::join_all;
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
-use record::{AnyBatch, BatchBuilder, BatchOptions, Batches, Limits};
-use storage::OffsetQuery;
+use record::{AnyBatch, BatchBuilder, BatchOptions};
 use tiering::{Event, Ledger, ledger_partition};
 use types::{
     ColdCollect, ErrorCode, Mutex, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, RwLock,
@@ -20,6 +19,7 @@ use crate::leaders::Leaders;
 use crate::partition::TierError;
 use crate::partitions::Partitions;
 use crate::produce::ProduceService;
+use crate::replayed::{Replayed, each_record, read_to_end};
 use crate::{Peers, TopicCreation};
 
 /// Reads and writes `__remote_log_metadata`, and keeps a [`Shard`] for each partition of that topic.
@@ -61,32 +61,35 @@ impl Shard {
     fn failed(&self, reason: String) -> TierError {
         TierError::Ledger(format!("partition {}: {reason}", self.id.partition))
     }
+}
 
-    /// Applies the ledger events in all complete batches of `batches`. An incomplete batch at the end is ignored.
-    fn apply(&self, batches: Bytes) -> Result<(), String> {
-        for batch in Batches::new(batches).map_while(Result::ok) {
-            batch.verify_crc().map_err(|error| error.to_string())?;
-            let is_control = matches!(&batch, AnyBatch::Batch(it) if it.header().attributes.is_control());
-            let mut records = batch.records(Limits::default()).map_err(|it| it.to_string())?;
-            let mut state = self.state_mut();
-            while let Some(record) = records.next().map_err(|error| error.to_string())? {
-                if is_control || record.offset < state.next {
-                    continue;
+impl Replayed for Shard {
+    fn next(&self) -> Offset {
+        self.state().next
+    }
+
+    fn apply(&self, batch: &AnyBatch) -> Result<(), String> {
+        let mut state = self.state_mut();
+        state.next = each_record(
+            batch,
+            state.next,
+            &mut |record| match Event::decode(Bytes::copy_from_slice(record.value.unwrap_or_default())) {
+                Ok(event) => state.ledger.apply(event),
+                Err(_) if state.has_unknown => {}
+                Err(error) => {
+                    state.has_unknown = true;
+                    let (partition, offset) = (self.id.partition, record.offset);
+                    tracing::warn!(code = "remote-storage", %partition, %offset, %error, "unknown records of __remote_log_metadata are skipped");
                 }
-                match Event::decode(Bytes::copy_from_slice(record.value.unwrap_or_default())) {
-                    Ok(event) => state.ledger.apply(event),
-                    Err(_) if state.has_unknown => {}
-                    Err(error) => {
-                        state.has_unknown = true;
-                        let partition = self.id.partition;
-                        let offset = record.offset;
-                        tracing::warn!(code = "remote-storage", %partition, %offset, %error, "unknown records of __remote_log_metadata are skipped");
-                    }
-                }
-            }
-            state.next = state.next.max(batch.last_offset().plus(1));
-        }
+            },
+        )?;
         Ok(())
+    }
+
+    fn skip_to(&self, start: Offset) {
+        tracing::warn!(code = "remote-storage", partition = %self.id.partition, %start, "the first records of __remote_log_metadata are missing, and are not restored if that topic was tiered: the segments that they list stay in remote storage, but cannot be read; `milena doctor` names the partitions");
+        let mut state = self.state_mut();
+        (state.next, state.has_unknown) = (start, true);
     }
 }
 
@@ -213,29 +216,7 @@ impl LedgerTopic {
 
     async fn read_to_end(&self, shard: &Arc<Shard>) -> Result<(), TierError> {
         let _reading = shard.reading.lock().await;
-        let failed = |reason| shard.failed(reason);
-        let next = || shard.state().next;
-        let end = self.leaders.offset(shard.id, OffsetQuery::Latest).await.map_err(failed)?;
-        while next() < end {
-            let batches = match self.leaders.read(shard.id, next()).await {
-                Ok(batches) => batches,
-                Err(reason) => {
-                    // The next records of the ledger may have been deleted; then the read continues at the log start.
-                    let start = self.leaders.offset(shard.id, OffsetQuery::Earliest).await.ok();
-                    let start = start.filter(|start| *start > next()).ok_or_else(|| failed(reason))?;
-                    tracing::warn!(code = "remote-storage", partition = %shard.id.partition, %start, "the first records of __remote_log_metadata are missing, and are not restored if that topic was tiered: the segments that they list stay in remote storage, but cannot be read; `milena doctor` names the partitions");
-                    let mut state = shard.state_mut();
-                    (state.next, state.has_unknown) = (start, true);
-                    continue;
-                }
-            };
-            let before = next();
-            let applying = shard.clone();
-            self.partitions().blocking().run(move || applying.apply(batches)).await.map_err(failed)?;
-            if next() == before {
-                return Err(failed(format!("its leader has no batch at offset {before}")));
-            }
-        }
+        read_to_end(&self.leaders, shard.id, shard.clone()).await.map_err(|reason| shard.failed(reason))?;
         shard.state_mut().is_loaded = true;
         Ok(())
     }

@@ -147,7 +147,9 @@ fn marker_error(partition: &TopicPartition, error: &PartitionAppendError) -> Mar
         PartitionAppendError::Leadership(_) => MarkerError::NotLeader,
         PartitionAppendError::NotEnoughReplicas { .. } => MarkerError::NotEnoughReplicas,
         PartitionAppendError::Append(AppendError::Producer(error)) => refused(error),
-        PartitionAppendError::Append(_) | PartitionAppendError::Flush(_) => {
+        PartitionAppendError::Append(_)
+        | PartitionAppendError::Flush(_)
+        | PartitionAppendError::Schema(_) => {
             tracing::error!(code = "transaction-stuck", %partition, %error, "a marker could not be appended");
             MarkerError::Storage
         }

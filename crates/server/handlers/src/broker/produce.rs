@@ -16,6 +16,9 @@
 //! (`broker::transaction_verification`); later requests of the connection wait, because they must not be processed first. Errors:
 //! INVALID_TXN_STATE, TRANSACTION_ABORTABLE, INVALID_PRODUCER_EPOCH, INVALID_PRODUCER_ID_MAPPING, CONCURRENT_TRANSACTIONS, and
 //! NOT_ENOUGH_REPLICAS if the coordinator cannot answer, because every client repeats the request after this error.
+//!
+//! Unlike in Kafka, a topic can require schema ids (`broker::schema_validation`). Errors: INVALID_RECORD with the indexes of the records,
+//! and NOT_ENOUGH_REPLICAS if the ids cannot be looked up.
 
 mod admission;
 mod answer;

@@ -3,6 +3,7 @@
 mod addresses;
 mod files;
 mod records;
+mod validation;
 mod verbs;
 
 use std::io::{Read, Write};

@@ -282,7 +282,7 @@ pub(crate) struct AppendRefusal {
 }
 
 pub(crate) fn append_error(error: &PartitionAppendError) -> AppendRefusal {
-    use broker::partition::{AppendError, ValidateError};
+    use broker::partition::{AppendError, SchemaError, ValidateError};
     let mut refusal = AppendRefusal {
         error: ErrorCode::UnknownServerError,
         message: None,
@@ -294,6 +294,18 @@ pub(crate) fn append_error(error: &PartitionAppendError) -> AppendRefusal {
         PartitionAppendError::Leadership(error) => is_quiet(leadership_error(error)),
         PartitionAppendError::NotEnoughReplicas { .. } => (ErrorCode::NotEnoughReplicas, true),
         PartitionAppendError::Flush(_) => is_quiet(ErrorCode::KafkaStorageError),
+        PartitionAppendError::Schema(error) => {
+            refusal.message = Some(error.to_string());
+            match error {
+                SchemaError::Refused(records) => {
+                    refusal.record_errors =
+                        records.iter().map(|(index, why)| (*index, Some(why.to_string()))).collect();
+                    (ErrorCode::InvalidRecord, true)
+                }
+                // Every client repeats the batch after this error, and knows that it was not written.
+                SchemaError::Unavailable { .. } => (ErrorCode::NotEnoughReplicas, true),
+            }
+        }
         PartitionAppendError::Append(error) => match error {
             AppendError::Invalid(ValidateError::Rejected(rejected)) => {
                 // The one refusal that the oracle explains.
