@@ -128,18 +128,56 @@ pub fn on_one_line(json: &[u8]) -> Vec<u8> {
     if !b" \n\r\t".iter().any(|space| json.contains(space)) {
         return json.to_vec();
     }
-    let (mut is_text, mut is_escaped) = (false, false);
-    let is_kept = |byte: &u8| {
-        let is_kept = is_text || !byte.is_ascii_whitespace();
-        match byte {
-            _ if is_escaped => is_escaped = false,
-            b'\\' => is_escaped = true,
-            b'"' => is_text = !is_text,
-            _ => {}
+    let (mut line, mut is_text, mut is_escaped) = (Vec::with_capacity(json.len()), false, false);
+    for chunk in json.chunks(8) {
+        if let (false, Ok(word)) = (is_escaped, <[u8; 8]>::try_from(chunk))
+            && let Some(is_text_after) = pass_word(word, is_text)
+        {
+            is_text = is_text_after;
+            line.extend_from_slice(&word);
+            continue;
         }
-        is_kept
-    };
-    let mut line = json.to_vec();
-    line.retain(is_kept);
+        for byte in chunk {
+            match byte {
+                _ if is_escaped => is_escaped = false,
+                b'\\' => is_escaped = true,
+                b'"' => is_text = !is_text,
+                _ => {}
+            }
+            if is_text || !byte.is_ascii_whitespace() {
+                line.push(*byte);
+            }
+        }
+    }
     line
+}
+
+/// Whether a string is open after these bytes; `None` if they have an escape, or whitespace outside of strings.
+fn pass_word(word: [u8; 8], is_text: bool) -> Option<bool> {
+    const ONES: u64 = u64::from_le_bytes([1; 8]);
+    // A 1 in each byte that is below `limit`, which is at most 128. No sum carries into the next byte.
+    let below =
+        |bytes: u64, limit: u64| (!(((bytes & (ONES * 127)) + ONES * (128 - limit)) | bytes) >> 7) & ONES;
+    let word = u64::from_le_bytes(word);
+    let equal = |sign: u8| below(word ^ (ONES * u64::from(sign)), 1);
+    // The product has in each byte the number of quotes so far. An odd number means inside a string.
+    let inside = (equal(b'"') + u64::from(is_text)).wrapping_mul(ONES) & ONES;
+    (equal(b'\\') | (below(word, 33) & !inside) == 0).then_some(inside >> 56 == 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_whitespace_outside_of_strings_is_removed_wherever_a_word_ends() {
+        for length in 0..16 {
+            let long = "x".repeat(length);
+            let items = [&long, r#"a \" quote and more"#, r"a backslash \\", "¢ à la carte", ""]
+                .map(|it| format!("\"{it}\""));
+            for comma in [",", ", ", "\r\n\t,          "] {
+                assert_eq!(on_one_line(items.join(comma).as_bytes()), items.join(",").as_bytes());
+            }
+        }
+    }
 }

@@ -123,30 +123,31 @@ pub struct Quoted<'a>(pub &'a str);
 
 impl fmt::Display for Quoted<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.write(f)
+        let mut json = String::with_capacity(self.0.len() * 3 / 2 + 2);
+        self.append_to(&mut json);
+        f.write_str(&json)
     }
 }
 
 impl Quoted<'_> {
     /// Like `Display`, without the cost of a formatter.
     pub(crate) fn append_to(self, json: &mut String) {
-        let _ = self.write(json);
-    }
-
-    fn write(self, f: &mut impl Write) -> fmt::Result {
-        f.write_char('"')?;
-        let mut rest = self.0;
-        while let Some(at) = rest.bytes().position(needs_escape) {
-            f.write_str(&rest[..at])?;
-            let byte = rest.as_bytes()[at];
+        let (plain, rest) = self.0.split_at(self.0.bytes().position(needs_escape).unwrap_or(self.0.len()));
+        json.push('"');
+        json.push_str(plain);
+        // A schema has an escape every few bytes, and copying such short runs is slower.
+        for character in rest.chars() {
+            let Some(byte) = u8::try_from(character).ok().filter(|byte| needs_escape(*byte)) else {
+                json.push(character);
+                continue;
+            };
+            json.push('\\');
             match SHORT_ESCAPES.iter().find(|(plain, _)| *plain == byte) {
-                Some((_, letter)) => write!(f, "\\{}", char::from(*letter))?,
-                None => write!(f, "\\u{byte:04X}")?,
+                Some((_, letter)) => json.push(char::from(*letter)),
+                None => _ = write!(json, "u{byte:04X}"),
             }
-            rest = &rest[at + 1..];
         }
-        f.write_str(rest)?;
-        f.write_char('"')
+        json.push('"');
     }
 }
 
