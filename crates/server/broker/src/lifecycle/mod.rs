@@ -141,9 +141,10 @@ pub async fn run(lifecycle: Arc<BrokerLifecycle>) {
             true => None,
             false => Some(lifecycle.asking_for_fence.lock().await),
         };
+        let heartbeat = lifecycle.heartbeat();
         // After the session timeout the controller has fenced this broker anyway.
-        match lifecycle.send(&lifecycle.heartbeat(), lifecycle.session_timeout).await {
-            Ok(reply) if reply.is_fenced && lifecycle.is_ready.load(Ordering::Acquire) => {
+        match lifecycle.send(&heartbeat, lifecycle.session_timeout).await {
+            Ok(reply) if reply.is_fenced && !heartbeat.want_fence => {
                 tracing::warn!("the controller has fenced this broker");
             }
             Ok(_) => {}
