@@ -157,11 +157,12 @@ fn alone<T>(node: &Node, options: &[&str], ask: impl Fn(&Visitor) -> T) -> T {
         .args(["console", "-b", &node.bootstrap, "--listener=127.0.0.1:0"])
         .args(options)
         .spawn()
-        .unwrap();
-    let link = BufReader::new(console.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+        .expect("the program starts");
+    let output = BufReader::new(console.stdout.take().expect("the output is a pipe"));
+    let link = output.lines().next().expect("the console prints its link").expect("the link is text");
     let answer = ask(&Visitor::by_link(&link, &node.bootstrap));
     signal(&console, Signal::TERM);
-    assert!(console.wait().unwrap().success());
+    assert!(console.wait().expect("the console is a child").success());
     answer
 }
 
