@@ -24,6 +24,7 @@ const LOGGERS: &[(&str, &[&str])] = &[
             "cloud_storage",
             "handlers",
             "web",
+            "web_api",
             "node",
             "command_line",
             "gateway",
