@@ -56,6 +56,7 @@ SUITES = [
     "http_api",
     "registry",
     "registry_faults",
+    "http_mutations",
     "schema_validation",
     "registry_moves",
     "registry_secured",
