@@ -42,7 +42,10 @@ pub fn hold_for_texts(input: &[u8]) {
             let again =
                 if *schema_type == SchemaType::Protobuf { normal.normalized() } else { normal.canonical() };
             assert_eq!(again, normalized, "{text}");
-            parse(&serialized, Stored).expect(&text);
+            // A descriptor lacks the imports without a reference, so it can be empty.
+            if !canonical.lines().all(|line| line.is_empty() || line.starts_with("import ")) {
+                parse(&serialized, Stored).expect(&text);
+            }
         }
         let Ok(old) = parse(&other, Stored) else { continue };
         for (direction, policy) in
