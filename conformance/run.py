@@ -120,6 +120,7 @@ SUITES = [
     "streams",
     "cluster_streams_groups",
     "spring",
+    "connect_java",
 ]
 # What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it
 # depends on how fast the machine is.

@@ -36,6 +36,8 @@ class Node:
     # Bounds, not expectations: a machine that is busy with other things may give Kafka a minute's work in three.
     start_seconds = 180
     stop_seconds = 180
+    # Between two calls of `is_ready`.
+    ready_pause_seconds = 0.002
 
     def __init__(self, data=None, overrides=None):
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="milena-conformance-"))
@@ -87,7 +89,7 @@ class Node:
     def await_start(self):
         """Returns when the node answers clients."""
         try:
-            processes.wait_until(self.is_ready, self.start_seconds, f"{self.name} ready", alive=self.process)
+            processes.wait_until(self.is_ready, self.start_seconds, f"{self.name} ready", self.process, self.ready_pause_seconds)
         except processes.Overdue as overdue:
             raise processes.Overdue(f"{overdue}\n{self.last_words()}") from None
         self.started()

@@ -1,0 +1,1 @@
+"""Kafka Connect: workers, their plug-ins, and a client of their REST API."""

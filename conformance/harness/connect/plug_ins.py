@@ -1,0 +1,41 @@
+"""The connectors for Java's workers, which Maven fetches into the cache: Kafka's own, and Debezium for PostgreSQL."""
+
+import pathlib
+import shutil
+
+from harness import processes
+from harness.clients import maven
+
+# The version of Kafka that its own connectors are from, as in the pom.xml.
+KAFKA_VERSION = "4.3.1"
+
+
+class PlugIns(maven.Project):
+    """A directory for the file connectors, and one for each archive in the pom.xml."""
+
+    def make(self) -> None:
+        super().make()
+        libraries, plug_ins, classes = self.built / "libraries", self.built / "plug-ins", self.built / "classes"
+        (plug_ins / "file").mkdir(parents=True)
+        shutil.copy(libraries / f"connect-file-{KAFKA_VERSION}.jar", plug_ins / "file")
+        # Only the file connectors see the moved class: the worker and the other plug-ins are as users have them.
+        processes.run(["javac", "-d", classes, *self.sources.glob("moved/**/*.java")], seconds=120)
+        processes.run(["jar", "--create", "--file", plug_ins / "file/moved.jar", "-C", classes, "."])
+        for archive in libraries.glob("*.tar.gz"):
+            processes.run(["tar", "-xzf", archive, "-C", plug_ins])
+
+
+def directory() -> pathlib.Path:
+    """The value of a worker's `plugin.path`."""
+    return built() / "plug-ins"
+
+
+def class_path() -> pathlib.Path:
+    """Kafka's own connectors with MirrorMaker, for a class path with the jars of `KAFKA_VERSION`."""
+    return built() / "libraries/*"
+
+
+def built() -> pathlib.Path:
+    project = PlugIns("kafka/connect-plug-ins")
+    project.build()
+    return project.built

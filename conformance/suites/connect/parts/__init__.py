@@ -1,0 +1,1 @@
+"""The cases of the suites for Connect, by subject."""
