@@ -13,10 +13,12 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 29] = [
+const PAGES: [&str; 31] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
+    "connect-java.md",
+    "connector-commands.md",
     "console.md",
     "differences.md",
     "dynamic-settings.md",

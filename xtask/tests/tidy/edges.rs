@@ -179,6 +179,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "terminal",
             "balance",
             "schemas",
+            "web",
             "registry-client",
             "connection",
             "record-formats",

@@ -5,6 +5,7 @@ use commands::acl::AclVerb;
 use commands::balance::BalanceArguments;
 use commands::cluster::ClusterVerb;
 use commands::config::ConfigVerb;
+use commands::connector::ConnectorVerb;
 use commands::consume::ConsumeArguments;
 use commands::ctx::CtxVerb;
 use commands::feature::FeatureVerb;
@@ -85,6 +86,12 @@ pub enum Command {
         /// The verb.
         #[command(subcommand)]
         verb: SchemaVerb,
+    },
+    /// Connectors, in any cluster of Kafka Connect
+    Connector {
+        /// The verb.
+        #[command(subcommand)]
+        verb: ConnectorVerb,
     },
     /// Transactional ids and their transactions
     Txn {
@@ -208,6 +215,7 @@ mod tests {
                 let of_cluster = [
                     "bootstrap_server",
                     "command_config",
+                    "connect",
                     "context",
                     "registry",
                     "timeout",

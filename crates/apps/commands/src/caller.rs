@@ -15,6 +15,7 @@ use types::Mutex;
 
 use crate::arguments::AskArguments;
 use crate::last_moves;
+use crate::workers::Worker;
 
 /// Who has called a verb.
 pub enum Caller<'a> {
@@ -29,7 +30,8 @@ pub struct Program<'a> {
     pub(crate) admin: &'a Admin,
     pub(crate) runtime: &'a Handle,
     pub(crate) registry: Option<&'a RegistryLogin>,
-    pub(crate) schema: &'a str,
+    pub(crate) workers: &'a [Worker],
+    pub(crate) input: &'a str,
     last_moves: &'a LastMoves,
     password: Option<Secret>,
     report: Mutex<Option<Report>>,
@@ -77,15 +79,21 @@ impl<'a> Program<'a> {
             last_moves,
             password,
             registry: None,
-            schema: "",
+            workers: &[],
+            input: "",
             report: Mutex::default(),
             warnings: Mutex::default(),
         }
     }
 
-    /// For the verbs of `milena schema`. `schema` takes the place of the file that a verb names: for a program, no file is read.
-    pub fn with_registry(self, registry: Option<&'a RegistryLogin>, schema: &'a str) -> Self {
-        Self { registry, schema, ..self }
+    /// For the verbs of `milena schema` and `milena connector`, which reach no other registry or workers than these.
+    pub fn with_services(self, registry: Option<&'a RegistryLogin>, workers: &'a [Worker]) -> Self {
+        Self { registry, workers, ..self }
+    }
+
+    /// `input` takes the place of the file that such a verb names: for a program, no file is read.
+    pub fn with_input(self, input: &'a str) -> Self {
+        Self { input, ..self }
     }
 
     /// Takes the warnings that the verb would have printed, such as the number of records that it deletes.

@@ -25,6 +25,7 @@ pub(crate) const READ: Right = Right { name: "READ", bits: 1 << 3 };
 pub(crate) const WRITE: Right = Right { name: "WRITE", bits: 1 << 4 };
 pub(crate) const DELETE: Right = Right { name: "DELETE", bits: 1 << 6 };
 pub(crate) const ALTER: Right = Right { name: "ALTER", bits: 1 << 7 };
+pub(crate) const DESCRIBE: Right = Right { name: "DESCRIBE", bits: 1 << 8 };
 pub(crate) const ALTER_OR_CLUSTER_ACTION: Right = Right { bits: ALTER.bits | 1 << 9, ..ALTER };
 pub(crate) const ALTER_CONFIGS: Right = Right { name: "ALTER_CONFIGS", bits: 1 << 11 };
 
@@ -80,6 +81,12 @@ pub(crate) async fn on_cluster(admin: &Admin, right: Right) -> Result<(), Client
         allowed = None;
     }
     right.check(allowed, "the change would be refused".to_owned(), ErrorCode::ClusterAuthorizationFailed)
+}
+
+/// Fails unless the brokers confirm the right on the cluster. This is for a `subject` that no broker guards afterwards.
+pub(crate) async fn proven_on_cluster(admin: &Admin, right: Right, subject: &str) -> Result<(), ClientError> {
+    let allowed = admin.authorized_cluster_operations().await?.unwrap_or(0);
+    right.check(Some(allowed), subject.to_owned(), ErrorCode::ClusterAuthorizationFailed)
 }
 
 /// Asks the controller to move no partition, which needs ALTER on the cluster.

@@ -19,6 +19,7 @@ const SHARED: &[&str] = &[
     "output",
     "log_level",
     "log_format",
+    "connect",
     "help",
     "version",
     "dry_run",

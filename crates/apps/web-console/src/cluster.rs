@@ -8,8 +8,10 @@ use client::admin::Admin;
 use client::{ClientConfig, NetworkClient, Secret};
 use commands::caller::RegistryLogin;
 use commands::registry::Registry;
+use commands::workers::{Worker, WorkerSettings};
 use connection::block_in;
 use connection::logins::{PlainFallback, takes_password, verify_password, without_login};
+use registry_client::Credentials;
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
 use types::{Mutex, SecurityProtocol};
@@ -20,6 +22,9 @@ use crate::watch::{History, Watch};
 
 /// The maximum number of users for whom the console keeps the sample history between logins.
 const USERS_MAX: usize = 8;
+
+/// How long a page waits for a worker. A change may take two rebalances.
+const WORKER_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Returns metrics of the node in which the console runs, in Prometheus' text format. A call may block.
 pub type NodeMetrics = Arc<dyn Fn() -> String + Send + Sync>;
@@ -39,12 +44,16 @@ pub struct ClusterSettings {
     pub node: Option<(i32, NodeMetrics)>,
     /// The schema registry of the cluster, if it has one.
     pub registry: Option<RegistrySettings>,
+    /// The Connect clusters that use the cluster.
+    pub workers: Option<WorkerSettings>,
 }
 
 /// A cluster that the console shows.
 pub(crate) struct Cluster {
     pub(crate) settings: ClusterSettings,
     pub(crate) registry: Option<ClusterRegistry>,
+    /// One for each Connect cluster; without logins if the cluster has users.
+    pub(crate) workers: Vec<Worker>,
     /// If the cluster has no user logins, all sessions share these client settings and samples. Sampling begins when the console starts.
     shared: OnceLock<(ClientConfig, Arc<Watch>)>,
     /// The users who have logged in, each with a history of samples. The user with the latest login comes last.
@@ -65,6 +74,7 @@ pub(crate) struct Login {
     pub(crate) user: Option<String>,
     pub(crate) admin: Admin,
     pub(crate) registry: Option<RegistryLogin>,
+    pub(crate) workers: Vec<Worker>,
     pub(crate) watch: Arc<Watch>,
 }
 
@@ -120,7 +130,10 @@ impl Cluster {
                  basic.auth.credentials.source=SASL_INHERIT"
             );
         }
-        Ok(Arc::new(Self { settings, registry, shared: OnceLock::new(), users: Mutex::default() }))
+        let servers = Vec::from_iter(servers.split(',').map(str::to_owned));
+        let workers = settings.workers.as_ref().map(|it| it.workers(read, &servers, WORKER_TIMEOUT));
+        let workers = workers.transpose()?.unwrap_or_default();
+        Ok(Arc::new(Self { settings, registry, workers, shared: OnceLock::new(), users: Mutex::default() }))
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -153,6 +166,7 @@ impl Cluster {
         Some(Login {
             user: None,
             registry: self.registry.as_ref().map(|it| it.shared.clone()),
+            workers: self.workers.clone(),
             admin: Admin::new(NetworkClient::new(config.clone())),
             watch: watch.clone(),
         })
@@ -179,7 +193,9 @@ impl Cluster {
         {
             let watch = self.watch_of(user, password, admin.client().config(), runtime)?;
             let registry = self.registry.as_ref().map(|it| it.login_of(user, password));
-            return Ok(Login { user: Some(user.to_owned()), admin, registry, watch });
+            let credentials = Credentials::Password { user: user.to_owned(), password: password.clone() };
+            let workers = self.workers.iter().map(|it| it.for_user(&credentials)).collect();
+            return Ok(Login { user: Some(user.to_owned()), admin, registry, workers, watch });
         }
         Err(refused("the cluster does not accept this user and password"))
     }

@@ -3,14 +3,17 @@
 use clap::Parser;
 use client::Secret;
 use client::admin::Admin;
-use commands::caller::{Caller, Program, RegistryLogin};
+use commands::caller::{Caller, Program};
 use commands::{
-    acl, balance, cluster, config, feature, group, node, partition, quota, schema, topic, txn, user, why,
+    acl, balance, cluster, config, connector, feature, group, node, partition, quota, schema, topic, txn,
+    user, why,
 };
 use terminal::failure::Failure;
 use terminal::output::{Report, Value};
 
 use crate::Console;
+use crate::access::Session;
+use crate::cluster::Login;
 
 /// The subcommands of `milena` that the console uses, such as `topic` or `group`.
 #[derive(Parser)]
@@ -23,6 +26,8 @@ enum Noun {
     Cluster(cluster::ClusterVerb),
     #[command(subcommand)]
     Config(config::ConfigVerb),
+    #[command(subcommand)]
+    Connector(connector::ConnectorVerb),
     #[command(subcommand)]
     Feature(feature::FeatureVerb),
     #[command(subcommand)]
@@ -52,8 +57,8 @@ pub(crate) struct Command {
     verb: &'static str,
     options: Vec<String>,
     arguments: Vec<String>,
-    /// The schema that the command reads from standard input.
-    schema: Option<String>,
+    /// The text that the command reads from standard input.
+    input: Option<String>,
     pub(crate) role: Role,
 }
 
@@ -79,7 +84,7 @@ pub(crate) struct CommandResult {
 impl Command {
     /// Creates a command without options. `verb` is the subcommand: the fixed words after `milena`, such as `topic create`.
     pub(crate) fn new(verb: &'static str) -> Self {
-        Self { verb, options: Vec::new(), arguments: Vec::new(), schema: None, role: Role::Previewed }
+        Self { verb, options: Vec::new(), arguments: Vec::new(), input: None, role: Role::Previewed }
     }
 
     pub(crate) fn in_role(self, role: Role) -> Self {
@@ -116,7 +121,12 @@ impl Command {
 
     /// Adds the file `-`, which has this content.
     pub(crate) fn with_schema(self, text: &str) -> Self {
-        Self { schema: Some(text.to_owned()), ..self.argument("-") }
+        Self { input: Some(text.to_owned()), ..self.argument("-") }
+    }
+
+    /// Adds the option `--file=-`, for a file with this content.
+    pub(crate) fn with_file(self, text: &str) -> Self {
+        Self { input: Some(text.to_owned()), ..self.option("file", ["-"]) }
     }
 
     /// Returns a copy of this command with `--dry-run` added. The copy only shows what would change.
@@ -128,7 +138,7 @@ impl Command {
 
     /// The command line, quoted for a shell. `cluster` holds the command-line options that select the cluster, such as `-b`.
     pub(crate) fn text(&self, cluster: &[String]) -> String {
-        let input = self.schema.as_ref().map(|text| format!("printf '%s\\n' {} | ", quoted(text)));
+        let input = self.input.as_ref().map(|text| format!("printf '%s\\n' {} | ", quoted(text)));
         input.unwrap_or_default() + &self.words(cluster).into_iter().map(quoted).collect::<Vec<_>>().join(" ")
     }
 
@@ -154,18 +164,27 @@ impl Command {
     pub(crate) fn run(
         &self,
         admin: &Admin,
-        registry: Option<&RegistryLogin>,
+        login: &Login,
+        session: &Session,
         console: &Console,
         password: Option<Secret>,
     ) -> CommandResult {
+        let input = match self.input.as_deref().unwrap_or_default() {
+            settings if matches!(self.verb, "connector create" | "connector set") => {
+                session.secrets.reveal(settings)
+            }
+            text => text.to_owned(),
+        };
         let program = Program::new(admin, &console.runtime, &console.last_moves, password)
-            .with_registry(registry, self.schema.as_deref().unwrap_or_default());
+            .with_services(login.registry.as_ref(), &login.workers)
+            .with_input(&input);
         let caller = &Caller::Program(&program);
         let ended = self.parse().and_then(|noun| match &noun {
             Noun::Acl(verb) => acl::perform(verb, caller),
             Noun::Balance(arguments) => balance::balance(arguments, caller),
             Noun::Cluster(verb) => cluster::perform(verb, caller),
             Noun::Config(verb) => config::perform(verb, caller),
+            Noun::Connector(verb) => connector::perform(verb, caller),
             Noun::Feature(verb) => feature::perform(verb, caller),
             Noun::Group(verb) => group::perform(verb, caller),
             Noun::Node(verb) => node::perform(verb, caller),

@@ -18,7 +18,7 @@
 //! | `html` | the parts of pages |
 //!
 //! *Boundary:* the console reaches a cluster only through the Kafka protocol, as the user who is logged in. The console calls no other
-//! service than the schema registry of a cluster, and persists nothing.
+//! service than the schema registry and the Connect workers of a cluster, and persists nothing.
 
 mod access;
 mod answer;

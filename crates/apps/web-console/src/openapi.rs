@@ -3,8 +3,8 @@
 use serde_json::{Map, Value, json};
 use web::site::{Response, StatusCode};
 
-use crate::changes::{CHANGES, Change, Kind, SCHEMA_CHANGES};
-use crate::routes::{ROUTES, Route, SCHEMA_ROUTES, Show};
+use crate::changes::{CHANGES, CONNECTOR_CHANGES, Change, Kind, SCHEMA_CHANGES};
+use crate::routes::{CONNECTOR_ROUTES, ROUTES, Route, SCHEMA_ROUTES, Show};
 use crate::{Console, response};
 
 const JSON: &str = "application/json";
@@ -28,6 +28,11 @@ pub(crate) fn describe(console: &Console) -> Response {
     paths.extend(CHANGES.iter().map(changing));
     if console.clusters.iter().any(|cluster| cluster.registry.is_some()) {
         paths.extend(SCHEMA_ROUTES.iter().filter_map(reading).chain(SCHEMA_CHANGES.iter().map(changing)));
+    }
+    if console.clusters.iter().any(|cluster| !cluster.workers.is_empty()) {
+        paths.extend(
+            CONNECTOR_ROUTES.iter().filter_map(reading).chain(CONNECTOR_CHANGES.iter().map(changing)),
+        );
     }
     let error = json!({"type": "object", "required": ["code", "message"],
         "properties": {"code": {"type": "string"}, "message": {"type": "string"}}});

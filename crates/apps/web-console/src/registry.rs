@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::Secret;
 use commands::caller::RegistryLogin;
-use commands::registry::Registry;
+use commands::registry::ReadLogin;
 use registry_client::Credentials;
 use terminal::failure::Failure;
 
@@ -29,14 +29,11 @@ pub(crate) struct ClusterRegistry {
     pub(crate) option: String,
 }
 
-/// [`Registry::of`] or [`Registry::for_users`].
-pub(crate) type Read = fn(&[(&str, &str)], &[String]) -> Result<Registry, Failure>;
-
 impl ClusterRegistry {
     /// Nothing connects yet. `servers` are the bootstrap servers, separated by commas.
     pub(crate) fn new(
         settings: &RegistrySettings,
-        read: Read,
+        read: ReadLogin,
         servers: &str,
         timeout: Duration,
     ) -> Result<Self, Failure> {

@@ -9,8 +9,8 @@ use web::site::Response;
 
 use crate::html::Page;
 use crate::pages::{
-    access, analysis, export, groups, moves, nodes, overview, queue, record, records, streams, subject,
-    subjects, tail, topic, topics, transactions,
+    access, analysis, connector, connectors, export, groups, moves, nodes, overview, queue, record, records,
+    streams, subject, subjects, tail, topic, topics, transactions,
 };
 use crate::query::Query;
 use crate::visit::Visit;
@@ -133,9 +133,24 @@ pub(crate) const SCHEMA_ROUTES: &[Route] = &[
     page("/topics/{topic}/schemas", "The subjects of a topic, and the latest schemas of its keys and values", &[], subjects::of_topic),
 ];
 
+const CONNECTOR: (&str, &str) = ("name", "The connector.");
+const CONNECT: (&str, &str) = ("connect", "The URL of its Connect cluster, if several have this name.");
+
+/// The pages of a cluster that has Connect clusters.
+#[rustfmt::skip]
+pub(crate) const CONNECTOR_ROUTES: &[Route] = &[
+    page("/connectors", "The connectors with their states and lag", &[FIND, ("failed", "With any value: only those with a failure.")], connectors::list),
+    page("/connector", "The tasks, traces and topics of a connector, and what it waits for", &[CONNECTOR, CONNECT], connector::show),
+    page("/connector/settings", "The settings of a connector, without secrets", &[CONNECTOR, CONNECT], connector::settings),
+    page("/connector/offsets", "The offsets of a connector", &[CONNECTOR, CONNECT], connector::offsets),
+    page("/connector/dead-letters", "The dead letters of a sink that wait", &[CONNECTOR, CONNECT, ("all", "With any value: also those that were sent back.")], connector::dead_letters),
+    page("/connector-plugins", "The plug-ins of the workers", &[FIND, ("all", "With any value: also transforms, predicates and converters.")], connectors::plugins),
+    page("/connector-plugin", "The settings that a plug-in defines", &[("name", "The class."), CONNECT, FIND], connectors::plugin),
+];
+
 static ROUTER: LazyLock<matchit::Router<&Route>> = LazyLock::new(|| {
     let mut router = matchit::Router::new();
-    for route in ROUTES.iter().chain(SCHEMA_ROUTES) {
+    for route in ROUTES.iter().chain(SCHEMA_ROUTES).chain(CONNECTOR_ROUTES) {
         router.insert(format!("/cluster{}", route.path), route).expect("each path has one route");
     }
     router

@@ -55,7 +55,7 @@ impl Visit {
     }
 
     pub(crate) fn run(&self, command: &Command) -> CommandResult {
-        command.run(self.admin(), self.login.registry.as_ref(), &self.console, None)
+        command.run(self.admin(), &self.login, &self.session, &self.console, None)
     }
 
     /// Requests the current description of a topic. Also refreshes the topic's metadata in the session's client, because the topic may have

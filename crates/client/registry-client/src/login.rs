@@ -117,7 +117,12 @@ impl Login {
     }
 
     /// The value of `Authorization`.
-    pub(crate) async fn header(&self) -> Outcome<HeaderValue> {
+    ///
+    /// # Errors
+    /// If no token is issued, or HTTP cannot carry the login.
+    #[doc(hidden)]
+    #[io::boxed]
+    pub async fn header(&self) -> Result<HeaderValue, RegistryError> {
         let header = match &self.0 {
             Source::Given(credentials) => credentials.header(),
             Source::Issued(tokens) => {

@@ -36,22 +36,33 @@ pub(crate) struct Call {
     pub authorization: Option<HeaderValue>,
 }
 
-impl Transport {
-    pub fn new(settings: Settings) -> Outcome<Self> {
+impl Settings {
+    /// The connections for each of [`Self::urls`], for the client of another service that takes the same settings.
+    ///
+    /// # Errors
+    /// If the certificates or the proxy cannot be used.
+    #[doc(hidden)]
+    pub fn pools(&self) -> Result<Vec<Pool<Full<Bytes>>>, RegistryError> {
         let pool = |address: &HttpAddress| {
             let tls =
-                address.has_tls.then(|| ClientTls::new(settings.tls.clone(), io::Clock::System)).transpose();
+                address.has_tls.then(|| ClientTls::new(self.tls.clone(), io::Clock::System)).transpose();
             let proxy = ProxySettings::of_process().on_the_way_to(address);
             let client = Client {
                 tls: tls.map_err(|error| RegistryError::setting("schema.registry.ssl.*", &error))?,
                 proxy: proxy.map_err(|reason| RegistryError::setting("https_proxy", &reason))?,
                 reach: Reach::Services,
-                connect_timeout: settings.connect_timeout,
-                answer_timeout: settings.answer_timeout,
+                connect_timeout: self.connect_timeout,
+                answer_timeout: self.answer_timeout,
             };
             Ok(Pool::new(client, address.clone(), ANSWER_BYTES_MAX))
         };
-        let pools = settings.addresses.iter().map(pool).collect::<Outcome<_>>()?;
+        self.addresses.iter().map(pool).collect()
+    }
+}
+
+impl Transport {
+    pub fn new(settings: Settings) -> Outcome<Self> {
+        let pools = settings.pools()?;
         Ok(Self { settings, pools, preferred: AtomicUsize::new(0) })
     }
 

@@ -14,6 +14,7 @@ use std::time::Duration;
 use clap::{Args, ValueHint};
 use commands::arguments::ClusterArguments;
 use commands::connect::Connection;
+use commands::workers::WorkerSettings;
 use config::{ConsoleListener, ConsoleUrl};
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
@@ -46,6 +47,10 @@ pub struct ConsoleArguments {
     /// The schema registry of the only cluster; commas separate its nodes [default: that of each context, else none].
     #[arg(long, value_name = "URL", value_hint = ValueHint::Url, help_heading = "Cluster")]
     registry: Option<String>,
+
+    /// One worker of each Connect cluster of the only cluster, separated by commas [default: those of each context, else none].
+    #[arg(long, value_name = "URL", value_delimiter = ',', value_hint = ValueHint::Url, help_heading = "Cluster")]
+    connect: Vec<String>,
 
     /// Where the console listens; :PORT for every interface [default: 127.0.0.1:9080, or a free port].
     #[arg(long, value_name = "HOST:PORT", value_parser = expecting(ConsoleListener::parse))]
@@ -98,6 +103,11 @@ fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failur
             "--registry is for one cluster: use contexts, and milena ctx set --registry",
         ));
     }
+    if named.len() > 1 && !arguments.connect.is_empty() {
+        return Err(Failure::unparsed(
+            "--connect is for one cluster: use contexts, and milena ctx set --connect",
+        ));
+    }
     let mut clusters: Vec<ClusterSettings> = Vec::new();
     for (servers, context) in named {
         let cluster = ClusterArguments {
@@ -132,6 +142,7 @@ fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failur
             timeout: TIMEOUT,
             node: None,
             registry,
+            workers: WorkerSettings::if_named(&cluster, &arguments.connect)?,
         });
     }
     Ok(clusters)

@@ -3,6 +3,7 @@
 use std::net::TcpListener;
 use std::sync::Arc;
 
+use commands::workers::{WorkerSettings, urls_of_shell};
 use config::NodeConfig;
 use node::ServedNode;
 use terminal::failure::Failure;
@@ -55,6 +56,7 @@ impl NodeConsole {
         let cluster = ClusterSettings {
             registry: registry
                 .map(|it| RegistrySettings { client: [client.clone(), it.client].concat(), ..it }),
+            workers: Some(WorkerSettings::new(urls_of_shell(), client.clone())),
             client,
             options: ["-b".to_owned(), address.clone()].into_iter().chain(own_file).collect(),
             name: address,

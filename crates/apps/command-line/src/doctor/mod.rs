@@ -11,6 +11,7 @@ use client::ClientError;
 use commands::arguments::AskArguments;
 use commands::checks::{self, Finding, State};
 use commands::connect::{named_servers, with_short_timeouts};
+use commands::workers::WorkerArguments;
 use terminal::failure::Failure;
 use terminal::output::{Report, View};
 
@@ -30,6 +31,9 @@ pub struct DoctorArguments {
     /// The node whose directories are checked.
     #[command(flatten)]
     pub node: NodeArguments,
+
+    #[command(flatten)]
+    pub workers: WorkerArguments,
 
     #[command(flatten)]
     pub ask: AskArguments,
@@ -59,6 +63,7 @@ pub(crate) fn doctor(arguments: &DoctorArguments) -> Result<(), Failure> {
             is_own_cluster = true;
         }
         let checked = ask.ask(async |admin| {
+            findings.extend(checks::check_connectors(&arguments.workers, &ask.cluster).await?);
             let checked = checks::check(&with_short_timeouts(admin)).await;
             if let Err(ClientError::Timeout { address, .. }) = &checked {
                 let settings =

@@ -3,6 +3,7 @@
 
 mod brokers;
 mod cluster_time;
+mod connectors;
 mod controllers;
 mod finding;
 mod groups;
@@ -25,6 +26,7 @@ use crate::reached::{self, Reached};
 use crate::{holders, replicas};
 
 pub use self::cluster_time::CLOCK_SLACK;
+pub use self::connectors::check_connectors;
 pub use self::finding::{Finding, State};
 pub use self::silent_broker::check_silent_broker;
 

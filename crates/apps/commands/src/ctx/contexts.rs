@@ -1,5 +1,5 @@
 //! The user's contexts: `milena/contexts.json` in the configuration directory (`XDG_CONFIG_HOME`, else `~/.config`).
-//! Their registries are in `registries.json` beside it, because released programs refuse a context with an unknown field.
+//! Their registries and workers are in two files beside it, because released programs refuse a context with an unknown field.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -16,6 +16,7 @@ use terminal::output::suggest::{nearest, or_nearest};
 pub(crate) const VARIABLE: &str = "MILENA_CONTEXT";
 
 const REGISTRIES: &str = "registries.json";
+const WORKERS: &str = "workers.json";
 
 /// Clusters by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,6 +40,9 @@ pub(crate) struct Context {
     /// The URLs of the schema registry, separated by commas.
     #[serde(skip)]
     pub(crate) registry: Option<String>,
+    /// The URL of one worker of each Connect cluster.
+    #[serde(skip)]
+    pub(crate) connect: Vec<String>,
 }
 
 /// The registry of a context.
@@ -48,6 +52,14 @@ struct SavedRegistry {
     /// An earlier release may give the name of the context to another cluster, which must not get this registry.
     bootstrap_server: Vec<String>,
     registry: String,
+}
+
+/// The workers of a context, in the manner of [`SavedRegistry`].
+#[derive(Serialize, Deserialize)]
+struct SavedWorkers {
+    context: String,
+    bootstrap_server: Vec<String>,
+    connect: Vec<String>,
 }
 
 impl Contexts {
@@ -63,6 +75,13 @@ impl Contexts {
                 && context.bootstrap_server == saved.bootstrap_server
             {
                 context.registry = Some(saved.registry);
+            }
+        }
+        for saved in read::<Vec<SavedWorkers>>(&path.with_file_name(WORKERS))? {
+            if let Some(context) = all.contexts.get_mut(&saved.context)
+                && context.bootstrap_server == saved.bootstrap_server
+            {
+                context.connect = saved.connect;
             }
         }
         Ok(all)
@@ -98,6 +117,16 @@ impl Contexts {
         let beside = path.with_file_name(REGISTRIES);
         if !registries.is_empty() || beside.exists() {
             write(&beside, &registries)?;
+        }
+        let with_workers = self.contexts.iter().filter(|(_, it)| !it.connect.is_empty());
+        let workers = Vec::from_iter(with_workers.map(|(name, it)| SavedWorkers {
+            context: name.clone(),
+            bootstrap_server: it.bootstrap_server.clone(),
+            connect: it.connect.clone(),
+        }));
+        let beside = path.with_file_name(WORKERS);
+        if !workers.is_empty() || beside.exists() {
+            write(&beside, &workers)?;
         }
         write(path, self)
     }
@@ -163,6 +192,7 @@ mod tests {
             bootstrap_server: vec![server.to_owned()],
             command_config: (server == "b:2").then(|| "/etc/kafka/client.properties".into()),
             registry: None,
+            connect: Vec::new(),
         };
         let contexts =
             [("here", "a:1"), ("there", "b:2")].map(|(name, server)| (name.to_owned(), context(server)));
@@ -195,10 +225,11 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let (path, mut all) = (directory.path().join("contexts.json"), contexts());
         all.contexts.get_mut("here").unwrap().registry = Some("a:8081".to_owned());
+        all.contexts.get_mut("here").unwrap().connect = vec!["a:8083".to_owned()];
         all.save_to(&path).unwrap();
         assert_eq!(Contexts::load_from(&path).unwrap(), all);
         let text = fs::read_to_string(&path).unwrap();
-        assert!(!text.contains("registry"), "{text}");
+        assert!(!text.contains("registry") && !text.contains("connect"), "{text}");
         fs::write(&path, text.replace("a:1", "c:3")).unwrap();
         assert_eq!(Contexts::load_from(&path).unwrap().contexts["here"].registry, None);
         contexts().save_to(&path).unwrap();
@@ -210,8 +241,12 @@ mod tests {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let path = &directory.path().join("contexts.json");
         let add = |name: String| {
-            let context =
-                Context { bootstrap_server: vec![name.clone()], command_config: None, registry: None };
+            let context = Context {
+                bootstrap_server: vec![name.clone()],
+                command_config: None,
+                registry: None,
+                connect: Vec::new(),
+            };
             Contexts::change_at(path, |found| {
                 found.contexts.insert(name, context);
                 Ok(())

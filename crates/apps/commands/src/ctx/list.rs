@@ -28,6 +28,7 @@ pub(crate) fn list(arguments: &ListArguments) -> Result<(), Failure> {
             ("bootstrap_server", Value::list(context.bootstrap_server.iter().map(String::as_str))),
             ("command_config", context.command_config.as_ref().map(|path| path.display().to_string()).into()),
             ("registry", context.registry.clone().into()),
+            ("connect", Value::list(context.connect.iter().map(String::as_str))),
         ])
     });
     Report::many(items.collect(), View::Table(COLUMNS)).print(&arguments.output.output)

@@ -1,6 +1,7 @@
 //! `milena ctx set`.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::{Args, ValueHint};
 use client::settings::ClientKind;
@@ -12,6 +13,8 @@ use terminal::failure::Failure;
 use super::EditArguments;
 use super::contexts::Context;
 use crate::completion;
+use crate::registry::Registry;
+use crate::workers::WorkerSettings;
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {
@@ -30,6 +33,10 @@ pub struct SetArguments {
     /// The schema registry; commas separate its nodes.
     #[arg(long, value_name = "URL", value_hint = ValueHint::Url)]
     pub registry: Option<String>,
+
+    /// One worker of each Connect cluster, separated by commas.
+    #[arg(long, value_name = "URL", value_delimiter = ',', value_hint = ValueHint::Url)]
+    pub connect: Vec<String>,
 
     #[command(flatten)]
     pub edit: EditArguments,
@@ -51,10 +58,19 @@ pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
             "a context keeps no password: set basic.auth.user.info in the file of --command-config",
         ));
     }
+    let workers = WorkerSettings::new(arguments.connect.clone(), Vec::new());
+    let workers = workers.workers(Registry::of, &[], Duration::ZERO)?;
+    if workers.iter().any(|worker| worker.login.is_some()) {
+        return Err(Failure::usage(
+            "setting",
+            "a context keeps no password: set connect.basic.auth.user.info in the file of --command-config",
+        ));
+    }
     let context = Context {
         bootstrap_server: arguments.bootstrap_server.clone(),
         command_config,
         registry: arguments.registry.clone(),
+        connect: workers.iter().map(|worker| worker.url().to_owned()).collect(),
     };
     arguments.edit.change(&[&arguments.name], "set", |contexts| {
         contexts.contexts.insert(arguments.name.clone(), context);

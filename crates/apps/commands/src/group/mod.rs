@@ -1,6 +1,6 @@
 //! `milena group`: classic, consumer, share and streams groups, their offsets, and dead letters.
 
-mod dead_letters;
+pub(crate) mod dead_letters;
 mod delete;
 mod delete_offsets;
 mod describe;

@@ -15,6 +15,9 @@ const DEFAULT_PORT: u16 = 8081;
 
 type Pair = (String, String);
 
+/// [`Registry::of`] or [`Registry::for_users`].
+pub type ReadLogin = fn(&[(&str, &str)], &[String]) -> Result<Registry, Failure>;
+
 /// The registry of a command.
 pub struct Registry {
     /// How to reach it.
@@ -68,7 +71,7 @@ impl Registry {
 }
 
 /// All settings, of which later ones win. The logins of the file are left out if they are meant for another registry.
-pub(super) fn merged(
+pub(crate) fn merged(
     mut of_file: Vec<Pair>,
     of_context: Option<Pair>,
     later: Vec<Pair>,

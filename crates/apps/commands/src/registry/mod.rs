@@ -10,7 +10,8 @@ use connection::client_settings;
 use registry_client::{Settings, Version};
 use terminal::failure::Failure;
 
-pub use self::login::Registry;
+pub(crate) use self::login::merged;
+pub use self::login::{ReadLogin, Registry};
 use crate::arguments::ClusterArguments;
 use crate::connect;
 
@@ -67,7 +68,7 @@ pub fn settings_if_named(
     login::merged(of_file(cluster)?, of_context.map(url), Vec::from_iter(named.map(url))).map(Some)
 }
 
-fn of_file(cluster: &ClusterArguments) -> Result<Vec<(String, String)>, Failure> {
+pub(crate) fn of_file(cluster: &ClusterArguments) -> Result<Vec<(String, String)>, Failure> {
     Ok(connect::settings_file(cluster)?.as_deref().map(read).transpose()?.unwrap_or_default())
 }
 
@@ -76,7 +77,7 @@ fn of_context(cluster: &ClusterArguments) -> Result<Option<String>, Failure> {
     Ok(context.and_then(|context| context.registry))
 }
 
-fn url(urls: String) -> (String, String) {
+pub(crate) fn url(urls: String) -> (String, String) {
     (Settings::URL.to_owned(), urls)
 }
 

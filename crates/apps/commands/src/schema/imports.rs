@@ -73,7 +73,7 @@ pub(super) async fn read(
         Caller::Shell => (path, file::read(path, schema_type)?, Some(Folders::new(path, &arguments.include))),
         Caller::Program(program) => {
             let name = Path::new("the schema");
-            (name, file::of_text(program.schema, name, schema_type)?, None)
+            (name, file::of_text(program.input, name, schema_type)?, None)
         }
     };
     if let Some(folder) = arguments.include.iter().find(|folder| !folder.is_dir()) {

@@ -1,5 +1,6 @@
-//! `milena why`: what something waits for, the evidence, and what ends the wait. Only brokers of Milena can answer this.
+//! `milena why`: what something waits for, the evidence, and what ends the wait. Of all brokers, only Milena's can answer this.
 
+mod connector;
 mod group;
 mod partition;
 mod txn;
@@ -10,6 +11,7 @@ use terminal::output::{Report, Value, View};
 use waits::{Explanation, FactValue, Report as Waits};
 
 use crate::caller::Caller;
+use crate::connector::NameArguments;
 
 /// The subjects.
 #[derive(Clone, Debug, Subcommand)]
@@ -21,6 +23,8 @@ pub enum WhyVerb {
     /// Show the state of a transactional id, how long its transaction has been open, and which markers are
     /// missing
     Txn(txn::TxnArguments),
+    /// Show why a connector copies nothing: failed tasks with their causes, missing workers, lag
+    Connector(NameArguments),
 }
 
 /// Runs the command.
@@ -29,6 +33,7 @@ pub fn perform(verb: &WhyVerb, caller: &Caller<'_>) -> Result<(), Failure> {
         WhyVerb::Group(arguments) => group::group(arguments, caller),
         WhyVerb::Partition(arguments) => partition::partition(arguments, caller),
         WhyVerb::Txn(arguments) => txn::txn(arguments, caller),
+        WhyVerb::Connector(arguments) => connector::connector(arguments, caller),
     }
 }
 

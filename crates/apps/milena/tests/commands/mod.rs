@@ -6,6 +6,7 @@ mod access;
 mod admin;
 mod clusters;
 mod codes;
+mod connectors;
 mod console;
 mod contexts;
 mod doctor;

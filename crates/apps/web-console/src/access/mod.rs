@@ -4,9 +4,11 @@
 //! |---|---|
 //! | `address` | the host names and origins of the console, and its cookie |
 //! | `sessions` | the sessions of browsers, and their expiry |
+//! | `typed_secrets` | the secrets of connectors between a form and its confirmation |
 
 mod address;
 mod sessions;
+mod typed_secrets;
 
 use terminal::failure::{Failure, FailureClass};
 use types::ErrorCode;

@@ -9,6 +9,7 @@ use maud::Markup;
 use tokio::time::Instant;
 use types::Mutex;
 
+use super::typed_secrets::TypedSecrets;
 use crate::cluster::Login;
 
 /// A session ends after this time without a request.
@@ -35,6 +36,7 @@ pub(crate) struct Session {
     pub(crate) logins: BTreeMap<String, Arc<Login>>,
     /// The result of a change, which the next page shows.
     pub(crate) notice: Mutex<Option<Markup>>,
+    pub(crate) secrets: TypedSecrets,
     /// The random ids of the previews that the session has confirmed most recently.
     confirmed: Mutex<VecDeque<u64>>,
     /// Counts the running streams of the session: each stream holds a clone.

@@ -16,17 +16,19 @@ pub(crate) enum Place {
     Topics,
     Schemas,
     Groups,
+    Connectors,
     Transactions,
     Nodes,
     Access,
 }
 
 impl Place {
-    pub(super) const ALL: [Self; 7] = [
+    pub(super) const ALL: [Self; 8] = [
         Self::Overview,
         Self::Topics,
         Self::Schemas,
         Self::Groups,
+        Self::Connectors,
         Self::Transactions,
         Self::Nodes,
         Self::Access,
@@ -34,7 +36,11 @@ impl Place {
 
     /// Whether the cluster has this place.
     pub(crate) fn exists(self, visit: &Visit) -> bool {
-        self != Self::Schemas || visit.cluster.registry.is_some()
+        match self {
+            Self::Schemas => visit.cluster.registry.is_some(),
+            Self::Connectors => !visit.cluster.workers.is_empty(),
+            _ => true,
+        }
     }
 
     pub(super) fn link(self, visit: &Visit) -> Link {
@@ -43,6 +49,7 @@ impl Place {
             Self::Topics => visit.link("Topics", "/topics"),
             Self::Schemas => visit.link("Schemas", "/subjects"),
             Self::Groups => visit.link("Groups", "/groups"),
+            Self::Connectors => visit.link("Connectors", "/connectors"),
             Self::Transactions => visit.link("Transactions", "/transactions"),
             Self::Nodes => visit.link("Nodes", "/nodes"),
             Self::Access => visit.link("Access", "/acls"),

@@ -96,7 +96,7 @@ pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str)
         "coordinator" => Named::Node,
         _ => Named::Nothing,
     };
-    let href = visit.zip(named.path(&text)).map(|(visit, path)| visit.href(path));
+    let href = visit.zip(named.path(&text, item)).map(|(visit, path)| visit.href(path));
     match (value, href) {
         _ if text.is_empty() => html! { span.quiet { "–" } },
         (_, Some(href)) => html! { a.name href=(href) { (text) } },
@@ -115,6 +115,9 @@ pub(crate) fn badge(state: &str) -> Markup {
         "healthy" | "in sync" | "in service" | "online" | "voting" | "Stable" | "CompleteCommit" => "good",
         "Empty" | "Dead" | "Ongoing" | "CompleteAbort" | "unchecked" | "locked" | "sent back" => "",
         "offline" | "problem" | "not reached" | "other cluster" | "partly unavailable" | "malformed" => "bad",
+        "RUNNING" => "good",
+        "PAUSED" | "STOPPED" => "",
+        "FAILED" => "bad",
         _ => "warning",
     };
     html! { span class={ "badge " (tone) } { (state) } }
@@ -157,7 +160,7 @@ pub(super) fn sentences(result: &CommandResult) -> Markup {
 }
 
 /// Renders an answer of `milena why`: each reason for waiting, with its cause and evidence, and the facts that the broker reports.
-pub(super) fn why(answer: &Value) -> Markup {
+pub(crate) fn why(answer: &Value) -> Markup {
     let text = |item: &Value, key| item.at(key).map(Value::plain).unwrap_or_default();
     let waits = answer.at("waits").map_or(&[][..], Value::items);
     html! {

@@ -25,6 +25,8 @@ pub(crate) enum Named {
     Transaction,
     Node,
     Subject,
+    Connector,
+    Plugin,
 }
 
 /// The rows and columns of a table, and the options for rendering it.
@@ -191,8 +193,10 @@ impl<'a> Table<'a> {
 }
 
 impl Named {
-    /// The path of the page about the topic, partition, group, transaction, node or subject with this name.
-    pub(super) fn path(self, name: &str) -> Option<String> {
+    /// The path of the page about the resource with this name, which `row` describes.
+    pub(super) fn path(self, name: &str, row: &Value) -> Option<String> {
+        let in_connect =
+            || Some(Query::of("name", row.at("name")?.plain()).with("connect", row.at("connect")?.plain()));
         match self {
             Self::Nothing => None,
             Self::Topic => Some(topic_path(name) + "/records"),
@@ -202,6 +206,8 @@ impl Named {
             Self::Group => Some(group_path(name)),
             Self::Transaction => Some(format!("/transaction{}", Query::of("name", name))),
             Self::Subject => Some(subject_path(name)),
+            Self::Connector => Some(format!("/connector{}", in_connect()?)),
+            Self::Plugin => Some(format!("/connector-plugin{}", in_connect()?)),
             Self::Node => Some(format!("/nodes/{name}")),
         }
     }

@@ -3,15 +3,16 @@
 
 use client::Secret;
 use commands::config::value;
+use commands::workers::without_secrets;
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::Value;
 use web::site::Response;
 
-use super::{list, record, schema, settings, text, topic};
+use super::{connector_form, list, record, schema, settings, text, topic};
 use crate::changes::schemas::REGISTER;
 use crate::changes::send::{self, Draft};
-use crate::changes::{CHANGES, Change, Kind, SCHEMA_CHANGES, Work, encoding, wording};
+use crate::changes::{CHANGES, CONNECTOR_CHANGES, Change, Kind, SCHEMA_CHANGES, Work, encoding, wording};
 use crate::command::{Command, Role};
 use crate::html::{Frame, Named, Page, Place, Table, form, parts};
 use crate::query::Query;
@@ -22,13 +23,20 @@ use crate::visit::{Visit, topic_path};
 const SENT_AGAIN_MAX: usize = 1 << 20;
 
 pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {
-    let mut offered = CHANGES.iter().chain(SCHEMA_CHANGES).filter(|change| change.place.exists(visit));
+    let mut offered = CHANGES
+        .iter()
+        .chain(SCHEMA_CHANGES)
+        .chain(CONNECTOR_CHANGES)
+        .filter(|change| change.place.exists(visit));
     let named = offered.find(|change| change.name == visit.parts.text("change"));
     let change = named.ok_or_else(|| Failure::not_found("usage", "there is no such change"))?;
     let Some(form) = form else {
         return Ok(frame.page(ask(visit, change, &suggested(visit, change)?, None)));
     };
-    let values = values(change, &visit.query, &form);
+    let mut values = values(change, &visit.query, &form);
+    if let Err(failure) = connector_form::gather(visit, change, &form, &mut values) {
+        return Ok(frame.page(ask(visit, change, &values, Some(&failure))));
+    }
     if form.has("edit") {
         return Ok(frame.page(ask(visit, change, &values, None)));
     }
@@ -115,6 +123,9 @@ fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
     if change.name == REGISTER {
         return schema::suggested(visit);
     }
+    if change.place == Place::Connectors {
+        return connector_form::suggested(visit, change);
+    }
     let mut values = visit.query.clone();
     if let Some(like) = visit.query.get("like") {
         let described = topic::describe(visit, like)?;
@@ -154,6 +165,11 @@ fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
                 "this record is too large for a form: use milena consume and milena produce",
             ));
         }
+        if let (Some(key), Some(value)) = (&found.key, &found.value)
+            && without_secrets(&key.bytes, &value.bytes).is_some()
+        {
+            return Err(Failure::unparsed("this record has secrets of Connect, which a form would show"));
+        }
         values = send::fields_of(&found, values);
     }
     Ok(if matches!(change.work, Work::Send) { encoding::suggested(visit, values) } else { values })
@@ -175,7 +191,8 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
     page.html(html! {
         form.card.narrow method="post" action=(visit.here(&fixed)) {
             @for field in change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password)) {
-                (form::field(&encoding::offered(visit, field), values))
+                @if change.place == Place::Connectors { (connector_form::field(visit, field, values)) }
+                @else { (form::field(&encoding::offered(visit, field), values)) }
             }
             @if let Some(known) = values.get("key").and_then(|key| settings::known(values.text("resource"), key)) {
                 p.quiet { (parts::with_code(known.doc)) }
@@ -329,7 +346,7 @@ fn run(
     command: &Command,
     password: Option<Secret>,
 ) -> Result<Vec<String>, Failure> {
-    let mut result = command.run(visit.admin(), visit.login.registry.as_ref(), &visit.console, password);
+    let mut result = command.run(visit.admin(), &visit.login, &visit.session, &visit.console, password);
     let failure = result.failure.take();
     if result.items().is_empty() && failure.is_none() {
         page.html(html! { p.sentence { "There is nothing to change." } });

@@ -5,7 +5,7 @@ use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 
 use super::{groups, text};
-use crate::command::Command;
+use crate::command::{Command, CommandResult};
 use crate::html::parts::grouped;
 use crate::html::{Named, Page, Table};
 use crate::query::Query;
@@ -55,9 +55,7 @@ pub(crate) fn in_flight(visit: &Visit) -> Result<Page, Failure> {
 pub(crate) fn dead_letters(visit: &Visit) -> Result<Page, Failure> {
     let mut page = groups::page_of_type(visit, "share")?.0;
     let name = visit.query.text("name");
-    let is_all = visit.query.has("all");
-    let list = Command::new("group dead-letters").argument(name).flag_if("all", is_all);
-    let result = visit.run(&list.option("limit", [(LETTERS_MAX + 1).to_string().as_str()]));
+    let result = list_letters(visit, Command::new("group dead-letters").argument(name));
     match &result.failure {
         Some(failure) if matches!(failure.each()[..], [("dead-letters", _)]) => {
             page.html(html! {
@@ -65,16 +63,29 @@ pub(crate) fn dead_letters(visit: &Visit) -> Result<Page, Failure> {
             });
         }
         Some(failure) => page.failure(failure),
-        None => letters(&mut page, visit, result.items()),
+        None => letters(&mut page, visit, result.items(), LETTERS, "send-back", &Query::of("group", name)),
     }
     Ok(page)
 }
 
-fn letters(page: &mut Page, visit: &Visit, rows: &[Value]) {
-    let own = Query::of("group", visit.query.text("name"));
+/// Runs a command that lists dead letters, for [`letters`].
+pub(super) fn list_letters(visit: &Visit, list: Command) -> CommandResult {
+    let list = list.flag_if("all", visit.query.has("all"));
+    visit.run(&list.option("limit", [(LETTERS_MAX + 1).to_string().as_str()]))
+}
+
+/// Adds the table of dead letters. `change` sends them back, and `own` names their group or connector in its form.
+pub(super) fn letters(
+    page: &mut Page,
+    visit: &Visit,
+    rows: &[Value],
+    columns: &[Column],
+    change: &str,
+    own: &Query,
+) {
     let is_waiting = |row: &Value| text(row, "state") == "waiting";
     if rows.iter().any(is_waiting) {
-        page.actions.extend(visit.change("Send all back", "send-back", &own));
+        page.actions.extend(visit.change("Send all back", change, own));
     }
     let (other, query, empty) = match visit.query.has("all") {
         true => (
@@ -99,13 +110,12 @@ fn letters(page: &mut Page, visit: &Visit, rows: &[Value]) {
         let name = text(row, "name");
         let letter = visit
             .link("Letter", format!("{}/records/{}", topic_path(&text(row, "from")), name.replace(':', "/")));
-        let send = visit
-            .change("Send back", "send-back", &own.clone().with("letters", name))
-            .filter(|_| is_waiting(row));
+        let send =
+            visit.change("Send back", change, &own.clone().with("letters", name)).filter(|_| is_waiting(row));
         [Some(letter), record(visit, "Original", row), send].into_iter().flatten().collect()
     };
     let shown = &rows[..rows.len().min(LETTERS_MAX)];
-    page.table(visit, &Table::new("letters", Named::Nothing, empty).of(LETTERS, shown).with(&actions));
+    page.table(visit, &Table::new("letters", Named::Nothing, empty).of(columns, shown).with(&actions));
 }
 
 /// The link to the record that a row names.

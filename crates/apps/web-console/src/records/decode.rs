@@ -1,6 +1,7 @@
 //! Decodes the records of Kafka's own topics into JSON: the topics of the coordinators, and the topics of MirrorMaker 2 (KIP-382). This
 //! module also decodes keys and values in a format that the user chooses, such as the numbers of Kafka's serializers.
 
+use commands::workers::without_secrets;
 use internal_records::{Coordinator, Json};
 
 use super::packed;
@@ -11,6 +12,8 @@ pub(super) enum Decoder {
     Coordinator(Coordinator),
     /// The fields of the key, and the fields of the value.
     Fields(Fields, Fields),
+    /// Any other topic may be one of Connect. Those records are JSON already, but have secrets.
+    Connect,
 }
 
 /// The layout of a key or value, as a list of fields. Each entry is the field's name and its type: the size in bytes for an integer, or the
@@ -78,14 +81,14 @@ impl Form {
 }
 
 impl Decoder {
-    pub(super) fn of(topic: &str) -> Option<Self> {
+    pub(super) fn of(topic: &str) -> Self {
         match topic {
-            "__consumer_offsets" => Some(Self::Coordinator(Coordinator::Group)),
-            "__transaction_state" => Some(Self::Coordinator(Coordinator::Transaction)),
-            _ if topic == "heartbeats" || topic.ends_with(".heartbeats") => Some(HEARTBEAT),
-            _ if topic.ends_with(".checkpoints.internal") => Some(CHECKPOINT),
-            _ if topic.starts_with("mm2-offset-syncs.") && topic.ends_with(".internal") => Some(OFFSET_SYNC),
-            _ => None,
+            "__consumer_offsets" => Self::Coordinator(Coordinator::Group),
+            "__transaction_state" => Self::Coordinator(Coordinator::Transaction),
+            _ if topic == "heartbeats" || topic.ends_with(".heartbeats") => HEARTBEAT,
+            _ if topic.ends_with(".checkpoints.internal") => CHECKPOINT,
+            _ if topic.starts_with("mm2-offset-syncs.") && topic.ends_with(".internal") => OFFSET_SYNC,
+            _ => Self::Connect,
         }
     }
 
@@ -98,6 +101,10 @@ impl Decoder {
                 let key = format!(r#"{{"type":{},"data":{}}}"#, record.record_type, Json(&record.key));
                 let value = |(version, data)| format!(r#"{{"version":{version},"data":{}}}"#, Json(&data));
                 Some((key, record.value.map(value)))
+            }
+            Self::Connect => {
+                let value = without_secrets(key, value?)?;
+                Some((str::from_utf8(key).ok()?.to_owned(), Some(value)))
             }
             Self::Fields(of_key, of_value) => {
                 let value = value.map_or(Some(None), |value| object(of_value, value).map(Some))?;
@@ -146,7 +153,7 @@ mod tests {
 
     #[test]
     fn only_records_in_the_form_of_mirror_maker_are_decoded() {
-        let decoder = Decoder::of("mm2-offset-syncs.west.internal").expect("a topic of MirrorMaker");
+        let decoder = Decoder::of("mm2-offset-syncs.west.internal");
         let value = [300_i64.to_be_bytes(), (-1_i64).to_be_bytes()].concat();
         let (key, value) = decoder.decode(b"\0\x01\"\0\0\0\x02", Some(&value)).expect("an offset sync");
         assert_eq!(key, r#"{"topic":"\"","partition":2}"#);

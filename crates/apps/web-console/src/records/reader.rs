@@ -103,7 +103,7 @@ impl<'a> Reader<'a> {
             consumer: Some(Consumer::new(visit.admin().client(), config)),
             forms: ["key-as", "value-as"].map(|name| Form::named(visit.query.text(name))),
             id,
-            decoder: Decoder::of(topic),
+            decoder: Some(Decoder::of(topic)),
             // The binary records of Kafka's own topics begin with a version, which looks like a schema id.
             schemas: visit
                 .registry()

@@ -8,11 +8,29 @@ use super::log::Record;
 /// The length of the longest name of a topic.
 pub(super) const TOPIC_LENGTH_MAX: usize = 249;
 
+/// Who writes letters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Writer {
+    Broker,
+    Sink,
+}
+
+impl Writer {
+    /// The beginning of the names of its headers.
+    fn prefix(self) -> &'static [u8] {
+        match self {
+            Self::Broker => b"__dlq.errors.",
+            Self::Sink => b"__connect.errors.",
+        }
+    }
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct Letter {
     /// In the topic of dead letters.
     pub(super) partition: i32,
     pub(super) record: Record,
+    pub(super) writer: Writer,
 }
 
 impl Letter {
@@ -20,9 +38,9 @@ impl Letter {
         LetterRange { partition: self.partition, first: self.record.offset, last: self.record.offset }
     }
 
-    /// The last header `__dlq.errors.NAME`, if it is text. Kafka may leave out `delivery.count` and `message`.
+    /// The last header with the writer's prefix and this name, if it is text. Kafka may leave out `delivery.count` and `message`.
     pub(super) fn header(&self, name: &str) -> Option<&str> {
-        let is_named = |key: &[u8]| key.strip_prefix(b"__dlq.errors.") == Some(name.as_bytes());
+        let is_named = |key: &[u8]| key.strip_prefix(self.writer.prefix()) == Some(name.as_bytes());
         let (_, value) = self.record.headers.iter().rfind(|(key, _)| is_named(key))?;
         str::from_utf8(value.as_deref()?).ok()
     }
@@ -38,9 +56,16 @@ impl Letter {
         Some((TopicPartition::new(self.header("topic").filter(is_name)?, index), offset))
     }
 
-    /// Whether it has the key and the value of the original. It never has its headers.
+    /// The original, as far as the letter has it. Only a sink keeps the headers.
+    pub(super) fn copy(&self) -> Record {
+        let mut copy = self.record.clone();
+        copy.headers.retain(|(key, _)| self.writer == Writer::Sink && !key.starts_with(self.writer.prefix()));
+        copy
+    }
+
+    /// Whether it has the key and the value of the original.
     pub(super) fn has_copy(&self) -> bool {
-        self.record.key.is_some() || self.record.value.is_some()
+        self.writer == Writer::Sink || self.record.key.is_some() || self.record.value.is_some()
     }
 }
 
@@ -51,7 +76,8 @@ mod tests {
     fn origin(values: &[&[u8]]) -> Option<(TopicPartition, i64)> {
         let names = ["topic", "partition", "offset"].map(|name| format!("__dlq.errors.{name}").into_bytes());
         let headers = names.into_iter().zip(values.iter().map(|value| Some(value.to_vec()))).collect();
-        Letter { partition: 0, record: Record { headers, ..Record::default() } }.origin()
+        Letter { partition: 0, writer: Writer::Broker, record: Record { headers, ..Record::default() } }
+            .origin()
     }
 
     #[test]

@@ -2,17 +2,19 @@
 
 use std::collections::VecDeque;
 use std::ops::Range;
+use std::sync::Arc;
 
 use clap::Args;
 use client::admin::{Admin, ConfigResource, ResourceType};
 use terminal::failure::Failure;
 use types::TopicPartition;
 
-use super::letter::Letter;
+use super::letter::{Letter, Writer};
 use super::letter_set::{LetterRange, LetterSet};
 use super::log::{self, Reader};
 use super::receipts::Receipts;
 use crate::any_group::Group;
+use crate::workers::Secrets;
 use crate::{completion, missing};
 
 /// The setting of a group that names the topic.
@@ -32,6 +34,18 @@ pub struct LetterArguments {
     /// The topic of dead letters [default: the group's errors.deadletterqueue.topic.name].
     #[arg(long, value_name = "TOPIC", add = completion::topics())]
     pub from: Option<String>,
+
+    /// The connector whose letters are meant. `group` is then its consumer group.
+    #[arg(skip)]
+    pub(crate) sink: Option<Sink>,
+}
+
+/// A sink connector.
+#[derive(Clone, Debug)]
+pub(crate) struct Sink {
+    pub(crate) name: String,
+    /// What is hidden in the causes of its letters.
+    pub(crate) secrets: Arc<Secrets>,
 }
 
 /// The letters that were there when it was opened: a record that is sent back and fails again is not among them.
@@ -106,6 +120,15 @@ impl<'a> Letters<'a> {
         self.left = letters.intersection(&self.chosen).ranges().collect();
     }
 
+    /// Why the record was given up.
+    pub(super) fn cause(&self, letter: &Letter) -> Option<String> {
+        let Some(sink) = &self.arguments.sink else { return letter.header("message").map(str::to_owned) };
+        Some(
+            sink.secrets
+                .in_line(letter.header("exception.message").or(letter.header("exception.class.name"))?),
+        )
+    }
+
     pub(super) fn was_sent(&self, letter: &Letter) -> bool {
         self.receipts.journal.sent.overlap(letter.name()).is_some()
     }
@@ -118,8 +141,14 @@ impl<'a> Letters<'a> {
                 continue;
             };
             range.first = record.offset + 1;
-            let letter = Letter { partition: range.partition, record };
-            if letter.header("group") == Some(&self.arguments.group) {
+            let writer = if self.arguments.sink.is_some() { Writer::Sink } else { Writer::Broker };
+            let letter = Letter { partition: range.partition, record, writer };
+            let is_own = match &self.arguments.sink {
+                // By default, a sink writes letters without headers. They are shown as malformed, so that nobody overlooks them.
+                Some(sink) => letter.header("connector.name").is_none_or(|name| name == sink.name),
+                None => letter.header("group") == Some(&self.arguments.group),
+            };
+            if is_own {
                 self.returned.insert(letter.name());
                 return Ok(Some(letter));
             }

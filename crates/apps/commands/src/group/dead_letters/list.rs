@@ -49,11 +49,19 @@ pub struct DeadLettersArguments {
 pub(crate) fn list(arguments: &DeadLettersArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     caller.ask(&arguments.ask, async |admin| {
         any_group::warn_of_dropped_letters(admin, &arguments.which.group, caller).await;
-        let mut reader = Reader::new(admin, arguments.ask.cluster.timeout);
-        let shown = show(arguments, caller, admin, &mut reader).await;
-        reader.close().await;
-        shown
+        list_letters(arguments, caller, admin).await
     })
+}
+
+pub(crate) async fn list_letters(
+    arguments: &DeadLettersArguments,
+    caller: &Caller<'_>,
+    admin: &Admin,
+) -> Result<(), Failure> {
+    let mut reader = Reader::new(admin, arguments.ask.cluster.timeout);
+    let shown = show(arguments, caller, admin, &mut reader).await;
+    reader.close().await;
+    shown
 }
 
 async fn show(
@@ -96,7 +104,7 @@ fn item(letter: &Letter, letters: &Letters<'_>) -> Value {
             letter.header("delivery.count").and_then(|count| count.parse::<i32>().ok()).into(),
         ),
         ("timestamp", Value::time_ms(letter.record.timestamp_ms)),
-        ("cause", letter.header("message").map(|cause| format!("{cause:.CAUSE_LENGTH_MAX$}")).into()),
+        ("cause", letters.cause(letter).map(|cause| format!("{cause:.CAUSE_LENGTH_MAX$}")).into()),
         ("has_copy", letter.has_copy().into()),
     ])
 }

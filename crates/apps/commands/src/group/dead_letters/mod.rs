@@ -1,4 +1,4 @@
-//! The dead letters of a share group (KIP-1191), and their way back. Only Kafka's requests are used.
+//! The dead letters of a share group (KIP-1191) or of a sink connector (KIP-298), and their way back. Only Kafka's requests are used.
 //!
 //! | module | |
 //! |---|---|
@@ -19,10 +19,13 @@ mod journal;
 mod letter;
 mod letter_set;
 mod letters;
-pub(super) mod list;
+pub(crate) mod list;
 mod log;
 mod originals;
 mod outcomes;
 mod receipts;
-pub(super) mod send_back;
+pub(crate) mod send_back;
 mod verdict;
+
+pub(crate) use letter_set::LetterRange;
+pub(crate) use letters::{LetterArguments, Sink};

@@ -106,6 +106,7 @@ impl Rules {
 mod tests {
     use super::Obstacle::*;
     use super::*;
+    use crate::group::dead_letters::letter::Writer;
 
     const SOURCE: Source = Source { is_read: true, is_compacted: Some(false), first_ms: Some(0) };
     const ORIGINAL: Result<&str, Obstacle> = Ok("original");
@@ -122,7 +123,7 @@ mod tests {
             value: value.map(Vec::from),
             ..Record::default()
         };
-        let letter = Letter { partition: 0, record: record(10, copy) };
+        let letter = Letter { partition: 0, writer: Writer::Broker, record: record(10, copy) };
         [(false, false), (true, false), (false, true)].map(|(is_redirected, is_forced)| {
             let content = Rules { is_forced, is_redirected }.decide(
                 &letter,

@@ -1,6 +1,7 @@
 //! The console over HTTP. The suites `console…` drive it with a browser.
 
 mod changes;
+mod connectors;
 mod logins;
 mod records;
 mod schemas;

@@ -20,7 +20,7 @@ use types::TopicPartition;
 
 use super::batches::{Entry, Identity, bytes_of};
 use super::journal::Receipt;
-use super::letter::Letter;
+use super::letter::{Letter, Writer};
 use super::letters::{LetterArguments, Letters};
 use super::log::{self, KEPT_BYTES_MAX, Reader, Record};
 use super::originals::Originals;
@@ -64,36 +64,39 @@ pub struct SendBackArguments {
 }
 
 pub(crate) fn send_back(arguments: &SendBackArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    caller.ask(&arguments.change.ask, async |admin| send_letters(arguments, caller, admin).await)
+}
+
+pub(crate) async fn send_letters(
+    arguments: &SendBackArguments,
+    caller: &Caller<'_>,
+    admin: &Admin,
+) -> Result<(), Failure> {
     let (ask, mut outcomes) = (&arguments.change.ask, Outcomes::default());
-    let ended = caller.ask(ask, async |admin| {
-        let [mut of_letters, mut of_originals] = [(); 2].map(|()| Reader::new(admin, ask.cluster.timeout));
-        let (delivery_timeout, max_block) = (ask.cluster.timeout, ask.cluster.timeout);
-        let config =
-            ProducerConfig { delivery_timeout, max_block, linger: Duration::ZERO, ..Default::default() };
-        let producer =
-            Producer::new(admin.client().clone(), config, io::Clock::System, connection::entropy()?);
-        let sending = async {
-            let letters = Letters::open(admin, &arguments.which, &mut of_letters).await?;
-            let mut sending = Sending {
-                arguments,
-                admin,
-                warn: &|warning| caller.warn(warning),
-                began_at: letters.receipts.end,
-                letters,
-                originals: Originals::of_group(admin, &arguments.which.group, &mut of_originals).await?,
-                to: None,
-                producer: (!arguments.change.dry_run).then_some(&producer),
-                is_prepared: false,
-                rules: BTreeMap::new(),
-                known: BTreeMap::new(),
-                outcomes: &mut outcomes,
-            };
-            sending.run().await
+    let [mut of_letters, mut of_originals] = [(); 2].map(|()| Reader::new(admin, ask.cluster.timeout));
+    let (delivery_timeout, max_block) = (ask.cluster.timeout, ask.cluster.timeout);
+    let config = ProducerConfig { delivery_timeout, max_block, linger: Duration::ZERO, ..Default::default() };
+    let producer = Producer::new(admin.client().clone(), config, io::Clock::System, connection::entropy()?);
+    let sending = async {
+        let letters = Letters::open(admin, &arguments.which, &mut of_letters).await?;
+        let mut sending = Sending {
+            arguments,
+            admin,
+            warn: &|warning| caller.warn(warning),
+            began_at: letters.receipts.end,
+            letters,
+            originals: Originals::of_group(admin, &arguments.which.group, &mut of_originals).await?,
+            to: None,
+            producer: (!arguments.change.dry_run).then_some(&producer),
+            is_prepared: false,
+            rules: BTreeMap::new(),
+            known: BTreeMap::new(),
+            outcomes: &mut outcomes,
         };
-        let ended = sending.await;
-        tokio::join!(of_letters.close(), of_originals.close(), producer.close());
-        ended
-    });
+        sending.run().await
+    };
+    let ended = sending.await;
+    tokio::join!(of_letters.close(), of_originals.close(), producer.close());
     if outcomes.is_empty() {
         ended.clone()?;
         caller.advise("no letter waits");
@@ -199,7 +202,8 @@ impl Sending<'_> {
         let (source, found) = self.originals.find(&origin, offset).await?;
         let (outcome, record) = match rules.decide(letter, source, found) {
             Ok(Content::Original(record)) => (Outcome::Sent, record),
-            Ok(Content::Copy) => (Outcome::CopySent, Record { headers: Vec::new(), ..letter.record.clone() }),
+            Ok(Content::Copy) if letter.writer == Writer::Sink => (Outcome::Sent, letter.copy()),
+            Ok(Content::Copy) => (Outcome::CopySent, letter.copy()),
             Err(obstacle) => return Ok(Some(Outcome::Left(obstacle))),
         };
         // The records of an interrupted run are known by their letters, which may have no copies.

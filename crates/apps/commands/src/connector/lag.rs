@@ -1,0 +1,75 @@
+//! How far sinks are behind. Without the brokers the lag is unknown, and the commands still work.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use client::admin::{Admin, FencedBrokers, OffsetSpec};
+use client::consumer::IsolationLevel;
+use terminal::failure::{Failure, FailureClass};
+use types::{ColdCollect, ErrorCode, TopicPartition};
+
+use super::session::Session;
+use crate::connect::with_short_timeouts;
+use crate::workers::Worker;
+use crate::workers::connector::Connector;
+
+/// The lag of each of the connectors of one Connect cluster, in offsets. Warns if that of a sink cannot be read.
+pub(crate) async fn of_all(session: &Session<'_>, connectors: &[Connector]) -> Vec<Option<i64>> {
+    let mut lags = vec![None; connectors.len()];
+    let Some(sink) = connectors.iter().find(|it| it.group().is_some()) else { return lags };
+    let admin = with_short_timeouts(&session.admin);
+    let mut failure = check_cluster(&admin, &sink.worker).await.err();
+    if failure.is_none() {
+        for (connector, lag) in connectors.iter().zip(&mut lags) {
+            match of_one(&admin, connector).await {
+                Ok(found) => *lag = found,
+                Err(last) => failure = Some(last),
+            }
+            if failure.as_ref().is_some_and(Failure::is_of_silent_cluster) {
+                break;
+            }
+        }
+    }
+    if let Some(failure) = failure {
+        session.caller.warn(format!("the lag of a sink is not known: {}", failure.each()[0].1));
+    }
+    lags
+}
+
+/// Fails if the worker uses another Kafka cluster than this command: groups and topics there may have the same names.
+pub(super) async fn check_cluster(admin: &Admin, worker: &Worker) -> Result<(), Failure> {
+    let own = admin.describe_cluster(FencedBrokers::Excluded).await?.cluster_id;
+    if worker.kafka_cluster_id().await? == own {
+        return Ok(());
+    }
+    Err(worker.failure(FailureClass::Usage, &"it uses another Kafka cluster: name its brokers with -b"))
+}
+
+/// A partition without a committed offset counts from its beginning, where sinks start.
+async fn of_one(admin: &Admin, connector: &Connector) -> Result<Option<i64>, Failure> {
+    let is_here = connector.setting("consumer.override.bootstrap.servers").is_none();
+    let Some(group) = connector.group().filter(|_| is_here) else { return Ok(None) };
+    let committed = admin.list_group_offsets(&group).await?;
+    let topics: BTreeSet<String> = match connector.setting("topics") {
+        Some(topics) => topics.split(',').map(|topic| topic.trim().to_owned()).cold_collect(),
+        None if committed.is_empty() => return Ok(None),
+        None => committed.keys().map(|partition| partition.topic.to_string()).cold_collect(),
+    };
+    let mut partitions = Vec::new();
+    for topic in admin.describe_topics(&Vec::from_iter(topics)).await?.into_values() {
+        let topic = match topic {
+            Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => continue,
+            topic => topic?,
+        };
+        partitions
+            .extend(topic.partitions.iter().map(|it| TopicPartition::new(topic.name.as_str(), it.index.0)));
+    }
+    let mut lag = 0_i64;
+    for (spec, sign) in [(OffsetSpec::Earliest, -1), (OffsetSpec::Latest, 1)] {
+        let asked: BTreeMap<_, _> = partitions.iter().map(|it| (it.clone(), spec)).cold_collect();
+        for (partition, listed) in admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await? {
+            let offset = listed?.offset.max(committed.get(&partition).map(|it| it.offset));
+            lag = lag.wrapping_add(offset.map_or(0, |it| it.0).wrapping_mul(sign));
+        }
+    }
+    Ok(Some(lag))
+}

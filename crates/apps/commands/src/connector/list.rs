@@ -1,0 +1,83 @@
+//! `milena connector list`.
+
+use clap::Args;
+use terminal::failure::Failure;
+use terminal::output::{Column, Format, Report, Value, View, column, wide};
+
+use super::lag;
+use super::session::Session;
+use crate::arguments::AskArguments;
+use crate::patterns;
+use crate::workers::connector::Connector;
+use crate::workers::plugins::{class_of, simple_name};
+use crate::workers::status::{Part, RUNNING};
+use crate::workers::{WorkerArguments, shortened};
+
+const COLUMNS: &[Column] = &[
+    column("CONNECTOR", "name"),
+    column("TYPE", "type"),
+    column("STATE", "state"),
+    column("TASKS", "running_tasks"),
+    column("LAG", "lag"),
+    column("CLASS", "class"),
+    column("CONNECT", "connect"),
+    wide("CAUSE", "cause"),
+];
+
+#[derive(Args, Clone, Debug)]
+pub struct ListArguments {
+    /// Only connectors whose names contain this text, or match it if it has * or ?.
+    #[arg(value_name = "TEXT")]
+    pub pattern: Option<String>,
+
+    /// Only connectors that have failed, or have a failed task.
+    #[arg(long)]
+    pub failed: bool,
+
+    #[command(flatten)]
+    pub workers: WorkerArguments,
+
+    #[command(flatten)]
+    pub ask: AskArguments,
+}
+
+pub(super) async fn list(arguments: &ListArguments, session: Session<'_>) -> Result<(), Failure> {
+    let (mut items, mut failures) = (Vec::new(), Vec::new());
+    for worker in &session.workers {
+        let mut connectors = worker.connectors().await.map_err(|it| failures.push(it)).unwrap_or_default();
+        connectors.retain(|it| {
+            arguments.pattern.as_ref().is_none_or(|pattern| patterns::is_meant(pattern, &it.name))
+                && (!arguments.failed || it.status.failed().next().is_some())
+        });
+        let lags = match arguments.ask.output.output {
+            Format::Name => vec![None; connectors.len()],
+            _ => lag::of_all(&session, &connectors).await,
+        };
+        items.extend(connectors.iter().zip(lags).map(|(connector, lag)| item(connector, lag, &[])));
+    }
+    if failures.len() < session.workers.len() {
+        session.show(Report::many(items, View::Table(COLUMNS)))?;
+    }
+    Failure::of_all(failures)
+}
+
+/// The row of a connector, with `more` fields.
+pub(super) fn item(connector: &Connector, lag: Option<i64>, more: &[(&str, Value)]) -> Value {
+    let (Connector { name, status, .. }, class) = (connector, class_of(&connector.config));
+    let running = status.tasks.iter().filter(|task| task.state == RUNNING).count();
+    let fields = [
+        ("name", Value::from(name.as_str()).in_words(shortened(name))),
+        ("type", connector.kind.as_str().into()),
+        ("state", status.state().into()),
+        ("connector_state", status.connector.state.as_str().into()),
+        ("running_tasks", Value::from(running).in_words(format!("{running}/{}", status.tasks.len()))),
+        ("task_count", status.tasks.len().into()),
+        ("lag", lag.into()),
+        ("class", Value::from(class).in_words(shortened(simple_name(class)))),
+        ("connect", connector.worker.url().into()),
+        ("cause", status.failed().next().map(Part::failure_in_words).into()),
+    ];
+    Value::Object(
+        fields.iter().chain(more).map(|(name, value)| ((*name).to_owned(), value.clone())).collect(),
+    )
+}

@@ -1,0 +1,117 @@
+//! `milena connector`: the connectors of any Connect cluster. [`crate::workers`] is the client.
+//!
+//! | file beside the verbs | content |
+//! |---|---|
+//! | `session` | the workers of one command, and which of them has a connector |
+//! | `lag` | how far sinks are behind, which only brokers know |
+//! | `handover` | where a move begins or goes on: pure rules |
+
+mod create;
+mod dead_letters;
+mod describe;
+mod handover;
+pub(crate) mod lag;
+mod list;
+mod move_to;
+mod offsets;
+mod plugins;
+pub(crate) mod session;
+mod set;
+mod state;
+
+use clap::{Args, Subcommand};
+use terminal::failure::Failure;
+
+use self::session::{change, parse_name, read};
+use crate::arguments::AskArguments;
+use crate::caller::Caller;
+use crate::workers::WorkerArguments;
+use crate::workers::status::Target;
+
+/// The verbs.
+#[derive(Clone, Debug, Subcommand)]
+pub enum ConnectorVerb {
+    /// List connectors with their states, and the lag of sinks
+    #[command(visible_alias = "ls")]
+    List(list::ListArguments),
+    /// Show the tasks, topics, settings and traces of a connector
+    #[command(alias = "get")]
+    Describe(NameArguments),
+    /// Create a connector, and wait until it runs
+    Create(create::CreateArguments),
+    /// Let a worker check the settings of a connector
+    Validate(create::ValidateArguments),
+    /// Change the settings of a connector
+    Set(set::SetArguments),
+    /// Pause connectors; their tasks keep their connections
+    Pause(state::NamesArguments),
+    /// Resume paused or stopped connectors
+    Resume(state::NamesArguments),
+    /// Stop connectors, and end their tasks
+    Stop(state::NamesArguments),
+    /// Restart connectors and their tasks
+    Restart(state::RestartArguments),
+    /// Delete connectors; their offsets and topics stay
+    #[command(visible_alias = "rm")]
+    Delete(state::DeleteArguments),
+    /// Show the offsets of a connector, or change those of a stopped one
+    Offsets(offsets::OffsetsArguments),
+    /// Move a connector with its offsets to another Connect cluster
+    Move(move_to::MoveArguments),
+    /// List the records that a sink has given up
+    DeadLetters(dead_letters::ListArguments),
+    /// Write the records that a sink has given up to their partitions again
+    SendBack(dead_letters::SendArguments),
+    /// List the plug-ins of the workers, or the settings of one
+    #[command(alias = "plug-ins")]
+    Plugins(plugins::PluginsArguments),
+}
+
+/// Options of a verb that reads one connector.
+#[derive(Args, Clone, Debug)]
+pub struct NameArguments {
+    /// The connector.
+    #[arg(value_parser = parse_name)]
+    pub(crate) name: String,
+
+    #[command(flatten)]
+    pub(crate) workers: WorkerArguments,
+
+    #[command(flatten)]
+    pub(crate) ask: AskArguments,
+}
+
+/// Runs the command.
+pub fn perform(verb: &ConnectorVerb, caller: &Caller<'_>) -> Result<(), Failure> {
+    use ConnectorVerb as Verb;
+    match verb {
+        Verb::List(it) => read(caller, &it.ask, &it.workers, &|at| Box::pin(list::list(it, at))),
+        Verb::Describe(it) => read(caller, &it.ask, &it.workers, &|at| Box::pin(describe::describe(it, at))),
+        Verb::Create(it) => {
+            change(caller, &it.change.ask, &it.workers, &|at| Box::pin(create::create(it, at)))
+        }
+        // A validation may connect to the systems that the settings name, so it needs the right to change.
+        Verb::Validate(it) => change(caller, &it.ask, &it.workers, &|at| Box::pin(create::validate(it, at))),
+        Verb::Set(it) => change(caller, &it.change.ask, &it.workers, &|at| Box::pin(set::set(it, at))),
+        Verb::Pause(it) => state::perform(it, state::Action::Turn(Target::Paused, "paused"), caller),
+        Verb::Resume(it) => state::perform(it, state::Action::Turn(Target::Running, "resumed"), caller),
+        Verb::Stop(it) => state::perform(it, state::Action::Turn(Target::Stopped, "stopped"), caller),
+        Verb::Restart(it) => state::perform(&it.which, state::Action::Restart(it), caller),
+        Verb::Delete(it) => state::perform(&it.which, state::Action::Delete(it), caller),
+        Verb::Offsets(it) if it.reset || it.file.is_some() => {
+            change(caller, &it.change.ask, &it.workers, &|at| Box::pin(offsets::alter(it, at)))
+        }
+        Verb::Offsets(it) => read(caller, &it.change.ask, &it.workers, &|at| Box::pin(offsets::show(it, at))),
+        Verb::Move(it) => {
+            change(caller, &it.change.ask, &it.workers, &|at| Box::pin(move_to::move_to(it, at)))
+        }
+        Verb::DeadLetters(it) => {
+            read(caller, &it.ask, &it.workers, &|at| Box::pin(dead_letters::list(it, at)))
+        }
+        // The connector is only read, and the brokers check the rights on the topics.
+        Verb::SendBack(it) => {
+            read(caller, &it.change.ask, &it.workers, &|at| Box::pin(dead_letters::send_back(it, at)))
+        }
+        Verb::Plugins(it) => read(caller, &it.ask, &it.workers, &|at| Box::pin(plugins::plugins(it, at))),
+    }
+}

@@ -1,0 +1,92 @@
+//! `milena why connector`. The answer comes from the REST API, so any worker can give it.
+
+use terminal::failure::Failure;
+use terminal::output::words;
+use waits::{Explanation, Report as Waits};
+
+use super::report;
+use crate::caller::Caller;
+use crate::checks::named;
+use crate::connector::session::{Session, read};
+use crate::connector::{NameArguments, lag};
+use crate::workers::connector::Connector;
+use crate::workers::shortened;
+use crate::workers::status::{FAILED, PAUSED, Part, RUNNING, STOPPED, UNASSIGNED};
+
+/// The ends of the keys that name the other system of a connector.
+const ADDRESS_ENDS: [&str; 10] =
+    ["url", "urls", "uri", "host", "hosts", "hostname", "endpoint", "servers", "bucket.name", "file"];
+
+pub(crate) fn connector(arguments: &NameArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    read(caller, &arguments.ask, &arguments.workers, &|session| Box::pin(answer(arguments, session)))
+}
+
+async fn answer(arguments: &NameArguments, session: Session<'_>) -> Result<(), Failure> {
+    let connector = session.connector(&arguments.name).await?;
+    let lag = lag::of_all(&session, std::slice::from_ref(&connector)).await[0];
+    session.show(report("connector", &connector.name, &explain(&connector, lag)))
+}
+
+fn explain(connector: &Connector, lag: Option<i64>) -> Waits {
+    let (Connector { status, worker, config, .. }, mut answer) = (connector, Waits::default());
+    let addresses = config.iter().filter(|(key, _)| ADDRESS_ENDS.iter().any(|end| key.ends_with(end)));
+    let addresses = addresses.map(|(key, value)| format!("{key}={}", worker.secrets.in_setting(key, value)));
+    answer.text("state", status.state());
+    answer.text("connect", worker.url());
+    answer.list("tasks", status.tasks.iter().map(in_words));
+    answer.list("other system", addresses.map(|it| shortened(&it).replace(char::is_control, " ")));
+    let mut add = |code: &'static str, cause: &str, evidence: Vec<String>, freed_by: &str| {
+        let (cause, freed_by) = (cause.to_owned(), freed_by.to_owned());
+        answer.waits.push(Explanation { code: code.into(), cause, evidence, freed_by, left_ms: None });
+    };
+    for part in status.failed() {
+        let freed_by = "milena connector restart, after the cause is removed";
+        add("connector.failed", &format!("{} has failed", part.name()), part.causes().collect(), freed_by);
+    }
+    for (state, code, cause, freed_by) in [
+        (PAUSED, "connector.paused", "somebody has paused the connector", "milena connector resume"),
+        (
+            STOPPED,
+            "connector.stopped",
+            "somebody has stopped the connector",
+            "milena connector resume; or the rest of milena connector move, if a move was interrupted",
+        ),
+        (
+            UNASSIGNED,
+            "connector.unassigned",
+            "work waits for a worker",
+            "the next rebalance; Java waits for a lost worker until scheduled.rebalance.max.delay.ms is over",
+        ),
+        ("RESTARTING", "connector.restarting", "a restart has not ended", "the new start"),
+    ] {
+        let parts = Vec::from_iter(status.parts().filter(|part| part.state == state).map(in_words));
+        if !parts.is_empty() {
+            add(code, cause, named(&parts).collect(), freed_by);
+        }
+    }
+    if status.lacks_tasks() {
+        let freed_by = "work for the connector, such as a table or a topic that its settings select";
+        add("connector.no-tasks", "the connector has no tasks", vec![in_words(&status.connector)], freed_by);
+    }
+    if let Some((lag, group)) = lag.filter(|lag| *lag > 0).zip(connector.group())
+        && [RUNNING, FAILED].contains(&status.state())
+    {
+        let seen = format!("the group {} is {} behind", group.escape_debug(), words::counted(lag, "offset"));
+        let markers =
+            "a partition that ends with the marker of a transaction always keeps a lag of 1".to_owned();
+        let freed_by =
+            "the delivery of the records to the other system, and the next commit (offset.flush.interval.ms)";
+        add(
+            "connector.lags",
+            "the sink has not committed the ends of its topics",
+            vec![seen, markers],
+            freed_by,
+        );
+    }
+    answer
+}
+
+fn in_words(part: &Part) -> String {
+    let place = if part.worker_id.is_empty() { "" } else { " on " };
+    format!("{} is {}{place}{}", part.name(), part.state, part.worker_id)
+}

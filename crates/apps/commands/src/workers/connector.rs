@@ -1,0 +1,190 @@
+//! The routes of a connector.
+
+use schemas::json::Json;
+use terminal::failure::{Failure, FailureClass};
+use tokio::time::{Instant, sleep};
+use types::{ColdCollect, ColdSort};
+use web::client::Method;
+
+use super::offsets::Offsets;
+use super::status::{Status, Target};
+use super::worker::{PAUSE, Worker, if_found, segment};
+use super::{Config, items, json_of, object, text};
+
+/// A connector in one Connect cluster.
+pub(crate) struct Connector {
+    pub(crate) worker: Worker,
+    pub(crate) name: String,
+    pub(crate) config: Config,
+    /// `source`, `sink` or `unknown`.
+    pub(crate) kind: String,
+    /// As it was read last.
+    pub(crate) status: Status,
+}
+
+impl Worker {
+    pub(crate) async fn names(&self) -> Result<Vec<String>, Failure> {
+        let answer = self.get("/connectors").await?;
+        Ok(sorted_texts(answer.as_array().ok_or_else(|| self.unexpected())?))
+    }
+
+    pub(crate) async fn connector(&self, name: &str) -> Result<Option<Connector>, Failure> {
+        let Some(info) = if_found(self.get(&path(name, "")).await)? else { return Ok(None) };
+        let mut connector = self.of_info(name, &info)?;
+        connector.worker = self.hiding(&connector.config).await?;
+        connector.refresh().await?;
+        Ok(Some(connector))
+    }
+
+    /// All connectors, for lists. The secrets of a connector are only looked up if it has a trace, so its settings must not be shown.
+    pub(crate) async fn connectors(&self) -> Result<Vec<Connector>, Failure> {
+        let answer = self.get("/connectors?expand=status&expand=info").await?;
+        let members = answer.as_object().ok_or_else(|| self.unexpected())?;
+        let expanded: std::collections::BTreeMap<_, _> =
+            members.iter().map(|(name, it)| (name, it)).cold_collect();
+        let mut all = Vec::new();
+        // Java leaves a connector out of the expanded list while it has no status.
+        for name in self.names().await? {
+            let known = expanded.get(&name).and_then(|it| it.get("info").zip(it.get("status")));
+            match known.map(|(info, status)| (info, Status::read(status, &self.secrets))) {
+                Some((info, status)) if status.parts().all(|part| part.trace.is_empty()) => {
+                    all.push(Connector { status, ..self.of_info(&name, info)? });
+                }
+                _ => all.extend(self.connector(&name).await?),
+            }
+        }
+        Ok(all)
+    }
+
+    /// The client must be [`Self::hiding`] these settings.
+    pub(crate) async fn create(
+        &self,
+        name: &str,
+        config: &Config,
+        target: Target,
+    ) -> Result<Connector, Failure> {
+        let members =
+            [("name", name.into()), ("config", json_of(config)), ("initial_state", target.state().into())];
+        // Workers before Kafka 3.7 do not know the third member.
+        let body = object(if target == Target::Running { &members[..2] } else { &members });
+        self.of_info(name, &self.call(Method::POST, "/connectors", Some(body)).await?)
+    }
+
+    fn of_info(&self, name: &str, info: &Json) -> Result<Connector, Failure> {
+        let config = info.get("config").and_then(Json::as_object).ok_or_else(|| self.unexpected())?;
+        Ok(Connector {
+            worker: self.clone(),
+            name: name.to_owned(),
+            config: config
+                .iter()
+                .filter_map(|(key, it)| Some((key.clone(), it.as_str()?.to_owned())))
+                .cold_collect(),
+            kind: text(info, "type").to_owned(),
+            status: Status::read(&Json::Null, &self.secrets),
+        })
+    }
+}
+
+impl Connector {
+    /// `None` if the setting is missing or empty.
+    pub(crate) fn setting(&self, key: &str) -> Option<&str> {
+        self.config.get(key).map(|value| value.trim()).filter(|value| !value.is_empty())
+    }
+
+    /// The consumer group, if this is a sink.
+    pub(crate) fn group(&self) -> Option<String> {
+        let own = self.setting("consumer.override.group.id").map(str::to_owned);
+        (self.kind == "sink").then(|| own.unwrap_or_else(|| format!("connect-{}", self.name)))
+    }
+
+    pub(crate) fn dead_letter_topic(&self) -> Option<&str> {
+        self.setting("errors.deadletterqueue.topic.name").filter(|_| self.kind == "sink")
+    }
+
+    /// Sends a request for a path below that of the connector.
+    pub(crate) async fn call(
+        &self,
+        method: Method,
+        below: &str,
+        body: Option<Json>,
+    ) -> Result<Json, Failure> {
+        self.worker.call(method, &path(&self.name, below), body).await
+    }
+
+    async fn refresh(&mut self) -> Result<(), Failure> {
+        let answer = if_found(self.call(Method::GET, "/status", None).await)?;
+        self.status = Status::read(&answer.unwrap_or(Json::Null), &self.worker.secrets);
+        Ok(())
+    }
+
+    /// Asks for a state, and waits for it.
+    pub(crate) async fn turn(&mut self, target: Target) -> Result<(), Failure> {
+        self.call(Method::PUT, target.route(), None).await?;
+        self.await_state(target).await
+    }
+
+    /// Fails if a part that should run has failed. After the timeout, a running connector may be without tasks: some have no work yet.
+    pub(crate) async fn await_state(&mut self, target: Target) -> Result<(), Failure> {
+        let began = Instant::now();
+        loop {
+            self.refresh().await?;
+            if target == Target::Running {
+                self.check_failures()?;
+            }
+            let is_late = began.elapsed() >= self.worker.timeout;
+            if self.status.has_reached(target) && (is_late || !self.status.lacks_tasks()) {
+                return Ok(());
+            }
+            if is_late {
+                let reason = format!("{} is not yet {} with all its tasks", self.name, target.state());
+                return Err(self
+                    .worker
+                    .failure(FailureClass::Unanswered, &reason)
+                    .with("a longer --timeout waits longer"));
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    pub(crate) fn check_failures(&self) -> Result<(), Failure> {
+        let Some(part) = self.status.failed().next() else { return Ok(()) };
+        Err(Failure::runtime("connector-failed", part.failure_in_words()).about(&self.name))
+    }
+
+    /// Sets the keys `changed` to their values in `config`, and removes those that have none.
+    pub(crate) async fn configure(&self, config: &Config, changed: &[&String]) -> Result<(), Failure> {
+        let value = |key: &String| config.get(key).map_or(Json::Null, |value| value.as_str().into());
+        let patch = Json::Object(changed.iter().map(|key| ((*key).clone(), value(key))).collect());
+        match self.call(Method::PATCH, "/config", Some(patch)).await {
+            // Before Kafka 3.8. Unlike PATCH, PUT overwrites what somebody else has just changed.
+            Err(failure) if failure.is_unsupported() => {
+                self.call(Method::PUT, "/config", Some(json_of(config))).await
+            }
+            answer => answer,
+        }
+        .map(drop)
+    }
+
+    pub(crate) async fn offsets(&self) -> Result<Offsets, Failure> {
+        let answer = self.call(Method::GET, "/offsets", None).await?;
+        Offsets::read(&answer).ok_or_else(|| self.worker.unexpected())
+    }
+
+    /// The topics that the connector has used; `None` if the worker does not track them.
+    pub(crate) async fn topics(&self) -> Result<Option<Vec<String>>, Failure> {
+        match self.call(Method::GET, "/topics", None).await {
+            Err(failure) if failure.is_denied() || failure.is_unsupported() => Ok(None),
+            answer => Ok(answer?.get(&self.name).map(|own| sorted_texts(items(own, "topics")))),
+        }
+    }
+}
+
+fn path(name: &str, below: &str) -> String {
+    format!("/connectors/{}{below}", segment(name))
+}
+
+fn sorted_texts(items: &[Json]) -> Vec<String> {
+    let mut texts = Vec::from_iter(items.iter().filter_map(Json::as_str).map(str::to_owned));
+    texts.cold_sort();
+    texts
+}

@@ -1,0 +1,97 @@
+//! Hides the secrets of a connector in its settings, and in the texts of workers, which often repeat them.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use terminal::output::Value;
+
+use super::{Config, secret_patterns};
+
+/// What is shown for a secret, as in Kafka.
+pub(super) const HIDDEN: &str = "[hidden]";
+
+/// Each secret takes one search of a text. With more secrets, texts are hidden as a whole.
+const VALUES_MAX: usize = 200;
+
+/// What is known to be secret. The default recognises secrets only by their names and surroundings.
+#[derive(Clone, Default)]
+pub struct Secrets {
+    keys: BTreeSet<String>,
+    values: BTreeSet<String>,
+}
+
+/// Whether a value has `[hidden]`, or the console's `[hidden:ID]`, in place of a secret.
+pub fn has_placeholder(value: &str) -> bool {
+    value.contains(HIDDEN) || value.contains("[hidden:")
+}
+
+impl Secrets {
+    /// Adds the passwords among the items of `milena connector plugins CLASS`.
+    pub fn with_keys(mut self, keys: &[Value]) -> Self {
+        let passwords = keys.iter().filter(|key| key.at("type") == Some(&"password".into()));
+        self.keys.extend(passwords.filter_map(|key| key.at("name")).map(Value::plain));
+        self
+    }
+
+    /// Adds the secrets in these settings.
+    pub(super) fn with_values(mut self, config: &Config) -> Self {
+        for (key, value) in config {
+            for place in self.places(key, value) {
+                let secret = value[place].trim();
+                // A text may have only the last part of `USER:PASSWORD` or `Bearer TOKEN`.
+                let last = secret.split_once([':', ' ']).map(|(_, last)| last).filter(|last| last.len() > 3);
+                self.values.extend([secret].into_iter().chain(last).map(str::to_owned));
+            }
+        }
+        self
+    }
+
+    /// The value of a setting as it is shown.
+    pub fn in_setting(&self, key: &str, value: &str) -> String {
+        hide(value, &mut self.places(key, value).into_iter())
+    }
+
+    /// A trace or a message as it is shown. Of the control characters, only line feeds and tabs stay.
+    pub fn in_text(&self, text: &str) -> String {
+        if self.values.len() > VALUES_MAX && !text.is_empty() {
+            return HIDDEN.to_owned();
+        }
+        let values = self.values.iter().filter(|value| value.len() <= text.len());
+        let known =
+            values.flat_map(|value| text.match_indices(value.as_str())).map(|(at, it)| at..at + it.len());
+        let shown = hide(text, &mut known.chain(secret_patterns::find(text)));
+        shown.trim_end().replace(|it: char| it.is_control() && !"\n\t".contains(it), "")
+    }
+
+    /// [`Self::in_text`] as a part of one line.
+    pub(crate) fn in_line(&self, text: &str) -> String {
+        self.in_text(text).trim_end_matches('.').replace(['\n', '\t'], " ")
+    }
+
+    fn places(&self, key: &str, value: &str) -> Vec<Range<usize>> {
+        let mut places = secret_patterns::find(value);
+        if (self.keys.contains(key) || secret_patterns::is_secret_name(key))
+            && !secret_patterns::reveals_nothing(value)
+        {
+            places.push(0..value.len());
+        }
+        places
+    }
+}
+
+impl std::fmt::Debug for Secrets {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(HIDDEN)
+    }
+}
+
+fn hide(text: &str, places: &mut dyn Iterator<Item = Range<usize>>) -> String {
+    let mut is_secret = vec![false; text.len()];
+    places.for_each(|place| is_secret[place].fill(true));
+    let (mut shown, mut at) = (String::new(), 0);
+    for run in is_secret.chunk_by(bool::eq) {
+        shown.push_str(if run[0] { HIDDEN } else { &text[at..at + run.len()] });
+        at += run.len();
+    }
+    shown
+}

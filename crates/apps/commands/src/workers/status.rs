@@ -1,0 +1,112 @@
+//! The states of a connector and its tasks, and the causes in their traces.
+
+use std::iter::once;
+
+use clap::ValueEnum;
+use schemas::json::Json;
+
+use super::secrets::Secrets;
+use super::{items, shortened, text};
+
+pub(crate) const RUNNING: &str = "RUNNING";
+pub(crate) const PAUSED: &str = "PAUSED";
+pub(crate) const STOPPED: &str = "STOPPED";
+pub(crate) const FAILED: &str = "FAILED";
+pub(crate) const UNASSIGNED: &str = "UNASSIGNED";
+
+/// A state that a user can ask for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Target {
+    Running,
+    Paused,
+    Stopped,
+}
+
+impl Target {
+    pub(crate) fn state(self) -> &'static str {
+        match self {
+            Self::Running => RUNNING,
+            Self::Paused => PAUSED,
+            Self::Stopped => STOPPED,
+        }
+    }
+
+    pub(super) fn route(self) -> &'static str {
+        match self {
+            Self::Running => "/resume",
+            Self::Paused => "/pause",
+            Self::Stopped => "/stop",
+        }
+    }
+}
+
+pub(crate) struct Status {
+    pub(crate) connector: Part,
+    pub(crate) tasks: Vec<Part>,
+}
+
+/// A task, or the connector itself.
+pub(crate) struct Part {
+    pub(crate) task: Option<i64>,
+    pub(crate) state: String,
+    pub(crate) worker_id: String,
+    /// Without secrets; empty if there is none.
+    pub(crate) trace: String,
+}
+
+impl Status {
+    /// A connector without a status counts as unassigned.
+    pub(crate) fn read(json: &Json, secrets: &Secrets) -> Self {
+        let word = |text: &str| shortened(text).replace(char::is_control, " ");
+        let part = |json: &Json| Part {
+            task: json.get("id").and_then(Json::as_i64),
+            state: word(json.get("state").and_then(Json::as_str).unwrap_or(UNASSIGNED)),
+            worker_id: word(text(json, "worker_id")),
+            trace: secrets.in_text(text(json, "trace")),
+        };
+        let tasks = items(json, "tasks").iter().map(part).collect();
+        Self { connector: part(json.get("connector").unwrap_or(&Json::Null)), tasks }
+    }
+
+    pub(crate) fn parts(&self) -> impl Iterator<Item = &Part> {
+        once(&self.connector).chain(&self.tasks)
+    }
+
+    pub(crate) fn failed(&self) -> impl Iterator<Item = &Part> {
+        self.parts().filter(|part| part.state == FAILED)
+    }
+
+    /// The state of the whole. Workers call a connector RUNNING even if all its tasks have failed.
+    pub(crate) fn state(&self) -> &str {
+        &self.failed().next().unwrap_or(&self.connector).state
+    }
+
+    /// Whether no part will change any more on the way to `target`. A failed part stays failed until it is restarted.
+    pub(crate) fn has_reached(&self, target: Target) -> bool {
+        self.parts().all(|part| part.state == target.state() || part.state == FAILED)
+            && (target != Target::Stopped || self.tasks.is_empty())
+    }
+
+    pub(crate) fn lacks_tasks(&self) -> bool {
+        self.connector.state == RUNNING && self.tasks.is_empty()
+    }
+}
+
+impl Part {
+    pub(crate) fn name(&self) -> String {
+        self.task.map_or_else(|| "the connector".to_owned(), |id| format!("task {id}"))
+    }
+
+    /// The messages in the trace, from the outermost exception to the first cause. Java indents all other lines with a tab.
+    pub(crate) fn causes(&self) -> impl Iterator<Item = String> {
+        self.trace.split("\nCaused by: ").filter(|it| !it.is_empty()).map(|exception| {
+            let message = exception.lines().take_while(|line| !line.starts_with('\t'));
+            shortened(&Vec::from_iter(message.map(str::trim)).join(" "))
+        })
+    }
+
+    pub(crate) fn failure_in_words(&self) -> String {
+        let cause = self.causes().last().unwrap_or_else(|| "the worker gives no cause".to_owned());
+        format!("{} has failed: {cause}", self.name())
+    }
+}

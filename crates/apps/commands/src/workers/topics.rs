@@ -1,0 +1,32 @@
+//! The secrets in Connect's three topics. The topics may have any names, so their records are recognised by key and shape.
+
+use schemas::json::{Comments, Json};
+
+use super::secrets::{HIDDEN, Secrets};
+
+/// The value of a record with its secrets hidden; `None` if it has none, or is not a record of Connect.
+pub fn without_secrets(key: &[u8], value: &[u8]) -> Option<String> {
+    let begins = |prefix: &str| key.starts_with(prefix.as_bytes());
+    let (secret, typical) = match () {
+        () if begins("connector-") || begins("task-") => ("properties", "properties"),
+        () if begins("status-connector-") || begins("status-task-") => ("trace", "worker_id"),
+        () if key == b"session-key" => ("key", "algorithm"),
+        () => return None,
+    };
+    let stored = Json::parse(str::from_utf8(value).ok()?, Comments::Refused).ok()?;
+    let mut members = stored.get(typical).and(stored.as_object())?.to_vec();
+    let secrets = Secrets::default();
+    match &mut members.iter_mut().find(|(name, _)| name == secret)?.1 {
+        Json::String(text) if secret == "key" => *text = HIDDEN.to_owned(),
+        Json::String(trace) => *trace = secrets.in_setting("", trace),
+        Json::Object(settings) => {
+            for (key, value) in settings {
+                if let Json::String(value) = value {
+                    *value = secrets.in_setting(key, value);
+                }
+            }
+        }
+        _ => {}
+    }
+    Some(Json::Object(members)).filter(|shown| *shown != stored).map(|shown| shown.to_string())
+}
