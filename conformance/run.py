@@ -121,6 +121,7 @@ SUITES = [
     "cluster_streams_groups",
     "spring",
     "connect_java",
+    "connect_commands",
 ]
 # What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it
 # depends on how fast the machine is.
