@@ -33,6 +33,7 @@ use crate::log::LogVerb;
 use crate::man::ManArguments;
 use crate::start_arguments::StartArguments;
 use crate::storage::StorageVerb;
+use crate::worker::ConnectArguments;
 
 /// Milena, Apache Kafka in one binary. Without a command, it starts a node.
 #[derive(Debug, Parser)]
@@ -69,6 +70,8 @@ pub enum Command {
     Registry(ServiceArguments),
     /// Serve an HTTP API for records, and Confluent's REST v2 and v3, for any Kafka cluster
     Rest(ServiceArguments),
+    /// Run a worker of Connect, which copies records from and to other systems
+    Connect(ConnectArguments),
     /// Topics and their partitions
     Topic {
         /// The verb.

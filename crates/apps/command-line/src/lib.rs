@@ -36,6 +36,7 @@ pub mod start_arguments;
 mod storage;
 mod supervisor;
 mod verbs;
+mod worker;
 mod written_settings;
 
 use std::process::ExitCode;

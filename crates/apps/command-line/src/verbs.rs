@@ -9,7 +9,7 @@ use commands::{
 use terminal::failure::Failure;
 
 use crate::command_line::{Command, CommandLine};
-use crate::{completions, console, doctor, explain, http, kafka, licenses, log, man, start, storage};
+use crate::{completions, console, doctor, explain, http, kafka, licenses, log, man, start, storage, worker};
 
 /// Runs a command.
 pub(crate) fn perform(command: Command) -> Result<(), Failure> {
@@ -20,6 +20,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Why { verb } => why::perform(&verb, &Caller::Shell),
         Command::Registry(arguments) => http::serve_alone(&http::registry::KIND, &arguments),
         Command::Rest(arguments) => http::serve_alone(&http::rest::KIND, &arguments),
+        Command::Connect(arguments) => worker::exec(&arguments),
         Command::Topic { verb } => topic::perform(&verb, &Caller::Shell),
         Command::Group { verb } => group::perform(&verb, &Caller::Shell),
         Command::Txn { verb } => txn::perform(&verb, &Caller::Shell),

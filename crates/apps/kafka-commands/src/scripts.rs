@@ -30,6 +30,8 @@ pub enum Served {
     Storage,
     /// `kafka-run-class`.
     RunClass,
+    /// A worker of Connect, with the name of its log as a daemon.
+    Worker(&'static str),
     /// Nothing; the text says why, and what to use.
     No(&'static str),
 }
@@ -51,11 +53,11 @@ const fn client(name: &'static str, class: &'static str, run: fn(&[String]) -> O
 
 /// All scripts, sorted by name.
 pub const SCRIPTS: [Script; 44] = [
-    script("connect-distributed", "ConnectDistributed", OF_JAVA),
+    script("connect-distributed", "ConnectDistributed", Served::Worker("connectDistributed.out")),
     script("connect-internal-topics", "ConnectInternalTopics", OF_JAVA),
     script("connect-mirror-maker", "MirrorMaker", OF_JAVA),
     script("connect-plugin-path", "ConnectPluginPath", OF_JAVA),
-    script("connect-standalone", "ConnectStandalone", OF_JAVA),
+    script("connect-standalone", "ConnectStandalone", Served::Worker("connectStandalone.out")),
     client("kafka-acls", "AclCommand", tools::acls::run),
     client("kafka-broker-api-versions", "BrokerApiVersionsCommand", tools::broker_api_versions::run),
     client("kafka-client-metrics", "ClientMetricsCommand", tools::client_metrics::run),

@@ -1,7 +1,8 @@
 //! Apache Kafka's commands: by a link with the name of one, or as `milena kafka NAME`. Those that are clients of a cluster are
-//! in the crate [`kafka_commands`]; those that read the files of a node or stop it are in [`kafka_node_commands`]. The two that
-//! start and format a node are here, beside the verbs of Milena that they call.
+//! in the crate [`kafka_commands`]; those that read the files of a node or stop it are in [`kafka_node_commands`]. Those that
+//! start a worker, or start and format a node, are here, beside the verbs of Milena that they call.
 
+mod connect;
 mod server_start;
 mod storage;
 
@@ -70,6 +71,7 @@ fn run(script: &Script, words: &[String]) -> Outcome {
         Served::DumpLog => dump_log::run(words),
         Served::MetadataShell => metadata_shell::run(words),
         Served::Storage => storage::run(words),
+        Served::Worker(log) => connect::run(script.name, log, words),
         Served::RunClass => run_class(words),
         Served::No(reason) => Err(failed(format!("{} is not part of Milena: {reason}.", script.name))),
     }

@@ -19,7 +19,9 @@ pub(super) fn run(words: &[String]) -> Outcome {
         return Ok(());
     }
     match words {
-        [daemon, rest @ ..] if daemon == "-daemon" => arguments(rest).and_then(|_| detach(rest)),
+        [daemon, rest @ ..] if daemon == "-daemon" => {
+            arguments(rest).and_then(|_| detach("kafka-server-start", "kafkaServer.out", rest))
+        }
         _ => start::start(&arguments(words)?).map_err(|failure| {
             terminal::log_output::print_error(&failure);
             Stop::Exit(1)
@@ -42,22 +44,22 @@ fn arguments(words: &[String]) -> Outcome<StartArguments> {
     Ok(StartArguments { config: Some(file.into()), overrides, ..StartArguments::default() })
 }
 
-/// Starts the node as another process, which continues after the end of the session. Its log is `kafkaServer.out` in the
+/// Starts a script as another process, which continues after the end of the session. Its log is `log_name` in the
 /// directory `LOG_DIR`, or in `logs`.
-fn detach(words: &[String]) -> Outcome {
+pub(super) fn detach(script: &str, log_name: &str, words: &[String]) -> Outcome {
     let directory = std::env::var_os("LOG_DIR")
         .filter(|path| !path.is_empty())
         .map_or_else(|| "logs".into(), PathBuf::from);
-    let path = directory.join("kafkaServer.out");
+    let path = directory.join(log_name);
     let started = || {
         std::fs::create_dir_all(&directory)?;
         let log = OpenOptions::new().create(true).append(true).open(&path)?;
-        let mut node = Command::new(std::env::current_exe()?);
+        let mut daemon = Command::new(std::env::current_exe()?);
         // Outside the process group of the shell, it gets no signals of the terminal.
-        node.arg0("kafka-server-start").args(words).process_group(0);
-        node.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn()
+        daemon.arg0(script).args(words).process_group(0);
+        daemon.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn()
     };
     started().map(drop).map_err(|error| {
-        failed(format!("The node cannot be started with its log in {}: {error}", path.display()))
+        failed(format!("{script} cannot be started with its log in {}: {error}", path.display()))
     })
 }

@@ -67,7 +67,7 @@ fn no_link_is_made_if_one_would_replace_a_file() {
 fn what_is_not_there_is_refused_by_its_name() {
     let consumer = format!("kafka-console-consumer --bootstrap-server {} --topic a", ports::reserve());
     let refusals = [
-        ("connect-distributed.sh worker.properties", "kafka.apache.org/downloads"),
+        ("connect-mirror-maker.sh mirror.properties", "kafka.apache.org/downloads"),
         ("kafka-delegation-tokens --describe", "there are no delegation tokens"),
         ("kafka-run-class com.example.Tool", "com.example.Tool"),
         ("kafka-topics --zookeeper localhost:2181 --list", "--bootstrap-server"),

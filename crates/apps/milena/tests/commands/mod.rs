@@ -16,6 +16,7 @@ mod joining;
 mod kafka_commands;
 mod kubernetes;
 mod large_answers;
+mod launcher;
 mod lone_controller;
 mod losses;
 mod measures;

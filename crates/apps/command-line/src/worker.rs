@@ -1,0 +1,56 @@
+//! `milena connect`: becomes the program `milena-connect`, so that signals and the exit code need no forwarding.
+
+use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
+use std::process::Command;
+
+use clap::{Args, ValueHint};
+use terminal::failure::Failure;
+
+const PROGRAM: &str = "milena-connect";
+
+/// Options of `milena connect`. The worker checks their values.
+#[derive(Args, Clone, Debug, Default)]
+pub struct ConnectArguments {
+    /// Files with connectors that the worker creates, as JSON or as properties.
+    #[arg(value_name = "CONNECTOR-FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) connectors: Vec<PathBuf>,
+
+    /// Brokers for the first connection, separated by commas [default: those of --config, else 127.0.0.1:9092].
+    #[arg(short, long, value_name = "HOST:PORT")]
+    pub(crate) bootstrap_server: Option<String>,
+
+    /// Where the REST API listens [default: listeners of --config, else 127.0.0.1:8083].
+    #[arg(long, value_name = "ADDRESS")]
+    pub(crate) listener: Option<String>,
+
+    /// The settings of the worker, such as Kafka's connect-distributed.properties.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) config: Option<PathBuf>,
+}
+
+/// Returns only if the worker cannot be started.
+pub(crate) fn exec(arguments: &ConnectArguments) -> Result<(), Failure> {
+    let program = program()?;
+    let mut worker = Command::new(&program);
+    worker.args(arguments.bootstrap_server.iter().flat_map(|it| ["-b", it]));
+    worker.args(arguments.listener.iter().flat_map(|it| ["--listener", it]));
+    if let Some(file) = &arguments.config {
+        worker.arg("--config").arg(file);
+    }
+    let error = worker.args(&arguments.connectors).exec();
+    Err(Failure::runtime("connect", format!("cannot start {}: {error}", program.display())))
+}
+
+/// The worker beside this program, which has the same version, or else that in `PATH`.
+pub(crate) fn program() -> Result<PathBuf, Failure> {
+    let beside =
+        std::env::current_exe().and_then(|own| own.canonicalize()).map(|own| own.with_file_name(PROGRAM));
+    let folders = std::env::var_os("PATH").unwrap_or_default();
+    let in_path = std::env::split_paths(&folders).map(|folder| folder.join(PROGRAM));
+    beside.into_iter().chain(in_path).find(|path| path.is_file()).ok_or_else(|| {
+        let missing = format!("the program {PROGRAM} is neither beside milena nor in PATH");
+        Failure::not_found("connect", missing)
+            .with("in Milena's sources, cargo build --release --manifest-path connect/Cargo.toml --target-dir target builds it")
+    })
+}
