@@ -33,6 +33,9 @@ where
     Ok(())
 }
 
+/// The option of cargo that selects the workspace `connect`.
+pub const CONNECT: &str = "--manifest-path=connect/Cargo.toml";
+
 /// Runs cargo, the one that runs this task.
 ///
 /// # Errors

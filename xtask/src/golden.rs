@@ -65,6 +65,9 @@ enum Golden {
     Assignors,
     /// Canonical texts and verdicts of Avro's Java library: crates/logic/schemas/testdata. Needs Java 22 or newer.
     Avro,
+    /// Results of Connect's converters, transforms and stores, and of Debezium's transforms: connect/connect-model/testdata.
+    /// Needs Java 22 or newer.
+    Connect,
 }
 
 /// Which golden bytes to create.
@@ -106,6 +109,7 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
                 Golden::Murmur2 => printed("client/Murmur2", "crates/client/client/testdata/murmur2.tsv"),
                 Golden::Assignors => assignors(),
                 Golden::Avro => avro(),
+                Golden::Connect => connect(),
             }
             .with_context(|| format!("golden bytes of {golden:?}"))?;
         }
@@ -124,6 +128,13 @@ fn avro() -> anyhow::Result<()> {
         && mvn --quiet --batch-mode dependency:copy-dependencies -DoutputDirectory=target/libs \
         && java -cp 'target/libs/*' AvroSchemas.java ../../../crates/logic/schemas/testdata \
         && java -cp 'target/libs/*' AvroData.java ../../../crates/logic/schemas/testdata";
+    run_command("sh", ["-c", script])
+}
+
+fn connect() -> anyhow::Result<()> {
+    let script = "cd conformance/golden/connect \
+        && mvn --quiet --batch-mode dependency:copy-dependencies -DoutputDirectory=target/libs \
+        && java -cp 'target/libs/*' GoldenConnect.java ../../../connect/connect-model/testdata";
     run_command("sh", ["-c", script])
 }
 

@@ -9,7 +9,7 @@ use std::process::Command;
 use anyhow::{Context, ensure};
 use clap::Args;
 
-use crate::command::{cargo_program, root};
+use crate::command::{CONNECT, cargo, cargo_program, root};
 use transcript::Transcript;
 
 /// Which tests run.
@@ -20,11 +20,19 @@ pub struct Options {
     failed_in: Option<PathBuf>,
 }
 
-/// Runs the tests of the workspace.
+/// Runs the tests of the workspace, and then those of `connect`, which run only once.
 ///
 /// # Errors
 /// When something does not compile, a test program ends without a result, or a test fails twice.
 pub fn run(options: &Options) -> anyhow::Result<()> {
+    of_root(options)?;
+    if options.failed_in.is_some() {
+        return Ok(());
+    }
+    cargo(["test", CONNECT, "--workspace", "--no-fail-fast"])
+}
+
+fn of_root(options: &Options) -> anyhow::Result<()> {
     let first = match &options.failed_in {
         Some(path) => Transcript(std::fs::read_to_string(path).with_context(|| path.display().to_string())?),
         None => match cargo_test(&[])? {

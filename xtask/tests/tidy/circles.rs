@@ -161,7 +161,8 @@ fn crates() -> BTreeMap<String, BTreeMap<String, String>> {
         let Some(file) = file.strip_suffix(".rs").filter(|file| !file.ends_with("_test")) else { continue };
         let module = file.strip_suffix("mod").map_or(file, |parent| parent.trim_end_matches('/'));
         let module = if matches!(module, "lib" | "main") { "" } else { module };
-        if let Some(name) = home.strip_prefix("crates/").and_then(|home| home.split('/').nth(1)) {
+        let in_crates = home.strip_prefix("crates/").and_then(|home| home.split('/').nth(1));
+        if let Some(name) = in_crates.or(home.starts_with("connect/").then_some(home)) {
             let source = tree::text(&path).unwrap_or_default();
             found.entry(name.to_owned()).or_default().insert(module.replace('/', "::"), source);
         }

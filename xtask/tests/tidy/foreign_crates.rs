@@ -44,20 +44,32 @@ const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
 #[test]
 fn only_permissive_crates_of_crates_io_come_in() {
+    check(".", &[]);
+}
+
+/// Drivers of databases use `rand`, and no simulation runs them.
+#[test]
+fn only_permissive_crates_of_crates_io_come_into_connect() {
+    check("connect", &["rand"]);
+}
+
+/// Checks the workspace in `folder`, which may use the banned crates in `allowed`.
+fn check(folder: &str, allowed: &[&str]) {
     let asked = Command::new(env!("CARGO"))
         .args(["metadata", "--format-version=1", "--locked", "--filter-platform=x86_64-unknown-linux-gnu"])
-        .current_dir(tree::root())
+        .args((folder == "connect").then_some("--all-features"))
+        .current_dir(tree::root().join(folder))
         .output()
         .expect("cargo runs");
     assert!(asked.status.success(), "{}", String::from_utf8_lossy(&asked.stderr));
     let metadata: Value = serde_json::from_slice(&asked.stdout).expect("cargo answers in JSON");
     let packages = metadata["packages"].as_array().expect("packages");
     assert!(
-        packages.iter().any(|package| package["name"] == "tokio"),
+        packages.iter().any(|package| package["name"] == "bytes"),
         "other people's crates are among them"
     );
     let mut found: Vec<String> = packages.iter().flat_map(objections).collect();
-    found.extend(banned_edges(&metadata));
+    found.extend(banned_edges(&metadata, allowed));
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
 
@@ -81,7 +93,7 @@ fn objections(package: &Value) -> Vec<String> {
 }
 
 /// The users of a banned crate, as resolved by cargo.
-fn banned_edges(metadata: &Value) -> Vec<String> {
+fn banned_edges(metadata: &Value, allowed: &[&str]) -> Vec<String> {
     let packages = metadata["packages"].as_array().into_iter().flatten();
     let names: BTreeMap<&str, &str> =
         packages.filter_map(|package| Some((package["id"].as_str()?, package["name"].as_str()?))).collect();
@@ -91,6 +103,7 @@ fn banned_edges(metadata: &Value) -> Vec<String> {
         let user = name(&node["id"]);
         for used in node["deps"].as_array().into_iter().flatten().map(|used| name(&used["pkg"])) {
             let banned = BANNED.iter().find(|(banned, users, _)| *banned == used && !users.contains(&user));
+            let banned = banned.filter(|_| !allowed.contains(&used));
             found.extend(banned.map(|(_, _, reason)| format!("{user} uses {used}: {reason}")));
         }
     }
@@ -137,6 +150,7 @@ fn what_is_wrong_with_a_crate_is_told() {
         "packages": [named("rand"), named("proptest"), named("log")],
         "resolve": { "nodes": [uses("proptest"), uses("log")] },
     });
-    let found = banned_edges(&metadata);
+    assert_eq!(banned_edges(&metadata, &["rand"]), [""; 0]);
+    let found = banned_edges(&metadata, &[]);
     assert!(found.len() == 1 && found[0].starts_with("log uses rand: "), "{found:?}");
 }

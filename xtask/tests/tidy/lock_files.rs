@@ -54,6 +54,7 @@ fn a_lock_file_that_was_left_behind_is_seen() {
     assert_eq!(found(in_step.clone() + &theirs("bytes", "1.2.0")), [""; 0]);
     assert_eq!(found(in_step.clone() + &theirs("syn", "2.0.1")), [""; 0], "there are several");
     assert_eq!(found(in_step.clone() + &theirs("log", "0.4.0")), [""; 0], "another crate of that name");
+    assert_eq!(found(in_step.clone() + &theirs("bytes", "0.5.6")), [""; 0], "a second version");
     assert_eq!(found(in_step + &theirs("bytes", "1.2.1")), ["bytes is 1.2.1, and 1.2.0 in the workspace"]);
     assert_eq!(
         found(ours(" \"bytes\",\n")),
@@ -62,7 +63,8 @@ fn a_lock_file_that_was_left_behind_is_seen() {
 }
 
 /// The differences between a lock file and the workspace's, and the manifests of the workspace's crates. If the
-/// workspace has several versions of a crate, any may be the right one.
+/// workspace has several versions of a crate, any may be the right one. A library of a connector may need a version that is
+/// incompatible with the workspace's.
 fn objections(lock: &str, workspace: &str, manifests: &BTreeMap<String, String>) -> Vec<String> {
     let mut found = Vec::new();
     for package in packages(lock) {
@@ -71,6 +73,7 @@ fn objections(lock: &str, workspace: &str, manifests: &BTreeMap<String, String>)
         let versions: Vec<&str> = same.map(|it| it.version).collect();
         if let [expected] = versions[..]
             && expected != *version
+            && (source.is_none() || series(expected) == series(version))
         {
             found.push(format!("{name} is {version}, and {expected} in the workspace"));
         }
@@ -83,6 +86,12 @@ fn objections(lock: &str, workspace: &str, manifests: &BTreeMap<String, String>)
         }
     }
     found
+}
+
+/// What compatible versions share: all up to the first number that is not 0.
+fn series(version: &str) -> &str {
+    let zeros = version.len() - version.trim_start_matches("0.").len();
+    version[zeros..].find('.').map_or(version, |dot| &version[..zeros + dot])
 }
 
 /// Whether it is a crate of the workspace.

@@ -6,6 +6,7 @@ mod advertised;
 mod circles;
 mod command_codes;
 mod conformance_folders;
+mod connect;
 mod connections;
 mod documents;
 mod edges;

@@ -25,7 +25,7 @@ fn only_quoted_paths_count() {
 
 /// Paths in back quotes: they start at a top-level directory of the repository and contain no space.
 fn paths(page: &str) -> impl Iterator<Item = &str> {
-    const TOPS: [&str; 6] = ["crates/", "xtask/", "conformance/", "docs/", "fuzz/", ".ci/"];
+    const TOPS: [&str; 7] = ["crates/", "connect/", "xtask/", "conformance/", "docs/", "fuzz/", ".ci/"];
     page.split('`')
         .skip(1)
         .step_by(2)

@@ -5,7 +5,9 @@ use crate::tree;
 /// Folder and manifest of each crate.
 fn crates() -> Vec<(String, String)> {
     let of_crate = |path: String| {
-        let folder = path.strip_suffix("/Cargo.toml").filter(|folder| folder.starts_with("crates/"))?;
+        let folder = path
+            .strip_suffix("/Cargo.toml")
+            .filter(|folder| folder.starts_with("crates/") || folder.starts_with("connect/"))?;
         Some((folder.to_owned(), tree::text(&path)?))
     };
     tree::files().into_iter().filter_map(of_crate).collect()

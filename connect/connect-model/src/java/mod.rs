@@ -1,0 +1,66 @@
+//! Java's conventions where settings or records show them: patterns, dates, numbers, and the order of hash maps.
+
+mod calendar;
+mod date_format;
+mod pattern;
+
+use std::fmt::UpperExp;
+use std::str::FromStr;
+
+pub(crate) use calendar::DAY_MS;
+pub use date_format::DateFormat;
+pub use pattern::{Pattern, Rewrite};
+use smol_str::format_smolstr;
+
+use crate::Text;
+
+/// `Float.toString` or `Double.toString` of Java 19 and newer.
+pub fn float_text<F: Copy + Into<f64> + UpperExp + zmij::Float>(number: F) -> Text {
+    let wide: f64 = number.into();
+    if wide.is_infinite() {
+        return if wide > 0.0 { "Infinity" } else { "-Infinity" }.into();
+    }
+    let mut buffer = zmij::Buffer::new();
+    let shortest = buffer.format(number);
+    if wide.is_nan() || wide == 0.0 || (1e-3..1e7).contains(&wide.abs()) {
+        return shortest.into();
+    }
+    let unsigned = shortest.trim_start_matches('-');
+    let (mantissa, exponent) = unsigned.split_once('e').unwrap_or((unsigned, "0"));
+    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let digits = Text::from_iter([whole, fraction]);
+    let digits = digits.trim_start_matches('0');
+    let exponent = exponent.parse::<isize>().expect("an exponent is an integer") + digits.len() as isize
+        - fraction.len() as isize
+        - 1;
+    match digits.trim_end_matches('0').split_at(1) {
+        // Java prints at least two digits.
+        (_, "") => format_smolstr!("{number:.1E}"),
+        (first, rest) => format_smolstr!("{}{first}.{rest}E{exponent}", if wide < 0.0 { "-" } else { "" }),
+    }
+}
+
+/// `Double.parseDouble`, without hexadecimal numbers.
+pub(crate) fn parse_float<F: FromStr>(text: &str) -> Option<F> {
+    let text = trim(text);
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    if unsigned.starts_with(char::is_alphabetic) && !matches!(unsigned, "NaN" | "Infinity") {
+        return None;
+    }
+    text.strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(text).parse().ok()
+}
+
+/// `String.trim`.
+pub(crate) fn trim(text: &str) -> &str {
+    text.trim_matches(|letter| letter <= ' ')
+}
+
+/// `String.hashCode`.
+pub(crate) fn hash(text: &str) -> u32 {
+    text.encode_utf16().fold(0, |hash, unit| hash.wrapping_mul(31).wrapping_add(unit.into()))
+}
+
+/// The size of the table of a `HashMap` that was created with `capacity`, and has grown to `keys`.
+pub(crate) fn table_size(capacity: usize, keys: usize) -> usize {
+    capacity.max((keys * 4).div_ceil(3)).next_power_of_two()
+}

@@ -1,0 +1,55 @@
+//! What settings select by the name of a Java class: converters, transforms, predicates, connectors.
+
+use types::spelling;
+
+use super::Config;
+use super::key::Key;
+use super::problems::Problems;
+use super::reading::Settings;
+
+/// A class, and how a `T` is made of its settings.
+#[derive(Debug)]
+pub struct Plugin<T> {
+    /// The whole name, with the package.
+    pub class: &'static str,
+    /// What it does, in a sentence.
+    pub summary: &'static str,
+    /// All keys that it accepts.
+    pub keys: &'static [Key],
+    /// Makes a `T`, or tells which settings do not fit together.
+    pub create: fn(&Settings) -> Result<T, Problems>,
+}
+
+impl<T> Plugin<T> {
+    /// The class that the setting `key` names. As in Kafka, the package and a suffix `Converter` or `Connector` can be left out.
+    ///
+    /// # Errors
+    /// The setting is missing, or no class has this name. The message suggests the nearest class.
+    pub fn find<'a>(plugins: &'a [Self], config: &Config, key: &str) -> Result<&'a Self, Problems> {
+        let name = config.get(key).ok_or_else(|| Problems::of(key, "needs a value"))?.trim();
+        let is_named = |plugin: &&Self| {
+            plugin.class == name
+                || matches!(simple(plugin.class).strip_prefix(name), Some("" | "Converter" | "Connector"))
+        };
+        plugins.iter().find(is_named).ok_or_else(|| {
+            let mut classes = plugins.iter().map(|plugin| plugin.class);
+            let with_side = format!("{}$Value", simple(name));
+            let near = |name| spelling::nearest(name, classes.clone().map(simple));
+            let nearest = near(simple(name)).or_else(|| near(&with_side));
+            let nearest = classes.find(|class| Some(simple(class)) == nearest);
+            Problems::of(key, format!("this class is not supported{}", spelling::or_nearest(nearest)))
+        })
+    }
+
+    /// Makes a `T` of its own settings, which have no prefix.
+    ///
+    /// # Errors
+    /// Those of [`Settings::read`] and of `create`.
+    pub fn build(&self, config: &Config) -> Result<T, Problems> {
+        (self.create)(&Settings::read(self.keys, config)?)
+    }
+}
+
+fn simple(class: &str) -> &str {
+    class.rsplit('.').next().unwrap_or(class)
+}

@@ -1,0 +1,58 @@
+//! What is wrong with settings.
+
+use std::fmt::{self, Display};
+
+/// A mistake in one setting.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Problem {
+    /// The whole key.
+    pub key: String,
+    /// What is wrong. It does not repeat the value, which can be a secret from a config provider.
+    pub message: String,
+}
+
+/// All mistakes that were found.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Problems(pub Vec<Problem>);
+
+impl Problems {
+    /// One mistake.
+    pub fn of(key: &str, message: impl Display) -> Self {
+        Self(vec![Problem { key: key.to_owned(), message: message.to_string() }])
+    }
+
+    /// Adds a mistake.
+    pub fn add(&mut self, key: &str, message: impl Display) {
+        self.0.extend(Self::of(key, message).0);
+    }
+
+    /// Returns the value of a result, or adds its mistakes.
+    pub fn gather<T>(&mut self, result: Result<T, Self>) -> Option<T> {
+        result.map_err(|found| self.0.extend(found.0)).ok()
+    }
+
+    /// Puts `prefix` before each key.
+    pub fn prefixed(mut self, prefix: &str) -> Self {
+        self.0.iter_mut().for_each(|problem| problem.key.insert_str(0, prefix));
+        self
+    }
+
+    /// `value`, if there are no mistakes.
+    ///
+    /// # Errors
+    /// The mistakes.
+    pub fn or<T>(self, value: T) -> Result<T, Self> {
+        if self.0.is_empty() { Ok(value) } else { Err(self) }
+    }
+}
+
+/// A line for each mistake.
+impl Display for Problems {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let lines: Vec<_> =
+            self.0.iter().map(|Problem { key, message }| format!("{key}: {message}")).collect();
+        out.write_str(&lines.join("\n"))
+    }
+}
+
+impl std::error::Error for Problems {}

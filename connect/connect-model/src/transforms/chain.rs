@@ -1,0 +1,188 @@
+//! The transforms of a connector, in their order and with their predicates.
+
+use super::catalog::TRANSFORMS;
+use super::predicates::PREDICATES;
+use super::{Predicate, Transform, Verdict};
+use crate::settings::{Config, Form, Key, Plugin, Problems, Settings, below};
+use crate::{DataError, Record, Text};
+
+/// Each transform can nest a value one level deeper.
+const ALIASES_MAX: usize = 128;
+
+const TYPE: Key = Key::class("type", "The class.").required();
+const TRANSFORM_KEYS: &[Key] = &[
+    TYPE,
+    Key::string("predicate", "The alias of the predicate that selects the records for this transform."),
+    Key::boolean("negate", "Whether the transform is for the records that the predicate does not select.")
+        .default("false"),
+];
+
+/// Each task has its own chain, because transforms remember schemas.
+#[derive(Default)]
+pub struct Chain {
+    steps: Vec<Step>,
+    predicates: Vec<Part<Predicate>>,
+}
+
+struct Step {
+    transform: Part<Transform>,
+    /// The index of a predicate, and the result for which the transform is skipped.
+    condition: Option<(usize, bool)>,
+}
+
+struct Part<T> {
+    alias: Text,
+    class: &'static str,
+    settings: Settings,
+    function: T,
+}
+
+/// The error of a transform or a predicate.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{alias} ({class}): {error}")]
+pub struct ChainError {
+    /// Its name in the settings.
+    pub alias: Text,
+    /// Its class, for the header `__connect.errors.class.name`.
+    pub class: &'static str,
+    /// What went wrong.
+    pub error: DataError,
+}
+
+impl Chain {
+    /// The keys that [`Chain::new`] reads and checks. Add them to the keys of every connector.
+    pub const KEYS: &[Key] = &[
+        Key::list("transforms", "Aliases of the transforms, in the order in which they apply.").default(""),
+        Key::string(
+            "transforms.",
+            "`ALIAS.type`, `ALIAS.predicate`, `ALIAS.negate`, and `ALIAS.KEY` for the keys of the class.",
+        ),
+        Key::list("predicates", "Aliases of the predicates.").default(""),
+        Key::string("predicates.", "`ALIAS.type`, and `ALIAS.KEY` for the keys of the class."),
+    ];
+
+    /// The chain in the settings of a connector.
+    ///
+    /// # Errors
+    /// Unknown classes, keys and aliases, invalid values, and more than 128 aliases in a list.
+    pub fn new(config: &Config) -> Result<Self, Problems> {
+        let mut problems = Problems::default();
+        let predicates = parts(config, "predicates", PREDICATES, &[TYPE], &mut problems);
+        let listed = aliases(config, "predicates").unwrap_or_default();
+        let mut steps = Vec::new();
+        for transform in parts(config, "transforms", TRANSFORMS, TRANSFORM_KEYS, &mut problems) {
+            let wanted = transform.settings.optional::<Text>("predicate")?;
+            let negates: bool = transform.settings.get("negate")?;
+            let index = listed.iter().position(|alias| Some(alias) == wanted.as_ref());
+            if index.is_none() && (wanted.is_some() || negates) {
+                problems.add(
+                    &format!("transforms.{}.predicate", transform.alias),
+                    "must be an alias from the list predicates",
+                );
+            }
+            steps.push(Step { transform, condition: index.map(|index| (index, negates)) });
+        }
+        problems.or(Self { steps, predicates })
+    }
+
+    /// Adds a group to a form for each alias in `config`.
+    pub fn describe(config: &Config, form: &mut Form) {
+        describe(config, "Transforms", TRANSFORMS, TRANSFORM_KEYS, form);
+        describe(config, "Predicates", PREDICATES, &[TYPE], form);
+    }
+
+    /// Whether there is no transform.
+    pub fn is_empty(&self) -> bool {
+        self.steps.is_empty()
+    }
+
+    /// Applies the transforms, until one drops the record.
+    ///
+    /// # Errors
+    /// The first error. The record is then changed in part: a dead letter needs the original bytes.
+    pub fn apply(&mut self, record: &mut Record) -> Result<Verdict, ChainError> {
+        let mut warning = None;
+        for Step { transform, condition } in &mut self.steps {
+            if let Some((index, skips)) = *condition {
+                let predicate = &mut self.predicates[index];
+                if (predicate.function)(record).map_err(|error| predicate.failed(error))? == skips {
+                    continue;
+                }
+            }
+            let verdict = (transform.function)(record).map_err(|error| transform.failed(error))?;
+            warning = verdict.warning.or(warning);
+            if !verdict.is_kept {
+                return Ok(Verdict { is_kept: false, warning });
+            }
+        }
+        Ok(Verdict { is_kept: true, warning })
+    }
+}
+
+impl<T> Part<T> {
+    fn new(alias: &Text, own: &Config, plugins: &[Plugin<T>], common: &[Key]) -> Result<Self, Problems> {
+        let plugin = Plugin::find(plugins, own, TYPE.name)?;
+        let settings = Settings::read(&[common, plugin.keys].concat(), own)?;
+        Ok(Self {
+            alias: alias.clone(),
+            class: plugin.class,
+            function: (plugin.create)(&settings)?,
+            settings,
+        })
+    }
+
+    fn failed(&self, error: DataError) -> ChainError {
+        ChainError { alias: self.alias.clone(), class: self.class, error }
+    }
+}
+
+fn aliases(config: &Config, list: &str) -> Result<Vec<Text>, Problems> {
+    let own = Config::from_iter(config.get(list).map(|text| (list.to_owned(), text.clone())));
+    let aliases: Vec<Text> = Settings::read(Chain::KEYS, &own)?.get(list)?;
+    if aliases.len() > ALIASES_MAX || aliases.iter().any(|alias| alias.len() > 255) {
+        return Err(Problems::of(list, format!("can have {ALIASES_MAX} aliases of 255 bytes at most")));
+    }
+    if (1..aliases.len()).any(|at| aliases[..at].contains(&aliases[at])) {
+        return Err(Problems::of(list, "has an alias twice"));
+    }
+    Ok(aliases)
+}
+
+fn parts<T>(
+    config: &Config,
+    list: &str,
+    plugins: &[Plugin<T>],
+    common: &[Key],
+    problems: &mut Problems,
+) -> Vec<Part<T>> {
+    let Some(aliases) = problems.gather(aliases(config, list)) else { return Vec::new() };
+    let mut configs = vec![Config::new(); aliases.len()];
+    for (key, value) in below(config, &format!("{list}.")) {
+        // An alias can contain dots, so the longest one that fits has the key.
+        let owners = aliases
+            .iter()
+            .zip(&mut configs)
+            .filter_map(|(alias, own)| Some((key.strip_prefix(alias.as_str())?.strip_prefix('.')?, own)));
+        match owners.min_by_key(|(rest, _)| rest.len()) {
+            Some((rest, own)) => own.extend([(rest.to_owned(), value)]),
+            None => problems.add(
+                &format!("{list}.{key}"),
+                format!("has no effect, because its alias is not in the list {list}"),
+            ),
+        }
+    }
+    let built = aliases.iter().zip(&configs).map(|(alias, own)| {
+        Part::new(alias, own, plugins, common).map_err(|found| found.prefixed(&format!("{list}.{alias}.")))
+    });
+    built.filter_map(|part| problems.gather(part)).collect()
+}
+
+fn describe<T>(config: &Config, title: &str, plugins: &[Plugin<T>], common: &[Key], form: &mut Form) {
+    let list = title.to_lowercase();
+    for alias in aliases(config, &list).unwrap_or_default() {
+        let prefix = format!("{list}.{alias}.");
+        let own =
+            Plugin::find(plugins, config, &format!("{prefix}type")).map_or(&[][..], |plugin| plugin.keys);
+        form.add(&format!("{title}: {alias}"), &prefix, &[common, own].concat());
+    }
+}

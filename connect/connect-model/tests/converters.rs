@@ -1,0 +1,90 @@
+//! Converters, numbers and dates, compared with Java.
+
+use connect_model::java::{DateFormat, float_text};
+use connect_model::{Data, Decimal, Logical, Type, Value};
+
+use crate::golden::{Exact, bytes, class_and_config, compare, config, converter, latin, lines, text};
+
+#[test]
+fn converters_write_the_bytes_of_java() {
+    let mut exact = Exact::new();
+    compare(lines("writes"), |case| {
+        let ((class, config), data) = (class_and_config(case), exact.read(text(&case["input"])).unwrap());
+        converter(&class, &config).write(&data, &mut b"old".to_vec()).ok().map(latin)
+    });
+}
+
+#[test]
+fn converters_read_what_java_reads() {
+    let mut exact = Exact::new();
+    compare(lines("reads"), |case| {
+        let (class, config) = class_and_config(case);
+        exact.show(&converter(&class, &config).read(bytes(&case["input"]).as_ref()).ok()?)
+    });
+}
+
+#[test]
+fn dates_are_those_of_java() {
+    compare(lines("dates"), |case| {
+        let format = DateFormat::new(text(&case["pattern"])).unwrap();
+        match case["input"].as_i64() {
+            Some(time_ms) => Some(format.format(time_ms).into()),
+            None => format.parse(text(&case["input"])).map(Into::into),
+        }
+    });
+}
+
+#[test]
+fn numbers_are_those_of_java() {
+    for case in lines("numbers") {
+        let [double, float, decimal, bytes] =
+            ["double", "float", "decimal", "bytes"].map(|name| text(&case[name]));
+        assert_eq!(float_text(double.parse::<f64>().unwrap()), double);
+        assert_eq!(float_text(float.parse::<f32>().unwrap()), float);
+        let number = Decimal::parse(decimal).unwrap();
+        assert_eq!(number.to_string(), decimal);
+        assert_eq!(types::base64::encode(&number.to_bytes()), bytes);
+        assert_eq!(Decimal::from_bytes(&number.to_bytes(), number.scale()), Some(number));
+    }
+}
+
+#[test]
+fn records_with_the_same_schema_text_share_their_schema() {
+    let (mut exact, mut cache, mut derived) =
+        (Exact::new(), connect_model::SchemaCache::default(), Vec::new());
+    for (payload, name) in ["b", "a", "b", "c", "a", "c"].into_iter().enumerate() {
+        let schema =
+            exact.read(&format!(r#"{{"type":"int8","name":"{name}"}} ~ {payload}"#)).unwrap().schema.unwrap();
+        assert_eq!(
+            cache.get(&schema, || {
+                derived.push(name);
+                Ok::<_, ()>(name)
+            }),
+            Ok(&name)
+        );
+    }
+    assert_eq!(derived, ["b", "a", "c"]);
+}
+
+#[test]
+fn a_change_event_is_written_without_an_allocation() {
+    let case = lines("transforms").pop().unwrap();
+    let event = crate::transforms::record(text(&case["inputs"][0]), &mut Exact::new()).value;
+    assert!(event.field("after").is_some());
+    let (mut json, mut buffer) = (converter("Json", &config("")), Vec::new());
+    let mut write = || assert!(json.write(&event, &mut buffer).is_ok());
+    write();
+    assert_eq!(allocation_counter::measure(write).count_total, 0);
+}
+
+#[test]
+fn headers_keep_what_java_loses() {
+    let mut headers = converter("SimpleHeaderConverter", &config(""));
+    for text in ["12:30", "1,2", "[1] and more", "1234-56-78"] {
+        assert_eq!(headers.read(Some(&text.into())), Ok(Data::new(Type::String, text)));
+    }
+    let binary = bytes::Bytes::from_static(b"\xFF");
+    assert_eq!(headers.read(Some(&binary)), Ok(Data::new(Type::Bytes, binary)));
+    let date = Data::new(Logical::Date, Value::Date(-1));
+    assert_eq!(latin(headers.write(&date, &mut Vec::new()).unwrap()), "1969-12-31");
+}

@@ -1,0 +1,10 @@
+//! The tests of `connect-model`. `cargo xtask golden connect` writes the files in `testdata`.
+#![allow(clippy::unwrap_used, reason = "helpers of tests")]
+
+mod bad_input;
+mod converters;
+mod golden;
+mod reference_page;
+mod settings;
+mod topics;
+mod transforms;

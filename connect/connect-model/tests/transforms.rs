@@ -1,0 +1,86 @@
+//! Transforms and predicates, compared with those of Kafka and Debezium; and the chain.
+
+use connect_model::settings::Config;
+use connect_model::transforms::{Chain, PREDICATES, TRANSFORMS};
+use connect_model::{Data, Header, Record, Schema, Type, Value};
+use serde_json::{Value as Json, json};
+
+use crate::golden::{Exact, class_and_config, compare, config, lines, text};
+
+/// The record that GoldenConnect.java makes of an input.
+pub fn record(input: &str, exact: &mut Exact) -> Record {
+    let (key, value) = input.split_once(" => ").unwrap_or((input, input));
+    let names = Data::new(Schema::array(Type::String), Value::Array(vec!["id".into(), "type".into()]));
+    Record {
+        topic: "shop.public.orders_1".into(),
+        partition: Some(3),
+        offset: Some(42),
+        timestamp_ms: Some(1_798_574_400_123),
+        key: exact.read(key).unwrap(),
+        value: exact.read(value).unwrap(),
+        headers: vec![Header { name: "old".into(), data: names }],
+    }
+}
+
+pub fn chain(case: &Json) -> Option<Chain> {
+    let own = case["settings"]
+        .as_object()?
+        .iter()
+        .map(|(key, value)| (format!("transforms.t.{key}"), text(value).into()));
+    Chain::new(&own.chain(config("transforms=t")).collect::<Config>()).ok()
+}
+
+#[test]
+fn transforms_and_predicates_give_the_records_of_java() {
+    let (mut exact, mut cases) = (Exact::new(), Vec::new());
+    for line in lines("transforms") {
+        let inputs = line["inputs"].as_array().unwrap().iter().enumerate();
+        cases.extend(inputs.map(|(at, input)| json!({ "settings": line["settings"], "input": input, "result": line["results"][at] })));
+    }
+    for plugin in TRANSFORMS {
+        assert!(
+            cases.iter().any(|case| case["settings"]["type"] == plugin.class),
+            "{} has cases",
+            plugin.class
+        );
+    }
+    // A chain lives for all of its inputs, so that its caches are tested.
+    let mut chains = std::collections::BTreeMap::new();
+    compare(cases, |case| {
+        let (mut record, (class, config)) =
+            (record(text(&case["input"]), &mut exact), class_and_config(case));
+        if let Some(plugin) = PREDICATES.iter().find(|plugin| plugin.class == class) {
+            return plugin.build(&config).ok()?(&record).ok().map(Json::Bool);
+        }
+        let chain = chains.entry((class, config)).or_insert_with(|| chain(case)).as_mut()?;
+        if !chain.apply(&mut record).ok()?.is_kept {
+            return Some("dropped".into());
+        }
+        let mut shown = vec![
+            record.topic.as_str().into(),
+            record.partition.into(),
+            record.timestamp_ms.into(),
+            exact.show(&record.key)?,
+            exact.show(&record.value)?,
+        ];
+        for header in &record.headers {
+            shown.extend([header.name.as_str().into(), exact.show(&header.data)?]);
+        }
+        Some(shown.into())
+    });
+}
+
+#[test]
+fn a_predicate_sees_the_result_of_earlier_transforms() {
+    let settings = config(
+        "transforms=wrap,wrap.small transforms.wrap.type=HoistField$Value transforms.wrap.field=total
+         transforms.wrap.small.type=Filter transforms.wrap.small.predicate=large transforms.wrap.small.negate=true
+         predicates=large predicates.large.type=Cel predicates.large.expression=record.value.total>100",
+    );
+    let mut chain = Chain::new(&settings).unwrap();
+    let mut is_kept =
+        |input| chain.apply(&mut record(input, &mut Exact::new())).map(|verdict| verdict.is_kept);
+    assert_eq!(is_kept(r#"{"type":"int32"} ~ 101"#), Ok(true));
+    assert_eq!(is_kept("100"), Ok(false));
+    assert_eq!(is_kept("[]").unwrap_err().alias, "large");
+}
