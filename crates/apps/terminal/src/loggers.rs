@@ -11,7 +11,7 @@ use config::{LogLevel, Loggers, ROOT_LOGGER};
 use types::{ColdCollect, Mutex};
 
 /// Each logger, and the modules that it controls, which [`current_names`] completes. Loggers without modules exist only to be inherited from.
-const LOGGERS: &[(&str, &[&str])] = &[
+const LOGGERS: LoggerTable = &[
     ("kafka", &[]),
     ("kafka.coordinator.group", &["broker::coordinators"]),
     ("kafka.log", &["broker::log_maintenance", "broker::log_sync_driver", "storage::log_dirs"]),
@@ -72,6 +72,9 @@ const RENAMED: &[(&str, &[&str])] = &[
     ),
 ];
 
+/// Names of loggers, each with the modules that it controls.
+pub type LoggerTable = &'static [(&'static str, &'static [&'static str])];
+
 /// Replaces the filter of the log by a new one, in the notation of `RUST_LOG`.
 pub type Refilter = Box<dyn Fn(&str) + Send + Sync>;
 
@@ -80,6 +83,7 @@ pub struct LogFilter {
     /// The filter of the start.
     start: String,
     refilter: Refilter,
+    loggers: LoggerTable,
     /// The loggers whose level was set since then.
     own: Mutex<BTreeMap<String, LogLevel>>,
 }
@@ -87,7 +91,12 @@ pub struct LogFilter {
 impl LogFilter {
     /// Creates the levels of a log with the filter `start`, which `refilter` replaces.
     pub fn new(start: String, refilter: Refilter) -> Self {
-        Self { start, refilter, own: Mutex::default() }
+        Self { start, refilter, loggers: LOGGERS, own: Mutex::default() }
+    }
+
+    /// Replaces the loggers of a node with those of another program.
+    pub fn with_loggers(self, loggers: LoggerTable) -> Self {
+        Self { loggers, ..self }
     }
 
     /// The effective level of a logger: its own level, or that of the next shorter name with one; otherwise the start's level for
@@ -96,7 +105,7 @@ impl LogFilter {
         let above = std::iter::successors(Some(name), |name| Some(name.rsplit_once('.')?.0));
         let inherited = above.filter(|name| *name != ROOT_LOGGER).find_map(|name| own.get(name).copied());
         let at_start = || {
-            let (_, parts) = LOGGERS.iter().find(|(logger, _)| *logger == name)?;
+            let (_, parts) = self.loggers.iter().find(|(logger, _)| *logger == name)?;
             parts.first().and_then(|part| level_at_start(&self.start, Some(part)))
         };
         inherited
@@ -110,7 +119,7 @@ impl LogFilter {
     fn filter(&self, own: &BTreeMap<String, LogLevel>) -> String {
         let root = self.effective(own, ROOT_LOGGER);
         let mut filter = format!("{},{}", self.start, directive(root));
-        for (name, parts) in LOGGERS {
+        for (name, parts) in self.loggers {
             let level = directive(self.effective(own, name));
             modules(parts).for_each(|part| filter.push_str(&format!(",{part}={level}")));
         }
@@ -121,7 +130,7 @@ impl LogFilter {
 impl Loggers for LogFilter {
     fn levels(&self) -> BTreeMap<String, LogLevel> {
         let own = self.own.lock();
-        let names = LOGGERS.iter().map(|(name, _)| *name).chain([ROOT_LOGGER]);
+        let names = self.loggers.iter().map(|(name, _)| *name).chain([ROOT_LOGGER]);
         names.map(|name| (name.to_owned(), self.effective(&own, name))).cold_collect()
     }
 
