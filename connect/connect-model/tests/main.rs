@@ -1,6 +1,7 @@
 //! The tests of `connect-model`. `cargo xtask golden connect` writes the files in `testdata`.
 #![allow(clippy::unwrap_used, reason = "helpers of tests")]
 
+mod assignment;
 mod bad_input;
 mod converters;
 mod golden;

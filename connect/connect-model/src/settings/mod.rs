@@ -22,7 +22,7 @@ mod typed;
 
 pub use form::Form;
 pub use key::{Key, KeyType};
-pub use plugin::Plugin;
+pub use plugin::{Plugin, names_class};
 pub use problems::{Problem, Problems};
 pub use reading::Settings;
 pub use reference::reference;

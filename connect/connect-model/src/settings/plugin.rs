@@ -27,11 +27,7 @@ impl<T> Plugin<T> {
     /// The setting is missing, or no class has this name. The message suggests the nearest class.
     pub fn find<'a>(plugins: &'a [Self], config: &Config, key: &str) -> Result<&'a Self, Problems> {
         let name = config.get(key).ok_or_else(|| Problems::of(key, "needs a value"))?.trim();
-        let is_named = |plugin: &&Self| {
-            plugin.class == name
-                || matches!(simple(plugin.class).strip_prefix(name), Some("" | "Converter" | "Connector"))
-        };
-        plugins.iter().find(is_named).ok_or_else(|| {
+        plugins.iter().find(|plugin| names_class(name, plugin.class)).ok_or_else(|| {
             let mut classes = plugins.iter().map(|plugin| plugin.class);
             let with_side = format!("{}$Value", simple(name));
             let near = |name| spelling::nearest(name, classes.clone().map(simple));
@@ -48,6 +44,11 @@ impl<T> Plugin<T> {
     pub fn build(&self, config: &Config) -> Result<T, Problems> {
         (self.create)(&Settings::read(self.keys, config)?)
     }
+}
+
+/// Whether `name` is the name of the class, or a short form that [`Plugin::find`] accepts.
+pub fn names_class(name: &str, class: &str) -> bool {
+    class == name || matches!(simple(class).strip_prefix(name), Some("" | "Converter" | "Connector"))
 }
 
 fn simple(class: &str) -> &str {

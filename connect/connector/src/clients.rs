@@ -1,0 +1,135 @@
+//! Kafka's clients in connectors and in the worker: their settings, their errors, and the topics that they need.
+
+use std::slice;
+
+use client::admin::{Admin, Effect, NewTopic};
+use client::producer::TransactionError;
+use client::settings::{ClientKind, ConfigKey, SettingError};
+use client::{ClientError, ErrorCode};
+use connect_model::settings::{Config, Problems, below};
+use types::spelling::or_nearest;
+
+use crate::fault::Fault;
+
+/// Settings as `from_settings` of a client takes them.
+pub fn pairs(config: &Config) -> impl Iterator<Item = (&str, &str)> {
+    config.iter().map(|(key, value)| (key.as_str(), value.as_str()))
+}
+
+/// The mistake in a setting of a client, without the value. Users write the key after `prefix`.
+pub fn problem(prefix: &str, error: SettingError) -> Problems {
+    let problems = match error {
+        SettingError::Unknown { key, nearest, .. } => {
+            Problems::of(&key, format!("this key is not supported{}", or_nearest(nearest)))
+        }
+        SettingError::Missing { key } => Problems::of(key, "needs a value"),
+        SettingError::Invalid { key, reason, .. } => Problems::of(key, reason),
+        SettingError::NotServed { key, reason, .. } => {
+            Problems::of(key, format!("is not supported: {reason}"))
+        }
+    };
+    problems.prefixed(prefix)
+}
+
+/// Checks the names of the settings `PREFIXssl.*`, for code that looks them up one by one and would miss a misspelt one.
+///
+/// # Errors
+/// The first key that Kafka does not have.
+pub fn check_tls_keys(config: &Config, prefix: &str) -> Result<(), Problems> {
+    let is_known =
+        |key: &str| key == "ssl.client.auth" || ConfigKey::by_name(ClientKind::Admin, key).is_some();
+    let unknown = below(config, prefix).into_keys().find(|key| key.starts_with("ssl.") && !is_known(key));
+    unknown.map_or(Ok(()), |key| Err(Problems::of(&key, "this key is not supported").prefixed(prefix)))
+}
+
+/// Creates a topic unless it exists. An existing topic needs no right to create topics.
+///
+/// # Errors
+/// The cluster refuses, or does not answer.
+pub async fn create_missing(admin: &Admin, topic: &NewTopic) -> Result<(), Fault> {
+    match admin.describe_topics(slice::from_ref(&topic.name)).await?.into_values().next() {
+        Some(Ok(_)) => return Ok(()),
+        Some(Err(error)) if error.code() != Some(ErrorCode::UnknownTopicOrPartition) => {
+            return Err(error.into());
+        }
+        _ => {}
+    }
+    match admin.create_topics(slice::from_ref(topic), Effect::Apply).await?.into_values().next() {
+        Some(Err(error)) if error.code() != Some(ErrorCode::TopicAlreadyExists) => Err(error.into()),
+        _ => Ok(()),
+    }
+}
+
+/// Whether the cluster will never take this record, but can take others.
+pub fn is_about_record(error: &ClientError) -> bool {
+    matches!(error, ClientError::RecordTooLarge { .. })
+        || matches!(error.code(), Some(ErrorCode::MessageTooLarge | ErrorCode::InvalidTopicException))
+}
+
+impl From<ClientError> for Fault {
+    fn from(error: ClientError) -> Self {
+        use ClientError::*;
+        use ErrorCode::{
+            ClusterAuthorizationFailed, ConcurrentTransactions, GroupAuthorizationFailed,
+            InvalidProducerEpoch, InvalidProducerIdMapping, InvalidReplicationFactor, InvalidTxnState,
+            MessageTooLarge, OutOfOrderSequenceNumber, ProducerFenced, TopicAuthorizationFailed,
+            TransactionAbortable, TransactionalIdAuthorizationFailed, UnknownProducerId,
+        };
+        let remedy = match (&error, error.code()) {
+            _ if error.is_retriable() => None,
+            (
+                DeliveryTimeout { .. }
+                | CallTimeout { .. }
+                | BufferExhausted { .. }
+                | CommitFailed { .. }
+                | TransactionAborted
+                | Closed,
+                _,
+            ) => None,
+            // A new producer recovers from these. The worker first checks that the task is still its own.
+            (
+                _,
+                Some(
+                    ProducerFenced
+                    | InvalidProducerEpoch
+                    | InvalidProducerIdMapping
+                    | InvalidTxnState
+                    | TransactionAbortable,
+                ),
+            ) => None,
+            (_, Some(OutOfOrderSequenceNumber | UnknownProducerId | ConcurrentTransactions)) => None,
+            (
+                _,
+                Some(
+                    TopicAuthorizationFailed
+                    | GroupAuthorizationFailed
+                    | TransactionalIdAuthorizationFailed
+                    | ClusterAuthorizationFailed,
+                ),
+            ) => Some("grant the right with `milena acl allow`, then restart"),
+            _ if error.is_login_refused() || error.is_tls_failure() => {
+                Some("correct the settings sasl.* and ssl.* of this client")
+            }
+            (RecordTooLarge { .. }, _) | (_, Some(MessageTooLarge)) => {
+                Some("raise producer.override.max.request.size, and max.message.bytes of the topic")
+            }
+            (_, Some(InvalidReplicationFactor)) => {
+                Some("lower the replication factor in the settings; -1 is the default of the cluster")
+            }
+            (NoOffset { .. } | LogTruncated { .. }, _) | (_, Some(ErrorCode::OffsetOutOfRange)) => {
+                Some("records are missing there: stop the connector, set its offsets, and resume it")
+            }
+            _ => Some("correct the topic or the settings that the cause names, then restart"),
+        };
+        Self { cause: error.to_string(), remedy: remedy.map(str::to_owned) }
+    }
+}
+
+impl From<TransactionError> for Fault {
+    fn from(error: TransactionError) -> Self {
+        match error {
+            TransactionError::Abortable(error) | TransactionError::Fatal(error) => error.into(),
+            unfinished => Self::temporary(unfinished),
+        }
+    }
+}

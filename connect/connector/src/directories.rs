@@ -1,0 +1,60 @@
+//! The directories in which the settings of connectors may name files.
+
+use std::path::{Path, PathBuf};
+
+/// The worker's `milena.files.directories`, as canonical paths. Relative paths begin in the first.
+#[derive(Clone, Debug, Default)]
+pub struct Directories(pub Vec<PathBuf>);
+
+impl Directories {
+    /// The canonical path of a file, which need not exist. The call blocks.
+    ///
+    /// # Errors
+    /// The path or a link leads outside, the directory of the file is missing, or a name is hidden. The message is always the same,
+    /// so that it tells nothing about other directories.
+    pub fn resolve(&self, path: &str) -> Result<PathBuf, &'static str> {
+        let found = self.0.first().and_then(|first| canonical(&first.join(path)));
+        found.filter(|path| self.0.iter().any(|directory| is_inside(path, directory))).ok_or(
+            "must be in an existing directory within the worker's milena.files.directories, and no name may begin with a dot",
+        )
+    }
+}
+
+fn canonical(path: &Path) -> Option<PathBuf> {
+    // A link to a missing file exists, too, and has no canonical path.
+    if path.symlink_metadata().is_ok() {
+        return path.canonicalize().ok();
+    }
+    Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?))
+}
+
+/// A worker that runs in a home directory must not reach `.ssh`. Kubernetes mounts files below names with two dots.
+fn is_inside(path: &Path, directory: &Path) -> bool {
+    let is_hidden = |name: &[u8]| name.starts_with(b".") && !name.starts_with(b"..");
+    path.strip_prefix(directory).is_ok_and(|rest| !rest.iter().any(|name| is_hidden(name.as_encoded_bytes())))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    #[test]
+    fn no_path_and_no_link_leads_outside() {
+        let scratch = tempfile::tempdir().unwrap();
+        let outside = scratch.path().canonicalize().unwrap();
+        let inside = outside.join("inside");
+        std::fs::create_dir(&inside).unwrap();
+        symlink(&outside, inside.join("up")).unwrap();
+        symlink(outside.join("missing"), inside.join("dangling")).unwrap();
+        let directories = Directories(vec![inside.clone()]);
+        assert_eq!(directories.resolve("new.txt"), Ok(inside.join("new.txt")));
+        for path in
+            ["../new.txt", "up/new.txt", "dangling", ".hidden", "missing/new.txt", outside.to_str().unwrap()]
+        {
+            assert!(directories.resolve(path).is_err(), "{path}");
+        }
+        assert!(Directories::default().resolve("new.txt").is_err());
+    }
+}

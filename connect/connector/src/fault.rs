@@ -1,0 +1,59 @@
+//! Why a connector or a task cannot go on.
+
+use std::fmt::{self, Display};
+use std::pin::Pin;
+
+use connect_model::settings::Problems;
+
+/// The future of a connector's method.
+pub type Step<'a, T = ()> = Pin<Box<dyn Future<Output = Result<T, Fault>> + Send + 'a>>;
+
+/// A cause and a remedy. Both appear in the log and in the status, so they contain neither passwords nor the content of records.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fault {
+    /// What has happened, and where.
+    pub cause: String,
+    /// What a person has to do; `None` if the fault can pass by itself.
+    pub remedy: Option<String>,
+}
+
+impl Fault {
+    /// A fault that needs a person. The state becomes FAILED.
+    pub fn lasting(cause: impl Display, remedy: impl Display) -> Self {
+        Self { cause: cause.to_string(), remedy: Some(remedy.to_string()) }
+    }
+
+    /// A fault that can pass, such as a server that is down. The worker tries again without end, and shows the cause meanwhile.
+    pub fn temporary(cause: impl Display) -> Self {
+        Self { cause: cause.to_string(), remedy: None }
+    }
+
+    /// Whether the worker tries again.
+    pub fn is_temporary(&self) -> bool {
+        self.remedy.is_none()
+    }
+
+    /// Puts the subject before the cause.
+    pub fn about(self, subject: impl Display) -> Self {
+        Self { cause: format!("{subject}: {}", self.cause), ..self }
+    }
+}
+
+impl Display for Fault {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{}\nhelp: {}", self.cause, self.remedy.as_deref().unwrap_or("the worker keeps trying"))
+    }
+}
+
+impl std::error::Error for Fault {}
+
+impl From<Problems> for Fault {
+    fn from(problems: Problems) -> Self {
+        Self::lasting(problems, "correct the settings of the connector")
+    }
+}
+
+/// The step of a method that has nothing to do.
+pub(crate) fn done<'a>() -> Step<'a> {
+    Box::pin(async { Ok(()) })
+}

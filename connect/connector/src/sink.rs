@@ -1,0 +1,94 @@
+//! A task that takes records out of Kafka.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use connect_model::{DataError, Record};
+use types::{Offset, TopicPartition};
+
+use crate::fault::{Step, done};
+
+/// For each partition, the offset at which reading would continue.
+pub type Positions = BTreeMap<TopicPartition, Offset>;
+
+/// The worker calls one method at a time, and a rebalance or a stop waits for the call. So calls should take seconds at most.
+///
+/// After a temporary fault of `put` or of [`Flush::Due`], the worker repeats the call, and the task keeps its partitions. After any
+/// other fault it drops the sink, and the next one begins at the committed offsets.
+///
+/// All effects are in the arguments. A sink around another sink can therefore hold records back, see which ones are rejected, and
+/// learn from `flush` which ones are delivered.
+pub trait Sink: Send {
+    /// The task has got these further partitions. A sink that keeps offsets in its target sets [`Feedback::seeks`].
+    fn assigned<'a>(
+        &'a mut self,
+        _partitions: &'a [TopicPartition],
+        _feedback: &'a mut Feedback,
+    ) -> Step<'a> {
+        done()
+    }
+
+    /// Removes from `records` those that the sink has delivered, buffered or rejected. The others are offered again, in order, and
+    /// hold back the commit. No further records are read until `records` is empty.
+    fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a>;
+
+    /// Precedes each commit, and comes at least every `offset.flush.interval.ms`. `positions` are behind all records that the sink
+    /// has taken. The sink makes those records durable, or lowers or removes entries; the rest is committed.
+    fn flush<'a>(
+        &'a mut self,
+        why: Flush,
+        positions: &'a mut Positions,
+        feedback: &'a mut Feedback,
+    ) -> Step<'a>;
+
+    /// The task no longer has these partitions, and must discard what it holds of them. If no [`Flush::Final`] came before, they
+    /// were lost: another task may already deliver their records.
+    fn removed<'a>(&'a mut self, _partitions: &'a [TopicPartition]) -> Step<'a> {
+        done()
+    }
+}
+
+/// The occasion of a flush.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Flush {
+    /// The time has come. The sink may keep files open.
+    Due,
+    /// The partitions in `positions` are about to be removed.
+    Final,
+}
+
+/// A converted and transformed record.
+#[derive(Clone, Debug)]
+pub struct SinkRecord {
+    /// Transforms may have changed its topic.
+    pub record: Record,
+    /// The record as Kafka has it.
+    pub origin: Arc<Origin>,
+}
+
+/// A record as Kafka has it.
+#[derive(Debug)]
+#[allow(missing_docs, reason = "the names say it")]
+pub struct Origin {
+    pub partition: TopicPartition,
+    pub offset: Offset,
+    pub timestamp_ms: Option<i64>,
+    pub key: Option<Bytes>,
+    pub value: Option<Bytes>,
+    pub headers: Vec<(Bytes, Option<Bytes>)>,
+}
+
+/// What a sink asks of the worker. The worker acts after the call, also after a temporary fault.
+#[derive(Debug, Default)]
+pub struct Feedback {
+    /// Records that the target will never take. `errors.*` decides between a dead letter and a failure at this record.
+    pub rejected: Vec<(Arc<Origin>, DataError)>,
+    /// Where reading continues. Records of these partitions that the sink has not taken are discarded.
+    pub seeks: Positions,
+    /// The next flush comes after this time at the latest.
+    pub flush_within: Option<Duration>,
+    /// The least pause after a temporary fault, as a target asks with `Retry-After`.
+    pub retry_after: Option<Duration>,
+}

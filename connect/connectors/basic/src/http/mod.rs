@@ -1,0 +1,23 @@
+//! Connectors for HTTP services. They follow no redirects, and reach no link-local addresses.
+
+/// The keys of [`endpoint::Endpoint`], after those of a connector.
+macro_rules! with_endpoint_keys {
+    ($($key:expr),* $(,)?) => {
+        &[
+            $($key,)*
+            Key::password("headers", "Further headers, such as `X-Tenant:shop|Authorization:Bearer abc`."),
+            Key::string("header.separator", "What stands between two headers.").default("|"),
+            Key::string("auth.type", "The kind of login.").one_of(&["NONE", "BASIC"]).default("NONE"),
+            Key::string("connection.user", "The user for `BASIC`."),
+            Key::password("connection.password", "The password for `BASIC`."),
+            Key::int("http.connect.timeout.ms", "The time for a connection.").default("30000").range(1, 120_000),
+            Key::int("http.request.timeout.ms", "The time for a whole answer.").default("30000").range(1, 120_000),
+            Key::string("https.ssl.", "Kafka's settings `ssl.*`. Without a trust store, the authorities of the machine count."),
+        ]
+    };
+}
+
+mod endpoint;
+mod pointer;
+pub(crate) mod sink;
+pub(crate) mod source;

@@ -1,0 +1,129 @@
+//! Copies topics of another cluster, with the names, tasks and offsets of MirrorMaker 2's source connector (KIP-382).
+
+mod copying;
+mod keys;
+mod naming;
+mod topics;
+
+use std::time::Duration;
+
+use client::ClientConfig;
+use client::consumer::{ConsumerConfig, IsolationLevel};
+use client::settings::{ClientKind, ConfigKey};
+use connect_model::settings::{Config, Plugin, Problems, Settings};
+use connector::clients::{pairs, problem};
+use connector::{Class, Connector, Context, Fault, Kind, Offsets, Plan, Step, Task, TaskContext};
+
+use naming::{Naming, Patterns};
+
+const BYTES: &str = "org.apache.kafka.connect.converters.ByteArrayConverter";
+/// The setting of a task with its partitions, such as `orders-0,orders-2`.
+const ASSIGNED: &str = "task.assigned.partitions";
+
+pub(crate) static CLASS: Class = Class {
+    plugin: Plugin {
+        class: "org.apache.kafka.connect.mirror.MirrorSourceConnector",
+        summary: "Copies topics of another cluster into the worker's, with their partitions, times, headers and settings. Exactly once \
+                  is possible. All three converters default to `ByteArrayConverter`.",
+        keys: keys::KEYS,
+        create: |settings| Ok(Box::new(Mirror::read(settings)?)),
+    },
+    kind: Kind::Source,
+    task_class: "org.apache.kafka.connect.mirror.MirrorSourceTask",
+    defaults: &[("key.converter", BYTES), ("value.converter", BYTES), ("header.converter", BYTES)],
+};
+
+struct Mirror {
+    naming: Naming,
+    consumer: (ClientConfig, ConsumerConfig),
+    source: ClientConfig,
+    /// `None`: the worker's cluster.
+    target: Option<ClientConfig>,
+    replicas: Option<i16>,
+    excluded_configs: Patterns,
+    syncs_configs: bool,
+    refresh_interval: Option<Duration>,
+}
+
+impl Mirror {
+    fn read(settings: &Settings) -> Result<Self, Problems> {
+        let family = |prefix| {
+            let mut keys = settings.family(prefix);
+            keys.remove("alias");
+            keys
+        };
+        let admin = |prefix, keys: &Config| {
+            ClientConfig::from_settings(pairs(keys)).map_err(|error| problem(prefix, error))
+        };
+        let (mut source, target) = (family("source.cluster."), family("target.cluster."));
+        let own = [settings.family("consumer."), settings.family("source.consumer.")];
+        // With `none`, records that retention has deleted before they were copied fail the task.
+        let defaults = [
+            ("isolation.level", "read_committed"),
+            ("auto.offset.reset", "none"),
+            ("allow.auto.create.topics", "false"),
+        ];
+        let keys = defaults
+            .into_iter()
+            .chain(pairs(&source))
+            .chain(own.iter().flat_map(pairs))
+            .chain([("enable.auto.commit", "false")]);
+        let consumer =
+            ConsumerConfig::from_settings(keys).map_err(|error| problem("source.cluster.", error))?;
+        source.retain(|key, _| ConfigKey::by_name(ClientKind::Admin, key).is_some());
+        source.extend(settings.family("source.admin."));
+        let interval = |name: &str| -> Result<_, Problems> {
+            let seconds = settings.get(&format!("{name}.interval.seconds"))?;
+            Ok(settings.get::<bool>(&format!("{name}.enabled"))?.then_some(Duration::from_secs(seconds)))
+        };
+        let syncs = interval("sync.topic.configs")?;
+        Ok(Self {
+            naming: Naming::read(settings)?,
+            consumer,
+            source: admin("source.admin.", &source)?,
+            target: (!target.is_empty()).then(|| admin("target.cluster.", &target)).transpose()?,
+            replicas: Some(settings.get("replication.factor")?).filter(|replicas| *replicas != -1),
+            excluded_configs: settings.get("config.properties.exclude")?,
+            syncs_configs: syncs.is_some(),
+            refresh_interval: interval("refresh.topics")?.into_iter().chain(syncs).min(),
+        })
+    }
+}
+
+impl Connector for Mirror {
+    fn plan<'a>(&'a self, context: &'a Context) -> Step<'a, Plan> {
+        Box::pin(async {
+            let partitions = topics::prepare(self, self.target.as_ref().unwrap_or(&context.cluster)).await?;
+            let tasks = partitions.len().min(context.tasks_max as usize);
+            let share = |task: usize| {
+                let own = Vec::from_iter(partitions.iter().skip(task).step_by(tasks).map(String::as_str));
+                Config::from([(ASSIGNED.into(), own.join(",")), ("task.index".into(), task.to_string())])
+            };
+            Ok(Plan { shares: (0..tasks).map(share).collect(), lifetime: self.refresh_interval })
+        })
+    }
+
+    fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
+        Box::pin(async { Ok(Task::Source(Box::new(copying::Copier::new(self, task)?))) })
+    }
+
+    fn is_exactly_once(&self) -> bool {
+        self.consumer.1.isolation_level == IsolationLevel::ReadCommitted
+    }
+
+    fn alter_offsets<'a>(&'a self, changes: &'a Offsets) -> Step<'a> {
+        Box::pin(async {
+            for (partition, _) in changes.iter() {
+                let is_whole =
+                    ["cluster", "topic", "partition"].iter().all(|name| partition.get(name).is_some());
+                if changes.number(partition, "offset")?.is_some() && !is_whole {
+                    return Err(Fault::lasting(
+                        "a partition is incomplete",
+                        "give it the members cluster, topic and partition",
+                    ));
+                }
+            }
+            Ok(())
+        })
+    }
+}

@@ -1,0 +1,53 @@
+//! The part of docs/connect.md below its mark is made of the key definitions. `MILENA_WRITE_DOCS=1` writes it.
+
+use connect_model::settings::{Key, Plugin, reference};
+use connect_worker::{COMMON_KEYS, JAVA_KEYS, METRICS, SINK_KEYS, SOURCE_KEYS, WORKER_KEYS};
+
+const MARK: &str =
+    "<!-- The rest is written by `MILENA_WRITE_DOCS=1 cargo test reference` in connect/. -->\n";
+
+fn section<T>(plugin: &Plugin<T>, keys: &[Key]) -> String {
+    let Plugin { class, summary, .. } = plugin;
+    format!("\n### {}\n\n`{class}`. {summary}\n\n{}", class.rsplit('.').next().unwrap(), reference(keys))
+}
+
+fn generated() -> String {
+    let (catalog, converters) = (crate::catalog(), registry_converters::CONVERTERS);
+    let mut text = "\n## Connectors\n".to_owned();
+    for (title, keys) in
+        [("All connectors", COMMON_KEYS), ("All sources", SOURCE_KEYS), ("All sinks", SINK_KEYS)]
+    {
+        text += &format!("\n### {title}\n\n{}", reference(keys));
+    }
+    text.extend(catalog.wrappers.iter().map(|wrapper| section(wrapper, wrapper.keys)));
+    text.extend(catalog.classes.iter().map(|class| section(&class.plugin, class.plugin.keys)));
+
+    let is_shared =
+        |key: &Key| converters.iter().all(|plugin| plugin.keys.iter().any(|own| own.name == key.name));
+    let split = |keys: &[Key]| keys.iter().copied().partition::<Vec<_>, _>(is_shared);
+    text +=
+        &format!("\n## Settings of the registry's converters\n\n{}", reference(&split(converters[0].keys).0));
+    text.extend(converters.iter().map(|plugin| section(plugin, &split(plugin.keys).1)));
+
+    text += &format!("\n## Settings of the worker\n\n{}", reference(WORKER_KEYS));
+    text += &format!(
+        "\nWithout effect, and named in a warning: `{}`.\n",
+        JAVA_KEYS.join("`, `").replace(".`", ".*`")
+    );
+    text += "\n## Metrics\n\n| at `/metrics` | labels | meaning |\n|---|---|---|\n";
+    text.extend(METRICS.iter().map(|metric| {
+        format!("| `{}` | {} | {} |\n", metric.name, metric.labels.join(", "), metric.meaning)
+    }));
+    text
+}
+
+#[test]
+fn the_page_has_every_key_and_metric() {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/connect.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let expected = [page.split(MARK).next().unwrap(), MARK, &generated()].concat();
+    if std::env::var_os("MILENA_WRITE_DOCS").is_some() {
+        return std::fs::write(path, expected).unwrap();
+    }
+    assert!(page == expected, "the page is outdated: {MARK}");
+}

@@ -1,0 +1,207 @@
+//! A converter: its requests to the registry, and what it remembers of them.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use connect_model::converters::JsonFormat;
+use connect_model::settings::{Problems, Settings};
+use connect_model::{Data, DataError, Nulls, Schema, SchemaCache, Text, Type};
+use registry_client::{
+    Encoded, Encoder, JsonStyle, Part, RegistryClient, RegistryError, SchemaChoice, SchemaId, SchemaSource,
+    SchemaText, SubjectStrategy,
+};
+use schemas::Referenced;
+use schemas::payload::Payload;
+
+use crate::error::ConversionError;
+use crate::shape::{Form, Language, Outcome, Rules, Shape, failed};
+use crate::{avro, json_schema, protobuf, reading, writing};
+
+const READERS_MAX: usize = 1000;
+
+/// Converts the keys or the values of one task. Only the first record with a schema waits for the registry.
+pub struct RegistryConverter {
+    client: RegistryClient,
+    rules: Rules,
+    registers: bool,
+    /// The schema for all records, in place of their own.
+    fixed: Option<SchemaSource>,
+    /// For keys, and for values.
+    strategies: [SubjectStrategy; 2],
+    /// By topic.
+    writers: SchemaCache<(Encoder, Shape), Text>,
+    /// By id, topic, and the indexes of a Protobuf message.
+    readers: BTreeMap<(SchemaId, Text, Vec<i32>), Outcome<Shape>>,
+}
+
+impl RegistryConverter {
+    pub(crate) fn new(language: Language, settings: &Settings) -> Result<Self, Problems> {
+        let all = settings.family("");
+        let of_client = registry_client::Settings::read(&Vec::from_iter(
+            all.iter().map(|(key, value)| (key.as_str(), value.as_str())),
+        ));
+        let client = of_client
+            .and_then(RegistryClient::with_settings)
+            .map_err(|error| Problems::of("schema.registry.url", error))?;
+        let strategy = |key| {
+            SubjectStrategy::named(&all[key]).ok_or_else(|| Problems::of(key, "this class is not supported"))
+        };
+        let fixed = match settings.get("use.schema.id")? {
+            id @ 0.. => Some(SchemaSource::Id(id)),
+            _ => settings.get::<bool>("use.latest.version")?.then(SchemaSource::default),
+        };
+        let registers: bool = settings.get("auto.register.schemas")?;
+        if registers && fixed.is_some() {
+            return Err(Problems::of(
+                "auto.register.schemas",
+                "must be false with use.latest.version or use.schema.id",
+            ));
+        }
+        let is_on = |key| all.get(key).is_some_and(|text| text == "true");
+        let rules = Rules {
+            language,
+            nulls: if is_on("ignore.default.for.nullables") { Nulls::Keep } else { Nulls::Replace },
+            drops_unknown: is_on("ignore.unknown.fields"),
+            has_labels: is_on("connect.meta.data"),
+            marks_optional: is_on("optional.for.nullables"),
+        };
+        let strategies = [strategy("key.subject.name.strategy")?, strategy("value.subject.name.strategy")?];
+        Ok(Self {
+            client,
+            rules,
+            registers,
+            fixed,
+            strategies,
+            writers: SchemaCache::default(),
+            readers: BTreeMap::new(),
+        })
+    }
+
+    /// The bytes with the id of their schema; `None` for null.
+    ///
+    /// # Errors
+    /// The data does not fit the language or the schema, or the registry fails.
+    pub async fn write(
+        &mut self,
+        topic: &Text,
+        part: Part,
+        data: &Data,
+    ) -> Result<Option<Bytes>, ConversionError> {
+        let schema = match (&data.schema, data.value.kind()) {
+            (_, None) => return Ok(None),
+            (Some(schema), _) => schema.clone(),
+            // Only the key of the cache.
+            _ if self.fixed.is_some() => Type::String.into(),
+            (None, Some(Type::Array | Type::Map | Type::Struct)) => {
+                return Err(failed("data without a schema needs use.latest.version").into());
+            }
+            (None, Some(kind)) => kind.into(),
+        };
+        let is_known = self.writers.get_with(&schema, topic.clone(), || Err(())).is_ok();
+        let new = if is_known { None } else { Some(self.writer(topic, part, &schema).await?) };
+        let (encoder, shape) = self
+            .writers
+            .get_with(&schema, topic.clone(), || new.ok_or(()))
+            .expect("a look-up removes no entry that the last one has found");
+        let json = writing::write(self.rules, shape, data.schema.as_ref(), &data.value)?;
+        Ok(Some(encoder.encode(&json.to_string(), JsonStyle::Avro).map_err(failed)?.into()))
+    }
+
+    /// The data in a key or a value.
+    ///
+    /// # Errors
+    /// The bytes have no known schema of this language, Connect has no such types, or the registry fails.
+    pub async fn read(&mut self, encoded: Encoded<'_>) -> Result<Data, ConversionError> {
+        let decoded = self.client.decode(encoded, JsonStyle::Avro).await?;
+        let indexes = match self.rules.language {
+            Language::Protobuf => {
+                Payload::read(encoded.header, encoded.bytes)
+                    .and_then(|it| it.indexes_and_data())
+                    .map_err(failed)?
+                    .0
+            }
+            Language::Avro | Language::Json => Vec::new(),
+        };
+        let key = (decoded.id, Text::new(encoded.topic), indexes);
+        if !self.readers.contains_key(&key) {
+            let shape = self.shape(decoded.id, &encoded.part.subject(encoded.topic), key.2.clone()).await?;
+            if self.readers.len() >= READERS_MAX {
+                self.readers.clear();
+            }
+            self.readers.insert(key.clone(), shape);
+        }
+        Ok(match self.readers[&key].as_ref().map_err(DataError::clone)? {
+            Shape { form: Form::Untyped, .. } => {
+                Data::schemaless(JsonFormat::default().read(None, decoded.json.as_bytes())?)
+            }
+            shape => Data::new(shape.schema.clone(), reading::read(self.rules, shape, &decoded.json)?),
+        })
+    }
+
+    #[io::boxed]
+    async fn writer(
+        &self,
+        topic: &str,
+        part: Part,
+        schema: &Schema,
+    ) -> Result<(Encoder, Shape), ConversionError> {
+        let strategy = self.strategies[usize::from(part == Part::Value)];
+        let (source, subject) = match &self.fixed {
+            Some(fixed) => (fixed.clone(), strategy.subject(topic, part, schema.name())),
+            None if self.registers => (SchemaSource::Register(text_of(self.rules, schema)?), None),
+            None => (SchemaSource::LookUp(text_of(self.rules, schema)?), None),
+        };
+        let encoder = self
+            .client
+            .encoder(topic, part, &SchemaChoice { source, subject, strategy, message: None })
+            .await?;
+        let subject = encoder.subject.clone().unwrap_or_else(|| part.subject(topic));
+        let shape = self.shape(SchemaId::Number(encoder.id), &subject, Vec::new()).await??;
+        Ok((encoder, shape))
+    }
+
+    #[io::boxed]
+    async fn shape(
+        &self,
+        id: SchemaId,
+        subject: &str,
+        indexes: Vec<i32>,
+    ) -> Result<Outcome<Shape>, RegistryError> {
+        let (found, language) = (self.client.schema(id, Some(subject)).await?, self.rules.language);
+        if found.schema.schema_type != language.schema_type() {
+            return Ok(Err(failed(format!(
+                "the schema has the type {}, which needs another converter",
+                found.schema.schema_type.name()
+            ))));
+        }
+        let texts = self
+            .client
+            .referenced(found.subject.as_deref().unwrap_or(subject), &found.schema.references)
+            .await?;
+        Ok(io::Blocking::Threads
+            .run(move || shape_of(language, &found.schema.text, &texts.borrowed(), &indexes))
+            .await)
+    }
+}
+
+pub(crate) fn text_of(rules: Rules, schema: &Schema) -> Outcome<SchemaText> {
+    let text = match rules.language {
+        Language::Avro => avro::text(rules, schema),
+        Language::Json => json_schema::text(schema),
+        Language::Protobuf => protobuf::text(rules, schema),
+    };
+    Ok(SchemaText::new(rules.language.schema_type(), &text?))
+}
+
+pub(crate) fn shape_of(
+    language: Language,
+    text: &str,
+    references: &[Referenced<'_>],
+    indexes: &[i32],
+) -> Outcome<Shape> {
+    match language {
+        Language::Avro => avro::shape(text, references),
+        Language::Json => json_schema::shape(text, references),
+        Language::Protobuf => protobuf::shape(text, references, indexes),
+    }
+}

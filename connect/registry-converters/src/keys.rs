@@ -1,0 +1,71 @@
+//! The three classes and their settings.
+
+use connect_model::settings::{Key, Plugin};
+
+use crate::converter::RegistryConverter;
+use crate::shape::Language;
+
+macro_rules! keys {
+    ($($own:expr),* $(,)?) => {
+        &[
+            Key::list("schema.registry.url", "The URLs of the registry's nodes.").required(),
+            Key::string("schema.registry.ssl.", "Kafka's settings `ssl.*`, for the registry."),
+            Key::string("basic.auth.credentials.source", "Where the login is.").one_of(&["URL", "USER_INFO"]),
+            Key::password("basic.auth.user.info", "`USER:PASSWORD`."),
+            Key::password("schema.registry.basic.auth.user.info", "The former name of that key."),
+            Key::string("bearer.auth.credentials.source", "`STATIC_TOKEN` or `OAUTHBEARER`."),
+            Key::password("bearer.auth.token", "The static token."),
+            Key::string("bearer.auth.issuer.endpoint.url", "The service that issues tokens."),
+            Key::string("bearer.auth.client.id", "The login at that service."),
+            Key::password("bearer.auth.client.secret", "Its secret."),
+            Key::string("bearer.auth.scope", "The scope of the tokens."),
+            Key::string("bearer.auth.logical.cluster", "For Confluent Cloud."),
+            Key::string("bearer.auth.identity.pool.id", "For Confluent Cloud."),
+            Key::boolean("auto.register.schemas", "Whether a source registers its schemas. Otherwise the subject must have them.").default("true"),
+            Key::boolean("normalize.schemas", "Whether the registry normalizes them.").default("false"),
+            Key::boolean("use.latest.version", "Without registration: write with the version that is the latest at the first record.").default("false"),
+            Key::int("use.schema.id", "Without registration: write with the schema of this id.").default("-1"),
+            Key::class("key.subject.name.strategy", "`TopicNameStrategy`, `RecordNameStrategy` or `TopicRecordNameStrategy`.").default("TopicNameStrategy"),
+            Key::class("value.subject.name.strategy", "The same for values.").default("TopicNameStrategy"),
+            Key::boolean("ignore.default.for.nullables", "Whether null is written as null, and not as the default.").default("false"),
+            Key::boolean("ignore.unknown.fields", "Whether a field that the registered schema lacks is dropped. Otherwise the record is bad.").default("false"),
+            Key::boolean("schemas.enable", "For files that once named `JsonConverter`. A record here always has a schema."),
+            $($own),*
+        ]
+    };
+}
+
+/// The converters for keys and values.
+pub static CONVERTERS: &[Plugin<RegistryConverter>] = &[
+    Plugin {
+        class: "io.confluent.connect.avro.AvroConverter",
+        summary: "An enum is read as a string, and a union of several types as a struct with a field for each.",
+        keys: keys![
+            Key::boolean("connect.meta.data", "Whether schemas get properties such as `connect.name`.")
+                .default("true")
+        ],
+        create: |settings| RegistryConverter::new(Language::Avro, settings),
+    },
+    Plugin {
+        class: "io.confluent.connect.json.JsonSchemaConverter",
+        summary: "A part without a fixed type is read as a string of JSON, and such a whole value as data without a schema.",
+        keys: keys![
+            Key::string("decimal.format", "Decimals are written as numbers. Base64 is read, too.")
+                .one_of(&["NUMERIC"])
+                .default("NUMERIC")
+        ],
+        create: |settings| RegistryConverter::new(Language::Json, settings),
+    },
+    Plugin {
+        class: "io.confluent.connect.protobuf.ProtobufConverter",
+        summary: "Only structs can be written. A oneof is read as a struct, and `Any`, `Struct` and `Value` as strings of JSON.",
+        keys: keys![
+            Key::boolean(
+                "optional.for.nullables",
+                "Whether optional fields get the label `optional`. Otherwise null becomes 0 or empty."
+            )
+            .default("true")
+        ],
+        create: |settings| RegistryConverter::new(Language::Protobuf, settings),
+    },
+];

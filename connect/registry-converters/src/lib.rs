@@ -1,0 +1,23 @@
+//! Confluent's converters for Avro, JSON Schema and Protobuf.
+//!
+//! `registry-client` converts between bytes and JSON. This crate adds, for each language, the text of a Connect schema, and the
+//! *shape* of a registered schema. One reader and one writer follow a shape between JSON and Connect's values.
+
+mod avro;
+mod converter;
+mod error;
+mod json_schema;
+mod keys;
+mod labels;
+mod protobuf;
+mod reading;
+#[cfg(test)]
+mod round_trip_test;
+mod scalars;
+mod shape;
+mod writing;
+
+pub use converter::RegistryConverter;
+pub use error::ConversionError;
+pub use keys::CONVERTERS;
+pub use registry_client::{Encoded, Part};

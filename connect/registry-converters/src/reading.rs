@@ -1,0 +1,110 @@
+//! From JSON to a value of Connect.
+
+use std::collections::BTreeMap;
+
+use connect_model::{Map, Value};
+use schemas::json::{Comments, Json};
+
+use crate::scalars::to_value;
+use crate::shape::{Form, Language, Member, Outcome, Rules, Shape, failed};
+
+pub(crate) fn read(rules: Rules, shape: &Shape, text: &str) -> Outcome<Value> {
+    let json = Json::parse(text, Comments::Allowed).map_err(failed)?;
+    Reader { rules, steps_left: 1_000_000 + 4 * text.len() }.value(shape, &json)
+}
+
+struct Reader {
+    rules: Rules,
+    /// Missing members and the branches of unions cost work that the size of a record does not show.
+    steps_left: usize,
+}
+
+impl Reader {
+    fn value(&mut self, shape: &Shape, json: &Json) -> Outcome<Value> {
+        self.spend(1 + json.as_str().map_or(0, str::len) / 32)?;
+        let misfit = || {
+            failed(format!(
+                "the value is no {}",
+                shape.schema.logical().map_or(shape.schema.kind().name(), |it| it.name())
+            ))
+        };
+        match (&shape.form, json) {
+            (_, Json::Null) => shape.schema.check(&Value::Null).map(|()| Value::Null),
+            (Form::Scalar | Form::Fixed(_), _) => {
+                to_value(self.rules.language, &shape.schema, json).ok_or_else(misfit)
+            }
+            (Form::Untyped, _) => {
+                let text = json.to_string();
+                self.spend(text.len() / 8).map(|()| text.into())
+            }
+            (Form::Labelled(label, inner), _) => self.value(inner, json.get(label).ok_or_else(misfit)?),
+            (Form::Array(items), Json::Array(all)) => {
+                all.iter().map(|item| self.value(items, item)).collect::<Outcome<_>>().map(Value::Array)
+            }
+            (Form::Object(parts), Json::Object(all)) => all
+                .iter()
+                .map(|(key, value)| self.entry(parts, [Some(&key.as_str().into()), Some(value)]))
+                .collect::<Outcome<Map>>()
+                .map(Value::Map),
+            (Form::Entries(parts), Json::Array(all)) => all
+                .iter()
+                .map(|entry| self.entry(parts, [entry.get("key"), entry.get("value")]))
+                .collect::<Outcome<Map>>()
+                .map(Value::Map),
+            (Form::Union(branches), _) if self.rules.language == Language::Json => {
+                self.spend(branches.len())?;
+                let found = branches
+                    .iter()
+                    .enumerate()
+                    .find_map(|(at, branch)| Some((at, self.value(&branch.shape, json).ok()?)));
+                let ((at, value), mut values) = (
+                    found.ok_or_else(|| failed("the value fits no branch"))?,
+                    vec![Value::Null; branches.len()],
+                );
+                values[at] = value;
+                Ok(Value::Struct(values))
+            }
+            (Form::Struct(members) | Form::Union(members), Json::Object(all)) => {
+                self.spend(all.len())?;
+                let mut unread = all.iter().map(|(name, value)| (name.as_str(), value)).collect();
+                let values = self.members(members, &mut unread)?;
+                match unread.keys().next().filter(|_| !self.rules.drops_unknown) {
+                    Some(name) => {
+                        Err(failed("the schema lacks it; ignore.unknown.fields=true drops it").in_field(name))
+                    }
+                    None => Ok(Value::Struct(values)),
+                }
+            }
+            _ => Err(misfit()),
+        }
+    }
+
+    fn entry(
+        &mut self,
+        [keys, values]: &[Member; 2],
+        [key, value]: [Option<&Json>; 2],
+    ) -> Outcome<(Value, Value)> {
+        Ok((
+            self.value(&keys.shape, key.unwrap_or(&keys.default))?,
+            self.value(&values.shape, value.unwrap_or(&values.default))?,
+        ))
+    }
+
+    fn members(&mut self, members: &[Member], unread: &mut BTreeMap<&str, &Json>) -> Outcome<Vec<Value>> {
+        let mut read = |member: &Member| match &member.shape.form {
+            Form::Union(branches) if self.rules.language == Language::Protobuf => {
+                let values = self.members(branches, unread)?;
+                Ok(if values.iter().all(Value::is_null) { Value::Null } else { Value::Struct(values) })
+            }
+            _ => {
+                self.value(&member.shape, unread.remove(member.json_name.as_str()).unwrap_or(&member.default))
+            }
+        };
+        members.iter().map(|member| read(member).map_err(|error| error.in_field(&member.name))).collect()
+    }
+
+    fn spend(&mut self, steps: usize) -> Outcome<()> {
+        self.steps_left = self.steps_left.saturating_sub(steps);
+        if self.steps_left == 0 { Err(failed("the record needs too much work for its size")) } else { Ok(()) }
+    }
+}

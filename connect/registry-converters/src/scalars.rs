@@ -1,0 +1,130 @@
+//! Values without parts, in the JSON of each language.
+
+use connect_model::{Data, Decimal, Logical, Schema, Type, Value};
+use schemas::json::Json;
+use types::calendar::{Date, DateTime};
+use types::{base64, rfc3339};
+
+use crate::shape::{Language, object};
+
+/// `None` for a value with parts, and for a decimal that would lose digits in `schema`.
+pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Option<Json> {
+    let numbers =
+        |members: &[(&str, i64)]| object(members.iter().map(|&(name, number)| (name, number.into())));
+    let printed = || Data::schemaless(value.clone()).to_string();
+    if let Some(Logical::Decimal { scale }) = schema.logical() {
+        let number =
+            if let Value::Decimal(number) = value { number.clone() } else { Decimal::parse(&printed())? };
+        return Some(match language {
+            Language::Avro => of_bytes(language, &number.with_scale(scale)?.to_bytes()),
+            Language::Json => Json::Number(number.to_string()),
+            Language::Protobuf => object([
+                ("value", of_bytes(language, &number.to_bytes())),
+                ("scale", i64::from(number.scale()).into()),
+            ]),
+        });
+    }
+    Some(match (value, language) {
+        (Value::Boolean(truth), _) => Json::Bool(*truth),
+        (Value::String(text), _) => text.as_str().into(),
+        (Value::Bytes(bytes), _) => of_bytes(language, bytes),
+        (Value::Float32(number), _) if !number.is_finite() => Json::String(printed()),
+        (Value::Float64(number), _) if !number.is_finite() => Json::String(printed()),
+        (Value::Float32(_) | Value::Float64(_) | Value::Decimal(_), _) => Json::Number(printed()),
+        // A registered schema can count in another unit.
+        (Value::Date(_) | Value::Time(_) | Value::Timestamp(_), _) if schema.check(value).is_err() => {
+            return None;
+        }
+        (Value::Date(days), Language::Protobuf) => {
+            let Date { year, month, day } = Date::of_days((*days).into());
+            numbers(&[("year", year), ("month", month), ("day", day)])
+        }
+        (Value::Time(ms), Language::Protobuf) => {
+            let ms = i64::from(*ms);
+            numbers(&[
+                ("hours", ms / 3_600_000),
+                ("minutes", ms / 60_000 % 60),
+                ("seconds", ms / 1000 % 60),
+                ("nanos", ms % 1000 * 1_000_000),
+            ])
+        }
+        (Value::Timestamp(ms), Language::Protobuf) => {
+            Json::String(format!("{}.{:03}Z", DateTime::of_seconds(ms.div_euclid(1000)), ms.rem_euclid(1000)))
+        }
+        (Value::Date(number) | Value::Time(number), _) => i64::from(*number).into(),
+        (Value::Timestamp(ms), _) => (*ms).into(),
+        _ => value.as_i64()?.into(),
+    })
+}
+
+/// `None` if the JSON is no value of the schema.
+pub(crate) fn to_value(language: Language, schema: &Schema, json: &Json) -> Option<Value> {
+    let member = |name| i64::from(crate::labels::integer(json, name).unwrap_or(0));
+    // Protobuf quotes long integers and the keys of maps, and has a number for an unknown constant of an enum.
+    let word = match json {
+        Json::Number(text) => Some(text.as_str()),
+        Json::String(text) if language != Language::Json => Some(text.as_str()),
+        _ => None,
+    };
+    Some(match (schema.logical(), json) {
+        (Some(Logical::Decimal { scale }), Json::Number(text)) => {
+            Decimal::parse(text)?.with_scale(scale)?.into()
+        }
+        (Some(Logical::Decimal { scale }), Json::Object(_)) => {
+            let bytes = json.get("value").map_or(Some(vec![0]), |value| to_bytes(language, value))?;
+            Decimal::from_bytes(&bytes, member("scale") as i32)?.with_scale(scale)?.into()
+        }
+        (Some(Logical::Decimal { scale }), _) => {
+            Decimal::from_bytes(&to_bytes(language, json)?, scale)?.into()
+        }
+        (Some(Logical::Date), Json::Object(_)) => {
+            let date = Some(Date { year: member("year"), month: member("month"), day: member("day") })
+                .filter(|date| date.exists())?;
+            Value::Date(date.days_since_1970().try_into().ok()?)
+        }
+        (Some(Logical::Time), Json::Object(_)) => {
+            let seconds = (member("hours") * 60 + member("minutes")) * 60 + member("seconds");
+            Value::Time((seconds * 1000 + member("nanos") / 1_000_000).try_into().ok()?)
+        }
+        (Some(Logical::Timestamp), Json::String(text)) => {
+            rfc3339::instant(text).map(|it| Value::Timestamp(it.seconds * 1000 + it.nanos / 1_000_000))?
+        }
+        (Some(Logical::Date), _) => Value::Date(word?.parse().ok()?),
+        (Some(Logical::Time), _) => Value::Time(word?.parse().ok()?),
+        (Some(Logical::Timestamp), _) => Value::Timestamp(word?.parse().ok()?),
+        (None, _) => match schema.kind() {
+            Type::Int8 => Value::Int8(word?.parse().ok()?),
+            Type::Int16 => Value::Int16(word?.parse().ok()?),
+            Type::Int32 => Value::Int32(word?.parse().ok()?),
+            Type::Int64 => Value::Int64(word?.parse().ok()?),
+            Type::Float32 => Value::Float32(word?.parse().ok()?),
+            Type::Float64 => Value::Float64(word?.parse().ok()?),
+            Type::Boolean => json.as_bool().or_else(|| word?.parse().ok())?.into(),
+            Type::String => json.as_str().or(word.filter(|_| language == Language::Protobuf))?.into(),
+            Type::Bytes => Value::Bytes(to_bytes(language, json)?.into()),
+            Type::Array | Type::Map | Type::Struct => return None,
+        },
+    })
+}
+
+/// The default of a schema, unless it has parts.
+pub(crate) fn default_of(language: Language, schema: &Schema) -> Option<Json> {
+    to_json(language, schema, schema.default_value())
+}
+
+fn of_bytes(language: Language, bytes: &[u8]) -> Json {
+    Json::String(if language == Language::Avro {
+        bytes.iter().copied().map(char::from).collect()
+    } else {
+        base64::encode(bytes)
+    })
+}
+
+fn to_bytes(language: Language, json: &Json) -> Option<Vec<u8>> {
+    let text = json.as_str()?;
+    if language == Language::Avro {
+        text.chars().map(|letter| letter.try_into().ok()).collect()
+    } else {
+        base64::decode_data(text)
+    }
+}

@@ -1,0 +1,206 @@
+//! The converters and transforms of a task: between the records of a connector and the bytes in Kafka.
+
+use bytes::Bytes;
+use connect_model::converters::{self, Converter, Role};
+use connect_model::settings::{Config, Plugin, Problems, below};
+use connect_model::transforms::Chain;
+use connect_model::{Data, DataError, Header, Record, Text, Value};
+use connector::clients::check_tls_keys;
+use connector::{Fault, Origin};
+use registry_converters::{ConversionError, Part, RegistryConverter};
+
+pub(crate) struct Conversion {
+    key: Format,
+    value: Format,
+    header: Format,
+    chain: Chain,
+    warnings: u64,
+}
+
+/// A record for a producer.
+pub(crate) struct Outgoing {
+    pub(crate) topic: Text,
+    pub(crate) partition: Option<i32>,
+    pub(crate) timestamp_ms: Option<i64>,
+    pub(crate) key: Option<Bytes>,
+    pub(crate) value: Option<Bytes>,
+    pub(crate) headers: Vec<(Text, Option<Bytes>)>,
+}
+
+/// A record that can never be processed. `stage` and `class` are as in the headers of dead letters.
+pub(crate) struct BadRecord {
+    pub(crate) stage: &'static str,
+    pub(crate) class: &'static str,
+    pub(crate) error: DataError,
+}
+
+pub(crate) enum Unconverted {
+    Bad(BadRecord),
+    /// The registry is at fault, so the record must not be skipped.
+    Registry(Fault),
+}
+
+impl Conversion {
+    /// A converter that `connector` does not name is that of `worker`.
+    pub(crate) fn new(connector: &Config, worker: &Config) -> Result<Self, Problems> {
+        let mut problems = Problems::default();
+        let formats = [Role::Key, Role::Value, Role::Header]
+            .map(|role| problems.gather(Format::new(role, connector, worker)));
+        match (formats, problems.gather(Chain::new(connector))) {
+            ([Some(key), Some(value), Some(header)], Some(chain)) => {
+                Ok(Self { key, value, header, chain, warnings: 0 })
+            }
+            _ => Err(problems),
+        }
+    }
+
+    /// Returns whether the record goes on.
+    pub(crate) fn transform(&mut self, record: &mut Record) -> Result<bool, BadRecord> {
+        let verdict = self.chain.apply(record).map_err(|failed| BadRecord {
+            stage: "TRANSFORMATION",
+            class: failed.class,
+            error: DataError::new(format!("{}: {}", failed.alias, failed.error)),
+        })?;
+        if let Some(warning) = verdict.warning {
+            self.warnings += 1;
+            if self.warnings.is_power_of_two() {
+                tracing::warn!(warning, count = self.warnings, "a transform warns");
+            }
+        }
+        Ok(verdict.is_kept)
+    }
+
+    pub(crate) async fn write(&mut self, record: &Record) -> Result<Outgoing, Unconverted> {
+        let (topic, mut headers) = (record.topic.clone(), Vec::with_capacity(record.headers.len()));
+        let (key, value) =
+            (self.key.write(&topic, &record.key).await?, self.value.write(&topic, &record.value).await?);
+        for header in &record.headers {
+            headers.push((header.name.clone(), self.header.write(&topic, &header.data).await?));
+        }
+        Ok(Outgoing {
+            topic,
+            partition: record.partition,
+            timestamp_ms: record.timestamp_ms,
+            key,
+            value,
+            headers,
+        })
+    }
+
+    pub(crate) async fn read(&mut self, origin: &Origin) -> Result<Record, Unconverted> {
+        let (key, value) = (
+            self.key.read(origin, origin.key.as_ref()).await?,
+            self.value.read(origin, origin.value.as_ref()).await?,
+        );
+        let mut headers = Vec::with_capacity(origin.headers.len());
+        for (name, bytes) in &origin.headers {
+            headers.push(Header {
+                name: String::from_utf8_lossy(name).into(),
+                data: self.header.read(origin, bytes.as_ref()).await?,
+            });
+        }
+        let (topic, partition) = (origin.partition.topic.clone().into(), Some(origin.partition.partition.0));
+        Ok(Record {
+            topic,
+            partition,
+            offset: Some(origin.offset.0),
+            timestamp_ms: origin.timestamp_ms,
+            key,
+            value,
+            headers,
+        })
+    }
+}
+
+/// The converter for one part of records.
+struct Format {
+    role: Role,
+    class: &'static str,
+    converter: AnyConverter,
+}
+
+enum AnyConverter {
+    /// With its buffer.
+    Local(Box<dyn Converter>, Vec<u8>),
+    Registry(Box<RegistryConverter>, Part),
+}
+
+impl Format {
+    fn new(role: Role, connector: &Config, worker: &Config) -> Result<Self, Problems> {
+        let (key, prefix) = (role.key(), format!("{}.", role.key()));
+        let has_own = connector.get(key).is_some_and(|class| !class.trim().is_empty());
+        if !has_own && let Some(stray) = below(connector, &prefix).keys().next() {
+            return Err(Problems::of(stray, format!("has no effect unless the connector also sets {key}"))
+                .prefixed(&prefix));
+        }
+        let config = if has_own { connector } else { worker };
+        if role != Role::Header
+            && let Ok(plugin) = Plugin::find(registry_converters::CONVERTERS, config, key)
+        {
+            check_tls_keys(config, &format!("{prefix}schema.registry."))?;
+            let converter =
+                plugin.build(&below(config, &prefix)).map_err(|problems| problems.prefixed(&prefix))?;
+            let part = if role == Role::Key { Part::Key } else { Part::Value };
+            return Ok(Self {
+                role,
+                class: plugin.class,
+                converter: AnyConverter::Registry(Box::new(converter), part),
+            });
+        }
+        let class = Plugin::find(role.plugins(), config, key)?.class;
+        Ok(Self { role, class, converter: AnyConverter::Local(converters::build(role, config)?, Vec::new()) })
+    }
+
+    async fn write(&mut self, topic: &Text, data: &Data) -> Result<Option<Bytes>, Unconverted> {
+        let owned = |written: &[u8]| match &data.value {
+            Value::Bytes(bytes) if std::ptr::eq(&bytes[..], written) => bytes.clone(),
+            _ => Bytes::copy_from_slice(written),
+        };
+        let written = match &mut self.converter {
+            AnyConverter::Local(converter, buffer) => {
+                converter.write(data, buffer).map(|bytes| bytes.map(owned)).map_err(Into::into)
+            }
+            AnyConverter::Registry(converter, part) => converter.write(topic, *part, data).await,
+        };
+        written.map_err(|error| self.failed(error))
+    }
+
+    async fn read(&mut self, origin: &Origin, bytes: Option<&Bytes>) -> Result<Data, Unconverted> {
+        let read = match (&mut self.converter, bytes) {
+            (AnyConverter::Local(converter, _), _) => converter.read(bytes).map_err(Into::into),
+            (AnyConverter::Registry(..), None) => Ok(Data::default()),
+            (AnyConverter::Registry(converter, part), Some(bytes)) => {
+                let header = origin
+                    .headers
+                    .iter()
+                    .rfind(|(name, _)| name == part.header())
+                    .and_then(|(_, id)| id.as_deref());
+                converter
+                    .read(registry_converters::Encoded {
+                        topic: &origin.partition.topic,
+                        part: *part,
+                        header,
+                        bytes,
+                    })
+                    .await
+            }
+        };
+        read.map_err(|error| self.failed(error))
+    }
+
+    fn failed(&self, error: ConversionError) -> Unconverted {
+        let (key, stage) =
+            (self.role.key(), ["KEY_CONVERTER", "VALUE_CONVERTER", "HEADER_CONVERTER"][self.role as usize]);
+        match error {
+            ConversionError::Record(error) => Unconverted::Bad(BadRecord { stage, class: self.class, error }),
+            ConversionError::Unavailable(cause) => Unconverted::Registry(Fault::temporary(cause).about(key)),
+            ConversionError::Refused(cause) => Unconverted::Registry(
+                Fault::lasting(
+                    cause,
+                    format!("correct {key}.*, or the subject in the registry, then restart"),
+                )
+                .about(key),
+            ),
+        }
+    }
+}

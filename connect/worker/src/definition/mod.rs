@@ -1,0 +1,191 @@
+//! The checked settings of a connector. Requests and starting jobs use the same checks.
+
+pub(crate) mod keys;
+mod sink;
+mod source;
+
+use std::time::Duration;
+
+use connect_model::settings::{Config, Form, Key, Plugin, Problems, Settings, names_class};
+use connect_model::transforms::Chain;
+use connector::{Catalog, Class, Connector, Context, Directories, Kind};
+
+use crate::conversion::Conversion;
+use crate::settings::{Clients, Secrets, WorkerSettings};
+pub(crate) use sink::{SinkSettings, Subscription};
+pub(crate) use source::{Boundary, SourceSettings};
+
+pub(crate) const CLASS: &str = "connector.class";
+const CONFIG_BYTES_MAX: usize = 512 << 10;
+/// Each task has a copy of the settings, in the topic and in every worker.
+const COPIES_BYTES_MAX: usize = 16 << 20;
+
+pub(crate) struct Definition {
+    pub(crate) class: &'static Class,
+    pub(crate) connector: Box<dyn Connector>,
+    pub(crate) context: Context,
+    pub(crate) clients: Clients,
+    pub(crate) errors: ErrorSettings,
+    pub(crate) direction: Direction,
+    pub(crate) secrets: Secrets,
+}
+
+pub(crate) enum Direction {
+    Source(SourceSettings),
+    Sink(Box<SinkSettings>),
+}
+
+/// `errors.*`.
+pub(crate) struct ErrorSettings {
+    pub(crate) tolerates: bool,
+    pub(crate) logs_each: bool,
+    pub(crate) logs_values: bool,
+    pub(crate) retry_time: Duration,
+    pub(crate) retry_delay_max: Duration,
+}
+
+impl Definition {
+    /// Resolves and checks settings, without any connection. The call blocks.
+    pub(crate) fn read(
+        worker: &WorkerSettings,
+        catalog: &Catalog,
+        written: &Config,
+    ) -> Result<(Self, Conversion), Problems> {
+        let class = class_of(catalog, written)?;
+        let size_bytes: usize = written.iter().map(|(key, value)| key.len() + value.len()).sum();
+        if size_bytes > CONFIG_BYTES_MAX {
+            return Err(Problems::of("*", "the settings have more than 512 KiB"));
+        }
+        let (config, secrets) = worker.providers.resolve(written)?;
+        if config.get("name") != written.get("name") {
+            return Err(Problems::of("name", "cannot come from a provider"));
+        }
+        let read = Self::of_resolved(worker, catalog, class, config, &secrets).map_err(|mut problems| {
+            problems.0.iter_mut().for_each(|problem| problem.message = secrets.hide_in(&problem.message));
+            problems
+        })?;
+        if size_bytes * read.0.context.tasks_max as usize > COPIES_BYTES_MAX {
+            return Err(Problems::of("tasks.max", "the settings of all tasks would have more than 16 MiB"));
+        }
+        Ok(read)
+    }
+
+    fn of_resolved(
+        worker: &WorkerSettings,
+        catalog: &Catalog,
+        class: &'static Class,
+        mut config: Config,
+        secrets: &Secrets,
+    ) -> Result<(Self, Conversion), Problems> {
+        for &(key, value) in class.defaults {
+            config.entry(key.into()).or_insert_with(|| value.into());
+        }
+        confine_files(&mut config, &worker.directories)?;
+        let mut problems = Problems::default();
+        let keys = Vec::from_iter(groups(catalog, class).into_iter().flat_map(|(_, keys)| keys).copied());
+        let settings = problems.gather(Settings::read(&keys, &config));
+        let conversion = problems.gather(Conversion::new(&config, &worker.converters));
+        let Some((settings, conversion)) = settings.zip(conversion) else { return Err(problems) };
+
+        let connector = (class.plugin.create)(&settings)?;
+        let direction = match class.kind {
+            Kind::Source => Direction::Source(SourceSettings::read(&settings, worker, &*connector)?),
+            Kind::Sink => Direction::Sink(SinkSettings::read(&settings, catalog)?.into()),
+        };
+        let transaction_time = match direction {
+            Direction::Source(SourceSettings { boundary: Boundary::Interval(time), .. }) => time,
+            _ => Duration::ZERO,
+        };
+        let name: String = settings.filled("name")?;
+        if name.len() > 255 || name.contains(char::is_control) || config["name"] != name {
+            return Err(Problems::of(
+                "name",
+                "must have at most 255 bytes, no control characters, and no space at its ends",
+            ));
+        }
+        let clients = worker.clients.of_connector(&name, &config, transaction_time)?;
+        if class.kind == Kind::Sink
+            && clients.consumer.1.group_id.as_ref().is_none_or(|group| *group == worker.member.group_id)
+        {
+            return Err(Problems::of("name", "the sink needs another group than that of the workers"));
+        }
+        let (directories, cluster) = (worker.directories.clone(), clients.admin.clone());
+        let context =
+            Context { name: name.into(), tasks_max: settings.get("tasks.max")?, directories, cluster };
+        connector.check(&context)?;
+        let errors = ErrorSettings {
+            tolerates: settings.text("errors.tolerance") == Some("all"),
+            logs_each: settings.get("errors.log.enable")?,
+            logs_values: settings.get("errors.log.include.messages")?,
+            retry_time: settings
+                .get::<i64>("errors.retry.timeout")?
+                .try_into()
+                .map_or(Duration::MAX, Duration::from_millis),
+            retry_delay_max: Duration::from_millis(settings.get("errors.retry.delay.max.ms")?),
+        };
+        Ok((
+            Self { class, connector, context, clients, errors, direction, secrets: secrets.clone() },
+            conversion,
+        ))
+    }
+}
+
+/// The class with this name.
+pub(crate) fn class_named(catalog: &Catalog, name: &str) -> Option<&'static Class> {
+    catalog.classes.iter().copied().find(|class| names_class(name.trim(), class.plugin.class))
+}
+
+/// The class that settings name. The problem suggests the nearest one.
+pub(crate) fn class_of(catalog: &Catalog, config: &Config) -> Result<&'static Class, Problems> {
+    let name = config.get(CLASS).ok_or_else(|| Problems::of(CLASS, "needs a value"))?;
+    class_named(catalog, name).ok_or_else(|| {
+        let plugins = Vec::from_iter(catalog.classes.iter().map(|class| Plugin { ..class.plugin }));
+        let mut problems = Plugin::find(&plugins, config, CLASS).err().unwrap_or_default();
+        problems.0.iter_mut().for_each(|problem| {
+            problem.message += " (Java's connectors run in Java's workers: docs/connect-java.md)"
+        });
+        problems
+    })
+}
+
+/// The keys of a class, and those of the transforms in `config`.
+pub(crate) fn form(catalog: &Catalog, class: &Class, config: &Config) -> Form {
+    let mut form = Form::default();
+    groups(catalog, class).into_iter().for_each(|(title, keys)| form.add(title, "", keys));
+    Chain::describe(config, &mut form);
+    form
+}
+
+fn groups(catalog: &Catalog, class: &Class) -> Vec<(&'static str, &'static [Key])> {
+    let mut groups =
+        vec![("Common", keys::COMMON_KEYS), ("Connector", class.plugin.keys), ("Transforms", Chain::KEYS)];
+    match class.kind {
+        Kind::Source => groups.push(("Source", keys::SOURCE_KEYS)),
+        Kind::Sink => groups.extend(
+            [("Sink", keys::SINK_KEYS)]
+                .into_iter()
+                .chain(catalog.wrappers.iter().map(|it| (it.class, it.keys))),
+        ),
+    }
+    groups
+}
+
+/// Clients read the files that their settings for TLS and logins name, and can send the content to a server (CVE-2025-27817).
+fn confine_files(config: &mut Config, directories: &Directories) -> Result<(), Problems> {
+    for (key, value) in config
+        .iter_mut()
+        .filter(|(key, _)| ["ssl.", "sasl.", "bearer.auth."].iter().any(|part| key.contains(part)))
+    {
+        if key.ends_with(".url") && value.to_ascii_lowercase().contains("file:") {
+            return Err(Problems::of(key, "may name a file only in the settings of the worker"));
+        }
+        if (key.ends_with(".location") || key.ends_with(".file")) && !value.trim().is_empty() {
+            *value = directories
+                .resolve(value.trim())
+                .map_err(|reason| Problems::of(key, reason))?
+                .to_string_lossy()
+                .into();
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,140 @@
+//! What a running job shares with the supervisor: what it has to do, what it reports, and what it counts.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use connect_model::Text;
+use connect_model::assignment::Job;
+use connect_model::topics::State;
+use connector::Fault;
+use tokio::sync::{Notify, watch};
+use types::Mutex;
+
+use crate::definition::Definition;
+use crate::settings::Secrets;
+
+const RETRY_DELAY_MIN: Duration = Duration::from_millis(200);
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Wish {
+    Run,
+    Pause,
+    /// Final.
+    Stop,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Counter {
+    /// Records from the source, or from Kafka.
+    Read,
+    /// Records for Kafka, or taken by the sink.
+    Written,
+    Bad,
+    DeadLetters,
+    Retries,
+    Commits,
+}
+
+pub(crate) struct Handle {
+    pub(crate) job: Job,
+    wish: watch::Sender<Wish>,
+    /// The state and the trace; `None` while the job starts.
+    report: Mutex<Option<(State, Option<Text>)>>,
+    reported: Arc<Notify>,
+    /// The secrets of the connector, and its `errors.retry.delay.max.ms`.
+    settings: Mutex<(Secrets, Duration)>,
+    counters: [AtomicU64; 6],
+}
+
+impl Handle {
+    pub(crate) fn new(job: Job, wish: Wish, reported: Arc<Notify>) -> Self {
+        let (wish, settings) =
+            (watch::Sender::new(wish), Mutex::new((Secrets::default(), Duration::from_secs(10))));
+        Self { job, wish, report: Mutex::default(), reported, settings, counters: Default::default() }
+    }
+
+    pub(crate) fn adopt(&self, definition: &Definition) {
+        *self.settings.lock() = (definition.secrets.clone(), definition.errors.retry_delay_max);
+    }
+
+    pub(crate) fn ask(&self, wish: Wish) {
+        self.wish
+            .send_if_modified(|present| *present != Wish::Stop && std::mem::replace(present, wish) != wish);
+    }
+
+    pub(crate) fn wish(&self) -> Wish {
+        *self.wish.borrow()
+    }
+
+    pub(crate) async fn wish_other_than(&self, known: Wish) {
+        drop(self.wish.subscribe().wait_for(|wish| *wish != known).await);
+    }
+
+    /// The result of `work`; `None` if the job has to stop before.
+    pub(crate) async fn unless_stopped<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        let mut wishes = self.wish.subscribe();
+        tokio::select! {
+            biased;
+            _ = wishes.wait_for(|wish| *wish == Wish::Stop) => None,
+            result = work => Some(result),
+        }
+    }
+
+    /// Returns at once unless the connector is paused.
+    pub(crate) async fn rest_while_paused(&self) {
+        if self.wish() == Wish::Pause {
+            self.set_state(State::Paused);
+            self.wish_other_than(Wish::Pause).await;
+        }
+    }
+
+    pub(crate) fn report(&self) -> Option<(State, Option<Text>)> {
+        self.report.lock().clone()
+    }
+
+    pub(crate) fn set_state(&self, state: State) {
+        if self.set_report(state, None) {
+            tracing::info!(job = %self.job, state = state.name(), "the state has changed");
+        }
+    }
+
+    /// A temporary fault leaves the state RUNNING, and shows as its trace.
+    pub(crate) fn set_fault(&self, fault: &Fault) {
+        let hidden = |text: &str| self.settings.lock().0.hide_in(text);
+        let fault = Fault { cause: hidden(&fault.cause), remedy: fault.remedy.as_deref().map(hidden) };
+        let state = if fault.is_temporary() { State::Running } else { State::Failed };
+        match (self.set_report(state, Some(fault.to_string().into())), fault) {
+            (false, _) => {}
+            (true, Fault { cause, remedy: None }) => tracing::warn!(job = %self.job, cause, "trying again"),
+            (true, Fault { cause, remedy: Some(help) }) => {
+                tracing::error!(code = "connector-failed", job = %self.job, cause, help, "failed")
+            }
+        }
+    }
+
+    /// Shows and counts a temporary fault. Returns the pause before the next attempt, which doubles with each failure in a row.
+    pub(crate) fn retry_delay(&self, fault: &Fault, failures: &mut u32) -> Duration {
+        self.set_fault(fault);
+        self.add(Counter::Retries, 1);
+        let delay = RETRY_DELAY_MIN * (1 << *failures);
+        *failures = (*failures + 1).min(20);
+        delay.min(self.settings.lock().1)
+    }
+
+    pub(crate) fn add(&self, counter: Counter, count: usize) {
+        self.counters[counter as usize].fetch_add(count as u64, Ordering::Relaxed);
+    }
+
+    pub(crate) fn count(&self, counter: Counter) -> u64 {
+        self.counters[counter as usize].load(Ordering::Relaxed)
+    }
+
+    fn set_report(&self, state: State, trace: Option<Text>) -> bool {
+        let is_new = self.report.lock().replace((state, trace.clone())) != Some((state, trace));
+        if is_new {
+            self.reported.notify_one();
+        }
+        is_new
+    }
+}

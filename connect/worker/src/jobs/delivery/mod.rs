@@ -1,0 +1,236 @@
+//! The calls of a sink, and what follows from them: retries, dead letters, seeks and commits.
+
+mod progress;
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use bytes::Bytes;
+use client::TopicPartition;
+use client::consumer::{Consumer, OffsetAndMetadata, PartitionRecords};
+use connector::{Fault, Feedback, Flush, Origin, Positions, Sink, SinkRecord};
+use tokio::time::Instant;
+
+use super::dead_letters::DeadLetters;
+use super::running::{Attempts, Running};
+use crate::conversion::{BadRecord, Conversion, Unconverted};
+use crate::handle::{Counter, Wish};
+use progress::Progress;
+
+pub(super) struct Delivery<'a> {
+    task: Running<'a>,
+    consumer: &'a Consumer,
+    sink: Box<dyn Sink>,
+    conversion: Conversion,
+    dead_letters: DeadLetters<'a>,
+    progress: Progress,
+    put: Schedule,
+    flush: Schedule,
+}
+
+/// When a method of the sink is called next, and how often it has failed in a row.
+struct Schedule {
+    at: Instant,
+    failures: u32,
+}
+
+impl<'a> Delivery<'a> {
+    pub(super) fn new(
+        task: Running<'a>,
+        consumer: &'a Consumer,
+        sink: Box<dyn Sink>,
+        conversion: Conversion,
+        dead_letters: DeadLetters<'a>,
+    ) -> Self {
+        let [put, flush] = [Duration::ZERO, task.worker.settings.flush_interval]
+            .map(|delay| Schedule { at: Instant::now() + delay, failures: 0 });
+        Self { task, consumer, sink, conversion, dead_letters, progress: Progress::default(), put, flush }
+    }
+
+    pub(super) fn is_retrying(&self) -> bool {
+        self.flush.failures > 0 || self.put.failures > 0 && !self.progress.pending.is_empty()
+    }
+
+    pub(super) fn takes_records(&self) -> bool {
+        self.progress.pending.is_empty() && self.progress.failure.is_none() && !self.is_retrying()
+    }
+
+    pub(super) fn has_reached_failure(&self) -> bool {
+        self.progress.failure.is_some() && self.progress.pending.is_empty()
+    }
+
+    pub(super) fn next_work(&self, wish: Wish) -> Instant {
+        if wish == Wish::Run && !self.progress.pending.is_empty() {
+            self.put.at.min(self.flush.at)
+        } else {
+            self.flush.at
+        }
+    }
+
+    /// Converts and transforms the records of a poll.
+    pub(super) async fn accept(&mut self, polled: &PartitionRecords) -> Result<(), Fault> {
+        self.task.worker.track(&self.task.handle.job, &polled.partition.topic).await?;
+        let origins = origins(polled)?;
+        self.task.handle.add(Counter::Read, origins.len());
+        self.progress.read.insert(polled.partition.clone(), polled.next_position);
+        for origin in origins {
+            match self.convert(&origin).await {
+                Ok(record) => self
+                    .progress
+                    .pending
+                    .extend(record.map(|record| SinkRecord { record, origin: origin.into() })),
+                Err(fault) => {
+                    self.progress.fail_at(&origin, fault);
+                    break;
+                }
+            }
+            tokio::task::coop::consume_budget().await;
+        }
+        Ok(())
+    }
+
+    /// Makes the calls that are due.
+    pub(super) async fn work(&mut self, wish: Wish) -> Result<(), Fault> {
+        let offered = self.progress.pending.len();
+        if wish == Wish::Run && offered > 0 && self.put.at <= Instant::now() {
+            let mut feedback = Feedback::default();
+            let put = self.sink.put(&mut self.progress.pending, &mut feedback).await;
+            self.task.handle.add(Counter::Written, offered.saturating_sub(self.progress.pending.len()));
+            self.put.follow(self.task, put, &feedback, Duration::ZERO)?;
+            self.heed(feedback).await?;
+        }
+        if self.flush.at <= Instant::now() {
+            let (mut positions, mut feedback) = (self.progress.positions(), Feedback::default());
+            let flushed = self.sink.flush(Flush::Due, &mut positions, &mut feedback).await;
+            self.flush.follow(self.task, flushed, &feedback, self.task.worker.settings.flush_interval)?;
+            self.heed(feedback).await?;
+            if self.flush.failures == 0 {
+                self.commit(&positions).await?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) async fn assign(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
+        let mut feedback = Feedback::default();
+        self.sink.assigned(partitions, &mut feedback).await?;
+        self.heed(feedback).await
+    }
+
+    /// Flushes, commits and removes partitions.
+    pub(super) async fn give_up(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
+        let (mut positions, mut feedback, leaving) =
+            (self.progress.positions(), Feedback::default(), BTreeSet::from_iter(partitions));
+        positions.retain(|partition, _| leaving.contains(partition));
+        self.sink.flush(Flush::Final, &mut positions, &mut feedback).await?;
+        self.heed(feedback).await?;
+        self.commit(&positions).await?;
+        self.remove(partitions).await
+    }
+
+    pub(super) async fn remove(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
+        partitions.iter().for_each(|partition| self.progress.remove(partition));
+        self.sink.removed(partitions).await
+    }
+
+    pub(super) async fn finish(mut self) -> Result<(), Fault> {
+        self.give_up(&self.consumer.assignment()).await?;
+        self.progress.failure.map_or(Ok(()), Err)
+    }
+
+    /// `None` for a record that is filtered out or skipped.
+    async fn convert(&mut self, origin: &Origin) -> Result<Option<connect_model::Record>, Fault> {
+        let mut attempts = Attempts::default();
+        let bad = loop {
+            match self.conversion.read(origin).await {
+                Ok(mut record) => match self.conversion.transform(&mut record) {
+                    Ok(is_kept) => return Ok(is_kept.then_some(record)),
+                    Err(bad) => break bad,
+                },
+                Err(Unconverted::Bad(bad)) => break bad,
+                Err(Unconverted::Registry(fault)) => self.task.await_registry(fault, &mut attempts).await?,
+            }
+        };
+        self.dead_letters.report(origin, &bad).await.map(|()| None)
+    }
+
+    async fn heed(&mut self, feedback: Feedback) -> Result<(), Fault> {
+        for (origin, error) in feedback.rejected {
+            let bad = BadRecord { stage: "TASK_PUT", class: self.task.definition.class.task_class, error };
+            if let Err(fault) = self.dead_letters.report(&origin, &bad).await {
+                self.progress.fail_at(&origin, fault);
+            }
+        }
+        for (partition, offset) in feedback.seeks {
+            self.consumer.seek(&partition, offset).map_err(Fault::temporary)?;
+            self.progress.seek(partition, offset);
+        }
+        if let Some(time) = feedback.flush_within.filter(|_| self.flush.failures == 0) {
+            self.flush.at = self.flush.at.min(Instant::now() + time);
+        }
+        Ok(())
+    }
+
+    async fn commit(&mut self, wanted: &Positions) -> Result<(), Fault> {
+        let positions = self.progress.to_commit(wanted);
+        if positions.is_empty() {
+            return Ok(());
+        }
+        let offsets = positions
+            .iter()
+            .map(|(partition, offset)| (partition.clone(), OffsetAndMetadata::at(*offset)))
+            .collect();
+        match self.consumer.commit_sync(offsets).await.map_err(Fault::from) {
+            Ok(()) => {
+                self.task.handle.add(Counter::Commits, 1);
+                self.progress.committed.extend(positions);
+            }
+            Err(fault) if fault.is_temporary() => {
+                tracing::warn!(job = %self.task.handle.job, cause = fault.cause, "a commit has failed")
+            }
+            Err(fault) => return Err(fault),
+        }
+        Ok(())
+    }
+}
+
+impl Schedule {
+    /// Sets the time of the next call: after `interval`, or after the pause for a temporary fault. Returns a lasting fault.
+    fn follow(
+        &mut self,
+        task: Running<'_>,
+        result: Result<(), Fault>,
+        feedback: &Feedback,
+        interval: Duration,
+    ) -> Result<(), Fault> {
+        match result {
+            Ok(()) => (self.at, self.failures) = (Instant::now() + interval, 0),
+            Err(fault) if fault.is_temporary() => {
+                self.at = Instant::now()
+                    + task
+                        .handle
+                        .retry_delay(&fault, &mut self.failures)
+                        .max(feedback.retry_after.unwrap_or_default());
+            }
+            Err(fault) => return Err(fault),
+        }
+        Ok(())
+    }
+}
+
+fn origins(polled: &PartitionRecords) -> Result<Vec<Origin>, Fault> {
+    let (mut origins, copy) = (Vec::new(), Bytes::copy_from_slice);
+    let _ = polled.for_each(|view| {
+        origins.push(Origin {
+            partition: polled.partition.clone(),
+            offset: view.offset,
+            timestamp_ms: Some(view.timestamp).filter(|ms| *ms >= 0),
+            key: view.key.map(copy),
+            value: view.value.map(copy),
+            headers: view.headers.iter().map(|header| (copy(header.key), header.value.map(copy))).collect(),
+        });
+        ControlFlow::<()>::Continue(())
+    })?;
+    Ok(origins)
+}

@@ -1,0 +1,137 @@
+//! The life of a job: it starts again after a temporary fault, and stays FAILED after a lasting one or a panic.
+
+mod dead_letters;
+mod delivery;
+mod guard;
+mod planner;
+mod running;
+mod sending;
+mod sink;
+mod source;
+
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+
+use connect_model::assignment::Job;
+use connect_model::settings::Config;
+use connect_model::topics::{State, TargetState};
+use connector::Fault;
+use tokio::time::{Instant, timeout};
+use tracing::Instrument;
+
+use crate::definition::Direction;
+use crate::handle::{Handle, Wish};
+use crate::topics::{Configs, Statuses};
+use crate::worker::Worker;
+use running::Running;
+
+/// A fault after this time does not continue a row of failures.
+const HEALTHY_TIME: Duration = Duration::from_secs(60);
+
+/// All that a job is started with. If anything of it changes, the job restarts.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Order {
+    config: Arc<Config>,
+    restarts: u64,
+    work: Work,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+enum Work {
+    Plan {
+        revision: u64,
+    },
+    /// The connector is stopped.
+    Dismiss,
+    /// A task whose connector has not yet planned for its newest settings.
+    Wait,
+    Task {
+        number: u32,
+        share: Arc<Config>,
+        commits: u64,
+    },
+}
+
+impl Order {
+    /// `None` if there is no such job.
+    pub(crate) fn of(job: &Job, configs: &Configs, statuses: &Statuses) -> Option<Self> {
+        let (name, table) = (&job.connector, &configs.table);
+        let connector = table.connectors().get(name)?;
+        let work = match (job.task, table.target_state(name)) {
+            (None, TargetState::Stopped) => Work::Dismiss,
+            (None, _) => Work::Plan { revision: configs.revision(name) },
+            (Some(_), TargetState::Stopped) => return None,
+            (Some(_), _) if connector.applied_config.as_ref() != Some(&connector.config) => Work::Wait,
+            (Some(number), _) => Work::Task {
+                number,
+                share: connector.tasks.get(number as usize)?.clone(),
+                commits: table.fencing(name).commits,
+            },
+        };
+        Some(Self {
+            config: connector.config.clone(),
+            restarts: statuses.restarts.get(job).copied().unwrap_or(0),
+            work,
+        })
+    }
+}
+
+/// Returns after [`Wish::Stop`], when nothing of the job runs any more.
+pub(crate) async fn run(worker: Arc<Worker>, handle: Arc<Handle>, order: Order) -> Job {
+    let Job { connector, task } = &handle.job;
+    // For the lines of connectors and transforms. A log in JSON has no spans, so the worker's own lines also name the job.
+    let (span, stop_time) = (tracing::error_span!("job", %connector, task), worker.settings.stop_time);
+    let work = Box::pin(keep_trying(worker, handle.clone(), order).instrument(span.clone()));
+    guard::guard(&handle, stop_time, work).instrument(span).await;
+    handle.job.clone()
+}
+
+async fn keep_trying(worker: Arc<Worker>, handle: Arc<Handle>, order: Order) -> Result<(), Fault> {
+    let mut failures = 0;
+    // A task that was fenced must not fence its successor in turn.
+    while handle.unless_stopped(worker.owning(&handle.job)).await.is_some() {
+        let began = Instant::now();
+        match Box::pin(attempt(&worker, &handle, &order)).await {
+            Err(fault) if fault.is_temporary() && handle.wish() != Wish::Stop => {
+                failures = if began.elapsed() > HEALTHY_TIME { 0 } else { failures };
+                let pause =
+                    timeout(handle.retry_delay(&fault, &mut failures), handle.wish_other_than(handle.wish()));
+                handle.unless_stopped(pause).await;
+            }
+            ended => return ended,
+        }
+    }
+    Ok(())
+}
+
+async fn attempt(worker: &Worker, handle: &Handle, order: &Order) -> Result<(), Fault> {
+    let config = &order.config;
+    let (number, share, commits) = match &order.work {
+        Work::Plan { .. } => {
+            return handle
+                .unless_stopped(Box::pin(planner::plan(worker, handle, config)))
+                .await
+                .unwrap_or(Ok(()));
+        }
+        Work::Dismiss => {
+            return handle
+                .unless_stopped(Box::pin(planner::dismiss(worker, handle, config)))
+                .await
+                .unwrap_or(Ok(()));
+        }
+        Work::Wait => {
+            handle.set_state(State::Unassigned);
+            return handle.unless_stopped(pending()).await.unwrap_or(Ok(()));
+        }
+        Work::Task { number, share, commits } => (*number, share, *commits),
+    };
+    handle.rest_while_paused().await;
+    let (definition, conversion) = worker.define(config).await?;
+    handle.adopt(&definition);
+    let task = Running { worker, handle, definition: &definition, number, share };
+    match &definition.direction {
+        Direction::Source(settings) => Box::pin(source::run(task, settings, conversion, commits)).await,
+        Direction::Sink(settings) => Box::pin(sink::run(task, settings, conversion)).await,
+    }
+}

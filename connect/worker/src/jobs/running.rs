@@ -1,0 +1,69 @@
+//! What the tasks of sources and of sinks have in common: their surroundings, and `errors.*`.
+
+use std::fmt::Display;
+
+use connect_model::settings::Config;
+use connector::{Fault, Offsets, TaskContext};
+use tokio::time::{Instant, sleep};
+
+use crate::conversion::BadRecord;
+use crate::definition::Definition;
+use crate::handle::{Counter, Handle};
+use crate::worker::Worker;
+
+#[derive(Clone, Copy)]
+pub(super) struct Running<'a> {
+    pub(super) worker: &'a Worker,
+    pub(super) handle: &'a Handle,
+    pub(super) definition: &'a Definition,
+    pub(super) number: u32,
+    pub(super) share: &'a Config,
+}
+
+/// The failed attempts to convert one record.
+#[derive(Default)]
+pub(super) struct Attempts {
+    first: Option<Instant>,
+    failures: u32,
+}
+
+impl<'a> Running<'a> {
+    pub(super) fn context(&self, offsets: Offsets) -> TaskContext<'a> {
+        TaskContext { connector: &self.definition.context, number: self.number, share: self.share, offsets }
+    }
+
+    /// Counts and logs a bad record. Fails unless the task may skip it.
+    pub(super) fn tolerate(
+        &self,
+        bad: &BadRecord,
+        place: impl Display,
+        value: impl FnOnce() -> String,
+    ) -> Result<(), Fault> {
+        let errors = &self.definition.errors;
+        let cause = format!("{place}: {} ({}): {}", bad.stage, bad.class, bad.error);
+        self.handle.add(Counter::Bad, 1);
+        let count = self.handle.count(Counter::Bad);
+        if errors.logs_each || errors.tolerates && count.is_power_of_two() {
+            let value = errors.logs_values.then(|| format!("{:.1000}", value()));
+            let cause = self.definition.secrets.hide_in(&cause);
+            tracing::warn!(job = %self.handle.job, cause, count, value, "a bad record");
+        }
+        let remedy = "correct the converters, the transforms or the target, or skip such records with errors.tolerance=all";
+        if errors.tolerates { Ok(()) } else { Err(Fault::lasting(cause, remedy)) }
+    }
+
+    /// Waits before the next attempt of a converter. Fails if there is none.
+    pub(super) async fn await_registry(&self, fault: Fault, attempts: &mut Attempts) -> Result<(), Fault> {
+        if !fault.is_temporary() {
+            return Err(fault);
+        }
+        if attempts.first.get_or_insert_with(Instant::now).elapsed() >= self.definition.errors.retry_time {
+            return Err(Fault::lasting(
+                fault.cause,
+                "restart the task when the registry is back, or raise errors.retry.timeout",
+            ));
+        }
+        let delay = self.handle.retry_delay(&fault, &mut attempts.failures);
+        self.handle.unless_stopped(sleep(delay)).await.ok_or(fault)
+    }
+}

@@ -1,0 +1,143 @@
+//! The way of a source's records: transforms, converters, new topics, the producer, and its acknowledgements.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use client::admin::Admin;
+use client::producer::{Delivery, HeaderRef, ProducerRecord, TransactionError};
+use client::{ClientError, NetworkClient, PartitionIndex};
+use connect_model::{DataError, Record, Text};
+use connector::Fault;
+use connector::clients::{create_missing, is_about_record};
+
+use super::running::{Attempts, Running};
+use crate::conversion::{BadRecord, Conversion, Outgoing, Unconverted};
+use crate::definition::SourceSettings;
+use crate::handle::Counter;
+use crate::topics::Unit;
+
+pub(super) struct Sender<'a> {
+    task: Running<'a>,
+    settings: &'a SourceSettings,
+    conversion: Conversion,
+    /// The topics that need no creation any more.
+    topics: BTreeSet<Text>,
+    /// Oldest first.
+    unacknowledged: VecDeque<Delivery>,
+}
+
+impl<'a> Sender<'a> {
+    pub(super) fn new(task: Running<'a>, settings: &'a SourceSettings, conversion: Conversion) -> Self {
+        Self { task, settings, conversion, topics: BTreeSet::new(), unacknowledged: VecDeque::new() }
+    }
+
+    /// The records that are neither filtered out nor skipped.
+    pub(super) async fn convert(&mut self, records: Vec<Record>) -> Result<Vec<Outgoing>, Fault> {
+        self.task.handle.add(Counter::Read, records.len());
+        let mut converted = Vec::with_capacity(records.len());
+        for mut record in records {
+            let mut attempts = Attempts::default();
+            let outgoing = match self.conversion.transform(&mut record) {
+                Ok(false) => continue,
+                Ok(true) if !is_topic_name(&record.topic) => {
+                    Err(unsendable("Kafka allows no topic with this name".into()))
+                }
+                Ok(true) => loop {
+                    match self.conversion.write(&record).await {
+                        Ok(outgoing) => break Ok(outgoing),
+                        Err(Unconverted::Bad(bad)) => break Err(bad),
+                        Err(Unconverted::Registry(fault)) => {
+                            self.task.await_registry(fault, &mut attempts).await?
+                        }
+                    }
+                },
+                Err(bad) => Err(bad),
+            };
+            match outgoing {
+                Ok(outgoing) => converted.push(outgoing),
+                Err(bad) => {
+                    self.task.tolerate(&bad, format!("a record for {:.300}", record.topic), || {
+                        record.value.to_string()
+                    })?
+                }
+            }
+            tokio::task::coop::consume_budget().await;
+        }
+        Ok(converted)
+    }
+
+    pub(super) async fn send(&mut self, unit: &Unit<'_>, records: Vec<Outgoing>) -> Result<(), Fault> {
+        let mut last_topic = "";
+        for record in &records {
+            if std::mem::replace(&mut last_topic, &record.topic) != record.topic {
+                self.prepare(&record.topic).await?;
+            }
+            let headers = Vec::from_iter(
+                record
+                    .headers
+                    .iter()
+                    .map(|(name, value)| HeaderRef { key: name.as_bytes(), value: value.as_deref() }),
+            );
+            let sent = unit.send(ProducerRecord {
+                topic: &record.topic,
+                partition: record.partition.map(PartitionIndex),
+                timestamp: record.timestamp_ms,
+                key: record.key.as_deref(),
+                value: record.value.as_deref(),
+                headers: &headers,
+            });
+            match (sent.await, unit) {
+                (Ok(delivery), Unit::Plain(_)) => self.unacknowledged.push_back(delivery),
+                (Err(TransactionError::Abortable(error)), Unit::Plain(_)) => self.refused(error)?,
+                // A transaction fails as a whole, at its commit at the latest.
+                (sent, _) => drop(sent?),
+            }
+        }
+        self.task.handle.add(Counter::Written, records.len());
+        Ok(())
+    }
+
+    /// Looks at the results that are known. Returns whether others are missing.
+    pub(super) async fn check_acknowledgements(&mut self) -> Result<bool, Fault> {
+        while let Some(delivery) = self.unacknowledged.pop_front_if(|delivery| delivery.is_done()) {
+            delivery.wait().await.map(drop).or_else(|error| self.refused(error))?;
+        }
+        Ok(!self.unacknowledged.is_empty())
+    }
+
+    pub(super) async fn await_acknowledgements(&mut self) -> Result<(), Fault> {
+        for delivery in std::mem::take(&mut self.unacknowledged) {
+            delivery.wait().await.map(drop).or_else(|error| self.refused(error))?;
+        }
+        Ok(())
+    }
+
+    async fn prepare(&mut self, topic: &Text) -> Result<(), Fault> {
+        if self.topics.insert(topic.clone())
+            && let Some(new) = self
+                .settings
+                .new_topic(topic)
+                .map_err(|error| Fault::lasting(error, "simplify the patterns of topic.creation.*"))?
+        {
+            create_missing(&Admin::new(NetworkClient::new(self.task.definition.clients.admin.clone())), &new)
+                .await?;
+        }
+        self.task.worker.track(&self.task.handle.job, topic).await
+    }
+
+    fn refused(&self, error: ClientError) -> Result<(), Fault> {
+        if !is_about_record(&error) || !self.task.definition.errors.tolerates {
+            return Err(error.into());
+        }
+        self.task.tolerate(&unsendable(error.to_string()), "a record", String::new)
+    }
+}
+
+fn unsendable(cause: String) -> BadRecord {
+    BadRecord { stage: "KAFKA_PRODUCE", class: "producer", error: DataError::new(cause) }
+}
+
+fn is_topic_name(name: &str) -> bool {
+    name.len() <= 249
+        && !matches!(name, "" | "." | "..")
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+}

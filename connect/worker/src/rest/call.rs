@@ -1,0 +1,106 @@
+//! A request that may be served, and the forms of answers.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use connect_model::topics::{ConfigRecord, Connector};
+use serde_json::Value;
+use tokio::time::timeout;
+use web_api::{Parameters, Response, StatusCode};
+
+use crate::definition::{CLASS, class_named};
+use crate::error::Error;
+use crate::loggers::Levels;
+use crate::topics::Configs;
+use crate::worker::Worker;
+
+pub(super) const JSON: &str = "application/json";
+/// Without brokers, a worker answers with what it knows after this time.
+const REFRESH_TIME: Duration = Duration::from_secs(2);
+
+pub(super) type Answer = Result<Response, Error>;
+
+pub(super) struct Call {
+    pub(super) worker: Arc<Worker>,
+    pub(super) levels: Arc<Levels>,
+    /// `SCHEME://HOST`, as the client has named this worker.
+    pub(super) origin: String,
+    pub(super) path: Parameters,
+    pub(super) query: Parameters,
+    pub(super) body: Bytes,
+}
+
+impl Call {
+    /// The connector, class or logger in the path.
+    pub(super) fn name(&self) -> &str {
+        self.path.text("name")
+    }
+
+    pub(super) fn json(&self) -> Result<Value, Error> {
+        serde_json::from_slice(&self.body)
+            .map_err(|error| Error::invalid(format!("the body is no JSON: {error}")))
+    }
+
+    /// Lets a client see the change that it has just made at another worker.
+    pub(super) async fn refresh(&self) {
+        _ = timeout(REFRESH_TIME, async {
+            tokio::join!(self.worker.configs.log.sync(), self.worker.statuses.sync())
+        })
+        .await;
+    }
+
+    /// The connector in the path, after a refresh.
+    pub(super) async fn connector(&self) -> Result<Connector, Error> {
+        self.refresh().await;
+        self.known(self.name())
+    }
+
+    pub(super) fn known(&self, name: &str) -> Result<Connector, Error> {
+        self.worker
+            .configs
+            .log
+            .table
+            .borrow()
+            .table
+            .connectors()
+            .get(name)
+            .cloned()
+            .ok_or_else(|| Error::no_connector(name))
+    }
+
+    /// Writes records about the connector in the path, which must exist.
+    pub(super) async fn write(&self, records: &[ConfigRecord]) -> Result<(), Error> {
+        let exists = |configs: &Configs| configs.table.connectors().contains_key(self.name());
+        self.worker
+            .configs
+            .change(|configs| {
+                exists(configs).then(|| records.to_vec()).ok_or_else(|| Error::no_connector(self.name()))
+            })
+            .await
+    }
+
+    pub(super) fn type_of(&self, connector: &Connector) -> &'static str {
+        connector
+            .config
+            .get(CLASS)
+            .and_then(|name| class_named(&self.worker.catalog, name))
+            .map_or("unknown", |class| class.kind.name())
+    }
+}
+
+pub(super) fn reply(status: u16, body: Value) -> Response {
+    Response::new(StatusCode::from_u16(status).expect("the routes use valid codes"), JSON, body.to_string())
+}
+
+pub(super) fn ok(body: impl Into<Value>) -> Answer {
+    Ok(reply(200, body.into()))
+}
+
+pub(super) fn accepted() -> Answer {
+    Ok(Response::empty(StatusCode::ACCEPTED))
+}
+
+pub(super) fn no_content() -> Answer {
+    Ok(Response::empty(StatusCode::NO_CONTENT))
+}

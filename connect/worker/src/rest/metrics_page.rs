@@ -1,0 +1,66 @@
+//! The page for Prometheus, about the jobs of this worker. The names follow Connect's MBeans.
+
+use connect_model::topics::State;
+use metrics::Unit::{Count, Flag};
+use metrics::{Metric, Page};
+use web_api::{Response, StatusCode};
+
+use super::call::{Answer, Call};
+use crate::handle::Counter;
+
+const TASK: &[&str] = &["connector", "task"];
+
+/// The metrics of a worker.
+#[rustfmt::skip]
+pub static METRICS: [Metric; 15] = [
+    Metric::gauge("kafka_connect_worker_connector_count", &[], Count, "connectors on this worker"),
+    Metric::gauge("kafka_connect_worker_task_count", &[], Count, "tasks on this worker"),
+    Metric::gauge("kafka_connect_worker_rebalance_epoch", &[], Count, "the generation of the group"),
+    Metric::gauge("kafka_connect_worker_rebalance_rebalancing", &[], Flag, "whether the worker waits for an assignment"),
+    Metric::gauge("kafka_connect_connector_status", &["connector", "status"], Flag, "1 for the state of a connector"),
+    Metric::gauge("kafka_connect_connector_task_status", &["connector", "task", "status"], Flag, "1 for the state of a task"),
+    Metric::gauge("milena_connect_task_retrying", TASK, Flag, "whether a running task has a temporary fault"),
+    Metric::counter("kafka_connect_source_task_source_record_poll_total", TASK, Count, "records from a source"),
+    Metric::counter("kafka_connect_source_task_source_record_write_total", TASK, Count, "records of a source that were given to its producer"),
+    Metric::counter("kafka_connect_sink_task_sink_record_read_total", TASK, Count, "records that were read for a sink"),
+    Metric::counter("kafka_connect_sink_task_sink_record_send_total", TASK, Count, "records that a sink has taken"),
+    Metric::gauge("kafka_connect_task_error_total_record_errors", TASK, Count, "bad records since the start of a task"),
+    Metric::gauge("kafka_connect_task_error_deadletterqueue_produce_requests", TASK, Count, "dead letters since the start of a task"),
+    Metric::gauge("kafka_connect_task_error_total_retries", TASK, Count, "temporary faults since the start of a task"),
+    Metric::counter("milena_connect_task_commits_total", TASK, Count, "commits of offsets"),
+];
+
+pub(super) async fn page(call: &Call) -> Answer {
+    let [connectors, tasks, epoch, rebalancing, connector_state, task_state, retrying, counters @ ..] =
+        &METRICS;
+    let [polled, written, read, sent, bad, dead, retries, commits] = counters;
+    let (mut page, handles) = (Page::default(), call.worker.handles.lock().clone());
+    page.add(connectors, &[], handles.keys().filter(|job| job.task.is_none()).count());
+    page.add(tasks, &[], handles.keys().filter(|job| job.task.is_some()).count());
+    page.add(epoch, &[], i64::from(call.worker.standing.lock().assignment.generation));
+    page.add(rebalancing, &[], !call.worker.standing.lock().is_current);
+    for (job, handle) in handles {
+        let (state, trace) = handle.report().unwrap_or((State::Unassigned, None));
+        let (name, status) = (job.connector.as_str(), state.name().to_lowercase());
+        let Some(task) = job.task.map(|task| task.to_string()) else {
+            page.add(connector_state, &[name, &status], true);
+            continue;
+        };
+        page.add(task_state, &[name, &task, &status], true);
+        page.add(retrying, &[name, &task], state == State::Running && trace.is_some());
+        let is_sink = call.known(name).is_ok_and(|connector| call.type_of(&connector) == "sink");
+        let (input, output) = if is_sink { (read, sent) } else { (polled, written) };
+        let counters = [
+            Counter::Read,
+            Counter::Written,
+            Counter::Bad,
+            Counter::DeadLetters,
+            Counter::Retries,
+            Counter::Commits,
+        ];
+        for (metric, counter) in [input, output, bad, dead, retries, commits].into_iter().zip(counters) {
+            page.add(metric, &[name, &task], handle.count(counter));
+        }
+    }
+    Ok(Response::new(StatusCode::OK, "text/plain; version=0.0.4; charset=utf-8", page.into_text()))
+}

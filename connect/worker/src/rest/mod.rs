@@ -1,0 +1,197 @@
+//! Kafka Connect's REST API. GET needs the right Describe on the cluster, and every other method Alter.
+
+mod call;
+mod connectors;
+mod loggers;
+mod metrics_page;
+mod offsets;
+mod plugins;
+mod states;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::admin::acls::AclOperation;
+use connect_model::topics::TargetState;
+use io::BoxFuture;
+use serde_json::json;
+use tokio::sync::{Semaphore, watch};
+use tokio::time::timeout;
+use web_api::{Method, Refusal, Request, Response, Routes, Service};
+
+use crate::error::Error;
+use crate::loggers::Levels;
+use crate::settings::{Scope, WorkerSettings};
+use crate::worker::{Health, Worker};
+use call::{Answer, Call, JSON, reply};
+pub use metrics_page::METRICS;
+
+/// How long a request waits for the start of the worker.
+const START_TIME: Duration = Duration::from_secs(10);
+/// As in Java's workers.
+const REQUEST_TIME: Duration = Duration::from_secs(90);
+const REQUESTS_MAX: usize = 64;
+
+type Handler = for<'a> fn(&'a Call) -> BoxFuture<'a, Answer>;
+
+macro_rules! routes {
+    ($($method:ident $path:literal $handler:path $(, $argument:expr)?;)*) => {
+        [$((Method::$method, $path, (|call| Box::pin($handler(call $(, $argument)?))) as Handler)),*]
+    };
+}
+
+fn routes(scope: Scope) -> Routes<Handler> {
+    let all = routes! {
+        GET "/" plugins::version;
+        GET "/metrics" metrics_page::page;
+        GET "/connectors" connectors::list;
+        POST "/connectors" connectors::create;
+        GET "/connectors/{name}" connectors::describe;
+        DELETE "/connectors/{name}" connectors::delete;
+        GET "/connectors/{name}/config" connectors::config;
+        PUT "/connectors/{name}/config" connectors::replace;
+        PATCH "/connectors/{name}/config" connectors::patch;
+        GET "/connectors/{name}/tasks" connectors::tasks;
+        GET "/connectors/{name}/status" states::of_connector;
+        GET "/connectors/{name}/tasks/{task}/status" states::of_task;
+        PUT "/connectors/{name}/pause" states::aim_at, TargetState::Paused;
+        PUT "/connectors/{name}/resume" states::aim_at, TargetState::Started;
+        PUT "/connectors/{name}/stop" states::aim_at, TargetState::Stopped;
+        POST "/connectors/{name}/restart" states::restart;
+        POST "/connectors/{name}/tasks/{task}/restart" states::restart_task;
+        GET "/connectors/{name}/topics" states::topics;
+        PUT "/connectors/{name}/topics/reset" states::reset_topics;
+        GET "/connectors/{name}/offsets" offsets::list;
+        PATCH "/connectors/{name}/offsets" offsets::alter;
+        DELETE "/connectors/{name}/offsets" offsets::reset;
+        GET "/connector-plugins" plugins::list;
+        GET "/connector-plugins/{name}/config" plugins::keys;
+        PUT "/connector-plugins/{name}/config/validate" plugins::validate;
+        GET "/admin/loggers" loggers::list;
+        GET "/admin/loggers/{name}" loggers::describe;
+        PUT "/admin/loggers/{name}" loggers::set;
+    };
+    Routes::new(all.into_iter().filter(|(_, path, _)| {
+        scope == Scope::All || path.starts_with("/admin") == (scope == Scope::OnlyAdmin)
+    }))
+}
+
+#[derive(Clone)]
+pub(crate) enum Phase {
+    /// With what the worker waits for.
+    Starting(String),
+    Started(Arc<Worker>),
+}
+
+/// The service of one listener.
+pub(crate) struct Api {
+    settings: Arc<WorkerSettings>,
+    routes: Routes<Handler>,
+    phase: watch::Receiver<Phase>,
+    levels: Arc<Levels>,
+    turns: Arc<Semaphore>,
+}
+
+impl Api {
+    pub(crate) fn new(
+        settings: Arc<WorkerSettings>,
+        scope: Scope,
+        phase: watch::Receiver<Phase>,
+        levels: Arc<Levels>,
+    ) -> Self {
+        Self { settings, routes: routes(scope), phase, levels, turns: Arc::new(Semaphore::new(REQUESTS_MAX)) }
+    }
+
+    async fn serve(&self, request: &mut Request) -> Answer {
+        let only_reads = [Method::GET, Method::HEAD].contains(&request.method);
+        if only_reads && request.path().trim_end_matches('/') == "/health" {
+            return Ok(self.health());
+        }
+        let (&handler, path) = self.routes.find(&request.method, request.path())?;
+        if let Some(logins) = &self.settings.listeners.logins {
+            let login = logins.log_in(request.credentials()?, request.client).await.map_err(Refusal::from)?;
+            let needed = if only_reads { AclOperation::Describe } else { AclOperation::Alter };
+            if login.admin().authorized_cluster_operations().await?.unwrap_or(0) >> needed.code() & 1 == 0 {
+                return Err(Error::Status(
+                    403,
+                    format!("this request needs the right {needed:?} on the cluster"),
+                ));
+            }
+        }
+        let mut phase = self.phase.clone();
+        drop(timeout(START_TIME, phase.wait_for(|phase| matches!(phase, Phase::Started(_)))).await);
+        let worker = match phase.borrow().clone() {
+            Phase::Started(worker) => worker,
+            Phase::Starting(cause) => {
+                return Err(Error::Status(503, format!("the worker is still starting: {cause}")));
+            }
+        };
+        if !only_reads && let Health::Outside(cause) = &*worker.health.borrow() {
+            return Err(Error::Status(503, format!("the worker is outside its group: {cause}")));
+        }
+        let scheme = if request.has_tls { "https" } else { "http" };
+        let origin = request.header("host").map(|host| format!("{scheme}://{host}")).unwrap_or_default();
+        let call = Call {
+            worker,
+            levels: self.levels.clone(),
+            origin,
+            path,
+            query: request.query()?,
+            body: request.whole_body().await?,
+        };
+        let turn = self.turns.clone().acquire_owned().await;
+        // A change runs to its end, also if its client goes.
+        let answered = io::spawn(async move { (timeout(REQUEST_TIME, handler(&call)).await, turn).0 })
+            .await
+            .map_err(|_| Refusal::Panicked)?;
+        answered.map_err(|_| {
+            Error::Status(
+                500,
+                "Request timed out: the brokers do not answer. A change may still take effect".into(),
+            )
+        })?
+    }
+
+    /// Probes have no login, so they learn causes only where nobody needs one (KIP-1017).
+    fn health(&self) -> Response {
+        let (code, status, message) = match &*self.phase.borrow() {
+            Phase::Starting(cause) => (503, "starting", cause.clone()),
+            Phase::Started(worker) => match &*worker.health.borrow() {
+                Health::Outside(cause) => (500, "unhealthy", cause.clone()),
+                Health::Joining | Health::Assigned(_) => (200, "healthy", "the worker is ready".to_owned()),
+            },
+        };
+        let is_public = code == 200 || self.settings.listeners.logins.is_none();
+        reply(
+            code,
+            json!({ "status": status, "message": if is_public { &message } else { "the log of the worker has the cause" } }),
+        )
+    }
+}
+
+impl Service for Api {
+    fn answer(self: Arc<Self>, mut request: Request) -> BoxFuture<'static, Response> {
+        Box::pin(async move {
+            let error = match self.serve(&mut request).await {
+                Ok(response) => return response,
+                Err(error) => error,
+            };
+            let message = error.message();
+            let refusal = |code| reply(code, json!({ "error_code": code, "message": message }));
+            match error {
+                Error::Status(code, _) => refusal(code),
+                Error::Elsewhere(url) => {
+                    refusal(307).with_header("location", &format!("{url}{}", request.path()))
+                }
+                Error::Http(refusal) => self.refuse(refusal),
+            }
+        })
+    }
+
+    fn refuse(&self, refusal: Refusal) -> Response {
+        refusal.response(
+            JSON,
+            json!({ "error_code": refusal.status().as_u16(), "message": refusal.to_string() }).to_string(),
+        )
+    }
+}

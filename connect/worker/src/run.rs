@@ -1,0 +1,143 @@
+//! The start and the end of a worker.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use connector::{Catalog, Fault};
+use io::{BoxFuture, TaskSet};
+use terminal::failure::Failure;
+use terminal::loggers::LogFilter;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use crate::changes::{NewConnector, Precondition};
+use crate::definition::Definition;
+use crate::loggers::Levels;
+use crate::rest::{Api, Phase};
+use crate::settings::WorkerSettings;
+use crate::supervisor::supervise;
+use crate::topics::Readers;
+use crate::worker::{Health, Worker};
+
+const RETRY_TIME_MAX: Duration = Duration::from_secs(1);
+
+/// Runs a worker until `stop` is ready. It creates `connectors`, or replaces their settings. It waits for brokers without end.
+///
+/// # Errors
+/// A connector in `connectors` is invalid, a listener cannot be opened, or one of the three topics cannot be used.
+#[io::boxed]
+pub async fn run(
+    settings: WorkerSettings,
+    catalog: Catalog,
+    connectors: Vec<NewConnector>,
+    log: LogFilter,
+    stop: BoxFuture<'static, ()>,
+) -> Result<(), Failure> {
+    for NewConnector { name, config, .. } in &connectors {
+        Definition::read(&settings, &catalog, config)
+            .map_err(|problems| Failure::usage("setting", problems).about(name))?;
+    }
+    let (settings, levels, mut stop) = (Arc::new(settings), Arc::new(Levels::new(log)), stop);
+    let (phase, stopping) =
+        (watch::Sender::new(Phase::Starting("the topics are being read".into())), watch::Sender::new(()));
+    // These end by themselves only with an error.
+    let mut services = TaskSet::new();
+    for listener in &settings.listeners.all {
+        let api = Api::new(settings.clone(), listener.scope, phase.subscribe(), levels.clone());
+        let mut stopped = stopping.subscribe();
+        let serving = web_api::serve(
+            listener.bind()?,
+            listener.http.clone(),
+            Arc::new(api),
+            Box::pin(async move { _ = stopped.changed().await }),
+        );
+        services.spawn(async { serving.await.map_err(|error| Fault::lasting(error, "check the listeners")) });
+    }
+    let failure = |fault: Fault| Failure::runtime("worker-failed", fault);
+    let (worker, mut readers) = tokio::select! {
+        biased;
+        () = &mut stop => return Ok(()),
+        opened = open(&settings, Arc::new(catalog), &phase) => opened.map_err(failure)?,
+    };
+    services.spawn(supervise(worker.clone(), stopping.subscribe()));
+    let panicked = |panic| Fault::lasting(panic, "start the worker again, and report its log");
+    let ended = tokio::select! {
+        biased;
+        () = &mut stop => Ok(()),
+        Some(ended) = readers.join_next() => Err(ended.unwrap_or_else(panicked)),
+        Some(ended) = services.join_next() => ended.map_err(panicked).flatten(),
+        Err(fault) = begin(&worker, &connectors, &phase, &levels) => Err(fault),
+    };
+    tracing::info!("the worker stops");
+    stopping.send_replace(());
+    while services.join_next().await.is_some() {}
+    ended.map_err(failure)
+}
+
+async fn open(
+    settings: &Arc<WorkerSettings>,
+    catalog: Arc<Catalog>,
+    phase: &watch::Sender<Phase>,
+) -> Result<(Arc<Worker>, Readers), Fault> {
+    let (mut pause, mut reported) = (Duration::from_millis(20), None);
+    loop {
+        let cause = match Box::pin(Worker::open(settings.clone(), catalog.clone())).await {
+            Err(Fault { cause, remedy: None }) => cause,
+            opened => return opened.map(|(worker, readers)| (Arc::new(worker), readers)),
+        };
+        // A topic that was just created needs a moment, which is not worth a warning.
+        if pause == RETRY_TIME_MAX && reported.replace(cause.clone()).as_ref() != Some(&cause) {
+            tracing::warn!(cause, "the worker waits for its cluster");
+        }
+        phase.send_replace(Phase::Starting(cause));
+        sleep(pause).await;
+        pause = RETRY_TIME_MAX.min(pause * 2);
+    }
+}
+
+/// Nothing is written before the first assignment, because Java's workers may still have the group and its topics.
+async fn begin(
+    worker: &Arc<Worker>,
+    connectors: &[NewConnector],
+    phase: &watch::Sender<Phase>,
+    levels: &Levels,
+) -> Result<(), Fault> {
+    let mut health = worker.health.subscribe();
+    loop {
+        let cause = match health.borrow_and_update().clone() {
+            Health::Assigned(_) => break,
+            Health::Joining => "the worker is joining its group".into(),
+            Health::Outside(cause) => cause,
+        };
+        phase.send_replace(Phase::Starting(cause));
+        health.changed().await.expect("the worker has the sender");
+    }
+    for connector in connectors {
+        let is_written = || {
+            worker
+                .configs
+                .log
+                .table
+                .borrow()
+                .table
+                .connectors()
+                .get(&*connector.name)
+                .is_some_and(|it| *it.config == connector.config)
+        };
+        // Workers that start together write the same settings.
+        if !is_written()
+            && let Err(error) = connector.put(worker, Precondition::Any).await
+            && !is_written()
+        {
+            return Err(Fault::lasting(error.message(), "start the worker again").about(&connector.name));
+        }
+    }
+    phase.send_replace(Phase::Started(worker.clone()));
+    tracing::info!(
+        url = worker.settings.listeners.advertised,
+        group = worker.settings.member.group_id,
+        "the worker is ready"
+    );
+    levels.follow(worker.configs.log.table.clone()).await;
+    Ok(())
+}

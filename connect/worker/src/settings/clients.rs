@@ -1,0 +1,121 @@
+//! The settings of Kafka's clients, in layers: the worker's own, those after `producer.`, and a connector's after `producer.override.`.
+
+use std::time::Duration;
+
+use client::ClientConfig;
+use client::consumer::ConsumerConfig;
+use client::group::MemberConfig;
+use client::producer::ProducerConfig;
+use client::settings::{ClientKind, ConfigKey};
+use connect_model::settings::{Config, Problems, Settings, below};
+use connector::clients::{pairs, problem};
+
+const SERVERS: &str = "bootstrap.servers";
+/// Another value would break the guarantees of delivery.
+const MANAGED: [(&str, &str); 2] = [("transactional.id", ""), ("enable.auto.commit", "false")];
+
+/// What the worker's file says about clients.
+pub(crate) struct ClientSettings {
+    /// Of the client for the group and the three topics.
+    pub(crate) own: Config,
+    pub(crate) own_config: ClientConfig,
+    worker: Settings,
+    member: MemberConfig,
+    /// The keys that connectors may override; `None`: all.
+    overridable: Option<Vec<String>>,
+}
+
+/// The clients of a connector.
+pub(crate) struct Clients {
+    pub(crate) producer: (ClientConfig, ProducerConfig),
+    pub(crate) consumer: (ClientConfig, ConsumerConfig),
+    pub(crate) admin: ClientConfig,
+}
+
+impl ClientSettings {
+    pub(super) fn read(worker: &Settings, mut own: Config, member: &MemberConfig) -> Result<Self, Problems> {
+        own.insert(SERVERS.into(), worker.filled(SERVERS)?);
+        let named = [("client.id", "milena-connect")].into_iter().chain(pairs(&own));
+        let own_config = ClientConfig::from_settings(named).map_err(|error| problem("", error))?;
+        own.remove("client.id");
+        let overridable = match worker.text("connector.client.config.override.policy") {
+            Some("All") => None,
+            Some("Principal") => {
+                Some(["security.protocol", "sasl.mechanism", "sasl.jaas.config"].map(String::from).into())
+            }
+            Some("Allowlist") => Some(worker.get("connector.client.config.override.allowlist")?),
+            _ => Some(Vec::new()),
+        };
+        let read = Self { own, own_config, worker: worker.clone(), member: member.clone(), overridable };
+        read.of_connector("", &Config::new(), Duration::ZERO)?;
+        Ok(read)
+    }
+
+    /// `transaction_time` is how long the connector keeps a transaction open on purpose.
+    pub(crate) fn of_connector(
+        &self,
+        name: &str,
+        config: &Config,
+        transaction_time: Duration,
+    ) -> Result<Clients, Problems> {
+        let timeout_ms = (transaction_time.as_millis() + 60_000).to_string();
+        let (prefix, keys) =
+            self.layered(ClientKind::Producer, name, config, &[("transaction.timeout.ms", &timeout_ms)])?;
+        let producer =
+            ProducerConfig::from_settings(pairs(&keys)).map_err(|error| problem(&prefix, error))?;
+
+        let group = format!("connect-{name}");
+        let defaults =
+            [("group.id", &*group), ("auto.offset.reset", "earliest"), ("enable.auto.commit", "false")];
+        let (prefix, keys) = self.layered(ClientKind::Consumer, name, config, &defaults)?;
+        let mut consumer =
+            ConsumerConfig::from_settings(pairs(&keys)).map_err(|error| problem(&prefix, error))?;
+        // With Kafka's 45 seconds, a sink that has moved would wait that long for its partitions.
+        if !keys.contains_key("session.timeout.ms") && !keys.contains_key("heartbeat.interval.ms") {
+            consumer.1.session_timeout = self.member.session_timeout;
+            consumer.1.heartbeat_interval = self.member.heartbeat_interval;
+        }
+
+        let (prefix, keys) = self.layered(ClientKind::Admin, name, config, &[])?;
+        let admin = ClientConfig::from_settings(pairs(&keys)).map_err(|error| problem(&prefix, error))?;
+        Ok(Clients { producer, consumer, admin })
+    }
+
+    /// The prefix of the uppermost layer, for messages, and the settings of all layers.
+    fn layered(
+        &self,
+        kind: ClientKind,
+        name: &str,
+        config: &Config,
+        defaults: &[(&str, &str)],
+    ) -> Result<(String, Config), Problems> {
+        let word = if kind == ClientKind::Admin { "admin" } else { kind.name() };
+        let overrides = below(config, &format!("{word}.override."));
+        let prefix = format!("{word}.{}", if overrides.is_empty() { "" } else { "override." });
+        if let Some(key) = overrides
+            .keys()
+            .find(|key| self.overridable.as_ref().is_some_and(|allowed| !allowed.contains(key)))
+        {
+            return Err(Problems::of(
+                key,
+                "the worker's connector.client.config.override.policy forbids this key",
+            )
+            .prefixed(&prefix));
+        }
+        let mut upper = self.worker.family(&format!("{word}."));
+        upper.retain(|key, _| !key.starts_with("listeners"));
+        upper.extend(overrides);
+        if let Some((key, _)) =
+            MANAGED.iter().find(|(key, value)| upper.get(*key).is_some_and(|given| given != value))
+        {
+            return Err(Problems::of(key, "is set by the worker").prefixed(&prefix));
+        }
+        // The worker's login goes to no other cluster, and is not mixed with another login.
+        let inherits = !upper.contains_key(SERVERS) && !upper.contains_key("security.protocol");
+        let mut keys = self.own.clone();
+        keys.retain(|key, _| key == SERVERS || inherits && ConfigKey::by_name(kind, key).is_some());
+        keys.insert("client.id".into(), format!("connector-{word}-{name}"));
+        keys.extend(defaults.iter().map(|&(key, value)| (key.into(), value.into())).chain(upper));
+        Ok((prefix, keys))
+    }
+}

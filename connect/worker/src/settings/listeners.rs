@@ -1,0 +1,161 @@
+//! Where the REST API listens, and whether its users log in.
+
+use std::collections::BTreeSet;
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs};
+
+use connect_model::settings::{Config, Problems, Settings};
+use connection::logins::{LoginLimits, Logins};
+use connector::clients::check_tls_keys;
+use terminal::failure::Failure;
+
+pub(crate) struct Listeners {
+    pub(crate) all: Vec<Listener>,
+    /// `None`: everybody may do everything.
+    pub(crate) logins: Option<Logins>,
+    /// `SCHEME://HOST:PORT`, under which users know this worker.
+    pub(crate) advertised: String,
+}
+
+pub(crate) struct Listener {
+    url: Url,
+    pub(crate) scope: Scope,
+    pub(crate) http: web_api::Settings,
+}
+
+/// The routes that a listener serves.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Scope {
+    All,
+    WithoutAdmin,
+    OnlyAdmin,
+}
+
+struct Url {
+    scheme: &'static str,
+    /// Empty for every interface.
+    host: String,
+    port: u16,
+    addresses: BTreeSet<SocketAddr>,
+}
+
+impl Listeners {
+    /// `all` has every setting of the worker, and `client` those of its own client.
+    pub(super) fn read(settings: &Settings, all: &Config, client: &Config) -> Result<Self, Problems> {
+        let scope = if settings.text("admin.listeners").is_some() { Scope::WithoutAdmin } else { Scope::All };
+        let mut urls = Vec::new();
+        for (key, scope) in [("listeners", scope), ("admin.listeners", Scope::OnlyAdmin)] {
+            for text in settings.optional::<Vec<String>>(key)?.unwrap_or_default() {
+                urls.push((
+                    key,
+                    scope,
+                    Url::parse(&text).map_err(|reason| Problems::of(key, format!("{text}: {reason}")))?,
+                ));
+            }
+        }
+        let exposed =
+            urls.iter().find(|(.., url)| url.addresses.iter().any(|address| !address.ip().is_loopback()));
+        // Extensions are how Java's workers get logins, so a file with one must not give an open worker.
+        let demanding_key = (exposed.map(|(key, ..)| *key))
+            .or(Some("milena.logins").filter(|key| settings.text(key) == Some("always")))
+            .or(Some("rest.extension.classes")
+                .filter(|key| all.get(*key).is_some_and(|list| !list.trim().is_empty())));
+        let logins = demanding_key
+            .map(|key| logins(client).map_err(|reason| Problems::of(key, reason)))
+            .transpose()?;
+
+        let scheme = settings.text("rest.advertised.listener");
+        let first = urls
+            .iter()
+            .find(|(key, _, url)| *key == "listeners" && scheme.is_none_or(|scheme| scheme == url.scheme));
+        let (.., first) = first.ok_or_else(|| {
+            Problems::of("listeners", format!("needs a URL with {}", scheme.unwrap_or("http")))
+        })?;
+        let host: String = match settings.optional("rest.advertised.host.name")? {
+            Some(host) => host,
+            None if first.addresses.iter().any(|it| it.ip().is_unspecified()) => {
+                rustix::system::uname().nodename().to_string_lossy().into()
+            }
+            None => first.host.clone(),
+        };
+        let advertised = format!(
+            "{}://{host}:{}",
+            first.scheme,
+            settings.optional("rest.advertised.port")?.unwrap_or(first.port)
+        );
+
+        let listener = |(key, scope, url): (&str, Scope, Url)| {
+            check_tls_keys(all, &format!("{key}.https."))?;
+            let own = settings.family(&format!("{key}.https."));
+            let of_tls = if own.is_empty() { all } else { &own };
+            let tls = (url.scheme == "https")
+                .then(|| web_api::read_tls(&|key| of_tls.get(key).cloned()))
+                .transpose();
+            let (has_logins, host_names) = (logins.is_some(), vec![host.clone(), url.host.clone()]);
+            let http = tls.and_then(|tls| {
+                web_api::Settings { tls, has_logins, host_names, ..Default::default() }
+                    .read(&|key| all.get(key).cloned())
+            });
+            http.map(|http| Listener { url, scope, http }).map_err(|reason| Problems::of(key, reason))
+        };
+        Ok(Self { all: urls.into_iter().map(listener).collect::<Result<_, _>>()?, logins, advertised })
+    }
+
+    /// `HOST:PORT`.
+    pub(crate) fn worker_id(&self) -> &str {
+        self.advertised.split_once("://").map_or("", |(_, id)| id)
+    }
+}
+
+fn logins(client: &Config) -> Result<Logins, String> {
+    let logins = Logins::from_settings(&Vec::from_iter(client.clone()), LoginLimits::default())
+        .map_err(|failure| failure.to_string())?;
+    match logins.everybody() {
+        None => Ok(logins),
+        Some(_) => Err("this value needs logins, which the brokers check: set security.protocol to SASL_SSL or SASL_PLAINTEXT, or \
+                        remove the key, and use the worker at 127.0.0.1"
+            .into()),
+    }
+}
+
+impl Url {
+    fn parse(text: &str) -> Result<Self, String> {
+        let (scheme, address) = text.split_once("://").unwrap_or(("http", text));
+        let scheme = ["http", "https"].into_iter().find(|known| known.eq_ignore_ascii_case(scheme));
+        let (host, port) = address.trim_end_matches('/').rsplit_once(':').unwrap_or(("127.0.0.1", address));
+        let (Some(scheme), Ok(port @ 1..)) = (scheme, port.parse::<u16>()) else {
+            return Err("expected PORT, HOST:PORT, http://HOST:PORT or https://HOST:PORT".into());
+        };
+        let addresses = match host.trim_matches(['[', ']']) {
+            "" => [(Ipv4Addr::UNSPECIFIED, port).into()].into(),
+            host => (host, port).to_socket_addrs().map_err(|error| error.to_string())?.collect(),
+        };
+        Ok(Self { scheme, host: host.to_owned(), port, addresses })
+    }
+}
+
+impl Listener {
+    /// Listens at each address of the host that belongs to this machine.
+    pub(crate) fn bind(&self) -> Result<Vec<TcpListener>, Failure> {
+        let Url { host, port, addresses, .. } = &self.url;
+        let failure = |code, error: std::io::Error| {
+            Failure::runtime(
+                code,
+                format!(
+                    "the worker cannot listen at {host}:{port}: {error}\n  help: name another address with --listener"
+                ),
+            )
+        };
+        let (mut sockets, mut last) = (Vec::new(), ErrorKind::AddrNotAvailable.into());
+        for address in addresses {
+            match TcpListener::bind(address) {
+                Ok(socket) => sockets.push(socket),
+                Err(error) if error.kind() == ErrorKind::AddrInUse => {
+                    return Err(failure("port-taken", error));
+                }
+                Err(error) => last = error,
+            }
+        }
+        if sockets.is_empty() { Err(failure("listen-address", last)) } else { Ok(sockets) }
+    }
+}

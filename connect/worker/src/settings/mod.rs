@@ -1,0 +1,200 @@
+//! The settings of a worker, read from Kafka's `connect-distributed.properties`.
+
+mod clients;
+mod keys;
+mod listeners;
+mod providers;
+
+use std::path::Path;
+use std::time::Duration;
+
+use client::admin::NewTopic;
+use client::group::MemberConfig;
+use client::settings::{ClientKind, ConfigKey};
+use connect_model::converters::Role;
+use connect_model::settings::{Config, FromSetting, Problems, Settings};
+use connector::Directories;
+
+use crate::conversion::Conversion;
+pub(crate) use clients::{ClientSettings, Clients};
+pub use keys::{JAVA_KEYS, WORKER_KEYS};
+pub(crate) use listeners::{Listeners, Scope};
+pub(crate) use providers::{Providers, Secrets};
+
+/// The checked settings of a worker.
+pub struct WorkerSettings {
+    pub(crate) clients: ClientSettings,
+    pub(crate) member: MemberConfig,
+    pub(crate) listeners: Listeners,
+    pub(crate) config_topic: NewTopic,
+    pub(crate) offset_topic: NewTopic,
+    pub(crate) status_topic: NewTopic,
+    /// The classes of the three converters, with their settings.
+    pub(crate) converters: Config,
+    pub(crate) providers: Providers,
+    pub(crate) directories: Directories,
+    /// `exactly.once.source.support` is `preparing` or `enabled`.
+    pub(crate) fences: bool,
+    /// It is `enabled`.
+    pub(crate) is_exactly_once: bool,
+    pub(crate) flush_interval: Duration,
+    pub(crate) stop_time: Duration,
+    pub(crate) creates_topics: bool,
+    pub(crate) tracks_topics: bool,
+    pub(crate) resets_topics: bool,
+}
+
+impl WorkerSettings {
+    /// Reads the settings and the files that they name, and logs the keys that have no effect. Nothing listens or connects yet.
+    ///
+    /// # Errors
+    /// The keys that are unknown or invalid.
+    pub fn read(written: &Config) -> Result<Self, Problems> {
+        let providers = Providers::new(written)?;
+        let all = providers.resolve(written)?.0;
+        let mut own = all.clone();
+        let mut take =
+            |is_taken: &dyn Fn(&str) -> bool| Config::from_iter(own.extract_if(.., |key, _| is_taken(key)));
+        let of_java = take(&|key| JAVA_KEYS.iter().any(|known| key.starts_with(known)));
+        if !of_java.is_empty() {
+            tracing::warn!(
+                keys = Vec::from_iter(of_java.into_keys()).join(", "),
+                "settings for Java's workers have no effect"
+            );
+        }
+        let is_own = |key: &str| WORKER_KEYS.iter().any(|known| known.name == key);
+        let of_client = take(&|key| ConfigKey::by_name(ClientKind::Admin, key).is_some() && !is_own(key));
+        take(&|key| key == "ssl.client.auth" || web_api::Settings::knows(key) && !key.starts_with("ssl."));
+        let settings = Settings::read(WORKER_KEYS, &own)?;
+
+        let millis = |key| settings.get(key).map(Duration::from_millis);
+        let member = MemberConfig {
+            session_timeout: millis("session.timeout.ms")?,
+            heartbeat_interval: millis("heartbeat.interval.ms")?,
+            rebalance_timeout: millis("rebalance.timeout.ms")?,
+            ..MemberConfig::new(settings.filled::<String>("group.id")?, "connect")
+        };
+        if member.heartbeat_interval >= member.session_timeout {
+            return Err(Problems::of("heartbeat.interval.ms", "must be less than session.timeout.ms"));
+        }
+        own.retain(|key, _| key.contains(".converter."));
+        for role in [Role::Key, Role::Value, Role::Header] {
+            own.insert(role.key().to_owned(), settings.get(role.key())?);
+        }
+        Conversion::new(&Config::new(), &own)?;
+        let (clients, directories) =
+            (ClientSettings::read(&settings, of_client, &member)?, directories(&settings)?);
+        let topic = |prefix: &str| {
+            let mut keys = settings.family(prefix);
+            keys.remove("topic");
+            if keys.entry("cleanup.policy".into()).or_insert_with(|| "compact".into()) != "compact" {
+                return Err(Problems::of("cleanup.policy", "must be compact").prefixed(prefix));
+            }
+            Ok::<_, Problems>(NewTopic {
+                name: settings.filled(&format!("{prefix}topic"))?,
+                ..topic_template(prefix, keys)?
+            })
+        };
+        let config_topic = topic("config.storage.")?;
+        let (offset_topic, status_topic) = (topic("offset.storage.")?, topic("status.storage.")?);
+        if config_topic.name == offset_topic.name
+            || [&config_topic.name, &offset_topic.name].contains(&&status_topic.name)
+        {
+            return Err(Problems::of("*.storage.topic", "must be three different topics"));
+        }
+        Ok(Self {
+            listeners: Listeners::read(&settings, &all, &clients.own)?,
+            providers: providers.confined_to(&directories),
+            converters: own,
+            fences: settings.text("exactly.once.source.support") != Some("disabled"),
+            is_exactly_once: settings.text("exactly.once.source.support") == Some("enabled"),
+            flush_interval: millis("offset.flush.interval.ms")?,
+            stop_time: millis("task.shutdown.graceful.timeout.ms")?,
+            creates_topics: settings.get("topic.creation.enable")?,
+            tracks_topics: settings.get("topic.tracking.enable")?,
+            resets_topics: settings.get("topic.tracking.allow.reset")?,
+            clients,
+            member,
+            config_topic,
+            offset_topic,
+            status_topic,
+            directories,
+        })
+    }
+
+    /// The id of a source task's producer, as in Java's workers.
+    pub(crate) fn transactional_id(&self, connector: &str, task: u32) -> String {
+        format!("{}-{connector}-{task}", self.member.group_id)
+    }
+}
+
+/// A topic without a name, of `partitions`, `replication.factor` and settings of topics. Users write the keys after `prefix`.
+pub(crate) fn topic_template(prefix: &str, mut keys: Config) -> Result<NewTopic, Problems> {
+    let mut count = |key: &str| {
+        let parse = |text: String| text.parse().ok().filter(|count: &i16| *count == -1 || *count > 0);
+        let invalid = || Problems::of(key, "must be -1, or from 1 to 32767").prefixed(prefix);
+        keys.remove(key).map(|text| parse(text).ok_or_else(invalid)).transpose()
+    };
+    let (partitions, replication_factor) =
+        (count("partitions")?.map(i32::from), count("replication.factor")?);
+    Ok(NewTopic {
+        partitions,
+        replication_factor,
+        configs: keys.into_iter().collect(),
+        ..NewTopic::default()
+    })
+}
+
+fn directories(settings: &Settings) -> Result<Directories, Problems> {
+    const KEY: &str = "milena.files.directories";
+    let Some(list) = settings.text(KEY) else {
+        // Services and containers start in the root directory.
+        return Ok(Directories(
+            Path::new(".").canonicalize().into_iter().filter(|here| here.parent().is_some()).collect(),
+        ));
+    };
+    let canonical =
+        |path: String| Path::new(&path).canonicalize().map_err(|error| format!("{path}: {error}"));
+    let paths = Vec::from_setting(list).and_then(|paths| paths.into_iter().map(canonical).collect());
+    paths.map(Directories).map_err(|reason| Problems::of(KEY, reason))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(lines: &[(&str, &str)]) -> Result<WorkerSettings, String> {
+        WorkerSettings::read(&lines.iter().map(|&(key, value)| (key.into(), value.into())).collect())
+            .map_err(|found| found.to_string())
+    }
+
+    #[test]
+    fn no_setting_is_needed_and_a_mistake_is_refused_by_name() {
+        assert_eq!(read(&[]).unwrap().transactional_id("shop", 2), "connect-cluster-shop-2");
+        assert!(
+            read(&[("plugin.path", "plugins"), ("request.timeout.ms", "900"), ("admin.listeners", "")])
+                .is_ok()
+        );
+        for line in [
+            ("grop.id", "a"),
+            ("listeners.https.ssl.client.aut", "required"),
+            ("producer.lingr.ms", "1"),
+            ("ssl.truststore.locaton", "a"),
+            ("offset.storage.partitions", "0"),
+        ] {
+            assert!(read(&[line]).err().unwrap().starts_with(line.0), "{line:?}");
+        }
+    }
+
+    #[test]
+    fn a_worker_that_needs_logins_does_not_start_without_them() {
+        let lines = [
+            ("listeners", "http://:8083"),
+            ("admin.listeners", "http://0.0.0.0:8084"),
+            ("milena.logins", "always"),
+        ];
+        for line in lines.into_iter().chain([("rest.extension.classes", "BasicAuthSecurityRestExtension")]) {
+            assert!(read(&[line]).err().unwrap().contains("needs logins"), "{line:?}");
+        }
+    }
+}

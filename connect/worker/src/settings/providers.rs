@@ -1,0 +1,109 @@
+//! References such as `${env:PASSWORD}`. What they resolve to never appears in an answer or a status (CVE-2019-12399).
+
+use std::collections::BTreeSet;
+
+use config::Properties;
+use connect_model::settings::{Config, HIDDEN, Problems};
+use connector::Directories;
+use terminal::config_providers;
+
+const KEY: &str = "config.providers";
+/// Each reference can read a file.
+const REFERENCES_MAX: usize = 256;
+const MESSAGE_BYTES_MAX: usize = 8192;
+
+/// The settings `config.providers*` of a worker.
+pub(crate) struct Providers(Properties);
+
+/// What the references of a connector have resolved to.
+#[derive(Clone, Default)]
+pub(crate) struct Secrets(BTreeSet<String>);
+
+impl Providers {
+    pub(super) fn new(worker: &Config) -> Result<Self, Problems> {
+        let mut own = Properties::default();
+        worker.iter().filter(|(key, _)| key.starts_with(KEY)).for_each(|(key, value)| own.set(key, value));
+        let providers = Self(own);
+        providers.value("").map_err(|reason| Problems::of(KEY, reason))?;
+        Ok(providers)
+    }
+
+    /// The providers for connectors: one without `allowed.paths` reads only in these directories.
+    pub(super) fn confined_to(mut self, directories: &Directories) -> Self {
+        // The final comma keeps an empty list from allowing everything.
+        let paths = Vec::from_iter(directories.0.iter().map(|path| path.to_string_lossy())).join(",") + ",";
+        for key in Vec::from_iter(self.names().map(|name| format!("{KEY}.{name}.param.allowed.paths"))) {
+            if self.0.get(&key).is_none_or(|given| given.trim().is_empty()) {
+                self.0.set(key, &paths);
+            }
+        }
+        self
+    }
+
+    /// Replaces the references to these providers. Others, such as `${topic}`, stay. The call blocks.
+    pub(crate) fn resolve(&self, config: &Config) -> Result<(Config, Secrets), Problems> {
+        let (mut resolved, mut secrets, mut references) = (Config::new(), Secrets::default(), 0);
+        for (key, written) in config {
+            let mut text = String::new();
+            for part in written.split_inclusive('}') {
+                let (before, reference) =
+                    part.split_at(part.rfind("${").filter(|_| part.ends_with('}')).unwrap_or(part.len()));
+                if !reference
+                    .split_once(':')
+                    .is_some_and(|(name, _)| self.names().any(|known| known == &name[2..]))
+                {
+                    text += part;
+                    continue;
+                }
+                references += 1;
+                if references > REFERENCES_MAX {
+                    return Err(Problems::of(
+                        key,
+                        format!("the settings have more than {REFERENCES_MAX} references"),
+                    ));
+                }
+                let value = self.value(reference).map_err(|reason| Problems::of(key, reason))?;
+                if value == reference {
+                    return Err(Problems::of(
+                        key,
+                        format!("the provider has no value for {reference}, or may not read it"),
+                    ));
+                }
+                text.extend([before, &value]);
+                secrets.0.insert(value.trim().to_owned());
+            }
+            resolved.insert(key.clone(), text);
+        }
+        Ok((resolved, secrets))
+    }
+
+    fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.get(KEY).unwrap_or_default().split(',').map(str::trim).filter(|name| !name.is_empty())
+    }
+
+    fn value(&self, reference: &str) -> Result<String, String> {
+        let mut properties = self.0.clone();
+        properties.set("reference", reference);
+        config_providers::resolve(&mut properties, &std::env::vars_os().collect())
+            .map_err(|error| error.to_string())?;
+        Ok(properties.get("reference").unwrap_or_default().to_owned())
+    }
+}
+
+impl Secrets {
+    /// The first 8 KiB of a message, without the secrets.
+    pub(crate) fn hide_in(&self, mut message: &str) -> String {
+        let mut shown = String::new();
+        while let Some(letter) = message.chars().next() {
+            if shown.len() >= MESSAGE_BYTES_MAX {
+                return shown + "…";
+            }
+            // Of two secrets with the same beginning, the longer one sorts last.
+            let secret = self.0.iter().rfind(|secret| !secret.is_empty() && message.starts_with(*secret));
+            let (part, rest) = message.split_at(secret.map_or(letter.len_utf8(), String::len));
+            shown += if secret.is_some() { HIDDEN } else { part };
+            message = rest;
+        }
+        shown
+    }
+}

@@ -1,0 +1,73 @@
+//! The table of the status topic. The state RESTARTING is also the request to the worker of a job to restart it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use client::consumer::RecordView;
+use connect_model::assignment::Job;
+use connect_model::topics::{State, Status, StatusRecord, TaskId};
+use connect_model::{DataError, Text};
+
+use super::log::Table;
+
+#[derive(Default)]
+pub(crate) struct Statuses {
+    pub(crate) jobs: BTreeMap<Job, Status>,
+    /// The topics that each connector has used.
+    pub(crate) topics: BTreeMap<Text, BTreeSet<Text>>,
+    /// How often this worker has read RESTARTING for a job.
+    pub(crate) restarts: BTreeMap<Job, u64>,
+}
+
+impl Statuses {
+    /// The status of a connector, and then those of its tasks.
+    pub(crate) fn of(&self, connector: &str) -> impl Iterator<Item = (&Job, &Status)> + use<'_> {
+        self.jobs.range(Job::new(connector, None)..=Job::new(connector, Some(u32::MAX)))
+    }
+
+    /// The records that make the table forget the topics of a connector.
+    pub(crate) fn forgetting_topics(&self, connector: &str) -> Vec<StatusRecord> {
+        let topics = self.topics.get(connector).into_iter().flatten();
+        topics
+            .map(|topic| StatusRecord::Topic {
+                topic: topic.clone(),
+                connector: connector.into(),
+                used: None,
+            })
+            .collect()
+    }
+}
+
+impl Table for Statuses {
+    fn replay(&mut self, key: &[u8], record: &RecordView<'_>) -> Result<(), DataError> {
+        let (job, status) = match StatusRecord::decode(key, record.value)? {
+            StatusRecord::Connector(connector, status) => (Job { connector, task: None }, status),
+            StatusRecord::Task(TaskId { connector, task }, status) => {
+                (Job { connector, task: Some(task) }, status)
+            }
+            StatusRecord::Topic { topic, connector, used } => {
+                let topics = self.topics.entry(connector.clone()).or_default();
+                _ = if used.is_some() { topics.insert(topic) } else { topics.remove(&topic) };
+                if topics.is_empty() {
+                    self.topics.remove(&connector);
+                }
+                return Ok(());
+            }
+        };
+        if status.as_ref().is_some_and(|status| status.state == State::Restarting) {
+            *self.restarts.entry(job.clone()).or_default() += 1;
+        }
+        match status {
+            Some(status) => self.jobs.insert(job, status),
+            None => self.jobs.remove(&job),
+        };
+        Ok(())
+    }
+}
+
+pub(crate) fn status_record(job: &Job, status: Option<Status>) -> StatusRecord {
+    let connector = job.connector.clone();
+    match job.task {
+        None => StatusRecord::Connector(connector, status),
+        Some(task) => StatusRecord::Task(TaskId { connector, task }, status),
+    }
+}

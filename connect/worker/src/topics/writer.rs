@@ -1,0 +1,92 @@
+//! A producer with or without transactions.
+
+use client::producer::{
+    Delivery, Producer, ProducerConfig, ProducerRecord, Transaction, TransactionError, TransactionalProducer,
+};
+use client::{ClientConfig, Clock, Entropy, NetworkClient};
+use connect_model::topics::Encoded;
+use connector::Fault;
+
+pub(crate) enum Writer {
+    Plain(Producer),
+    Transactional(TransactionalProducer),
+}
+
+/// Records that belong together. A dropped transaction is aborted.
+pub(crate) enum Unit<'a> {
+    Plain(&'a Producer),
+    Transaction(Transaction<'a>),
+}
+
+/// A producer with its own connections.
+pub(crate) fn new_producer((client, config): (ClientConfig, ProducerConfig)) -> Producer {
+    // The numbers only choose partitions for records without a key.
+    let entropy = Entropy::from_system().unwrap_or_else(|_| Entropy::from_seed(0));
+    Producer::new(NetworkClient::new(client), config, Clock::System, entropy)
+}
+
+/// Writes records, and waits until all are acknowledged.
+pub(crate) async fn write_all(producer: &Producer, topic: &str, records: &[Encoded]) -> Result<(), Fault> {
+    Unit::Plain(producer).commit_with(topic, records).await
+}
+
+impl Writer {
+    /// With a transactional id, this fences all earlier writers of that id, and ends their transaction.
+    pub(crate) async fn open(
+        mut config: (ClientConfig, ProducerConfig),
+        transactional_id: Option<String>,
+    ) -> Result<Self, Fault> {
+        let Some(id) = transactional_id else { return Ok(Self::Plain(new_producer(config))) };
+        config.1.transactional_id = Some(id);
+        Ok(Self::Transactional(
+            new_producer(config).init_transactions().await.map_err(|failed| failed.error)?,
+        ))
+    }
+
+    pub(crate) async fn begin(&mut self) -> Result<Unit<'_>, Fault> {
+        Ok(match self {
+            Self::Plain(producer) => Unit::Plain(producer),
+            Self::Transactional(producer) => Unit::Transaction(producer.begin().await?),
+        })
+    }
+
+    /// Waits for an abort that is under way.
+    pub(crate) async fn close(self) {
+        match self {
+            Self::Plain(producer) => producer.close().await,
+            Self::Transactional(producer) => producer.close().await,
+        }
+    }
+}
+
+impl Unit<'_> {
+    pub(crate) async fn send(&self, record: ProducerRecord<'_>) -> Result<Delivery, TransactionError> {
+        match self {
+            Self::Plain(producer) => producer.send(record).await.map_err(TransactionError::Abortable),
+            Self::Transaction(transaction) => transaction.send(record).await,
+        }
+    }
+
+    /// Adds the last records. Returns when the transaction is committed; without one, when these records are acknowledged.
+    pub(crate) async fn commit_with(self, topic: &str, records: &[Encoded]) -> Result<(), Fault> {
+        let mut deliveries = Vec::new();
+        for Encoded { key, value } in records {
+            deliveries.push(
+                self.send(ProducerRecord {
+                    topic,
+                    key: Some(key),
+                    value: value.as_deref(),
+                    ..Default::default()
+                })
+                .await?,
+            );
+        }
+        if let Self::Transaction(transaction) = self {
+            transaction.commit().await?;
+        }
+        for delivery in deliveries {
+            delivery.wait().await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,125 @@
+//! What the supervisor, the jobs and the requests of a worker share.
+//!
+//! Order of locks: `standing`, the table of configs, the table of statuses, `handles`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use client::admin::{Admin, FencedBrokers};
+use client::producer::{Producer, ProducerConfig};
+use client::{Clock, NetworkClient};
+use connect_model::assignment::Job;
+use connect_model::settings::{Config, Problems};
+use connect_model::topics::{StatusRecord, TopicUse};
+use connector::{Catalog, Fault};
+use io::Blocking;
+use tokio::sync::{Semaphore, watch};
+use types::Mutex;
+
+use crate::conversion::Conversion;
+use crate::definition::{Definition, SourceSettings};
+use crate::group::Standing;
+use crate::handle::Handle;
+use crate::settings::WorkerSettings;
+use crate::topics::{ConfigTopic, Log, OffsetStore, OffsetTable, Readers, Statuses, new_producer, write_all};
+
+pub(crate) struct Worker {
+    pub(crate) settings: Arc<WorkerSettings>,
+    pub(crate) catalog: Arc<Catalog>,
+    pub(crate) cluster_id: String,
+    pub(crate) admin: Admin,
+    pub(crate) configs: ConfigTopic,
+    pub(crate) statuses: Log<Statuses>,
+    offsets: Log<OffsetTable>,
+    producer: Producer,
+    pub(crate) standing: Arc<Mutex<Standing>>,
+    /// Also changes with each assignment.
+    pub(crate) health: watch::Sender<Health>,
+    /// The jobs that this worker holds.
+    pub(crate) handles: Mutex<BTreeMap<Job, Arc<Handle>>>,
+    /// Keeps a start with hundreds of jobs from making as many threads.
+    definitions: Semaphore,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Health {
+    /// The worker waits for an assignment, for no longer than is usual.
+    Joining,
+    /// With the generation.
+    Assigned(i32),
+    /// With the reason.
+    Outside(String),
+}
+
+impl Worker {
+    /// Reads the three topics.
+    pub(crate) async fn open(
+        settings: Arc<WorkerSettings>,
+        catalog: Arc<Catalog>,
+    ) -> Result<(Self, Readers), Fault> {
+        let (client, mut readers) = (settings.clients.own_config.clone(), Readers::new());
+        let admin = Admin::new(NetworkClient::new(client.clone()));
+        let worker = Self {
+            cluster_id: admin.describe_cluster(FencedBrokers::Excluded).await?.cluster_id,
+            offsets: Log::open(&admin, &settings.offset_topic, &mut readers).await?,
+            statuses: Log::open(&admin, &settings.status_topic, &mut readers).await?,
+            configs: ConfigTopic::open(&settings, &admin, &mut readers).await?,
+            producer: new_producer((client, ProducerConfig::default())),
+            standing: Arc::default(),
+            health: watch::Sender::new(Health::Joining),
+            handles: Mutex::default(),
+            definitions: Semaphore::new(4),
+            settings,
+            catalog,
+            admin,
+        };
+        Ok((worker, readers))
+    }
+
+    pub(crate) async fn define(&self, config: &Config) -> Result<(Definition, Conversion), Problems> {
+        let _turn = self.definitions.acquire().await;
+        let (settings, catalog, config) = (self.settings.clone(), self.catalog.clone(), config.clone());
+        Blocking::Threads.run(move || Definition::read(&settings, &catalog, &config)).await
+    }
+
+    pub(crate) async fn offset_store<'a>(
+        &'a self,
+        definition: &'a Definition,
+        source: &SourceSettings,
+    ) -> Result<OffsetStore<'a>, Fault> {
+        OffsetStore::open(&self.settings, (&self.offsets, &self.producer), definition, source).await
+    }
+
+    /// Waits until an assignment that is in force has the job.
+    pub(crate) async fn owning(&self, job: &Job) {
+        let mut health = self.health.subscribe();
+        while !self.standing.lock().owns(job) {
+            health.changed().await.expect("the worker has the sender");
+        }
+    }
+
+    /// Writes to the status topic, and waits until the table has the records.
+    pub(crate) async fn publish(&self, records: &[StatusRecord]) -> Result<(), Fault> {
+        let encoded = Vec::from_iter(records.iter().map(StatusRecord::encode));
+        write_all(&self.producer, &self.statuses.topic, &encoded).await?;
+        self.statuses.sync().await
+    }
+
+    /// Notes that a task uses a topic (KIP-558).
+    pub(crate) async fn track(&self, job: &Job, topic: &str) -> Result<(), Fault> {
+        if !self.settings.tracks_topics
+            || self
+                .statuses
+                .table
+                .borrow()
+                .topics
+                .get(&job.connector)
+                .is_some_and(|known| known.contains(topic))
+        {
+            return Ok(());
+        }
+        let used = job.task.map(|task| TopicUse { task, discovered_ms: Clock::System.now_ms() });
+        self.publish(&[StatusRecord::Topic { topic: topic.into(), connector: job.connector.clone(), used }])
+            .await
+    }
+}
