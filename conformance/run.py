@@ -122,6 +122,8 @@ SUITES = [
     "spring",
     "connect_java",
     "connect_commands",
+    "connect_worker",
+    "connect_faults",
 ]
 # What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it
 # depends on how fast the machine is.

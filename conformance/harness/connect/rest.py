@@ -36,19 +36,19 @@ class Answer(NamedTuple):
 class Rest:
     """The API of one worker. `ask` is for comparisons of answers; the other methods fail unless the worker agrees."""
 
-    def __init__(self, port: int):
-        self.port = port
+    def __init__(self, port: int, headers: Mapping[str, str] | None = None):
+        self.port, self.headers = port, {"Content-Type": "application/json", **(headers or {})}
 
     def ask(self, method: str, path: str, body: object = None) -> Answer:
         """Sends one request, and returns any answer. A body of bytes is sent as it is, any other as JSON."""
         content = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=SECONDS)) as connection:
-            connection.request(method, path, content, {"Content-Type": "application/json"})
+            connection.request(method, path, content, self.headers)
             answer = connection.getresponse()
             return Answer(answer.status, {name.lower(): value for name, value in answer.getheaders()}, answer.read())
 
-    def call(self, method: str, path: str, body: object = None) -> Any:
-        """The JSON of a successful answer. The request is repeated during a rebalance."""
+    def decide(self, method: str, path: str, body: object = None) -> Answer:
+        """As `ask`, but the request is repeated during a rebalance."""
         answers: list[Answer] = []
 
         def is_decided() -> bool:
@@ -58,7 +58,11 @@ class Rest:
         # The last answer says more than the timeout.
         with contextlib.suppress(processes.Overdue):
             processes.wait_until(is_decided, SECONDS, path, pause=0.2)
-        last = answers[-1]
+        return answers[-1]
+
+    def call(self, method: str, path: str, body: object = None) -> Any:
+        """The JSON of a successful answer. The request is repeated during a rebalance."""
+        last = self.decide(method, path, body)
         if last.status >= 300:
             raise Mismatch(f"{method} {path}: {last.status} {last.body[:1500]!r}")
         return last.json()
@@ -92,6 +96,17 @@ class Rest:
         """The status of a connector, and then those of its tasks; empty while the worker knows none."""
         answer = self.ask("GET", path_of(name, "status"))
         return [answer.json()["connector"], *answer.json()["tasks"]] if answer.status == 200 else []
+
+    def await_trace(self, name: str, state: str) -> str:
+        """Waits until a connector or one of its tasks has a trace in this state, and returns the trace."""
+        traces: list[str] = []
+
+        def is_found() -> bool:
+            traces.extend(each["trace"] for each in self.statuses(name) if each["state"] == state and "trace" in each)
+            return bool(traces)
+
+        self.wait_until(name, is_found, f"a trace in the state {state}")
+        return traces[0]
 
     def await_state(self, name: str, state: str) -> None:
         """Waits until a connector and all its tasks are in a state. A running connector has tasks, a stopped one has none."""

@@ -1,8 +1,10 @@
 """Workers of Connect as processes. They start, stop, die and keep their logs as nodes do, and keep their port over restarts."""
 
 import contextlib
+import functools
 import os
 import pathlib
+import signal
 from collections.abc import Iterator, Mapping, Sequence
 
 from harness import processes
@@ -38,6 +40,35 @@ class Worker(brokers.Node):
 
     def is_ready(self) -> bool:
         return self.rest.is_healthy()
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """SIGSTOP, and at the end SIGCONT."""
+        os.kill(self.pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(self.pid, signal.SIGCONT)
+
+
+class MilenaWorker(Worker):
+    """The program `milena-connect`."""
+
+    name = "milena-connect"
+    ready_pause_seconds = 0.02
+
+    def command(self) -> list[str]:
+        return [binary(), "--config", str(self.properties_file)]
+
+
+@functools.cache
+def binary() -> str:
+    """MILENA_CONNECT_BINARY, or else the release build, which is brought up to date."""
+    if given := os.environ.get("MILENA_CONNECT_BINARY"):
+        return given
+    workspace = brokers.ROOT / "connect"
+    processes.run(["cargo", "build", "--release", "--manifest-path", workspace / "Cargo.toml"], seconds=3600)
+    return str(pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or workspace / "target").resolve() / "release/milena-connect")
 
 
 class JavaWorker(Worker):

@@ -1,0 +1,72 @@
+"""Confluent's serializers for Python read what the registry's converters write, and the other way round."""
+
+import json
+from typing import Any
+
+from harness.checks import case, equal, search
+from harness.clients import kcat
+from harness.connect.rest import Rest
+from harness.nodes.brokers import Node
+from harness.nodes.registries import Registry
+from suites.clients.registry import PYTHON, SCHEMAS, perform
+from suites.connect.parts import files, plain
+
+CLASSES = {"AVRO": "avro.AvroConverter", "JSON": "json.JsonSchemaConverter", "PROTOBUF": "protobuf.ProtobufConverter"}
+# From the line `7` to an order.
+TRANSFORMS = {
+    "transforms": "cast,wrap,add",
+    "transforms.cast.type": "Cast$Value",
+    "transforms.cast.spec": "int32",
+    "transforms.wrap.type": "HoistField$Value",
+    "transforms.wrap.field": "id",
+    "transforms.add.type": "InsertField$Value",
+    "transforms.add.static.field": "item",
+    "transforms.add.static.value": "Füße",
+}
+
+
+def play(world: Any) -> None:
+    PYTHON.build()
+    registry = Registry()
+    with world.Node() as node, plain.worker(node) as worker:
+        files.append(node.scratch / "ids", ["7"])
+        with case("without its registry a source waits, and skips nothing despite errors.tolerance=all"):
+            for kind in CLASSES:
+                worker.rest.create(source(kind, converter(kind, registry) | {"errors.tolerance": "all"}))
+            search(registry.listener, worker.rest.await_trace("AVRO", "RUNNING"))
+        with registry.alone({}, "-b", node.bootstrap):
+            for kind in CLASSES:
+                exchange(node, worker.rest, registry, kind)
+
+
+def converter(kind: str, registry: Registry) -> dict[str, str]:
+    return {"value.converter": f"io.confluent.connect.{CLASSES[kind]}", "value.converter.schema.registry.url": registry.url}
+
+
+def source(topic: str, config: dict[str, str]) -> dict[str, Any]:
+    return plain.connector(topic, "FileStreamSource", {"file": "ids", "topic": topic} | TRANSFORMS | config)
+
+
+def exchange(node: Node, rest: Rest, registry: Registry, kind: str) -> None:
+    python = lambda verb, **task: perform(PYTHON.command(), verb, registry, [{"type": kind, **task}])[0]
+    theirs, out = f"python-{kind}", node.scratch / kind
+
+    def record(topic: str, offset: int) -> str:
+        rest.wait_until(topic, lambda: node.end_offsets(topic, 1)[0] > offset, "the record")
+        return kcat.run(node, "-Cq", "-t", topic, "-o", offset, "-c", 1, "-f", "%s").hex()
+
+    with case(f"{kind}: Python reads the record of a source"):
+        equal(python("read", topic=kind, bytes=record(kind, 0)), {"id": 7, "item": "Füße"}, "the order")
+
+    with case(f"{kind}: a sink reads Python's record, and a source writes the same with Python's schema"):
+        written = python("write", topic=theirs, schema=SCHEMAS[kind], value={"id": 7, "item": "Füße"})
+        kcat.run(node, "-P", "-t", theirs, "-D", "END", stdin=bytes.fromhex(written))
+        rest.create(
+            plain.connector(f"sink-{kind}", "FileStreamSink", {"file": kind, "topics": theirs} | converter(kind, registry))
+        )
+        rest.wait_until(f"sink-{kind}", lambda: plain.lines(out), "the line")
+        equal(plain.lines(out), ["Struct{id=7,item=Füße}"], "the file")
+        latest = {"value.converter.auto.register.schemas": "false", "value.converter.use.latest.version": "true"}
+        rest.create(source(theirs, converter(kind, registry) | latest))
+        content = lambda data: (data[:10], json.loads(bytes.fromhex(data[10:]))) if kind == "JSON" else data
+        equal(content(record(theirs, 1)), content(written), "the bytes")

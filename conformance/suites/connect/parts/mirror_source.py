@@ -1,0 +1,51 @@
+"""The connector for another cluster continues where Java's MirrorMaker has stopped."""
+
+import json
+
+from harness import processes
+from harness.checks import case, equal, search
+from harness.clients import kcat, wire
+from harness.connect import workers
+from harness.connect.rest import path_of
+from harness.nodes import brokers
+from suites.connect.parts import mirror, page, plain
+
+# MirrorMaker's names.
+NAME, OFFSETS = "MirrorSourceConnector", "mm2-offsets.kafka.internal"
+
+
+def play(apache: brokers.Node, node: brokers.Node) -> None:
+    flow = mirror.Flow("kafka", apache, node)
+    wire.create_topic(apache.port, mirror.TOPIC, mirror.PARTITIONS, mirror.SETTINGS)
+    mirror.write(flow, range(100))
+    offsets = lambda: dict(line.split() for line in kcat.consume(node, OFFSETS, format="%k %s\\n") if b'"orders"' in line)
+    is_at = lambda last: [json.loads(offset) for offset in offsets().values()] == [{"offset": last}] * mirror.PARTITIONS
+    properties = page.file("mirror.properties", {"localhost:9192": apache.bootstrap, "localhost:9092": node.bootstrap})
+    with workers.MirrorMaker(properties + "milena->kafka.enabled=false\nemit.heartbeats.enabled=false", node.scratch) as maker:
+        processes.wait_until(
+            lambda: node.end_offsets(flow.copy, 1) == [100] and is_at(99), 180, "Java's offsets", maker.process, 0.5
+        )
+
+    config = {"source.cluster.alias": "kafka", "source.cluster.bootstrap.servers": apache.bootstrap, "topics": "orders,new.*"}
+    config |= {"tasks.max": "2", "exactly.once.support": "required", "refresh.topics.interval.seconds": "1"}
+    with plain.worker(node, {"offset.storage.topic": OFFSETS, "exactly.once.source.support": "enabled"}) as worker:
+        with case("the copy goes on at Java's offsets, under the same keys, with partition, key, headers and time"):
+            mirror.write(flow, range(100, 150))
+            worker.rest.create(plain.connector(NAME, NAME, config))
+            worker.rest.wait_until(NAME, lambda: is_at(149), "our offsets")
+            for index in range(mirror.PARTITIONS):
+                records = lambda broker, topic: kcat.consume(broker, topic, "-p", index, format="%k %s %h %T\\n")
+                equal(records(node, flow.copy), records(apache, mirror.TOPIC), f"partition {index}")
+
+        with case("a new topic is found, and its copy gets its settings"):
+            wire.create_topic(apache.port, "news", 1, mirror.SETTINGS)
+            kcat.produce(apache, "news", [b"first"])
+            equal(plain.values(node, "kafka.news", 1), ["first"], "the copy")
+            equal(mirror.settings_of(node, "kafka.news"), mirror.SETTINGS, "the settings")
+
+        with case("an offset that the other cluster does not have fails the task"):
+            worker.rest.change(NAME, "stop")
+            partition = {"topic": "news", "partition": 0, "cluster": "kafka"}
+            worker.rest.call("PATCH", path_of(NAME, "offsets"), {"offsets": [{"partition": partition, "offset": {"offset": 50}}]})
+            worker.rest.call("PUT", path_of(NAME, "resume"))
+            search("(?s)news-0.*set its offsets", worker.rest.await_trace(NAME, "FAILED"))

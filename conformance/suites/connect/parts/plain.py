@@ -1,0 +1,36 @@
+"""Workers and connectors for records of plain text."""
+
+import pathlib
+from collections.abc import Mapping
+from typing import Any
+
+from harness import processes
+from harness.clients import kcat
+from harness.connect import workers
+from harness.nodes.brokers import Node
+
+
+def worker(node: Node, settings: Mapping[str, object] | None = None, **variables: str) -> workers.MilenaWorker:
+    """Milena's worker, in the scratch directory of its broker."""
+    own = {"bootstrap.servers": node.bootstrap, "key.converter": "StringConverter", "value.converter": "StringConverter"}
+    text = "".join(f"{key}={value}\n" for key, value in {**own, **(settings or {})}.items())
+    return workers.MilenaWorker(text, node.scratch, variables)
+
+
+def connector(name: str, class_name: str, config: Mapping[str, str]) -> dict[str, Any]:
+    """The body of a request that creates a connector."""
+    return {"name": name, "config": {"connector.class": class_name, **config}}
+
+
+def lines(file: pathlib.Path) -> list[str]:
+    """The lines of a file; none if it is missing."""
+    return file.read_text().splitlines() if file.exists() else []
+
+
+def values(node: Node, topic: str, count: int) -> list[str]:
+    """The committed values in a topic with one partition, as soon as there are at least `count`."""
+    read = lambda: kcat.consume(node, topic, "-X", "fetch.wait.max.ms=10")
+    processes.wait_until(
+        lambda: node.end_offsets(topic, 1)[0] >= count and len(read()) >= count, 120, f"records in {topic}", pause=0.1
+    )
+    return [value.decode(errors="replace") for value in read()]

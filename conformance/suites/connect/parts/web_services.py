@@ -1,0 +1,110 @@
+"""The two HTTP connectors, with a service of the suite."""
+
+import http.server
+import json
+import threading
+from typing import Any
+
+from harness.checks import case, equal, search
+from harness.clients import kcat, wire
+from harness.connect.rest import Rest, path_of
+from harness.nodes.brokers import Node
+from suites.connect.parts import operating, plain
+
+
+class Service(http.server.ThreadingHTTPServer):
+    """Takes bodies without the word `bad`, and serves `items` in pages of two."""
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.url, self.status = f"http://127.0.0.1:{self.server_port}", 200
+        self.taken: list[tuple[str, str, str]] = []
+        self.items = [{"id": number} for number in range(1, 4)]
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    server: Service
+
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        status = 422 if "bad" in body else self.server.status
+        if status == 200:
+            self.server.taken.append((self.path, self.headers["Idempotency-Key"], body))
+        self.answer(status, None)
+
+    def do_GET(self) -> None:
+        first, items = int(self.path.partition("=")[2] or 0), list(self.server.items)
+        self.answer(200, {"data": items[first : first + 2], "next": first + 2 if first + 2 < len(items) else None})
+
+    def answer(self, status: int, body: object) -> None:
+        self.send_response(status)
+        self.end_headers()
+        self.wfile.write(json.dumps(body).encode())
+
+    def log_message(self, format: str, *arguments: Any) -> None:
+        pass
+
+
+def play(world: Any) -> None:
+    with world.Node() as node, plain.worker(node) as worker, Service() as service:
+        threading.Thread(target=service.serve_forever, daemon=True).start()
+        try:
+            sink(node, worker.rest, service)
+            source(node, worker.rest, service)
+        finally:
+            service.shutdown()
+
+
+def sink(node: Node, rest: Rest, service: Service) -> None:
+    config = {
+        "topics": "events",
+        "http.api.url": service.url + "/${topic}",
+        "batch.max.size": "10",
+        "errors.retry.delay.max.ms": "200",
+    }
+    config |= {"errors.tolerance": "all", "errors.deadletterqueue.topic.name": "dead", "tasks.max": "2"}
+    bodies = lambda: sorted(",".join(body for _, _, body in service.taken).split(","))
+
+    with case("of a refused batch, only the bad record becomes a dead letter"):
+        wire.create_topic(node.port, "events", 2, {})
+        kcat.produce(node, "events", [b"a", b"bad", b"b"], "-p", 0)
+        rest.create(plain.connector("hook", "HttpSink", config))
+        rest.wait_until("hook", lambda: len(service.taken) >= 2, "the requests")
+        equal(service.taken, [("/events", "events-0-0", "a"), ("/events", "events-0-2", "b")], "the requests")
+        equal(plain.values(node, "dead", 1), ["bad"], "the dead letters")
+
+    with case("while the service is down, the status names it, and a rebalance loses no waiting record"):
+        service.status = 503
+        for partition, value in enumerate([b"c", b"d"]):
+            kcat.produce(node, "events", [value], "-p", partition)
+        are_waiting = lambda: all("trace" in task for task in rest.statuses("hook")[1:])
+        rest.wait_until("hook", are_waiting, "a fault of both tasks")
+        search(f"{service.url} answers 503", rest.await_trace("hook", "RUNNING"))
+        rest.call("POST", path_of("hook", "tasks/0/restart"))
+        rest.wait_until("hook", are_waiting, "the rebalance")
+        rest.change("hook", "pause")
+        service.status = 200
+        rest.change("hook", "resume")
+        rest.wait_until("hook", lambda: set(bodies()) == {*"abcd"}, "all records")
+
+    with case("a refused login fails the task, and is no bad record"):
+        service.status = 401
+        kcat.produce(node, "events", [b"e"])
+        search("(?s)401.*help: correct auth.type", rest.await_trace("hook", "FAILED"))
+        service.status = 200
+        rest.call("POST", path_of("hook", "restart?includeTasks=true"))
+        rest.wait_until("hook", lambda: "e" in bodies(), "the record")
+
+
+def source(node: Node, rest: Rest, service: Service) -> None:
+    config = {"url": service.url + "/?after=${offset}", "http.response.data.json.pointer": "/data", "request.interval.ms": "100"}
+    config |= {"http.offset.json.pointer": "/id", "http.next.page.json.pointer": "/next"} | operating.JSON
+    for mode in ("SIMPLE_INCREMENTING", "CHAINING", "CURSOR_PAGINATION"):
+        with case(f"the source follows pages by {mode}, also over a stop"):
+            rest.create(plain.connector(mode, "HttpSource", config | {"http.offset.mode": mode, "topic": mode}))
+            plain.values(node, mode, len(service.items))
+            rest.change(mode, "stop")
+            service.items += [{"id": len(service.items) + number} for number in (1, 2)]
+            rest.change(mode, "resume")
+            equal(list(map(json.loads, plain.values(node, mode, len(service.items)))), service.items, "the records")
+            rest.delete(mode)
