@@ -105,3 +105,13 @@ async fn a_truncated_topic_stops_the_writes() {
     node.until("GET /milena/status", r#"{…"fault":"_schemas was truncated…}"#).await;
     node.play(FROZEN).await;
 }
+
+#[tokio::test]
+async fn a_position_outside_of_the_topic_stops_the_writes() {
+    let broker = broker();
+    let node = Node::start(broker.bootstrap());
+    node.play(r#"POST /subjects/a/versions {"schema":`"int"`} => {"id":1}"#).await;
+    let _rule = broker.on(Api::Fetch).always().answer_with(ErrorCode::OffsetOutOfRange);
+    node.until("GET /milena/status", r#"{…"fault":"_schemas was truncated…}"#).await;
+    node.play(FROZEN).await;
+}

@@ -8,7 +8,7 @@ use client::admin::FencedBrokers;
 use client::follower::Follower;
 use tokio::sync::watch;
 use tokio::time::sleep;
-use types::Uuid;
+use types::{ErrorCode, Uuid};
 
 use super::checks::{Problem, Topic};
 use super::replicas::Growth;
@@ -100,7 +100,7 @@ impl Reader<'_> {
                     Ok(()) => reported = None,
                     Err(damage) => return damage.to_string(),
                 },
-                Err(ClientError::NoOffset { .. } | ClientError::LogTruncated { .. }) => {
+                Err(error) if is_truncation(&error) => {
                     return format!(
                         "{name} was truncated after it was read up to offset {}",
                         self.store.progress.position()
@@ -170,6 +170,12 @@ async fn publish_and_watch(
 
 fn is_done(loading: &watch::Sender<Loading>) -> bool {
     matches!(*loading.borrow(), Loading::Done(_))
+}
+
+/// A new leader reveals a truncation by its epochs. Within one epoch, only the range of offsets does.
+fn is_truncation(error: &ClientError) -> bool {
+    matches!(error, ClientError::NoOffset { .. } | ClientError::LogTruncated { .. })
+        || error.code() == Some(ErrorCode::OffsetOutOfRange)
 }
 
 /// Old brokers tell no ids.
