@@ -13,11 +13,13 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 31] = [
+const PAGES: [&str; 33] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
     "connect-java.md",
+    "connect-transforms.md",
+    "connect.md",
     "connector-commands.md",
     "console.md",
     "differences.md",
