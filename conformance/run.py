@@ -120,6 +120,7 @@ SUITES = [
     "streams",
     "cluster_streams_groups",
     "spring",
+    "connect_corners",
     "connect_java",
     "connect_commands",
     "connect_worker",

@@ -65,7 +65,7 @@ class MilenaWorker(Worker):
 def binary() -> str:
     """MILENA_CONNECT_BINARY, or else the release build, which is brought up to date."""
     if given := os.environ.get("MILENA_CONNECT_BINARY"):
-        return given
+        return os.path.abspath(given)
     workspace = brokers.ROOT / "connect"
     processes.run(["cargo", "build", "--release", "--manifest-path", workspace / "Cargo.toml"], seconds=3600)
     return str(pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or workspace / "target").resolve() / "release/milena-connect")

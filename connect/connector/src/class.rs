@@ -97,6 +97,10 @@ pub struct Context {
     pub directories: Directories,
     /// The worker's cluster, with the connector's `admin.override.*`.
     pub cluster: ClientConfig,
+    /// Where the records of a source go: the worker's cluster, with the connector's `producer.override.*`.
+    pub destination: ClientConfig,
+    /// The worker's three topics, into which no connector may write.
+    pub worker_topics: [String; 3],
 }
 
 /// What a task knows at its start.

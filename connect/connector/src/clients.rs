@@ -2,7 +2,7 @@
 
 use std::slice;
 
-use client::admin::{Admin, Effect, NewTopic};
+use client::admin::{Admin, Effect, FencedBrokers, NewTopic};
 use client::producer::TransactionError;
 use client::settings::{ClientKind, ConfigKey, SettingError};
 use client::{ClientError, ErrorCode};
@@ -40,6 +40,14 @@ pub fn check_tls_keys(config: &Config, prefix: &str) -> Result<(), Problems> {
         |key: &str| key == "ssl.client.auth" || ConfigKey::by_name(ClientKind::Admin, key).is_some();
     let unknown = below(config, prefix).into_keys().find(|key| key.starts_with("ssl.") && !is_known(key));
     unknown.map_or(Ok(()), |key| Err(Problems::of(&key, "this key is not supported").prefixed(prefix)))
+}
+
+/// The id of a cluster. Addresses do not tell whether two clients reach the same cluster.
+///
+/// # Errors
+/// The cluster refuses, or does not answer.
+pub async fn cluster_id(admin: &Admin) -> Result<String, Fault> {
+    Ok(admin.describe_cluster(FencedBrokers::Excluded).await?.cluster_id)
 }
 
 /// Creates a topic unless it exists. An existing topic needs no right to create topics.

@@ -2,20 +2,30 @@
 
 use std::path::{Path, PathBuf};
 
-/// The worker's `milena.files.directories`, as canonical paths. Relative paths begin in the first.
+/// The files that connectors may use. All paths are canonical.
 #[derive(Clone, Debug, Default)]
-pub struct Directories(pub Vec<PathBuf>);
+pub struct Directories {
+    /// The worker's `milena.files.directories`. Relative paths begin in the first.
+    pub roots: Vec<PathBuf>,
+    /// The files on the worker's command line. They have passwords, and decide what the next start allows.
+    pub withheld: Vec<PathBuf>,
+}
 
 impl Directories {
     /// The canonical path of a file, which need not exist. The call blocks.
     ///
     /// # Errors
-    /// The path or a link leads outside, the directory of the file is missing, or a name is hidden. The message is always the same,
-    /// so that it tells nothing about other directories.
+    /// The path or a link leads outside, the directory of the file is missing, a name is hidden, or the file is withheld. The message
+    /// is always the same, so that it tells nothing about other directories.
     pub fn resolve(&self, path: &str) -> Result<PathBuf, &'static str> {
-        let found = self.0.first().and_then(|first| canonical(&first.join(path)));
-        found.filter(|path| self.0.iter().any(|directory| is_inside(path, directory))).ok_or(
-            "must be in an existing directory within the worker's milena.files.directories, and no name may begin with a dot",
+        let found = self
+            .roots
+            .first()
+            .and_then(|first| canonical(&first.join(path)))
+            .filter(|path| !self.withheld.contains(path));
+        found.filter(|path| self.roots.iter().any(|directory| is_inside(path, directory))).ok_or(
+            "must be in an existing directory within the worker's milena.files.directories, and not on its command line; no name may \
+             begin with a dot",
         )
     }
 }
@@ -48,11 +58,17 @@ mod tests {
         std::fs::create_dir(&inside).unwrap();
         symlink(&outside, inside.join("up")).unwrap();
         symlink(outside.join("missing"), inside.join("dangling")).unwrap();
-        let directories = Directories(vec![inside.clone()]);
+        let directories = Directories { roots: vec![inside.clone()], withheld: vec![inside.join("own")] };
         assert_eq!(directories.resolve("new.txt"), Ok(inside.join("new.txt")));
-        for path in
-            ["../new.txt", "up/new.txt", "dangling", ".hidden", "missing/new.txt", outside.to_str().unwrap()]
-        {
+        for path in [
+            "../new.txt",
+            "up/new.txt",
+            "dangling",
+            ".hidden",
+            "up/inside/own",
+            "missing/new.txt",
+            outside.to_str().unwrap(),
+        ] {
             assert!(directories.resolve(path).is_err(), "{path}");
         }
         assert!(Directories::default().resolve("new.txt").is_err());

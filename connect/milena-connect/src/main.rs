@@ -47,8 +47,9 @@ fn main() -> ExitCode {
 
 fn run(arguments: &Arguments) -> Result<(), Failure> {
     let log = logging::start(&arguments.log, "info")?;
-    let settings =
-        WorkerSettings::read(&config(arguments)?).map_err(|problems| Failure::usage("setting", problems))?;
+    let own_files = Vec::from_iter(arguments.config.iter().chain(&arguments.connectors));
+    let settings = WorkerSettings::read(&config(arguments)?, &own_files)
+        .map_err(|problems| Failure::usage("setting", problems))?;
     let connectors = arguments
         .connectors
         .iter()

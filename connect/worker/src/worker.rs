@@ -5,12 +5,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use client::admin::{Admin, FencedBrokers};
+use client::admin::Admin;
 use client::producer::{Producer, ProducerConfig};
 use client::{Clock, NetworkClient};
 use connect_model::assignment::Job;
 use connect_model::settings::{Config, Problems};
 use connect_model::topics::{StatusRecord, TopicUse};
+use connector::clients::cluster_id;
 use connector::{Catalog, Fault};
 use io::Blocking;
 use tokio::sync::{Semaphore, watch};
@@ -60,8 +61,9 @@ impl Worker {
         let (client, mut readers) = (settings.clients.own_config.clone(), Readers::new());
         let admin = Admin::new(NetworkClient::new(client.clone()));
         let worker = Self {
-            cluster_id: admin.describe_cluster(FencedBrokers::Excluded).await?.cluster_id,
-            offsets: Log::open(&admin, &settings.offset_topic, &mut readers).await?,
+            cluster_id: cluster_id(&admin).await?,
+            // A killed task can leave a transaction open here. Its successor ends that transaction, so the worker must start first.
+            offsets: Log::follow(&admin, &settings.offset_topic, &mut readers).await?,
             statuses: Log::open(&admin, &settings.status_topic, &mut readers).await?,
             configs: ConfigTopic::open(&settings, &admin, &mut readers).await?,
             producer: new_producer((client, ProducerConfig::default())),

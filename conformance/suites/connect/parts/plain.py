@@ -12,9 +12,13 @@ from harness.nodes.brokers import Node
 
 def worker(node: Node, settings: Mapping[str, object] | None = None, **variables: str) -> workers.MilenaWorker:
     """Milena's worker, in the scratch directory of its broker."""
+    return workers.MilenaWorker(properties(node, settings), node.scratch, variables)
+
+
+def properties(node: Node, settings: Mapping[str, object] | None) -> str:
+    """The file of that worker."""
     own = {"bootstrap.servers": node.bootstrap, "key.converter": "StringConverter", "value.converter": "StringConverter"}
-    text = "".join(f"{key}={value}\n" for key, value in {**own, **(settings or {})}.items())
-    return workers.MilenaWorker(text, node.scratch, variables)
+    return "".join(f"{key}={value}\n" for key, value in {**own, **(settings or {})}.items())
 
 
 def connector(name: str, class_name: str, config: Mapping[str, str]) -> dict[str, Any]:

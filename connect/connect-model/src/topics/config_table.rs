@@ -29,6 +29,9 @@ pub struct Connector {
     pub tasks: Vec<Arc<Config>>,
     /// The last commit lacks a task, which happens by compaction after an interrupted write. The tasks have to be written again.
     pub is_inconsistent: bool,
+    /// Settings were written after the last commit, perhaps the same ones. The tasks have to be written again: after compaction, their
+    /// commit would come before its connector, and be ignored.
+    pub is_newer_than_tasks: bool,
 }
 
 /// What exactly-once sources need to know before their tasks start (KIP-618).
@@ -47,7 +50,8 @@ impl ConfigTable {
     pub fn replay(&mut self, record: ConfigRecord) {
         match record {
             ConfigRecord::Connector(name, Some(config)) => {
-                self.connectors.entry(name).or_default().config = config.into()
+                let connector = self.connectors.entry(name).or_default();
+                (connector.config, connector.is_newer_than_tasks) = (config.into(), true);
             }
             ConfigRecord::Connector(name, None) => {
                 self.connectors.remove(&name);
@@ -94,6 +98,7 @@ impl ConfigTable {
         let Some(connector) = self.connectors.get_mut(&name) else { return };
         let tasks: Option<Vec<_>> = (0..count).map(|task| written.remove(&task)).collect();
         connector.is_inconsistent = tasks.is_none();
+        connector.is_newer_than_tasks = false;
         if tasks.is_some() {
             connector.applied_config = Some(connector.config.clone());
         }

@@ -45,7 +45,7 @@ pub const COMMON_KEYS: &[Key] = &[
     )
     .default("false"),
     Key::string("producer.override.", "Settings for the producer of a source, or of dead letters."),
-    Key::string("admin.override.", "Settings for the client that creates topics and fences producers."),
+    Key::string("admin.override.", "Settings for the client that creates topics."),
 ];
 
 /// The further keys of sources.

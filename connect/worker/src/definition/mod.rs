@@ -109,9 +109,15 @@ impl Definition {
         {
             return Err(Problems::of("name", "the sink needs another group than that of the workers"));
         }
-        let (directories, cluster) = (worker.directories.clone(), clients.admin.clone());
-        let context =
-            Context { name: name.into(), tasks_max: settings.get("tasks.max")?, directories, cluster };
+        let context = Context {
+            name: name.into(),
+            tasks_max: settings.get("tasks.max")?,
+            directories: worker.directories.clone(),
+            cluster: clients.admin.clone(),
+            destination: clients.producer.0.clone(),
+            worker_topics: [&worker.config_topic, &worker.offset_topic, &worker.status_topic]
+                .map(|topic| topic.name.clone()),
+        };
         connector.check(&context)?;
         let errors = ErrorSettings {
             tolerates: settings.text("errors.tolerance") == Some("all"),

@@ -25,6 +25,7 @@ impl<'a> DeadLetters<'a> {
     pub(super) async fn open(task: Running<'a>, settings: &'a SinkSettings) -> Result<Self, Fault> {
         let (clients, mut target) = (&task.definition.clients, None);
         if let Some(topic) = &settings.dead_letter_topic {
+            task.check_writable(&topic.name).await?;
             create_missing(&Admin::new(NetworkClient::new(clients.admin.clone())), topic).await?;
             let (client, config) = clients.producer.clone();
             target = Some((topic.name.as_str(), new_producer((client, config.linger(Duration::ZERO)))));

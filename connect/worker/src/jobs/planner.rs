@@ -36,7 +36,7 @@ pub(super) async fn plan(worker: &Worker, handle: &Handle, config: &Arc<Config>)
         loop {
             write_tasks(worker, handle, config, Some(&tasks)).await?;
             if definition.class.kind == Kind::Source {
-                fence(worker, handle, &definition.clients.admin).await?;
+                fence(worker, handle, &definition.clients.producer.0).await?;
             }
             let wish = handle.wish();
             handle.set_state(if wish == Wish::Pause { State::Paused } else { State::Running });
@@ -60,7 +60,7 @@ pub(super) async fn dismiss(worker: &Worker, handle: &Handle, config: &Arc<Confi
         let client = worker
             .define(config)
             .await
-            .map_or_else(|_| worker.admin.client().config().clone(), |read| read.0.clients.admin);
+            .map_or_else(|_| worker.admin.client().config().clone(), |read| read.0.clients.producer.0);
         fence(worker, handle, &client).await?;
     }
     handle.set_state(State::Stopped);
@@ -96,7 +96,7 @@ fn task_records(
         return Vec::new();
     };
     let tasks = tasks.unwrap_or_default();
-    let is_applied = tasks.is_empty() || connector.applied_config.as_ref() == Some(config);
+    let is_applied = tasks.is_empty() || !connector.is_newer_than_tasks;
     if is_applied && !connector.is_inconsistent && connector.tasks.iter().map(Arc::as_ref).eq(tasks) {
         return Vec::new();
     }
@@ -107,6 +107,7 @@ fn task_records(
 }
 
 /// A new plan can give a partition to a task with another number, which would not fence the partition's former task by itself.
+/// `client` is that of the producers, because the connector's admin client can reach another cluster.
 async fn fence(worker: &Worker, handle: &Handle, client: &ClientConfig) -> Result<(), Fault> {
     let name = &handle.job.connector;
     let fencing = worker.configs.log.table.borrow().table.fencing(name);
@@ -122,4 +123,27 @@ async fn fence(worker: &Worker, handle: &Handle, client: &ClientConfig) -> Resul
         Some(ConfigRecord::TaskCount(name.clone(), connector.tasks.len() as u32))
     };
     worker.configs.change(|configs| Ok(Vec::from_iter(count(&configs.table)))).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tasks_are_written_again_after_unchanged_settings_and_so_outlive_compaction() {
+        let (name, config, mut table) = (Text::from("a"), Arc::default(), ConfigTable::default());
+        let missing = |table: &ConfigTable| task_records(table, &name, &config, Some(&[Config::new()]));
+        let settings = ConfigRecord::Connector(name.clone(), Some(Config::new()));
+        for _ in 0..2 {
+            let mut compacted = ConfigTable::default();
+            table.replay(settings.clone());
+            compacted.replay(settings.clone());
+            for record in missing(&table) {
+                table.replay(record.clone());
+                compacted.replay(record);
+            }
+            assert_eq!(compacted.connectors()["a"].tasks.len(), 1);
+            assert!(missing(&table).is_empty());
+        }
+    }
 }

@@ -1,8 +1,12 @@
 //! What the tasks of sources and of sinks have in common: their surroundings, and `errors.*`.
 
 use std::fmt::Display;
+use std::time::Duration;
 
+use client::NetworkClient;
+use client::admin::Admin;
 use connect_model::settings::Config;
+use connector::clients::cluster_id;
 use connector::{Fault, Offsets, TaskContext};
 use tokio::time::{Instant, sleep};
 
@@ -32,6 +36,18 @@ impl<'a> Running<'a> {
         TaskContext { connector: &self.definition.context, number: self.number, share: self.share, offsets }
     }
 
+    /// Fails for the worker's three topics, in which records would change the settings and offsets of connectors.
+    pub(super) async fn check_writable(&self, topic: &str) -> Result<(), Fault> {
+        let context = &self.definition.context;
+        if context.worker_topics.iter().any(|own| own == topic)
+            && cluster_id(&Admin::new(NetworkClient::new(context.destination.clone()))).await?
+                == self.worker.cluster_id
+        {
+            return Err(Fault::lasting(format!("{topic} is a topic of the worker"), "name another topic"));
+        }
+        Ok(())
+    }
+
     /// Counts and logs a bad record. Fails unless the task may skip it.
     pub(super) fn tolerate(
         &self,
@@ -54,6 +70,12 @@ impl<'a> Running<'a> {
 
     /// Waits before the next attempt of a converter. Fails if there is none.
     pub(super) async fn await_registry(&self, fault: Fault, attempts: &mut Attempts) -> Result<(), Fault> {
+        let delay = self.registry_delay(fault.clone(), attempts)?;
+        self.handle.unless_stopped(sleep(delay)).await.ok_or(fault)
+    }
+
+    /// The pause before the next attempt of a converter. Fails if there is no further attempt.
+    pub(super) fn registry_delay(&self, fault: Fault, attempts: &mut Attempts) -> Result<Duration, Fault> {
         if !fault.is_temporary() {
             return Err(fault);
         }
@@ -63,7 +85,6 @@ impl<'a> Running<'a> {
                 "restart the task when the registry is back, or raise errors.retry.timeout",
             ));
         }
-        let delay = self.handle.retry_delay(&fault, &mut attempts.failures);
-        self.handle.unless_stopped(sleep(delay)).await.ok_or(fault)
+        Ok(self.handle.retry_delay(&fault, &mut attempts.failures))
     }
 }

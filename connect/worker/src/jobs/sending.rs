@@ -19,7 +19,7 @@ pub(super) struct Sender<'a> {
     task: Running<'a>,
     settings: &'a SourceSettings,
     conversion: Conversion,
-    /// The topics that need no creation any more.
+    /// The topics that are checked, and need no creation any more.
     topics: BTreeSet<Text>,
     /// Oldest first.
     unacknowledged: VecDeque<Delivery>,
@@ -112,14 +112,13 @@ impl<'a> Sender<'a> {
     }
 
     async fn prepare(&mut self, topic: &Text) -> Result<(), Fault> {
-        if self.topics.insert(topic.clone())
-            && let Some(new) = self
-                .settings
-                .new_topic(topic)
-                .map_err(|error| Fault::lasting(error, "simplify the patterns of topic.creation.*"))?
-        {
-            create_missing(&Admin::new(NetworkClient::new(self.task.definition.clients.admin.clone())), &new)
-                .await?;
+        if self.topics.insert(topic.clone()) {
+            self.task.check_writable(topic).await?;
+            let too_complex = |error| Fault::lasting(error, "simplify the patterns of topic.creation.*");
+            if let Some(new) = self.settings.new_topic(topic).map_err(too_complex)? {
+                let admin = Admin::new(NetworkClient::new(self.task.definition.clients.admin.clone()));
+                create_missing(&admin, &new).await?;
+            }
         }
         self.task.worker.track(&self.task.handle.job, topic).await
     }

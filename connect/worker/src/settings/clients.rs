@@ -11,6 +11,8 @@ use connect_model::settings::{Config, Problems, Settings, below};
 use connector::clients::{pairs, problem};
 
 const SERVERS: &str = "bootstrap.servers";
+/// The keys that say which servers get a login.
+const LOGIN_SERVERS: [&str; 2] = [SERVERS, "sasl.oauthbearer.token.endpoint.url"];
 /// Another value would break the guarantees of delivery.
 const MANAGED: [(&str, &str); 2] = [("transactional.id", ""), ("enable.auto.commit", "false")];
 
@@ -104,6 +106,10 @@ impl ClientSettings {
         }
         let mut upper = self.worker.family(&format!("{word}."));
         upper.retain(|key, _| !key.starts_with("listeners"));
+        let is_redirected = LOGIN_SERVERS.iter().any(|key| overrides.contains_key(*key));
+        let is_withheld =
+            |key: &str| is_redirected && (key.starts_with("sasl.") || key.starts_with("ssl.key"));
+        upper.retain(|key, _| !is_withheld(key));
         upper.extend(overrides);
         if let Some((key, _)) =
             MANAGED.iter().find(|(key, value)| upper.get(*key).is_some_and(|given| given != value))
@@ -113,9 +119,42 @@ impl ClientSettings {
         // The worker's login goes to no other cluster, and is not mixed with another login.
         let inherits = !upper.contains_key(SERVERS) && !upper.contains_key("security.protocol");
         let mut keys = self.own.clone();
-        keys.retain(|key, _| key == SERVERS || inherits && ConfigKey::by_name(kind, key).is_some());
+        keys.retain(|key, _| {
+            key == SERVERS || inherits && !is_withheld(key) && ConfigKey::by_name(kind, key).is_some()
+        });
         keys.insert("client.id".into(), format!("connector-{word}-{name}"));
         keys.extend(defaults.iter().map(|&(key, value)| (key.into(), value.into())).chain(upper));
         Ok((prefix, keys))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::WorkerSettings;
+
+    #[test]
+    fn no_login_of_the_worker_goes_to_a_server_that_a_connector_names() {
+        let login =
+            "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"a\" password=\"b\";";
+        for prefix in ["", "producer."] {
+            let file = [
+                ("security.protocol", "SASL_PLAINTEXT"),
+                ("sasl.mechanism", "PLAIN"),
+                ("sasl.jaas.config", login),
+            ];
+            let file = file.map(|(key, value)| (format!("{prefix}{key}"), value.into())).into();
+            let clients = WorkerSettings::read(&file, &[]).unwrap().clients;
+            let keeps_login = |key: &str| {
+                let config = Config::from([(format!("producer.override.{key}"), "other".into())]);
+                clients
+                    .layered(ClientKind::Producer, "a", &config, &[])
+                    .unwrap()
+                    .1
+                    .contains_key("sasl.jaas.config")
+            };
+            assert!(keeps_login("client.id"));
+            assert_eq!(LOGIN_SERVERS.map(keeps_login), [false; 2]);
+        }
     }
 }

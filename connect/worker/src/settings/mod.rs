@@ -5,7 +5,7 @@ mod keys;
 mod listeners;
 mod providers;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use client::admin::NewTopic;
@@ -46,10 +46,11 @@ pub struct WorkerSettings {
 
 impl WorkerSettings {
     /// Reads the settings and the files that they name, and logs the keys that have no effect. Nothing listens or connects yet.
+    /// `own_files` are those of the command line, which no connector may use.
     ///
     /// # Errors
     /// The keys that are unknown or invalid.
-    pub fn read(written: &Config) -> Result<Self, Problems> {
+    pub fn read(written: &Config, own_files: &[&PathBuf]) -> Result<Self, Problems> {
         let providers = Providers::new(written)?;
         let all = providers.resolve(written)?.0;
         let mut own = all.clone();
@@ -82,8 +83,9 @@ impl WorkerSettings {
             own.insert(role.key().to_owned(), settings.get(role.key())?);
         }
         Conversion::new(&Config::new(), &own)?;
-        let (clients, directories) =
-            (ClientSettings::read(&settings, of_client, &member)?, directories(&settings)?);
+        let clients = ClientSettings::read(&settings, of_client, &member)?;
+        let withheld = own_files.iter().filter_map(|file| file.canonicalize().ok()).collect();
+        let directories = Directories { roots: directories(&settings)?, withheld };
         let topic = |prefix: &str| {
             let mut keys = settings.family(prefix);
             keys.remove("topic");
@@ -145,18 +147,20 @@ pub(crate) fn topic_template(prefix: &str, mut keys: Config) -> Result<NewTopic,
     })
 }
 
-fn directories(settings: &Settings) -> Result<Directories, Problems> {
+fn directories(settings: &Settings) -> Result<Vec<PathBuf>, Problems> {
     const KEY: &str = "milena.files.directories";
     let Some(list) = settings.text(KEY) else {
         // Services and containers start in the root directory.
-        return Ok(Directories(
-            Path::new(".").canonicalize().into_iter().filter(|here| here.parent().is_some()).collect(),
-        ));
+        return Ok(Path::new(".")
+            .canonicalize()
+            .into_iter()
+            .filter(|here| here.parent().is_some())
+            .collect());
     };
     let canonical =
         |path: String| Path::new(&path).canonicalize().map_err(|error| format!("{path}: {error}"));
     let paths = Vec::from_setting(list).and_then(|paths| paths.into_iter().map(canonical).collect());
-    paths.map(Directories).map_err(|reason| Problems::of(KEY, reason))
+    paths.map_err(|reason| Problems::of(KEY, reason))
 }
 
 #[cfg(test)]
@@ -164,7 +168,7 @@ mod tests {
     use super::*;
 
     fn read(lines: &[(&str, &str)]) -> Result<WorkerSettings, String> {
-        WorkerSettings::read(&lines.iter().map(|&(key, value)| (key.into(), value.into())).collect())
+        WorkerSettings::read(&lines.iter().map(|&(key, value)| (key.into(), value.into())).collect(), &[])
             .map_err(|found| found.to_string())
     }
 

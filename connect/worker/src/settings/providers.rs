@@ -13,7 +13,11 @@ const REFERENCES_MAX: usize = 256;
 const MESSAGE_BYTES_MAX: usize = 8192;
 
 /// The settings `config.providers*` of a worker.
-pub(crate) struct Providers(Properties);
+pub(crate) struct Providers {
+    settings: Properties,
+    /// Where connectors may read files through a provider without `allowed.paths`. `None` for the worker's own settings.
+    directories: Option<Directories>,
+}
 
 /// What the references of a connector have resolved to.
 #[derive(Clone, Default)]
@@ -23,21 +27,14 @@ impl Providers {
     pub(super) fn new(worker: &Config) -> Result<Self, Problems> {
         let mut own = Properties::default();
         worker.iter().filter(|(key, _)| key.starts_with(KEY)).for_each(|(key, value)| own.set(key, value));
-        let providers = Self(own);
+        let providers = Self { settings: own, directories: None };
         providers.value("").map_err(|reason| Problems::of(KEY, reason))?;
         Ok(providers)
     }
 
     /// The providers for connectors: one without `allowed.paths` reads only in these directories.
-    pub(super) fn confined_to(mut self, directories: &Directories) -> Self {
-        // The final comma keeps an empty list from allowing everything.
-        let paths = Vec::from_iter(directories.0.iter().map(|path| path.to_string_lossy())).join(",") + ",";
-        for key in Vec::from_iter(self.names().map(|name| format!("{KEY}.{name}.param.allowed.paths"))) {
-            if self.0.get(&key).is_none_or(|given| given.trim().is_empty()) {
-                self.0.set(key, &paths);
-            }
-        }
-        self
+    pub(super) fn confined_to(self, directories: &Directories) -> Self {
+        Self { directories: Some(directories.clone()), ..self }
     }
 
     /// Replaces the references to these providers. Others, such as `${topic}`, stay. The call blocks.
@@ -62,6 +59,8 @@ impl Providers {
                         format!("the settings have more than {REFERENCES_MAX} references"),
                     ));
                 }
+                self.check_file(&reference[2..reference.len() - 1])
+                    .map_err(|reason| Problems::of(key, reason))?;
                 let value = self.value(reference).map_err(|reason| Problems::of(key, reason))?;
                 if value == reference {
                     return Err(Problems::of(
@@ -78,11 +77,26 @@ impl Providers {
     }
 
     fn names(&self) -> impl Iterator<Item = &str> {
-        self.0.get(KEY).unwrap_or_default().split(',').map(str::trim).filter(|name| !name.is_empty())
+        self.settings.get(KEY).unwrap_or_default().split(',').map(str::trim).filter(|name| !name.is_empty())
+    }
+
+    /// Applies the rules for the files of connectors to `PROVIDER:FILE:KEY` and `PROVIDER:DIRECTORY:FILE`.
+    fn check_file(&self, reference: &str) -> Result<(), String> {
+        let (name, place) = reference.split_once(':').unwrap_or_default();
+        let setting = |key| self.settings.get(&format!("{KEY}.{name}.{key}")).unwrap_or_default().trim();
+        let is_confined =
+            setting("param.allowed.paths").is_empty() && !setting("class").ends_with("EnvVarConfigProvider");
+        let Some(directories) = self.directories.as_ref().filter(|_| is_confined) else { return Ok(()) };
+        let (path, last) = place.split_once(':').unwrap_or_default();
+        let mut file = std::path::absolute(path).map_err(|_| "the reference needs a path")?;
+        if setting("class").ends_with("DirectoryConfigProvider") {
+            file.push(last);
+        }
+        directories.resolve(&file.to_string_lossy()).map(drop).map_err(String::from)
     }
 
     fn value(&self, reference: &str) -> Result<String, String> {
-        let mut properties = self.0.clone();
+        let mut properties = self.settings.clone();
         properties.set("reference", reference);
         config_providers::resolve(&mut properties, &std::env::vars_os().collect())
             .map_err(|error| error.to_string())?;

@@ -34,6 +34,21 @@ pub(crate) struct Log<T> {
 impl<T: Table> Log<T> {
     /// Creates the topic if it is missing, and reads it to its end. A task in `readers` goes on reading.
     pub(crate) async fn open(admin: &Admin, topic: &NewTopic, readers: &mut Readers) -> Result<Self, Fault> {
+        let log = Self::follow(admin, topic, readers).await?;
+        tokio::select! {
+            biased;
+            ended = readers.join_next() => Err(ended.and_then(Result::ok).unwrap_or_else(|| Fault::temporary("a reader has panicked"))),
+            synced = log.sync() => synced,
+        }?;
+        Ok(log)
+    }
+
+    /// As [`Self::open`], but the table is complete only after [`Self::sync`].
+    pub(crate) async fn follow(
+        admin: &Admin,
+        topic: &NewTopic,
+        readers: &mut Readers,
+    ) -> Result<Self, Fault> {
         prepare(admin, topic).await?;
         let metadata = admin.client().topic(&topic.name, AutoCreate::Forbidden).await?;
         let partitions = Vec::from_iter(
@@ -59,11 +74,6 @@ impl<T: Table> Log<T> {
             Reader { topic: topic.name.clone(), identity, admin: admin.clone(), consumer, table, applied }
                 .run(),
         );
-        tokio::select! {
-            biased;
-            ended = readers.join_next() => Err(ended.and_then(Result::ok).unwrap_or_else(|| Fault::temporary("a reader has panicked"))),
-            synced = log.sync() => synced,
-        }?;
         Ok(log)
     }
 

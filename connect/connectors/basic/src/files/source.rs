@@ -22,7 +22,7 @@ pub(crate) static CLASS: Class = Class {
         keys: &[
             Key::string(
                 "file",
-                "The file. The task waits until it exists, and fails if it shrinks or is replaced.",
+                "The file. The task waits until it exists, and fails if it shrinks, or is removed or replaced while the task runs.",
             )
             .required(),
             Key::string("topic", "The topic for the lines.").required(),
@@ -143,6 +143,15 @@ impl Reader {
         let name = &self.source.name;
         let failed = |error| unusable(name, error);
         let mut file = match File::open(path_of(&self.directories, name)?) {
+            // After a temporary fault, a new reader would take the next file with this name for the old one.
+            Err(error)
+                if error.kind() == ErrorKind::NotFound && self.inode.is_some() && self.position > 0 =>
+            {
+                return Err(Fault::lasting(
+                    format!("{name} was removed after {} bytes had been read", self.position),
+                    "to read a new file, stop the connector, delete its offsets, and resume it",
+                ));
+            }
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 return Err(Fault::temporary(format!("{name} does not exist")));
             }
@@ -183,10 +192,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_complete_lines_are_read_and_a_cut_file_fails() {
+    fn only_complete_lines_are_read_and_a_cut_or_rotated_file_fails() {
         let scratch = tempfile::tempdir().unwrap();
         let source = FileSource { name: "in".into(), topic: "lines".into(), lines_max: 2 };
-        let directories = Directories(vec![scratch.path().canonicalize().unwrap()]);
+        let directories =
+            Directories { roots: vec![scratch.path().canonicalize().unwrap()], withheld: Vec::new() };
         let mut reader = Reader { source, directories, position: 0, inode: None };
         assert!(reader.next_lines().unwrap_err().is_temporary());
         std::fs::write(scratch.path().join("in"), "ä\r\n\nthird\nunfinished").unwrap();
@@ -195,5 +205,7 @@ mod tests {
         assert_eq!((reader.next_lines().unwrap().len(), reader.position), (0, 11));
         std::fs::write(scratch.path().join("in"), "new\n").unwrap();
         assert!(reader.next_lines().unwrap_err().cause.contains("was cut"));
+        std::fs::rename(scratch.path().join("in"), scratch.path().join("old")).unwrap();
+        assert!(!reader.next_lines().unwrap_err().is_temporary());
     }
 }

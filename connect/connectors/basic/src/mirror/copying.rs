@@ -1,11 +1,12 @@
 //! The task that reads partitions of the other cluster.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
 use bytes::Bytes;
 use client::consumer::{Consumer, OffsetReset, PartitionRecords};
-use client::{NetworkClient, Offset, TopicPartition};
+use client::{NetworkClient, Offset, TopicPartition, Uuid};
 use connect_model::{Data, Header, Map, Record, Schema, Text, Type, Value};
 use connector::{Batch, Fault, Outlet, Source, Step, TaskContext};
 use tokio::time::timeout;
@@ -17,7 +18,10 @@ use super::{ASSIGNED, Mirror};
 const BATCH_BYTES: usize = 4 << 20;
 
 pub(super) struct Copier {
+    client: NetworkClient,
     consumer: Consumer,
+    /// The id that the topic of each partition had when this task first read it. Java's offsets have no member for it.
+    topic_ids: BTreeMap<TopicPartition, Uuid>,
     naming: Naming,
     schema: Schema,
 }
@@ -33,9 +37,14 @@ impl Copier {
         let partitions = partitions
             .ok_or_else(|| Fault::lasting(format!("{ASSIGNED} is invalid"), "restart the connector"))?;
         let (client, config) = mirror.consumer.clone();
-        let consumer = Consumer::new(&NetworkClient::new(client), config);
-        let copier =
-            Self { consumer, naming: mirror.naming.clone(), schema: Schema::from(Type::Bytes).optional() };
+        let client = NetworkClient::new(client);
+        let copier = Self {
+            consumer: Consumer::new(&client, config),
+            client,
+            topic_ids: BTreeMap::new(),
+            naming: mirror.naming.clone(),
+            schema: Schema::from(Type::Bytes).optional(),
+        };
         let mut positions = Vec::new();
         let mut new = Vec::new();
         for partition in &partitions {
@@ -61,7 +70,7 @@ impl Copier {
     }
 
     /// Returns about the memory of the added records.
-    fn add(&self, polled: &PartitionRecords, batch: &mut Batch) -> Result<usize, Fault> {
+    fn add(&mut self, polled: &PartitionRecords, batch: &mut Batch) -> Result<usize, Fault> {
         let (topic, mut size_bytes) = (Text::from(self.naming.copy_of(&polled.partition.topic)), 0);
         let mut data = |bytes: Option<&[u8]>| {
             size_bytes += size_of::<Record>() / 2 + bytes.map_or(0, <[u8]>::len);
@@ -83,13 +92,23 @@ impl Copier {
             });
             ControlFlow::<()>::Continue(())
         })?;
-        self.note(&polled.partition, polled.next_position, batch);
+        self.note(&polled.partition, polled.next_position, batch)?;
         Ok(size_bytes)
     }
 
     /// Java's connector stores the last offset that was read.
-    fn note(&self, partition: &TopicPartition, next: Offset, batch: &mut Batch) {
+    fn note(&mut self, partition: &TopicPartition, next: Offset, batch: &mut Batch) -> Result<(), Fault> {
+        // The consumer keeps its position in a new topic with the same name, and so skips the first records. Old brokers have no ids.
+        if let Some(topic) = self.client.known_topic(&partition.topic).filter(|topic| topic.id != Uuid::ZERO)
+            && *self.topic_ids.entry(partition.clone()).or_insert(topic.id) != topic.id
+        {
+            return Err(Fault::lasting(
+                format!("{} was deleted and created again", partition.topic),
+                "stop the connector, delete its offsets for this topic, and resume it",
+            ));
+        }
         batch.offsets.set(self.key_of(partition), Some(Map::from_iter([("offset", next.0 - 1)])));
+        Ok(())
     }
 }
 
@@ -104,7 +123,7 @@ impl Source for Copier {
                     polled = self.consumer.poll() => Some(polled?),
                     // A partition can end with markers of transactions. Their deletion must not look like lost records.
                     ends = self.consumer.reached_ends(|partition, end| end.0 > 0 && noted.get(partition) < Some(&end)) => {
-                        ends.iter().for_each(|(partition, end)| self.note(partition, *end, &mut batch));
+                        ends.iter().try_for_each(|(partition, end)| self.note(partition, *end, &mut batch))?;
                         noted.extend(ends);
                         None
                     }

@@ -93,7 +93,7 @@ impl Mirror {
 impl Connector for Mirror {
     fn plan<'a>(&'a self, context: &'a Context) -> Step<'a, Plan> {
         Box::pin(async {
-            let partitions = topics::prepare(self, self.target.as_ref().unwrap_or(&context.cluster)).await?;
+            let partitions = topics::prepare(self, context).await?;
             let tasks = partitions.len().min(context.tasks_max as usize);
             let share = |task: usize| {
                 let own = Vec::from_iter(partitions.iter().skip(task).step_by(tasks).map(String::as_str));

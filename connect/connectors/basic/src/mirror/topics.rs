@@ -2,22 +2,29 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use client::NetworkClient;
 use client::admin::{
-    Admin, ConfigChange, ConfigOperation, ConfigResource, ConfigSource, Effect, FencedBrokers, NewTopic,
-    ResourceType,
+    Admin, ConfigChange, ConfigOperation, ConfigResource, ConfigSource, Effect, NewTopic, ResourceType,
 };
-use client::{ClientConfig, NetworkClient};
 use connect_model::settings::Config;
-use connector::Fault;
-use connector::clients::create_missing;
+use connector::clients::{cluster_id, create_missing};
+use connector::{Context, Fault};
 
 use super::Mirror;
 
 /// Returns the partitions to copy, as `TOPIC-PARTITION`.
-pub(super) async fn prepare(mirror: &Mirror, target: &ClientConfig) -> Result<Vec<String>, Fault> {
-    let [source, target] =
-        [&mirror.source, target].map(|config| Admin::new(NetworkClient::new(config.clone())));
-    let is_same_cluster = cluster_id(&source).await? == cluster_id(&target).await?;
+pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<String>, Fault> {
+    let [source, target, destination] =
+        [&mirror.source, mirror.target.as_ref().unwrap_or(&context.cluster), &context.destination]
+            .map(|config| Admin::new(NetworkClient::new(config.clone())));
+    let target_id = cluster_id(&target).await?;
+    if cluster_id(&destination).await? != target_id {
+        return Err(Fault::lasting(
+            "the records would not go to the target cluster",
+            "name the same cluster in target.cluster.* and producer.override.*",
+        ));
+    }
+    let is_same_cluster = cluster_id(&source).await? == target_id;
     if is_same_cluster && mirror.naming.keeps_names {
         return Err(Fault::lasting(
             "each topic would be copied into itself",
@@ -34,10 +41,13 @@ pub(super) async fn prepare(mirror: &Mirror, target: &ClientConfig) -> Result<Ve
     );
     let mut partitions = Vec::new();
     for topic in topics {
-        if copies.contains(&topic.name) || !mirror.naming.is_copied(&topic.name)? {
+        let (name, count) = (mirror.naming.copy_of(&topic.name), topic.partitions as i32);
+        if copies.contains(&topic.name)
+            || context.worker_topics.contains(&name)
+            || !mirror.naming.is_copied(&topic.name)?
+        {
             continue;
         }
-        let (name, count) = (mirror.naming.copy_of(&topic.name), topic.partitions as i32);
         partitions.extend((0..count).map(|index| format!("{}-{index}", topic.name)));
         let Some(present) = existing.get(&name) else {
             let configs = own_configs(mirror, &source, &topic.name).await?.into_iter().collect();
@@ -64,10 +74,6 @@ pub(super) async fn prepare(mirror: &Mirror, target: &ClientConfig) -> Result<Ve
         }
     }
     Ok(partitions)
-}
-
-async fn cluster_id(admin: &Admin) -> Result<String, Fault> {
-    Ok(admin.describe_cluster(FencedBrokers::Excluded).await?.cluster_id)
 }
 
 /// The settings that a topic does not inherit, without the excluded ones.

@@ -1,20 +1,19 @@
 //! The calls of a sink, and what follows from them: retries, dead letters, seeks and commits.
 
+mod intake;
 mod progress;
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 use std::time::Duration;
 
-use bytes::Bytes;
 use client::TopicPartition;
-use client::consumer::{Consumer, OffsetAndMetadata, PartitionRecords};
-use connector::{Fault, Feedback, Flush, Origin, Positions, Sink, SinkRecord};
+use client::consumer::{Consumer, OffsetAndMetadata};
+use connector::{Fault, Feedback, Flush, Positions, Sink};
 use tokio::time::Instant;
 
 use super::dead_letters::DeadLetters;
 use super::running::{Attempts, Running};
-use crate::conversion::{BadRecord, Conversion, Unconverted};
+use crate::conversion::{BadRecord, Conversion};
 use crate::handle::{Counter, Wish};
 use progress::Progress;
 
@@ -25,6 +24,8 @@ pub(super) struct Delivery<'a> {
     conversion: Conversion,
     dead_letters: DeadLetters<'a>,
     progress: Progress,
+    /// While the registry is down: when the first unconverted record is tried again, and its attempts so far.
+    registry_retry: Option<(Instant, Attempts)>,
     put: Schedule,
     flush: Schedule,
 }
@@ -45,11 +46,23 @@ impl<'a> Delivery<'a> {
     ) -> Self {
         let [put, flush] = [Duration::ZERO, task.worker.settings.flush_interval]
             .map(|delay| Schedule { at: Instant::now() + delay, failures: 0 });
-        Self { task, consumer, sink, conversion, dead_letters, progress: Progress::default(), put, flush }
+        Self {
+            task,
+            consumer,
+            sink,
+            conversion,
+            dead_letters,
+            progress: Progress::default(),
+            registry_retry: None,
+            put,
+            flush,
+        }
     }
 
     pub(super) fn is_retrying(&self) -> bool {
-        self.flush.failures > 0 || self.put.failures > 0 && !self.progress.pending.is_empty()
+        self.flush.failures > 0
+            || self.next_conversion().is_some()
+            || self.put.failures > 0 && !self.progress.pending.is_empty()
     }
 
     pub(super) fn takes_records(&self) -> bool {
@@ -61,37 +74,18 @@ impl<'a> Delivery<'a> {
     }
 
     pub(super) fn next_work(&self, wish: Wish) -> Instant {
-        if wish == Wish::Run && !self.progress.pending.is_empty() {
-            self.put.at.min(self.flush.at)
-        } else {
-            self.flush.at
-        }
-    }
-
-    /// Converts and transforms the records of a poll.
-    pub(super) async fn accept(&mut self, polled: &PartitionRecords) -> Result<(), Fault> {
-        self.task.worker.track(&self.task.handle.job, &polled.partition.topic).await?;
-        let origins = origins(polled)?;
-        self.task.handle.add(Counter::Read, origins.len());
-        self.progress.read.insert(polled.partition.clone(), polled.next_position);
-        for origin in origins {
-            match self.convert(&origin).await {
-                Ok(record) => self
-                    .progress
-                    .pending
-                    .extend(record.map(|record| SinkRecord { record, origin: origin.into() })),
-                Err(fault) => {
-                    self.progress.fail_at(&origin, fault);
-                    break;
-                }
-            }
-            tokio::task::coop::consume_budget().await;
-        }
-        Ok(())
+        let put = (!self.progress.pending.is_empty()).then_some(self.put.at);
+        put.into_iter()
+            .chain(self.next_conversion())
+            .filter(|_| wish == Wish::Run)
+            .fold(self.flush.at, Instant::min)
     }
 
     /// Makes the calls that are due.
     pub(super) async fn work(&mut self, wish: Wish) -> Result<(), Fault> {
+        if wish == Wish::Run && self.next_conversion().is_some_and(|at| at <= Instant::now()) {
+            self.convert().await;
+        }
         let offered = self.progress.pending.len();
         if wish == Wish::Run && offered > 0 && self.put.at <= Instant::now() {
             let mut feedback = Feedback::default();
@@ -137,22 +131,6 @@ impl<'a> Delivery<'a> {
     pub(super) async fn finish(mut self) -> Result<(), Fault> {
         self.give_up(&self.consumer.assignment()).await?;
         self.progress.failure.map_or(Ok(()), Err)
-    }
-
-    /// `None` for a record that is filtered out or skipped.
-    async fn convert(&mut self, origin: &Origin) -> Result<Option<connect_model::Record>, Fault> {
-        let mut attempts = Attempts::default();
-        let bad = loop {
-            match self.conversion.read(origin).await {
-                Ok(mut record) => match self.conversion.transform(&mut record) {
-                    Ok(is_kept) => return Ok(is_kept.then_some(record)),
-                    Err(bad) => break bad,
-                },
-                Err(Unconverted::Bad(bad)) => break bad,
-                Err(Unconverted::Registry(fault)) => self.task.await_registry(fault, &mut attempts).await?,
-            }
-        };
-        self.dead_letters.report(origin, &bad).await.map(|()| None)
     }
 
     async fn heed(&mut self, feedback: Feedback) -> Result<(), Fault> {
@@ -217,20 +195,4 @@ impl Schedule {
         }
         Ok(())
     }
-}
-
-fn origins(polled: &PartitionRecords) -> Result<Vec<Origin>, Fault> {
-    let (mut origins, copy) = (Vec::new(), Bytes::copy_from_slice);
-    let _ = polled.for_each(|view| {
-        origins.push(Origin {
-            partition: polled.partition.clone(),
-            offset: view.offset,
-            timestamp_ms: Some(view.timestamp).filter(|ms| *ms >= 0),
-            key: view.key.map(copy),
-            value: view.value.map(copy),
-            headers: view.headers.iter().map(|header| (copy(header.key), header.value.map(copy))).collect(),
-        });
-        ControlFlow::<()>::Continue(())
-    })?;
-    Ok(origins)
 }

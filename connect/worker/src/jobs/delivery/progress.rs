@@ -9,6 +9,8 @@ use connector::{Fault, Origin, Positions, SinkRecord};
 pub(super) struct Progress {
     /// The records that the sink has not taken yet.
     pub(super) pending: VecDeque<SinkRecord>,
+    /// The records that follow those, and are not converted yet.
+    pub(super) unconverted: VecDeque<Origin>,
     /// Behind the records that were read.
     pub(super) read: Positions,
     pub(super) committed: Positions,
@@ -22,7 +24,8 @@ impl Progress {
     pub(super) fn positions(&self) -> Positions {
         let mut positions = self.read.clone();
         let pending = self.pending.iter().map(|record| (&record.origin.partition, &record.origin.offset));
-        for (partition, limit) in pending.chain(&self.barriers) {
+        let unconverted = self.unconverted.iter().map(|origin| (&origin.partition, &origin.offset));
+        for (partition, limit) in pending.chain(unconverted).chain(&self.barriers) {
             positions.entry(partition.clone()).and_modify(|position| *position = *limit.min(position));
         }
         positions
@@ -52,6 +55,7 @@ impl Progress {
 
     pub(super) fn remove(&mut self, partition: &TopicPartition) {
         self.pending.retain(|record| record.origin.partition != *partition);
+        self.unconverted.retain(|origin| origin.partition != *partition);
         self.read.remove(partition);
         self.committed.remove(partition);
     }
@@ -84,7 +88,10 @@ mod tests {
         assert_eq!(progress.to_commit(&at(9)), at(7));
         progress.seek(partition.clone(), Offset(2));
         assert_eq!(progress.to_commit(&at(9)), at(2));
+        progress.unconverted.push_back(origin(1));
+        assert_eq!(progress.to_commit(&at(9)), at(1));
         progress.remove(&partition);
+        assert!(progress.unconverted.is_empty());
         assert!(progress.to_commit(&at(9)).is_empty());
     }
 }
