@@ -6,6 +6,7 @@ use commands::workers::{CLASS, Config, Definition, Secrets, has_placeholder};
 use maud::{Markup, html};
 use terminal::failure::Failure;
 use terminal::output::{Format, Report, Value, View};
+use types::ColdCollect;
 
 use super::text;
 use crate::changes::connectors::{CREATE, SET, SET_OFFSETS, command, identity};
@@ -169,6 +170,6 @@ fn json_of(config: &Config) -> String {
     if config.is_empty() {
         String::new()
     } else {
-        format!("{:#}", serde_json::Value::Object(members.collect()))
+        format!("{:#}", serde_json::Value::Object(members.cold_collect()))
     }
 }
