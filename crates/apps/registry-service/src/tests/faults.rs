@@ -109,9 +109,16 @@ async fn a_truncated_topic_stops_the_writes() {
 #[tokio::test]
 async fn a_position_outside_of_the_topic_stops_the_writes() {
     let broker = broker();
-    let node = Node::start(broker.bootstrap());
+    create_topic(broker.client("test"), 1, "compact,delete").await;
+    let node = Node::with(broker.bootstrap(), |setup| setup.settings.skips_validation = true);
     node.play(r#"POST /subjects/a/versions {"schema":`"int"`} => {"id":1}"#).await;
-    let _rule = broker.on(Api::Fetch).always().answer_with(ErrorCode::OffsetOutOfRange);
+    // The start of the topic passes the reader while it cannot fetch.
+    let rule = broker.on(Api::Fetch).always().answer_with(ErrorCode::NotLeaderOrFollower);
+    rule.struck().await;
+    intrude_schema(broker.bootstrap(), "c", 2, "string").await;
+    let all = BTreeMap::from([(TopicPartition::new("_schemas", PartitionIndex(0)), None)]);
+    Admin::new(broker.client("test")).delete_records(&all).await.unwrap();
+    rule.lift();
     node.until("GET /milena/status", r#"{…"fault":"_schemas was truncated…}"#).await;
     node.play(FROZEN).await;
 }
