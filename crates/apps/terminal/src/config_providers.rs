@@ -124,9 +124,11 @@ impl Provider {
             return Ok(value.map(|value| value.to_string_lossy().into_owned()));
         }
         let path = Path::new(path);
-        if !self.may_read(path) {
-            return Err(invalid(key, place, format!("a path within {PROVIDERS}.….param.allowed.paths")));
-        }
+        let check = |path: &Path| match self.may_read(path) {
+            true => Ok(()),
+            false => Err(invalid(key, place, format!("a path within {PROVIDERS}.….param.allowed.paths"))),
+        };
+        check(path)?;
         let read = |path: PathBuf| {
             std::fs::read(&path).map_err(|source| SettingsError::Read { path: path.clone(), source })
         };
@@ -138,6 +140,7 @@ impl Provider {
             }
             // The name of a file, not a path that leads somewhere else.
             _ if Path::new(name).components().count() == 1 && path.join(name).is_file() => {
+                check(&path.join(name))?;
                 Some(String::from_utf8_lossy(&read(path.join(name))?).into_owned())
             }
             _ => None,
@@ -210,6 +213,11 @@ mod tests {
             resolved(&[allowed, ("k", &format!("${{file:{}:password}}", link.display()))]).ok()
         };
         assert_eq!([by_link(&inner), by_link(directory.path())], [None, Some("a:b".to_owned())]);
+        let in_directory = |allowed: &Path| {
+            let allowed = ("config.providers.dir.param.allowed.paths", &*allowed.to_string_lossy());
+            resolved(&[allowed, ("k", &format!("${{dir:{}:link}}", inner.display()))]).is_ok()
+        };
+        assert_eq!([in_directory(&inner), in_directory(directory.path())], [false, true]);
         let allowed = ("config.providers.env.param.allowlist.pattern", "L.*");
         assert_eq!(
             resolved(&[allowed, ("k", "${env:LION}${env:SECRET}")]).expect("resolved"),
