@@ -104,7 +104,7 @@ pub(crate) async fn run(
         drop(Blocking::Threads.spawn(move || ephemeral::remove_left(&directory)));
     }
     let names = io::spawn(node::warn_of_unknown_names(node.listeners().to_vec()));
-    let pages = io::spawn(release_pages_of_start(!announcement.services.is_empty()));
+    drop(Blocking::Threads.spawn(io::release_program_pages));
     let failure = tokio::select! {
         biased;
         () = signals.stop() => None,
@@ -119,7 +119,6 @@ pub(crate) async fn run(
     }
     tracing::info!("stopping; another signal, a second from now or later, ends the node at once");
     names.abort();
-    pages.abort();
     // The services need the node for their last requests.
     let stop = async {
         services.stop().await;
@@ -134,16 +133,6 @@ pub(crate) async fn run(
         }
         () = signals.stop_at_once() => Err(NodeError::EndedAtOnce),
     }
-}
-
-/// Unmaps the code that only the start has run.
-async fn release_pages_of_start(has_services: bool) {
-    /// The registry creates its topic and elects its leader after the node is ready. By default, a new group waits for 3 s.
-    const START_OF_SERVICES: Duration = Duration::from_secs(5);
-    if has_services {
-        tokio::time::sleep(START_OF_SERVICES).await;
-    }
-    drop(Blocking::Threads.spawn(io::release_program_pages));
 }
 
 /// The service manager in the environment. If its socket cannot be used, the node starts without it.

@@ -35,7 +35,7 @@ use io::{BoxFuture, TaskSet};
 use registry::leader::Identity;
 use tokio::sync::{oneshot, watch};
 
-use crate::leading::Leadership;
+use crate::leading::{Leadership, Role};
 use crate::service::Service;
 use crate::topic::{Loading, Topic};
 
@@ -57,6 +57,8 @@ pub struct Setup {
     pub host: String,
     /// The port on that host.
     pub port: u16,
+    /// Is called once, when the topic is read and the first election has ended. It must not block.
+    pub on_ready: fn(),
 }
 
 impl Setup {
@@ -75,6 +77,7 @@ impl Setup {
             http: web_api::Settings::default(),
             host: if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() },
             port: address.port(),
+            on_ready: || {},
         })
     }
 }
@@ -85,7 +88,7 @@ impl Setup {
 /// If the sockets cannot be served, or a task has panicked.
 #[io::boxed]
 pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), String> {
-    let Setup { settings, client, logins, sockets, http, host, port } = setup;
+    let Setup { settings, client, logins, sockets, http, host, port, on_ready } = setup;
     let identity = Identity {
         scheme: if http.tls.is_some() { "https" } else { "http" }.to_owned(),
         host,
@@ -102,6 +105,13 @@ pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), Str
     let mut tasks = TaskSet::new();
     tasks.spawn(topic::read(Topic::new(settings.clone(), client), published));
     tasks.spawn(leading);
+    let mut role = leadership.role.clone();
+    tasks.spawn(async move {
+        if role.wait_for(|role| !matches!(role, Role::Electing)).await.is_ok() {
+            on_ready();
+        }
+        std::future::pending().await
+    });
     let service = Arc::new(Service {
         settings,
         logins,

@@ -29,7 +29,9 @@ fn prepare(file: &Properties, client: &[(String, String)]) -> Result<Start, Stri
     Ok(Box::new(|Serving { sockets, http, client, logins, host, port, stop, .. }| {
         Box::pin(async move {
             let client = client_config(&client)?;
-            registry_service::serve(Setup { settings, client, logins, sockets, http, host, port }, stop).await
+            let on_ready = || drop(io::Blocking::Threads.spawn(io::release_program_pages));
+            let setup = Setup { settings, client, logins, sockets, http, host, port, on_ready };
+            registry_service::serve(setup, stop).await
         })
     }))
 }
