@@ -69,8 +69,8 @@ impl Follower {
     /// Marks all earlier records as applied, and waits for the next ones. The future can be dropped at any time.
     ///
     /// # Errors
-    /// Those of [`Consumer::poll`]. After `NoOffset` and `LogTruncated`, the applied records no longer match the
-    /// log: the application needs an empty state and a new follower.
+    /// Those of [`Consumer::poll`]. After `NoOffset`, `LogTruncated` and the code OFFSET_OUT_OF_RANGE, the applied
+    /// records no longer match the log: the application needs an empty state and a new follower.
     #[io::boxed]
     pub async fn next(&mut self) -> Result<PartitionRecords, ClientError> {
         loop {

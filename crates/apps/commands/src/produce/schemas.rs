@@ -20,7 +20,7 @@ pub struct SchemaArguments {
     #[arg(long, group = "any_schema", value_name = "SCHEMA", num_args = 0..=1, require_equals = true, default_missing_value = "")]
     pub schema: Option<String>,
 
-    /// The same for keys, with the subject TOPIC-key.
+    /// Like --schema, for keys and the subject TOPIC-key.
     #[arg(long, group = "any_schema", value_name = "SCHEMA", num_args = 0..=1, require_equals = true, default_missing_value = "")]
     pub key_schema: Option<String>,
 
