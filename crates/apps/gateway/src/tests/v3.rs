@@ -15,6 +15,7 @@ const TOPICS: &str = r#"
     GET $V3/brokers/9/configs => 404
     POST $V3/topics < {"topic_name":"t","validate_only":true} => 200
     POST $V3/topics < {"topic_name":"t","validate_onyl":true} => 422
+    POST $V3/topics < {"topic_name":"$TOO_LONG"} => 400 {"error_code":400}
     GET $V3/topics/t => 404 {"error_code":40403}
     POST $V3/topics < {"topic_name":"t","replicas_assignments":{"0":[1]},"configs":[{"name":"retention.ms","value":-1}]}
         => 201 {"partitions_count":1,"replication_factor":1,"metadata":{"resource_name":"…/topic=t"}}
@@ -102,7 +103,7 @@ async fn every_route_answers() {
     // A move to a stopped broker stays in progress.
     cluster.stop_node(2).await.unwrap();
     let mut server = Server::beside(cluster.node(1).unwrap(), &PROMPT);
-    server.play(TOPICS).await;
+    server.play(&TOPICS.replace("$TOO_LONG", &"x".repeat(40_000))).await;
     for path in ["$V3/topics/t/configs", "$V3/brokers/1/configs", "$V3/broker-configs"] {
         server.play(&CONFIGS.replace("$CONFIGS", path)).await;
     }
