@@ -50,7 +50,7 @@ impl ClientTls {
         let name = match ServerName::try_from(host.to_owned()) {
             Ok(name) => name,
             // Nothing is compared with it; an address is not sent to the server.
-            Err(_) if current.settings.endpoint_identification == EndpointIdentification::Disabled => {
+            Err(_) if current.settings.endpoint_identification != EndpointIdentification::Https => {
                 ServerName::IpAddress(IpAddr::V4(Ipv4Addr::from([0; 4])))
             }
             Err(_) => {
@@ -76,8 +76,8 @@ fn host(address: &str) -> &str {
 }
 
 fn load(settings: &TlsSettings, clock: &Clock) -> Result<(Option<Arc<KeyManager>>, ClientConfig), TlsError> {
-    let material = Material::load(settings, true)?;
     let endpoint_identification = settings.endpoint_identification;
+    let material = Material::load(settings, endpoint_identification != EndpointIdentification::Unverified)?;
     let verifier = Arc::new(ServerVerifier { trust: material.trust, endpoint_identification });
     let time = Arc::new(WallClock(clock.clone()));
     let config = ClientConfig::builder_with_details(material.provider, time)

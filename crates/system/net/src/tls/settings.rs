@@ -57,6 +57,8 @@ pub enum EndpointIdentification {
     Https,
     /// Empty: any certificate that is trusted is taken.
     Disabled,
+    /// Any certificate is taken, trusted or not, as with PostgreSQL's `sslmode=require`. No key of Kafka gives this value.
+    Unverified,
 }
 
 impl Default for TlsSettings {

@@ -217,6 +217,9 @@ impl ServerCertVerifier for ServerVerifier {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        if self.endpoint_identification == EndpointIdentification::Unverified {
+            return Ok(ServerCertVerified::assertion());
+        }
         self.trust.check(end_entity, intermediates, Role::Server, now)?;
         let certificate = Certificate::read(end_entity).map_err(|_| CertificateError::BadEncoding)?;
         let is_checked = self.endpoint_identification == EndpointIdentification::Https;
