@@ -144,7 +144,7 @@ pub async fn run(lifecycle: Arc<BrokerLifecycle>) {
         let heartbeat = lifecycle.heartbeat();
         // After the session timeout the controller has fenced this broker anyway.
         match lifecycle.send(&heartbeat, lifecycle.session_timeout).await {
-            Ok(reply) if reply.is_fenced && !heartbeat.want_fence => {
+            Ok(reply) if is_unwanted_fence(&heartbeat, &reply) => {
                 tracing::warn!("the controller has fenced this broker");
             }
             Ok(_) => {}
@@ -152,6 +152,11 @@ pub async fn run(lifecycle: Arc<BrokerLifecycle>) {
             Err(error) => tracing::error!(code = "no-heartbeat", %error, "no heartbeat"),
         }
     }
+}
+
+/// The heartbeat decides, not the present state: the broker may have become ready while the reply was on its way.
+fn is_unwanted_fence(heartbeat: &BrokerHeartbeatRequest, reply: &BrokerHeartbeatResponse) -> bool {
+    reply.is_fenced && !heartbeat.want_fence
 }
 
 /// Transfers leaderships before the stop, if other replicas can lead (`controlled.shutdown.enable`).
@@ -241,4 +246,20 @@ impl BrokerLifecycle {
 
 pub(crate) fn error_of(code: i16) -> ErrorCode {
     ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fence_that_the_broker_asked_for_is_no_reason_to_warn() {
+        let warns = |want_fence, is_fenced| {
+            let heartbeat = BrokerHeartbeatRequest { want_fence, ..Default::default() };
+            is_unwanted_fence(&heartbeat, &BrokerHeartbeatResponse { is_fenced, ..Default::default() })
+        };
+        assert!(!warns(true, true));
+        assert!(!warns(false, false));
+        assert!(warns(false, true));
+    }
 }
