@@ -10,7 +10,7 @@ use super::session::{Session, parse_name};
 use crate::arguments::{AskArguments, ChangeArguments};
 use crate::completion;
 use crate::group::dead_letters::list::{DeadLettersArguments, list_letters};
-use crate::group::dead_letters::send_back::{SendBackArguments, send_letters};
+use crate::group::dead_letters::send_back::{RouteArguments, SendBackArguments, send_letters};
 use crate::group::dead_letters::{LetterArguments, LetterRange, Sink};
 use crate::workers::WorkerArguments;
 
@@ -64,13 +64,8 @@ pub struct SendArguments {
     #[arg(long)]
     pub all: bool,
 
-    /// Send the records to this topic [default: to their partitions, where all other groups read them again, too].
-    #[arg(long, value_name = "TOPIC", add = completion::topics())]
-    pub to: Option<String>,
-
-    /// Also send letters that were sent back before.
-    #[arg(long)]
-    pub again: bool,
+    #[command(flatten)]
+    pub route: RouteArguments,
 
     /// Also if the topic is compacted, or the connector has committed no offset there; and also copies of records that were
     /// compacted or not committed.
@@ -91,9 +86,9 @@ pub(super) async fn list(arguments: &ListArguments, session: Session<'_>) -> Res
 }
 
 pub(super) async fn send_back(arguments: &SendArguments, session: Session<'_>) -> Result<(), Failure> {
-    let SendArguments { which, all, to, again, force, change, .. } = arguments.clone();
+    let SendArguments { which, all, route, force, change, .. } = arguments.clone();
     let which = which.resolve(&session).await?;
-    send_letters(&SendBackArguments { which, all, to, again, force, change }, session.caller, &session.admin)
+    send_letters(&SendBackArguments { which, all, route, force, change }, session.caller, &session.admin)
         .await
 }
 

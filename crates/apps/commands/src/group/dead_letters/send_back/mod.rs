@@ -46,13 +46,8 @@ pub struct SendBackArguments {
     #[arg(long)]
     pub all: bool,
 
-    /// Send the records to this topic [default: to their partitions, where all other groups read them again, too].
-    #[arg(long, value_name = "TOPIC", add = completion::topics())]
-    pub to: Option<String>,
-
-    /// Also send letters that were sent back before.
-    #[arg(long)]
-    pub again: bool,
+    #[command(flatten)]
+    pub route: RouteArguments,
 
     /// Also if the topic is compacted, is not read by the group, or seems newer than the letter; and also copies of records that
     /// were compacted or not committed.
@@ -61,6 +56,18 @@ pub struct SendBackArguments {
 
     #[command(flatten)]
     pub change: ChangeArguments,
+}
+
+// The options that have the same help for groups and for connectors.
+#[derive(Args, Clone, Debug)]
+pub struct RouteArguments {
+    /// Send the records to this topic [default: to their partitions, where all other groups read them again, too].
+    #[arg(long, value_name = "TOPIC", add = completion::topics())]
+    pub to: Option<String>,
+
+    /// Also send letters that were sent back before.
+    #[arg(long)]
+    pub again: bool,
 }
 
 pub(crate) fn send_back(arguments: &SendBackArguments, caller: &Caller<'_>) -> Result<(), Failure> {
@@ -131,14 +138,15 @@ struct Sending<'a> {
 
 impl Sending<'_> {
     async fn run(&mut self) -> Result<(), Failure> {
-        if let Some(to) = &self.arguments.to {
+        if let Some(to) = &self.arguments.route.to {
             self.to = log::find_topic(self.admin, to).await?;
             if self.to.is_none() {
                 return Err(missing::topic(self.admin, to).await);
             }
         }
         let (repeated, chosen) = (self.resume().await?, self.letters.chosen.clone());
-        let mut left = if self.arguments.again { chosen.clone() } else { self.letters.named_or_waiting() };
+        let mut left =
+            if self.arguments.route.again { chosen.clone() } else { self.letters.named_or_waiting() };
         left.subtract(&repeated);
         self.letters.select(&left);
         while let Some(round) = self.next_round().await? {
@@ -197,7 +205,7 @@ impl Sending<'_> {
         let Some((origin, offset)) = letter.origin() else {
             return Ok(Some(Outcome::Left(Obstacle::Malformed)));
         };
-        let is_redirected = self.arguments.to.as_ref().is_some_and(|to| **to != *origin.topic);
+        let is_redirected = self.arguments.route.to.as_ref().is_some_and(|to| **to != *origin.topic);
         let rules = Rules { is_forced: self.arguments.force, is_redirected };
         let (source, found) = self.originals.find(&origin, offset).await?;
         let (outcome, record) = match rules.decide(letter, source, found) {

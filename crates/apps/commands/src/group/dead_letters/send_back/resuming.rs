@@ -50,7 +50,7 @@ impl Sending<'_> {
     /// had `--again`, too.
     pub(super) fn earlier_outcome(&self, letter: &Letter) -> Option<Outcome> {
         let journal = &self.letters.receipts.journal;
-        if self.arguments.again && journal.unfinished.overlap(letter.name()).is_none() {
+        if self.arguments.route.again && journal.unfinished.overlap(letter.name()).is_none() {
             None
         } else if journal.is_open(letter.name()) {
             Some(Outcome::Left(Obstacle::Unconfirmed))
@@ -110,7 +110,7 @@ impl Sending<'_> {
                 return Ok(None);
             }
         }
-        let goes_there = |entry: &Entry| match &self.arguments.to {
+        let goes_there = |entry: &Entry| match &self.arguments.route.to {
             Some(to) => *to == batch.topic,
             None => entry.origin == batch.destination(),
         };
