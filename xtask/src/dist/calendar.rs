@@ -1,10 +1,6 @@
 //! The formats of times in packages, in UTC.
 
-use types::calendar::DateTime;
-
-const WEEKDAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
-const MONTHS: [&str; 12] =
-    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+use types::calendar::{DateTime, MONTHS, WEEKDAYS, weekday};
 
 /// Seconds since 1970 in the format of the image specification.
 pub fn rfc3339(epoch: u64) -> String {
@@ -14,8 +10,8 @@ pub fn rfc3339(epoch: u64) -> String {
 /// Seconds since 1970 in the format of a Debian changelog.
 pub fn rfc5322(epoch: u64) -> String {
     let DateTime { date, hour, minute, second } = DateTime::of_seconds(epoch.cast_signed());
-    let weekday = WEEKDAYS[date.days_since_1970().rem_euclid(7) as usize];
-    let month = MONTHS[date.month as usize - 1];
+    let weekday = &WEEKDAYS[weekday(date.days_since_1970()) as usize][..3];
+    let month = &MONTHS[date.month as usize - 1][..3];
     format!("{weekday}, {:02} {month} {:04} {hour:02}:{minute:02}:{second:02} +0000", date.day, date.year)
 }
 

@@ -1,20 +1,20 @@
-//! Java's conventions where settings or records show them: patterns, dates, numbers, and the order of hash maps.
+//! Java's conventions where settings or records show them: patterns, dates and numbers.
 
-mod calendar;
 mod date_format;
 mod pattern;
 
 use std::fmt::UpperExp;
 use std::str::FromStr;
 
-pub(crate) use calendar::DAY_MS;
 pub use date_format::DateFormat;
 pub use pattern::{Pattern, Rewrite};
 use smol_str::format_smolstr;
+pub(crate) use types::java_dates::calendar::DAY_MS;
 
 use crate::Text;
 
-/// `Float.toString` or `Double.toString` of Java 19 and newer.
+/// `Float.toString` or `Double.toString` of Java 19 and newer. It runs for each record, so unlike [`types::java_numbers`] it formats
+/// once, and allocates nothing for a text of up to 23 bytes.
 pub fn float_text<F: Copy + Into<f64> + UpperExp + zmij::Float>(number: F) -> Text {
     let wide: f64 = number.into();
     if wide.is_infinite() {
@@ -53,14 +53,4 @@ pub(crate) fn parse_float<F: FromStr>(text: &str) -> Option<F> {
 /// `String.trim`.
 pub(crate) fn trim(text: &str) -> &str {
     text.trim_matches(|letter| letter <= ' ')
-}
-
-/// `String.hashCode`.
-pub(crate) fn hash(text: &str) -> u32 {
-    text.encode_utf16().fold(0, |hash, unit| hash.wrapping_mul(31).wrapping_add(unit.into()))
-}
-
-/// The size of the table of a `HashMap` that was created with `capacity`, and has grown to `keys`.
-pub(crate) fn table_size(capacity: usize, keys: usize) -> usize {
-    capacity.max((keys * 4).div_ceil(3)).next_power_of_two()
 }

@@ -1,7 +1,7 @@
 //! What transforms of fields share: data as a struct or a map, and the removal of fields.
 
 use crate::error::{Outcome, fail};
-use crate::{Data, Field, Map, Nulls, Schema, Type, Value, java};
+use crate::{Data, Field, Map, Nulls, Schema, Type, Value};
 
 /// Data that has fields.
 pub(super) enum Shape<'a> {
@@ -44,7 +44,7 @@ pub(super) fn without_fields<T>(value: &Value) -> Outcome<T> {
 
 /// Changes a map. Kafka changes a copy, whose table has another size, and so another order.
 pub(super) fn edit(map: &mut Map, change: impl FnOnce(&mut Map) -> Outcome<()>) -> Outcome<()> {
-    let capacity = if map.is_empty() { 16 } else { java::table_size(0, map.len()) };
+    let capacity = if map.is_empty() { 16 } else { (map.len() * 4).div_ceil(3) };
     change(map)?;
     map.reorder(capacity);
     Ok(())

@@ -127,13 +127,8 @@ fn with_host_name(properties: Properties) -> Result<(NodeConfig, Vec<ConfigWarni
     let (mut config, warnings) = NodeConfig::from_properties(properties, "")?;
     let mut unnamed = config.advertised_listeners.iter_mut().filter(|it| it.host.is_empty()).peekable();
     if unnamed.peek().is_some() {
-        let name = io::qualified_host_name(&host_name());
+        let name = io::qualified_host_name(&io::host_name());
         unnamed.for_each(|endpoint| endpoint.host.clone_from(&name));
     }
     Ok((config, warnings))
-}
-
-pub(crate) fn host_name() -> String {
-    let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
-    if name.is_empty() { "localhost".to_owned() } else { name }
 }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use types::Uuid;
+use types::java_order::hash_of_id;
 
 use crate::java_order::{place_in_map, sort_as_grown_set};
 use crate::{ClientTraits, Subscription};
@@ -261,7 +262,7 @@ impl<C: Connection> Instances<C> {
         }
         sort_as_grown_set(&mut metrics);
         let text = format!("[{}]{interval_ms}", metrics.join(", "));
-        let subscription_id = (crc32c::crc32c(text.as_bytes()) ^ java_hash(id)).cast_signed();
+        let subscription_id = crc32c::crc32c(text.as_bytes()).cast_signed() ^ hash_of_id(id);
         Assigned { subscription_id, metrics: metrics.into(), interval_ms }
     }
 }
@@ -294,10 +295,4 @@ impl<C: Connection> Instance<C> {
         }
         Ok(())
     }
-}
-
-/// `Uuid.hashCode()`.
-fn java_hash(id: Uuid) -> u32 {
-    let words = id.as_bytes().chunks_exact(4);
-    words.fold(0, |hash, word| hash ^ u32::from_be_bytes(word.try_into().expect("a chunk has four bytes")))
 }

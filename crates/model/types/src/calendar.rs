@@ -8,6 +8,25 @@ use std::fmt;
 /// The seconds of a day. Unix time has no leap seconds.
 pub const DAY_SECONDS: i64 = 86_400;
 
+/// The English names of the months.
+pub const MONTHS: [&str; 12] = [
+    "January",
+    "February",
+    "March",
+    "April",
+    "May",
+    "June",
+    "July",
+    "August",
+    "September",
+    "October",
+    "November",
+    "December",
+];
+/// The English names of the days, in the order of [`weekday`].
+pub const WEEKDAYS: [&str; 7] =
+    ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
+
 const ERA_DAYS: i64 = 146_097;
 /// The days from 0000-03-01 to 1970-01-01.
 const DAYS_BEFORE_1970: i64 = 719_468;
@@ -94,6 +113,11 @@ impl fmt::Display for DateTime {
         let Self { date: Date { year, month, day }, hour, minute, second } = self;
         write!(f, "{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}")
     }
+}
+
+/// The day of the week that is `days` after 1970-01-01. 0 is Sunday.
+pub fn weekday(days: i64) -> i64 {
+    (days + 4).rem_euclid(7)
 }
 
 fn days_before_year(year_of_era: i64) -> i64 {

@@ -7,6 +7,12 @@ use std::time::Duration;
 /// How long a name server may take.
 const LIMIT: Duration = Duration::from_secs(1);
 
+/// The name that this machine has for itself, or `localhost` if it has none.
+pub fn host_name() -> String {
+    let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
+    if name.is_empty() { "localhost".to_owned() } else { name }
+}
+
 /// The fully qualified form of this machine's name: `kafka-0` is `kafka-0.kafka.svc.cluster.local` in a pod of Kubernetes. It is
 /// `name` itself if `/etc/hosts` and the name server know no longer form, or do not answer within a second.
 pub fn qualified_host_name(name: &str) -> String {

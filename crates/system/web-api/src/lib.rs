@@ -6,6 +6,7 @@
 //! | `settings` | the settings and limits, and their keys in a file |
 //! | `request`, `body`, `accept`, `parameters`, `routes` | what a handler reads |
 //! | `response`, `event`, `refusal` | what a handler answers |
+//! | `binding` | the sockets for a host name |
 //! | `listener` | accepts connections, makes room for new ones, renews certificates, and stops |
 //! | `connection`, `socket`, `activity` | one connection, and its time limits |
 //! | `exchange`, `outgoing` | one request on its way to the handler, and the response on its way back |
@@ -18,6 +19,7 @@
 
 mod accept;
 mod activity;
+mod binding;
 mod body;
 mod browsers;
 mod budget;
@@ -41,6 +43,7 @@ pub use net::tls::ServerTls;
 pub use web::access::{Credentials, LoginError};
 pub use web::site::TrustedProxy;
 
+pub use binding::bind_all;
 pub use body::Body;
 pub use event::Event;
 pub use exchange::Service;

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use types::java_order::{HashOrder, hash_of_text};
+
 use super::Value;
-use crate::java;
 
 /// Entries in the order in which they are written. A look-up takes linear time; build large maps with `collect`.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -38,16 +39,17 @@ impl Map {
     /// The order of `new HashMap<>(capacity)`: by the place of a hash in the table, then by age. Java's order differs if more than
     /// eight keys share a place, and for keys other than strings, integers and booleans.
     pub(crate) fn reorder(&mut self, capacity: usize) {
-        let mask = java::table_size(capacity, self.len()) - 1;
+        let mut order = HashOrder::with_capacity(capacity);
+        order.grow_to(self.len());
         self.0.sort_by_cached_key(|(key, _)| {
             let hash = match key {
-                Value::String(text) => java::hash(text),
+                Value::String(text) => hash_of_text(text),
                 Value::Boolean(true) => 1231,
                 Value::Boolean(false) => 1237,
-                Value::Int64(number) => (number ^ number >> 32) as u32,
-                _ => key.as_i64().unwrap_or(0) as u32,
+                Value::Int64(number) => (number ^ number >> 32) as i32,
+                _ => key.as_i64().unwrap_or(0) as i32,
             };
-            (hash ^ hash >> 16) as usize & mask
+            order.place(hash)
         });
     }
 

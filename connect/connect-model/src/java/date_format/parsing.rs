@@ -1,7 +1,10 @@
 //! Reads times as leniently as Java: 32 January is 1 February, and text after the pattern is ignored.
 
-use super::{DateFormat, Part};
-use crate::java::calendar::{self, DAY_MS, MONTHS, WEEKDAYS};
+use types::calendar::{MONTHS, WEEKDAYS, weekday};
+use types::java_dates::Part;
+use types::java_dates::calendar::{self, DAY_MS};
+
+use super::DateFormat;
 
 /// Names of zones, and their hours east of UTC.
 const ZONES: [(&str, i64); 15] = [
@@ -25,8 +28,8 @@ const ZONES: [(&str, i64); 15] = [
 impl DateFormat {
     /// Milliseconds since 1970; `None` if the text does not fit the pattern. A year of two digits is from 1950 to 2049.
     pub fn parse(&self, mut text: &str) -> Option<i64> {
-        let mut fields = Vec::with_capacity(self.0.len());
-        for (index, part) in self.0.iter().enumerate() {
+        let mut fields = Vec::with_capacity(self.0.parts().len());
+        for (index, part) in self.0.parts().iter().enumerate() {
             let (letter, count) = match *part {
                 Part::Literal(letter) => {
                     text = text.strip_prefix(letter)?;
@@ -36,7 +39,7 @@ impl DateFormat {
             };
             text = text.trim_start_matches([' ', '\t']);
             // The count limits the digits only where two numbers touch.
-            let touches = self.0.get(index + 1).is_some_and(|next| next.is_number());
+            let touches = self.0.parts().get(index + 1).is_some_and(|next| next.is_number());
             let (value, rest) = match letter {
                 _ if part.is_number() => number(text, if touches { count } else { usize::MAX })?,
                 'G' => word(text, &["BC", "AD"])?,
@@ -78,7 +81,7 @@ fn time_ms(field: impl Fn(char) -> Option<i64>) -> Option<i64> {
     } else if let Some(week) = field('W') {
         in_week(first_of_month, week)
     } else if field('F').or(field('E')).is_some() {
-        first_of_month + (or('E', 0) - calendar::weekday(first_of_month)).rem_euclid(7) + (or('F', 1) - 1) * 7
+        first_of_month + (or('E', 0) - weekday(first_of_month)).rem_euclid(7) + (or('F', 1) - 1) * 7
     } else {
         first_of_month
     };

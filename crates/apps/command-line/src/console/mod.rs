@@ -22,7 +22,6 @@ use web_console::{ClusterSettings, RegistrySettings, Settings, TrustedProxy};
 
 pub(crate) use self::of_node::NodeConsole;
 use crate::http::alone::{self, expecting};
-use crate::settings::host_name;
 
 /// How long a page waits for a cluster.
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -81,7 +80,7 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
     let (runtime, mut signals) = alone::signals()?;
     let settings = Settings {
         clusters,
-        host_names: vec![host_name()],
+        host_names: vec![io::host_name()],
         url: arguments.url.clone(),
         trusted_proxies: arguments.trusted_proxies.clone(),
         is_read_only: arguments.read_only,

@@ -16,7 +16,6 @@ use tokio::runtime::Runtime;
 use super::file::ServiceFile;
 use super::kind::Kind;
 use super::service::{Prepared, Surroundings};
-use crate::settings::host_name;
 
 /// Options of a service that runs alone.
 #[derive(Args, Clone, Debug)]
@@ -77,8 +76,8 @@ pub(crate) fn serve_alone(kind: &'static Kind, arguments: &ServiceArguments) -> 
     let (runtime, mut signals) = signals()?;
     let around = Surroundings {
         servers: servers.join(","),
-        host: host_name(),
-        host_names: vec![host_name()],
+        host: io::host_name(),
+        host_names: vec![io::host_name()],
         registry_url: None,
     };
     let mut running = service.start(around).map_err(connection::no_threads)?;

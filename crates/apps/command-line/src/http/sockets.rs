@@ -1,12 +1,10 @@
 //! The sockets of the console, the schema registry and the HTTP API.
 
-use std::collections::BTreeSet;
-use std::io::{self, ErrorKind};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs};
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 
 use config::ConsoleListener;
 use terminal::failure::{Failure, with_help};
-use types::ColdCollect;
 
 /// The listener of a server for this machine only.
 pub(crate) fn loopback(port: u16) -> ConsoleListener {
@@ -22,7 +20,7 @@ pub(crate) fn bind(listener: &ConsoleListener, verb: &str, title: &str) -> Resul
     let every_interface: [SocketAddr; 2] =
         [(Ipv6Addr::UNSPECIFIED, port).into(), (Ipv4Addr::UNSPECIFIED, port).into()];
     let bound = match &listener.host {
-        Some(host) => bind_all(host, port),
+        Some(host) => web_api::bind_all(host, port),
         None => TcpListener::bind(&every_interface[..]).map(|socket| vec![socket]),
     };
     bound.map_err(|error| {
@@ -42,20 +40,4 @@ pub(crate) fn written(listener: &ConsoleListener) -> String {
 /// Whether only this machine reaches the sockets.
 pub(crate) fn are_local(sockets: &[TcpListener]) -> bool {
     sockets.iter().all(|socket| socket.local_addr().is_ok_and(|address| address.ip().is_loopback()))
-}
-
-/// Listens at each address of the host that belongs to this machine, with one port.
-fn bind_all(host: &str, mut port: u16) -> io::Result<Vec<TcpListener>> {
-    let (mut sockets, mut last) = (Vec::new(), io::Error::from(ErrorKind::AddrNotAvailable));
-    for address in (host, 0).to_socket_addrs()?.cold_collect::<BTreeSet<_>>() {
-        match TcpListener::bind((address.ip(), port)) {
-            Ok(socket) => {
-                port = socket.local_addr()?.port();
-                sockets.push(socket);
-            }
-            Err(error) if error.kind() == ErrorKind::AddrInUse => return Err(error),
-            Err(error) => last = error,
-        }
-    }
-    if sockets.is_empty() { Err(last) } else { Ok(sockets) }
 }

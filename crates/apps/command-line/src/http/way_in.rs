@@ -6,8 +6,6 @@ use node::ServedNode;
 use terminal::failure::{Failure, with_help};
 use types::ColdSort;
 
-use crate::settings::host_name;
-
 /// What a client needs of a listener's settings to trust its certificate.
 const TRUST: [&str; 5] = [
     "ssl.truststore.location",
@@ -64,7 +62,7 @@ impl WayIn {
 
 /// The names under which clients know a node.
 pub(crate) fn host_names(node: &ServedNode) -> Vec<String> {
-    node.listeners().iter().map(|bound| bound.host.clone()).chain([host_name()]).collect()
+    node.listeners().iter().map(|bound| bound.host.clone()).chain([io::host_name()]).collect()
 }
 
 /// The listener to which a server connects. If the cluster has users, they have to log in: a listener without logins may

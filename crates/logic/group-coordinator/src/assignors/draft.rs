@@ -2,9 +2,9 @@
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
+use types::java_order::{HashOrder, hash_of_id};
 use types::{PartitionIndex, Uuid};
 
-use super::java_order::{HashOrder, hash_of_id};
 use super::{Assignment, TopicAssignment};
 
 /// An assignment that is being changed.

@@ -10,12 +10,12 @@ use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
+use types::java_order::{HashOrder, padded};
 use types::{PartitionIndex, Uuid};
 
 use super::Assignment;
 use super::balancer::Balancer;
 use super::draft::{Draft, as_read_from_log};
-use super::java_order::{HashOrder, padded};
 use super::spec::ResolvedGroup;
 
 /// Rounds over all topics, each of which roughly halves the imbalance.

@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
+use types::java_order::{HashOrder, hash_of_id};
 use types::{PartitionIndex, Uuid};
 
 use super::draft::{Draft, as_read_from_log};
-use super::java_order::{HashOrder, hash_of_id};
 use super::spec::{ResolvedGroup, ResolvedMember, Topics};
 use super::{Assignment, AssignorError};
 

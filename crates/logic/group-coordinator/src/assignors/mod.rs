@@ -4,7 +4,7 @@
 //! group creates the spec when its epoch has risen, and writes the result into the log as target assignment. Both own
 //! what they hold, so that the assignment of a large group is computed outside the coordinator's loop.
 //!
-//! Results are those of Kafka 4.4.0, which depend on the order in which Java's hash maps are iterated: [`java_order`]
+//! Results are those of Kafka 4.4.0, which depend on the order in which Java's hash maps are iterated: [`types::java_order`]
 //! reproduces it from the orders of the log's records, so that groups that move between the two stay as they are. Two
 //! things are not reproduced: bins of eight and more colliding keys, which Java turns into trees, and the order in
 //! which Kafka's own map of members returns those that collide: here the order of [`GroupSpec::members`] decides.
@@ -19,14 +19,12 @@
 //! | `range` | the assignor `range` |
 //! | `homogeneous`, `heterogeneous` | the assignor `uniform`, for members with the same subscription, and with different ones |
 //! | `balancer`, `draft` | their data structures |
-//! | `java_order` | the order of Java's hash maps |
 
 mod assignment;
 mod balancer;
 mod draft;
 mod heterogeneous;
 mod homogeneous;
-pub(crate) mod java_order;
 mod range;
 mod spec;
 

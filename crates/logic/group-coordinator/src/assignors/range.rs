@@ -9,10 +9,10 @@ use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
+use types::java_order::{HashOrder, padded};
 use types::{PartitionIndex, Uuid};
 
 use super::draft::topics_in_order;
-use super::java_order::{HashOrder, padded};
 use super::spec::{MemberSpec, ResolvedGroup};
 use super::{Assignment, TopicAssignment};
 

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use hashbrown::{HashMap, HashSet};
+use types::java_order::{HashOrder, hash_of_text};
 use types::{TopicName, Uuid};
 
 use super::Assignment;
-use super::java_order::{HashOrder, hash_of_text};
 
 /// A group whose partitions must be assigned.
 #[derive(Clone, Debug, Default)]

@@ -13,6 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use types::java_order::{HashOrder, hash_of_text};
 use types::{ColdCollect, TopicName};
 use waits::TopicsFault;
 
@@ -20,7 +21,6 @@ use super::request::Refusal;
 use super::task::Task;
 use super::topology::{InternalTopic, Subtopology, Topology};
 use crate::GroupError;
-use crate::assignors::java_order::{HashOrder, hash_of_text};
 use crate::cluster::ClusterView;
 
 /// The limit on the size of a layout: `tasks × input topics`, summed over all subtopologies. The limit bounds the work for an assignment,

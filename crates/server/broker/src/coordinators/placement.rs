@@ -5,6 +5,7 @@ use std::sync::Arc;
 use coordinator::{Shard, Unavailable};
 use metadata::MetadataImage;
 use types::PartitionIndex;
+use types::java_order::hash_of_text;
 
 use super::{Coordinator, ShardCall};
 use crate::AppliedMetadata;
@@ -14,7 +15,7 @@ impl<S: Shard> Coordinator<S> {
     pub(crate) fn partition_of(&self, image: &MetadataImage, key: &str) -> PartitionIndex {
         let existing = image.topics.by_name(self.topic).map(|topic| topic.partitions.len());
         let partitions = existing.and_then(|count| i32::try_from(count).ok()).unwrap_or(self.partitions);
-        PartitionIndex(java_hash(key).checked_abs().unwrap_or(0) % partitions.max(1))
+        PartitionIndex(hash_of_text(key).checked_abs().unwrap_or(0) % partitions.max(1))
     }
 }
 
@@ -41,31 +42,6 @@ where
                 ShardCall::Replied(Err(Unavailable::Loading))
             }
             called => called,
-        }
-    }
-}
-
-/// Java's `String.hashCode`: over the units of UTF-16, wrapping.
-fn java_hash(text: &str) -> i32 {
-    text.encode_utf16().fold(0, |hash: i32, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn hashes_are_javas() {
-        // Computed with Java 21.
-        for (text, expected) in [
-            ("", 0),
-            ("a", 97),
-            ("console-consumer-12345", 158_455_506),
-            ("grüße", 98_768_023),
-            ("😀 group", -1_570_619_006),
-            ("polygenelubricants", i32::MIN),
-        ] {
-            assert_eq!(java_hash(text), expected, "{text}");
         }
     }
 }

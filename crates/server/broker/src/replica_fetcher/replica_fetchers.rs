@@ -5,6 +5,7 @@ use std::sync::{Arc, MutexGuard};
 
 use storage::TierStart;
 use tokio::sync::Notify;
+use types::java_order::hash_of_text;
 use types::{LeaderEpoch, Mutex, NodeId, TopicIdPartition, TopicPartition};
 
 use crate::partition::{Partition, TierError};
@@ -172,11 +173,7 @@ impl Inbox {
 
 /// Which of a leader's fetchers copies a partition; the same as in Apache Kafka, which takes Java's hash of the name.
 fn fetcher_number(partition: &TopicPartition, fetchers: u32) -> u32 {
-    let hash = partition
-        .topic
-        .encode_utf16()
-        .fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)));
-    let hash = hash.wrapping_mul(31).wrapping_add(partition.partition.0);
+    let hash = hash_of_text(&partition.topic).wrapping_mul(31).wrapping_add(partition.partition.0);
     // Java's smallest number has no absolute value, and counts as 0.
     hash.checked_abs().map_or(0, i32::unsigned_abs) % fetchers
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use types::java_order::{HashOrder, hash_of_text};
+
 use super::queue::Queue;
 use super::{Candidate, TaskPlacement};
-use crate::assignors::java_order::{HashOrder, hash_of_text};
 use crate::streams::{Role, Tasks};
 
 pub(super) struct Draft {

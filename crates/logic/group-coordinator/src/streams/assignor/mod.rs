@@ -18,9 +18,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use types::java_order::{HashOrder, hash_of_text};
+
 use super::layout::Layout;
 use super::{Role, StreamsGroupSettings, StreamsMember, Task, TaskAssignment, TaskOffsets, Tasks};
-use crate::assignors::java_order::{HashOrder, hash_of_text};
 use crate::timers::MemberId;
 use draft::Draft;
 
