@@ -14,9 +14,14 @@ pub struct Fence {
 }
 
 impl Fence {
-    /// Whether its commands are run.
+    /// Whether its commands are run by this test.
     pub fn is_run(&self) -> bool {
-        self.info == "sh" || self.info.split(' ').next() == Some("console")
+        self.example().is_none() && (self.info == "sh" || self.info.split(' ').next() == Some("console"))
+    }
+
+    /// The name under which a conformance suite runs it.
+    pub fn example(&self) -> Option<&str> {
+        self.info.strip_prefix("console example=")
     }
 
     /// The lines of a script that are commands.

@@ -3,6 +3,7 @@
 //! | kind | held against the program |
 //! |---|---|
 //! | `console` | a transcript: `$ ` begins a command, what follows is what it prints ([`transcript`]) |
+//! | `console example=NAME` | a transcript that needs a Connect worker: [`EXAMPLES_SUITE`] runs it |
 //! | `sh` | a script that ends well |
 //! | `sh not-run` | calls nothing but [`NOT_RUN`], programs that change the machine or need more than Rust; and `milena`, if it is to join a cluster, asks a secured one, or needs a bucket (the suite `object-stores` runs that) |
 //! | `properties` | a server.properties that a node starts with, without a key that is unknown |
@@ -60,6 +61,9 @@ const RUST_PAGES: &[(&str, &str)] = &[
 /// The page whose tests the conformance suite `languages` runs.
 const LANGUAGES_PAGE: &str = "docs/testing.md";
 
+/// The conformance suite that runs the examples. It fails if it has left one out.
+const EXAMPLES_SUITE: &str = "conformance/suites/connect/connect_pages.py";
+
 #[test]
 fn every_block_says_what_it_is() {
     let mut wrong = Vec::new();
@@ -80,7 +84,10 @@ fn every_block_says_what_it_is() {
             "python" | "java" | "go" | "js" => fence.page == LANGUAGES_PAGE,
             "rust" => RUST_PAGES.iter().any(|(page, _)| *page == fence.page),
             "toml" => fence.text.lines().all(|line| line.starts_with('[') || is_dependency(line)),
-            info => info.starts_with("console ") && Session::options(info).is_some(),
+            info => match fence.example() {
+                Some(name) => pages::read(EXAMPLES_SUITE).contains(&format!(".follow(\"{name}\"")),
+                None => info.starts_with("console ") && Session::options(info).is_some(),
+            },
         };
         let is_command =
             |line: &str| ["$ ", "milena ", "cargo "].iter().any(|begins| line.starts_with(begins));
