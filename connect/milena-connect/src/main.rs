@@ -36,7 +36,15 @@ struct Arguments {
 }
 
 fn catalog() -> Catalog {
-    Catalog { classes: basic_connectors::CLASSES.into(), wrappers: Vec::new() }
+    let classes = [
+        &basic_connectors::CLASSES[..],
+        &postgres_connector::CLASSES,
+        &lake_connectors::CLASSES,
+        &search_connectors::CLASSES,
+        &redis_connectors::CLASSES,
+    ]
+    .concat();
+    Catalog { classes, wrappers: vec![&redis_connectors::DEDUPE] }
 }
 
 fn main() -> ExitCode {

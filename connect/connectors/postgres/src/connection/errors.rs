@@ -1,0 +1,54 @@
+//! Which errors pass by themselves, and the remedies for the others.
+
+use std::str::FromStr;
+
+use connector::Fault;
+use net::tls::TlsHandshakeError;
+
+/// Beginnings of SQLSTATE: connections, conflicts, resources, a slot in use, a lock, and a server that stops or starts.
+const TEMPORARY: [&str; 7] = ["0800", "25P03", "40", "53", "55006", "55P03", "57"];
+
+pub(crate) fn malformed() -> Fault {
+    Fault::lasting("the answer does not follow PostgreSQL's protocol", "check the host and the port")
+}
+
+/// A number in an answer.
+pub(crate) fn number<T: FromStr>(text: &str) -> Result<T, Fault> {
+    text.parse().map_err(|_| malformed())
+}
+
+pub(super) fn of_socket(error: std::io::Error) -> Fault {
+    match error.get_ref().and_then(|inner| inner.downcast_ref::<TlsHandshakeError>()) {
+        Some(tls) if tls.is_lasting() => {
+            Fault::lasting(tls, "correct sslmode, sslrootcert or the certificates")
+        }
+        _ => Fault::temporary(error),
+    }
+}
+
+/// The fault for an `ErrorResponse`. Its detail can show a row, and is left out.
+pub(super) fn of_server(body: &[u8]) -> Fault {
+    let text = String::from_utf8_lossy(body);
+    let field = |letter| text.split('\0').find_map(|field| field.strip_prefix::<char>(letter));
+    let code = field('C').unwrap_or_default();
+    let cause = format!("{:.500} (SQLSTATE {code:.5})", field('M').unwrap_or_default());
+    let remedy = match code {
+        _ if TEMPORARY.iter().any(|start| code.starts_with(start)) => return Fault::temporary(cause),
+        "28000" | "28P01" => "correct the user, the password, sslmode or the server's pg_hba.conf",
+        "3D000" => "correct the name of the database",
+        "42501" => "grant this right to the user, and restart the task",
+        _ => field('H').unwrap_or("correct the database or the settings, and restart the task"),
+    };
+    Fault::lasting(cause, remedy)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_code_decides_and_the_detail_is_hidden() {
+        assert_eq!(of_server(b"C57P01\0Mbye\0Da row\0\0"), Fault::temporary("bye (SQLSTATE 57P01)"));
+        assert_eq!(of_server(b"C55000\0Mno\0Htry\0\0"), Fault::lasting("no (SQLSTATE 55000)", "try"));
+    }
+}

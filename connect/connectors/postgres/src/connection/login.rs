@@ -1,0 +1,117 @@
+//! Opens a connection: TLS, the password, and the settings of the session.
+
+use std::time::Duration;
+
+use bytes::BytesMut;
+use connect_model::settings::Secret;
+use connector::Fault;
+use net::client::{Stream, connect_tcp};
+use postgres_protocol::authentication::md5_hash;
+use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
+use postgres_protocol::message::frontend;
+use rustix::net::sockopt;
+
+use super::errors::of_socket;
+use super::tls::Tls;
+use super::{Connection, Reader, malformed, within};
+
+const LOGIN_TIME: Duration = Duration::from_secs(30);
+const IDLE_TIME_BEFORE_PROBES: Duration = Duration::from_secs(60);
+
+/// These settings make the text of values independent of the server's settings.
+const SESSION: [(&str, &str); 8] = [
+    ("application_name", "milena-connect"),
+    ("bytea_output", "hex"),
+    ("client_encoding", "UTF8"),
+    ("DateStyle", "ISO"),
+    ("extra_float_digits", "3"),
+    ("IntervalStyle", "iso_8601"),
+    ("standard_conforming_strings", "on"),
+    ("TimeZone", "UTC"),
+];
+
+#[derive(Clone)]
+pub(crate) struct Login {
+    /// `host:port`.
+    pub(crate) address: String,
+    pub(crate) database: String,
+    pub(crate) user: String,
+    pub(crate) password: Secret,
+    pub(crate) query_time: Duration,
+}
+
+pub(crate) struct Server {
+    pub(crate) login: Login,
+    pub(crate) tls: Option<Tls>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Purpose {
+    Queries,
+    /// Queries and the commands of logical replication.
+    Replication,
+}
+
+impl Server {
+    pub(crate) async fn connect(&self, purpose: Purpose) -> Result<Connection, Fault> {
+        within(LOGIN_TIME, Box::pin(self.open(purpose))).await
+    }
+
+    async fn open(&self, purpose: Purpose) -> Result<Connection, Fault> {
+        let Login { address, database, user, query_time, .. } = &self.login;
+        let socket = connect_tcp(address, LOGIN_TIME).await.map_err(of_socket)?;
+        socket.set_nodelay(true).map_err(of_socket)?;
+        sockopt::set_socket_keepalive(&socket, true).map_err(Fault::temporary)?;
+        sockopt::set_tcp_keepidle(&socket, IDLE_TIME_BEFORE_PROBES).map_err(Fault::temporary)?;
+        let stream: Box<dyn Stream> = match &self.tls {
+            Some(tls) => tls.negotiate(address, socket).await?,
+            None => Box::new(socket),
+        };
+        let mut connection = Connection { stream, received: BytesMut::new(), query_time: *query_time };
+        let mut parameters = vec![("user", user.as_str()), ("database", database)];
+        parameters.extend(SESSION);
+        parameters.extend((purpose == Purpose::Replication).then_some(("replication", "database")));
+        connection.send(|out| frontend::startup_message(parameters, out)).await?;
+        self.authenticate(&mut connection).await?;
+        connection.next_of(b'Z').await?;
+        Ok(connection)
+    }
+
+    async fn authenticate(&self, connection: &mut Connection) -> Result<(), Fault> {
+        let password = self.login.password.reveal().as_bytes();
+        let refused = |error| Fault::lasting(error, "check the host and the password").about("SCRAM");
+        // It is `Some` until the server has proved that it knows the password.
+        let mut scram = None::<ScramSha256>;
+        loop {
+            let body = connection.next_of(b'R').await?.ok_or_else(malformed)?;
+            let mut request = Reader(&body);
+            match (request.u32().ok_or_else(malformed)?, &mut scram) {
+                (0, None) => return Ok(()),
+                (3, None) => connection.send(|out| frontend::password_message(password, out)).await?,
+                (5, None) => {
+                    let salt = request.0.try_into().map_err(|_| malformed())?;
+                    let hash = md5_hash(self.login.user.as_bytes(), password, salt);
+                    connection.send(|out| frontend::password_message(hash.as_bytes(), out)).await?;
+                }
+                (10, None) => {
+                    let first =
+                        scram.insert(ScramSha256::new(password, ChannelBinding::unsupported())).message();
+                    connection.send(|out| frontend::sasl_initial_response(SCRAM_SHA_256, first, out)).await?;
+                }
+                (11, Some(exchange)) => {
+                    exchange.update(request.0).map_err(refused)?;
+                    connection.send(|out| frontend::sasl_response(exchange.message(), out)).await?;
+                }
+                (12, Some(exchange)) => {
+                    exchange.finish(request.0).map_err(refused)?;
+                    scram = None;
+                }
+                (_, Some(_)) => return Err(malformed()),
+                (_, None) => {
+                    let remedy = "choose scram-sha-256, md5, password or cert in pg_hba.conf";
+                    return Err(Fault::lasting("the server's method of login is not supported", remedy));
+                }
+            }
+        }
+    }
+}

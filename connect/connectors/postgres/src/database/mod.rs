@@ -1,0 +1,57 @@
+//! What the connector asks of the database, and what it creates there.
+
+pub(crate) mod catalog;
+pub(crate) mod order;
+pub(crate) mod publication;
+pub(crate) mod slot;
+
+use std::time::Duration;
+
+use connector::Fault;
+
+use crate::connection::{Connection, Purpose, Server, number};
+use crate::position::Lsn;
+
+/// A snapshot can take hours, must see all rows or fail, and relies on scans that begin at the first page.
+const SESSION: &str = "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('statement_timeout', \
+    'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout', 'row_security', \
+    'synchronize_seqscans', 'max_parallel_workers_per_gather', 'jit')";
+
+pub(crate) struct Facts {
+    /// The major version.
+    pub(crate) version: u32,
+    pub(crate) has_logical_log: bool,
+    pub(crate) is_standby: bool,
+    pub(crate) log_end: Lsn,
+    /// The silence after which the server ends a stream.
+    pub(crate) sender_timeout: Option<Duration>,
+}
+
+pub(crate) async fn connect(server: &Server, purpose: Purpose) -> Result<Connection, Fault> {
+    let mut connection = server.connect(purpose).await?;
+    connection.execute(SESSION).await?;
+    Ok(connection)
+}
+
+impl Facts {
+    pub(crate) async fn ask(connection: &mut Connection) -> Result<Self, Fault> {
+        let sql = "SELECT current_setting('server_version_num')::int / 10000, current_setting('wal_level'), pg_is_in_recovery(), \
+            CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, setting \
+            FROM pg_settings WHERE name = 'wal_sender_timeout'";
+        let [version, level, is_standby, log_end, timeout_ms] = connection.row(sql).await?;
+        let version = number(&version)?;
+        if version < 13 {
+            return Err(Fault::lasting(
+                format!("version {version} is not supported"),
+                "use PostgreSQL 13 or newer",
+            ));
+        }
+        Ok(Self {
+            version,
+            has_logical_log: level == "logical",
+            is_standby: is_standby == "t",
+            log_end: number(&log_end)?,
+            sender_timeout: Some(Duration::from_millis(number(&timeout_ms)?)).filter(|time| !time.is_zero()),
+        })
+    }
+}

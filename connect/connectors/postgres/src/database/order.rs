@@ -1,0 +1,92 @@
+//! The order in which a snapshot reads a table, so that it can continue after any row.
+
+use connector::Fault;
+
+use super::catalog::Listed;
+use crate::connection::{Connection, identifier, literal};
+use crate::relation::{Cell, Relation};
+
+/// The primary key, or else the place of the rows in their file. The default has no columns, and cannot be continued.
+#[derive(Default)]
+pub(crate) struct Order {
+    /// Changes whenever the same values would stand for another place.
+    pub(crate) identity: String,
+    /// The name of each column, and the cast that gives a literal its type and its collation.
+    columns: Vec<[String; 2]>,
+    is_key: bool,
+}
+
+impl Order {
+    pub(crate) async fn of(connection: &mut Connection, table: &Listed) -> Result<Self, Fault> {
+        let oid = table.oid;
+        let sql = format!(
+            "SELECT attname, '::' || format_type(atttypid, atttypmod) \
+                || coalesce(' COLLATE ' || nullif(attcollation, 0)::regcollation::text, '') \
+             FROM pg_constraint, unnest(conkey) WITH ORDINALITY k(number, rank), pg_attribute \
+             WHERE conrelid = {oid} AND contype = 'p' AND attrelid = {oid} AND attnum = number ORDER BY rank"
+        );
+        let columns = connection.query::<2>(&sql).await?;
+        if !columns.is_empty() {
+            return Ok(Self {
+                identity: format!("{oid} {}", columns.as_flattened().join(" ")),
+                columns,
+                is_key: true,
+            });
+        }
+        // `ctid` needs the right to read the whole table, and repeats in partitions.
+        let sql = format!(
+            "SELECT relfilenode FROM pg_class WHERE oid = {oid} AND relkind = 'r' AND has_table_privilege(oid, 'SELECT')"
+        );
+        Ok(connection.query(&sql).await?.pop().map_or_else(Self::default, |[file]| Self {
+            identity: format!("{oid} in file {file}"),
+            columns: vec![["ctid".into(), "::tid".into()]],
+            is_key: false,
+        }))
+    }
+
+    /// The number of columns.
+    pub(crate) fn width(&self) -> usize {
+        self.columns.len()
+    }
+
+    /// The query for the rows after `last`, which can be empty. The columns of the order come first.
+    pub(crate) fn select(&self, table: &Listed, wanted: &[&str], last: &[String]) -> String {
+        let own = Vec::from_iter(self.columns.iter().map(|[name, _]| name.as_str()));
+        let all = own.iter().chain(wanted.iter().filter(|name| !own.contains(name)));
+        let all = Vec::from_iter(all.map(|name| identifier(name)));
+        let (order, only) = (all[..own.len()].join(", "), if table.is_partitioned { "" } else { "ONLY " });
+        let mut sql = format!("SELECT {} FROM {only}{}", all.join(", "), table.name.quoted());
+        if !last.is_empty() {
+            sql += &format!(" WHERE ({order}) > ({})", self.literals(last));
+        }
+        if self.is_key {
+            sql += &format!(" ORDER BY {order}");
+        }
+        sql
+    }
+
+    /// The query whether a row comes after `last`; `None` if the row does not tell.
+    pub(crate) fn comparison(
+        &self,
+        relation: &Relation,
+        row: &[Cell<'_>],
+        last: &[String],
+    ) -> Option<String> {
+        let value = |[name, _]: &[String; 2]| match relation
+            .columns
+            .iter()
+            .zip(row)
+            .find(|(column, _)| column.name == name)?
+        {
+            (_, Cell::Text(text)) => Some((*text).to_owned()),
+            _ => None,
+        };
+        let key: Vec<_> = self.columns.iter().map(value).collect::<Option<_>>()?;
+        Some(format!("SELECT ({}) > ({})", self.literals(&key), self.literals(last)))
+    }
+
+    fn literals(&self, values: &[String]) -> String {
+        Vec::from_iter(values.iter().zip(&self.columns).map(|(value, [_, cast])| literal(value) + cast))
+            .join(", ")
+    }
+}

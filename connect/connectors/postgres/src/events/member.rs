@@ -1,0 +1,100 @@
+//! A column as a field of a key or a value.
+
+use std::sync::Once;
+
+use connect_model::{Schema, Type, Value};
+use connector::Fault;
+
+use crate::relation::{Cell, Column};
+use crate::settings::{BadValues, Edit, Options};
+use crate::values::{Kind, default_value};
+
+pub(super) struct Member {
+    /// The place of the column in a row.
+    pub(super) at: usize,
+    pub(super) schema: Schema,
+    /// `schema.table.column`.
+    path: String,
+    kind: Kind,
+    edit: Option<Edit>,
+    /// The value for null. An old row has null also in the required columns that the replica identity lacks.
+    absent: Value,
+    unchanged: Option<Value>,
+    warning: Once,
+}
+
+impl Member {
+    /// `None` for an unknown type.
+    pub(super) fn new(at: usize, column: &Column, path: &str, options: &Options) -> Option<Self> {
+        let (kind, schema) = options.modes.mapping(&column.data_type)?;
+        let default = default_value(column, &kind);
+        let absent =
+            if column.is_required { default.clone().or_else(|| kind.zero()).into() } else { Value::Null };
+        let schema = if column.is_required { schema } else { schema.optional() }.with_default(default);
+        let unchanged = kind.placeholder(&schema, &options.modes.placeholder);
+        Some(Self {
+            at,
+            schema,
+            path: path.into(),
+            kind,
+            edit: None,
+            absent,
+            unchanged,
+            warning: Once::new(),
+        })
+    }
+
+    pub(super) fn edited(self, edit: Option<Edit>, column: &Column) -> Self {
+        let has_length = matches!(column.data_type.name.as_str(), "varchar" | "bpchar");
+        let length = usize::try_from(column.data_type.modifier.saturating_sub(4)).ok().filter(|_| has_length);
+        let parameter = match edit {
+            Some(Edit::Mask(_)) => ("masked", "true".into()),
+            Some(Edit::Truncate(max)) if length.is_none_or(|length| length > max) => {
+                ("truncateLength", max.to_string())
+            }
+            _ => return self,
+        };
+        Self { schema: self.schema.with_parameters([parameter]), edit, ..self }
+    }
+
+    pub(super) fn value(&self, cell: Cell<'_>, options: &Options) -> Result<Value, Fault> {
+        let value = match cell {
+            Cell::Text(text) => self.kind.value(text),
+            Cell::Null => Some(self.absent.clone()),
+            Cell::Unchanged => self.unchanged.clone(),
+        };
+        Ok(match (self.edit, value) {
+            (Some(Edit::Mask(count)), _) if self.schema.kind() == Type::String => "*".repeat(count).into(),
+            (Some(Edit::Truncate(max)), Some(Value::String(text))) if text.len() > max => {
+                String::from_utf16_lossy(&Vec::from_iter(text.encode_utf16().take(max))).into()
+            }
+            (Some(Edit::Truncate(max)), Some(Value::Bytes(bytes))) if bytes.len() > max => {
+                bytes::Bytes::copy_from_slice(&bytes[..max]).into()
+            }
+            (_, Some(value)) => value,
+            (_, None) => return self.bad_value(cell, options.bad_values),
+        })
+    }
+
+    #[cold]
+    fn bad_value(&self, cell: Cell<'_>, mode: BadValues) -> Result<Value, Fault> {
+        let (what, remedy) = match cell {
+            Cell::Unchanged => (
+                "the placeholder of an unchanged value",
+                "leave the column out, and set REPLICA IDENTITY FULL for later changes",
+            ),
+            _ => (
+                "a value, such as NaN or a nested array",
+                "choose another handling mode for its type, or leave the column out",
+            ),
+        };
+        let cause = format!("the schema of {} cannot hold {what}", self.path);
+        if mode == BadValues::Fail || !self.schema.is_optional() {
+            return Err(Fault::lasting(cause, remedy));
+        }
+        if mode == BadValues::Warn {
+            self.warning.call_once(|| tracing::warn!(cause, remedy, "values are replaced with null"));
+        }
+        Ok(Value::Null)
+    }
+}

@@ -1,0 +1,104 @@
+//! The changes of a PostgreSQL database, with the class name, the records and the offsets of Debezium 3.8.
+//!
+//! `task` drives `database` over a `connection`. The other modules have no IO: `pgoutput` reads messages, `values` and `events` make
+//! records of them, and `position` makes offsets. Snapshot and stream both deliver values as text, and share one conversion.
+
+mod connection;
+mod database;
+mod events;
+mod pgoutput;
+mod position;
+mod relation;
+mod settings;
+mod task;
+mod values;
+
+use std::sync::Arc;
+
+use connect_model::settings::{Plugin, Problems};
+use connector::{
+    Class, Connector, Context, Directories, Fault, Kind, Offsets, Outlet, Plan, Source, Step, Task,
+    TaskContext,
+};
+
+use crate::connection::Server;
+use crate::position::Position;
+use crate::settings::{Options, SnapshotMode};
+
+/// The connectors of this crate.
+pub static CLASSES: [&Class; 1] = [&Class {
+    plugin: Plugin {
+        class: "io.debezium.connector.postgresql.PostgresConnector",
+        summary: "Reports the rows of PostgreSQL's tables, and then their changes. One task; exactly once is possible.",
+        keys: settings::KEYS,
+        create: |settings| Ok(Box::new(Postgres(Arc::new(Options::read(settings)?)))),
+    },
+    kind: Kind::Source,
+    task_class: "io.debezium.connector.postgresql.PostgresConnectorTask",
+    defaults: &[],
+}];
+
+struct Postgres(Arc<Options>);
+
+struct Changes {
+    options: Arc<Options>,
+    server: Server,
+    stored: Option<Position>,
+}
+
+impl Connector for Postgres {
+    fn check(&self, context: &Context) -> Result<(), Problems> {
+        server(&self.0, &context.directories).map(drop)
+    }
+
+    fn plan<'a>(&'a self, _context: &'a Context) -> Step<'a, Plan> {
+        Box::pin(async { Ok(Plan::equal(1)) })
+    }
+
+    fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
+        Box::pin(async {
+            let stored = task.offsets.get(&task::partition(&self.0)).map(Position::read).transpose()?;
+            let (options, directories) = (self.0.clone(), task.connector.directories.clone());
+            let server = io::Blocking::Threads.run(move || server(&options, &directories)).await?;
+            Ok(Task::Source(Box::new(Changes { options: self.0.clone(), server, stored })))
+        })
+    }
+
+    fn is_exactly_once(&self) -> bool {
+        self.0.snapshot_mode != SnapshotMode::Always
+    }
+
+    fn marks_boundaries(&self) -> bool {
+        true
+    }
+
+    fn alter_offsets<'a>(&'a self, changes: &'a Offsets) -> Step<'a> {
+        Box::pin(async {
+            for (partition, offset) in changes.iter() {
+                if offset.as_ref().map(Position::read).transpose()?.is_some()
+                    && partition.get("server").is_none()
+                {
+                    return Err(Fault::lasting(
+                        "a partition needs the member server",
+                        "set it to the topic.prefix",
+                    ));
+                }
+            }
+            Ok(())
+        })
+    }
+}
+
+impl Source for Changes {
+    fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
+        Box::pin(async {
+            let ended = task::run(&self.options, &self.server, self.stored.clone(), outlet).await;
+            ended.map_err(|fault| fault.about(format!("PostgreSQL at {}", self.server.login.address)))
+        })
+    }
+}
+
+fn server(options: &Options, directories: &Directories) -> Result<Server, Problems> {
+    let tls = options.tls.load(directories).map_err(|problems| problems.prefixed("database."))?;
+    Ok(Server { login: options.login.clone(), tls })
+}

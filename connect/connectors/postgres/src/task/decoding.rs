@@ -1,0 +1,166 @@
+//! Turns the messages of the stream into records, and moves the position.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use connector::Fault;
+
+use super::Capture;
+use crate::connection::{Connection, malformed};
+use crate::database::catalog;
+use crate::database::order::Order;
+use crate::events::Table;
+use crate::pgoutput::{Message, Operation};
+use crate::position::{Lsn, Mark};
+use crate::relation::{Cell, Oid, Relation};
+
+/// The rows that an interrupted snapshot has yet to read. It will see their inserts and updates, so the stream leaves these out.
+/// Deletes are reported: without exactly once, Kafka can have rows beyond the offset.
+pub(super) struct Unread {
+    pub(super) view: Lsn,
+    pub(super) tables: BTreeSet<Oid>,
+    /// The table that is partly read, with its last row.
+    pub(super) partial: Option<(Oid, Order, Vec<String>)>,
+}
+
+pub(super) struct Decoder {
+    /// Only the captured tables.
+    tables: BTreeMap<Oid, Table>,
+    xid: Option<u32>,
+    mark: Mark,
+    unread: Option<Unread>,
+    pub(super) has_reached_view: bool,
+}
+
+impl Decoder {
+    pub(super) fn new(unread: Option<Unread>) -> Self {
+        Self { tables: BTreeMap::new(), xid: None, mark: Mark::default(), unread, has_reached_view: false }
+    }
+
+    pub(super) fn is_in_transaction(&self) -> bool {
+        self.xid.is_some()
+    }
+
+    /// Whether a change at `lsn` would be the second one there.
+    pub(super) fn is_second_at(&self, lsn: Lsn) -> bool {
+        self.mark.followed_by(lsn).number == 2
+    }
+
+    pub(super) async fn apply(
+        &mut self,
+        capture: &mut Capture<'_>,
+        lsn: Lsn,
+        message: Message<'_>,
+    ) -> Result<(), Fault> {
+        if self.xid.is_none() && self.unread.as_ref().is_some_and(|unread| unread.ends_before(lsn, &message))
+        {
+            self.has_reached_view = true;
+            return Ok(());
+        }
+        let Capture { events, position, side, options, .. } = capture;
+        let count = events.count();
+        events.source.lsn = lsn;
+        match message {
+            Message::Keepalive { .. } if self.xid.is_none() => position.commit = position.commit.max(lsn),
+            Message::Keepalive { .. } | Message::Type => {}
+            Message::Origin { lsn, name } => events.source.origin = Some((name.into(), lsn)),
+            Message::Relation(relation) if options.captures(&relation.name)? => {
+                let relation = Box::pin(catalog::complete(side, relation)).await?;
+                self.tables.insert(relation.oid, Table::new(relation, options)?);
+            }
+            Message::Relation(relation) => drop(self.tables.remove(&relation.oid)),
+            Message::Begin { time_us, xid, .. } => {
+                (self.xid, position.time_us) = (Some(xid), time_us);
+                events.begin(xid, time_us);
+                self.pass(capture, Mark { lsn, number: -1 }, "BEGIN", count)?;
+            }
+            Message::Commit => {
+                (self.xid, position.commit, position.partial) = (None, lsn, None);
+                events.commit();
+            }
+            Message::Custom { prefix, content } if self.xid.is_none() => {
+                (position.commit, events.source.last_commit, events.source.xid) = (lsn, Some(lsn), None);
+                events.message(prefix, content)?;
+            }
+            Message::Custom { prefix, content } => {
+                events.message(prefix, content)?;
+                self.pass(capture, Mark { lsn, number: 0 }, "MESSAGE", count)?;
+            }
+            Message::Truncate(oids) => {
+                for oid in oids {
+                    let Some(table) = self.tables.get(&oid) else { continue };
+                    let count = capture.events.count();
+                    capture.events.truncate(table);
+                    self.pass(capture, self.mark.followed_by(lsn), "TRUNCATE", count)?;
+                }
+            }
+            Message::Change { operation, table, old, new } => {
+                if let Some(table) = self.tables.get_mut(&table) {
+                    if old.iter().chain(&new).any(|row| row.len() != table.relation.columns.len()) {
+                        return Err(malformed());
+                    }
+                    if let Some(row) = new.as_ref().filter(|row| !table.admits(row)) {
+                        let relation = Box::pin(catalog::with_types(side, table.relation.clone())).await?;
+                        *table = Table::admitting(row, relation, options)?;
+                    }
+                    match (&self.unread, &new) {
+                        (Some(unread), Some(row))
+                            if Box::pin(unread.contains(side, &table.relation, row)).await? =>
+                        {
+                            events.leave_key(table, old.as_deref(), row)?;
+                        }
+                        _ => events.change(table, operation, old.as_deref(), new.as_deref())?,
+                    }
+                }
+                let kind = match operation {
+                    Operation::Insert => "INSERT",
+                    Operation::Update => "UPDATE",
+                    Operation::Delete => "DELETE",
+                };
+                self.pass(capture, self.mark.followed_by(lsn), kind, count)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Moves behind a message, whose records follow the first `count`. If an earlier task has reported them, they are dropped:
+    /// they were made only so that the numbers within the transaction continue.
+    fn pass(
+        &mut self,
+        capture: &mut Capture<'_>,
+        mark: Mark,
+        kind: &'static str,
+        count: usize,
+    ) -> Result<(), Fault> {
+        self.mark = mark;
+        if !capture.position.advance(self.xid.ok_or_else(malformed)?, mark, kind) {
+            capture.events.keep_first(count);
+        }
+        Ok(())
+    }
+}
+
+impl Unread {
+    fn ends_before(&self, lsn: Lsn, message: &Message<'_>) -> bool {
+        match message {
+            Message::Begin { commit, .. } => *commit >= self.view,
+            Message::Keepalive { .. } => lsn >= self.view,
+            _ => lsn > self.view,
+        }
+    }
+
+    /// Only the server knows the order of all types and collations.
+    async fn contains(
+        &self,
+        side: &mut Connection,
+        relation: &Relation,
+        row: &[Cell<'_>],
+    ) -> Result<bool, Fault> {
+        match &self.partial {
+            Some((oid, order, last)) if *oid == relation.oid => match order.comparison(relation, row, last) {
+                Some(sql) => Ok(side.row(&sql).await? == ["t"]),
+                None => Ok(false),
+            },
+            _ => Ok(self.tables.contains(&relation.oid)),
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Reads the tables as a view shows them, row by row.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use connector::{Commit, Fault};
+
+use super::decoding::Unread;
+use super::{Capture, stream};
+use crate::connection::{Connection, Reader, literal, malformed, number};
+use crate::database::catalog::{self, Listed};
+use crate::database::order::Order;
+use crate::database::slot::View;
+use crate::events::{Table, now_us};
+use crate::position::Progress;
+use crate::relation::Cell;
+
+struct Snapshot<'a, 'b> {
+    capture: &'a mut Capture<'b>,
+    connection: Connection,
+    progress: Progress,
+    /// Whether no row of any table is read yet.
+    is_first: bool,
+}
+
+pub(super) async fn run(capture: &mut Capture<'_>, View { connection, lsn }: View) -> Result<(), Fault> {
+    let progress = capture.position.snapshot.clone().unwrap_or_default();
+    let mut snapshot = Snapshot { is_first: progress == Progress::default(), capture, connection, progress };
+    let (tables, partial) = snapshot.remaining().await?;
+    if snapshot.capture.position.commit < lsn {
+        // A query of the user can leave rows out, and then only the stream reports them.
+        let queries = &snapshot.capture.options.snapshot_queries;
+        let whole = tables.iter().filter(|table| !queries.contains_key(&table.name.to_string()));
+        let partial = partial.map(|order| (tables[0].oid, order, snapshot.progress.row.clone()));
+        let unread = Unread { view: lsn, tables: BTreeSet::from_iter(whole.map(|table| table.oid)), partial };
+        Box::pin(stream::run(snapshot.capture, Some(unread))).await?;
+    }
+    tracing::info!(slot = snapshot.capture.options.slot, tables = tables.len(), %lsn, "reading a snapshot");
+    let [xid] = snapshot.connection.row("SELECT txid_snapshot_xmax(txid_current_snapshot())").await?;
+    let Capture { position, events, .. } = &mut *snapshot.capture;
+    (position.commit, position.partial, position.time_us) = (lsn, None, now_us());
+    (events.source.lsn, events.source.xid, events.source.time_us) =
+        (lsn, Some(number(&xid)?), position.time_us);
+    for table in &tables {
+        snapshot.read(table).await.map_err(|fault| fault.about(format!("the snapshot of {}", table.name)))?;
+    }
+    snapshot.connection.close().await;
+    capture.events.relabel("last");
+    capture.position.snapshot = None;
+    capture.send(Commit::Now).await;
+    Ok(())
+}
+
+impl Snapshot<'_, '_> {
+    /// The tables to read, and the order of the first one if it is partly read.
+    async fn remaining(&mut self) -> Result<(Vec<Listed>, Option<Order>), Fault> {
+        let (options, mut tables, mut partial) = (self.capture.options, Vec::new(), None);
+        for table in catalog::tables(&mut self.connection, options).await? {
+            if self.progress.done.contains(&table.oid)
+                || !options.snapshot_tables.allows(&table.name.to_string())?
+            {
+                continue;
+            }
+            if partial.is_none() && !self.progress.row.is_empty() {
+                partial =
+                    Some(self.order(&table).await?).filter(|order| order.identity == self.progress.order);
+                if partial.is_some() {
+                    tables.insert(0, table);
+                    continue;
+                }
+            }
+            tables.push(table);
+        }
+        if partial.is_none() {
+            self.progress.row.clear();
+            self.capture.position.snapshot = Some(self.progress.clone());
+        }
+        Ok((tables, partial))
+    }
+
+    async fn order(&mut self, table: &Listed) -> Result<Order, Fault> {
+        if self.capture.options.snapshot_queries.contains_key(&table.name.to_string()) {
+            return Ok(Order::default());
+        }
+        Order::of(&mut self.connection, table).await
+    }
+
+    /// A batch is sent only when another row has arrived, because the last rows get other labels.
+    async fn read(&mut self, listed: &Listed) -> Result<(), Fault> {
+        self.lock(listed).await?;
+        let options = self.capture.options;
+        let table = Table::new(catalog::describe(&mut self.connection, listed).await?, options)?;
+        let order = self.order(listed).await?;
+        let own = options.snapshot_queries.get(&listed.name.to_string()).cloned();
+        let sql = own.unwrap_or_else(|| order.select(listed, &table.used_columns(), &self.progress.row));
+        self.connection.start(&sql).await?;
+        let places = self.places(&table).await?;
+        let mut previous = None::<Bytes>;
+        while let Some(row) = self.connection.next_of(b'D').await? {
+            if self.capture.events.is_full() {
+                self.send(&order, previous.as_deref()).await;
+            }
+            let texts = Reader(&row).row().ok_or_else(malformed)?;
+            let cells = Vec::from_iter(
+                places.iter().map(|at| at.and_then(|at| *texts.get(at)?).map_or(Cell::Null, Cell::Text)),
+            );
+            let label = match previous {
+                None if std::mem::take(&mut self.is_first) => "first",
+                None if self.progress.row.is_empty() => "first_in_data_collection",
+                _ => "true",
+            };
+            self.capture.events.read(&table, &cells, label)?;
+            previous = Some(row);
+        }
+        self.capture.events.relabel("last_in_data_collection");
+        self.progress.done.insert(listed.oid);
+        self.progress.row.clear();
+        Ok(())
+    }
+
+    /// A table that was rewritten after the view began looks empty in it. Such a table needs a new view.
+    async fn lock(&mut self, table: &Listed) -> Result<(), Fault> {
+        let (oid, name) = (table.oid, table.name.quoted());
+        // The rows of the catalog are those of the view, but its functions know the present.
+        let is_same = format!(
+            "SELECT to_regclass({})::oid = {oid} AND NOT EXISTS (SELECT FROM pg_class \
+                WHERE oid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree({oid})) || {oid}::oid) \
+                AND relfilenode <> pg_relation_filenode(oid)) \
+             AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = {oid} AND attnum > 0 AND NOT attisdropped \
+                AND attname <> (pg_identify_object_as_address('pg_class'::regclass, {oid}, attnum)).object_names[3])",
+            literal(&name)
+        );
+        let exists = format!("SELECT to_regclass({}) IS NOT NULL", literal(&name));
+        for sql in [exists, format!("SELECT FROM {name} LIMIT 0; {is_same}")] {
+            if self.connection.row(&sql).await? != ["t"] {
+                return Err(Fault::temporary("the table has been altered since the snapshot began"));
+            }
+        }
+        Ok(())
+    }
+
+    /// For each column of the table, its place in the rows of the answer.
+    async fn places(&mut self, table: &Table) -> Result<Vec<Option<usize>>, Fault> {
+        let no_query =
+            || Fault::lasting("the statement is no query", "correct snapshot.select.statement.overrides");
+        let description = self.connection.next_of(b'T').await?.ok_or_else(no_query)?;
+        let names = Reader(&description).column_names().ok_or_else(malformed)?;
+        Ok(table
+            .relation
+            .columns
+            .iter()
+            .map(|column| names.iter().position(|name| *name == column.name))
+            .collect())
+    }
+
+    async fn send(&mut self, order: &Order, last_row: Option<&[u8]>) {
+        if let Some(cells) = last_row.and_then(|row| Reader(row).row()) {
+            self.progress.row = cells.into_iter().take(order.width()).flatten().map(Into::into).collect();
+            self.progress.order.clone_from(&order.identity);
+        }
+        self.capture.position.snapshot = Some(self.progress.clone());
+        self.capture.send(Commit::Boundary).await;
+    }
+}

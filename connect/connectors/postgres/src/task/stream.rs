@@ -1,0 +1,164 @@
+//! Follows the slot: when batches end, and what is confirmed to the server.
+//!
+//! *Invariant:* only the LSN of an offset that Kafka has committed is confirmed.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use connector::{Commit, Fault};
+use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, sleep_until};
+
+use super::decoding::{Decoder, Unread};
+use super::{Capture, partition};
+use crate::connection::{Connection, Frame, Purpose, identifier, malformed};
+use crate::database::{self, slot::Slot};
+use crate::pgoutput::{self, Message};
+use crate::position::{Lsn, Position};
+
+/// The least time between batches that are not full. With exactly once, each batch costs a transaction.
+const LINGER: Duration = Duration::from_millis(20);
+
+struct Stream<'a, 'b> {
+    capture: &'a mut Capture<'b>,
+    connection: Connection,
+    decoder: Decoder,
+    ticks: Interval,
+    /// The position of the slot at the start.
+    confirmed: Lsn,
+    /// The position and the time of the last batch.
+    sent: (Position, Instant),
+    /// Whether the batch ends at the next opportunity, even without records.
+    is_due: bool,
+}
+
+/// Returns only with `unread`, when the stream has reached its view.
+pub(super) async fn run(capture: &mut Capture<'_>, unread: Option<Unread>) -> Result<(), Fault> {
+    let (options, start) = (capture.options, capture.position.start());
+    let mut connection = database::connect(capture.server, Purpose::Replication).await?;
+    let [process] = connection.row("SELECT pg_backend_pid()").await?;
+    // Commands of replication know no escapes with backslashes.
+    let publication = identifier(&options.publication).replace('\'', "''");
+    let messages = if capture.facts.version >= 14 { ", messages 'true'" } else { "" };
+    let flags = format!("proto_version '1', publication_names '{publication}'{messages}");
+    connection
+        .start(&format!("START_REPLICATION SLOT \"{}\" LOGICAL {start} ({flags})", options.slot))
+        .await?;
+    connection.next_of(b'W').await?.ok_or_else(malformed)?;
+    // Only from now on can no other session move the slot.
+    let confirmed =
+        Slot::find(&mut capture.side, &options.slot, Some(&process)).await?.check(start, options)?;
+    tracing::info!(options.slot, %start, %confirmed, "streaming changes");
+
+    let patience = capture.facts.sender_timeout.unwrap_or(Duration::MAX).min(options.login.query_time);
+    let mut ticks = interval(options.status_interval.min(patience / 3));
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let sent = (capture.position.clone(), Instant::now());
+    let mut stream =
+        Stream { capture, connection, decoder: Decoder::new(unread), ticks, confirmed, sent, is_due: false };
+    stream.follow().await?;
+    stream.send().await?;
+    stream.connection.close().await;
+    Ok(())
+}
+
+impl Stream<'_, '_> {
+    async fn follow(&mut self) -> Result<(), Fault> {
+        let options = self.capture.options;
+        let mut heartbeat = pin!(sleep(options.heartbeat_interval));
+        // Counted in ticks, so that a wait for Kafka is not taken for silence.
+        let mut silence = Duration::ZERO;
+        while !self.decoder.has_reached_view {
+            let is_between = !self.decoder.is_in_transaction();
+            tokio::select! {
+                biased;
+                _ = self.ticks.tick() => {
+                    silence += self.ticks.period();
+                    if silence > options.login.query_time {
+                        return Err(Fault::temporary(format!("the stream has been silent for {silence:?}")));
+                    }
+                    self.confirm().await?;
+                    self.is_due |= self.capture.position != self.sent.0;
+                }
+                () = &mut heartbeat, if !self.is_due => {
+                    if let Some(sql) = &options.heartbeat_query {
+                        self.capture.side.execute(sql).await.map_err(|fault| fault.about("heartbeat.action.query"))?;
+                    }
+                    self.capture.events.heartbeat();
+                    self.is_due = true;
+                    heartbeat.set(sleep(options.heartbeat_interval));
+                }
+                () = async {
+                    sleep_until(self.sent.1 + LINGER).await;
+                    self.capture.outlet.ready().await;
+                }, if is_between && (self.is_due || self.capture.events.count() > 0) => self.send().await?,
+                frame = self.connection.next() => {
+                    silence = Duration::ZERO;
+                    self.handle(frame?).await?;
+                    while !self.decoder.has_reached_view && let Some(frame) = self.connection.buffered()? {
+                        self.handle(frame).await?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn handle(&mut self, frame: Frame) -> Result<(), Fault> {
+        let (lsn, message) = match frame.tag {
+            b'd' => pgoutput::parse(&frame.body).ok_or_else(malformed)?,
+            b'c' | b'C' => return Err(Fault::temporary("the server has ended the stream")),
+            _ => return Ok(()),
+        };
+        match message {
+            // A server that shuts down waits until its log is confirmed, or else received if the reply confirms nothing.
+            Message::Keepalive { wants_reply: true } => self.report(lsn, None).await?,
+            Message::Commit | Message::Keepalive { .. } => {}
+            // After an offset at the first of several rows with one LSN, Debezium would skip the others.
+            _ if (self.is_due || self.capture.events.is_full()) && !self.decoder.is_second_at(lsn) => {
+                self.send().await?
+            }
+            _ => {}
+        }
+        let is_commit = matches!(message, Message::Commit);
+        self.decoder.apply(self.capture, lsn, message).await?;
+        // With `transaction.boundary=connector`, the earlier parts of a divided transaction wait for this boundary.
+        // A batch that is half full ends here, too, so that small transactions are not divided.
+        if is_commit && (self.sent.0.partial.is_some() || self.capture.events.is_half_full()) {
+            self.send().await?;
+        }
+        Ok(())
+    }
+
+    /// Keeps the stream alive while the worker is busy or paused.
+    async fn send(&mut self) -> Result<(), Fault> {
+        loop {
+            tokio::select! {
+                biased;
+                _ = self.ticks.tick() => self.confirm().await?,
+                () = self.capture.outlet.ready() => break,
+            }
+        }
+        self.capture
+            .send(if self.decoder.is_in_transaction() { Commit::Later } else { Commit::Boundary })
+            .await;
+        self.is_due = false;
+        self.sent = (self.capture.position.clone(), Instant::now());
+        Ok(())
+    }
+
+    async fn confirm(&mut self) -> Result<(), Fault> {
+        let durable = self
+            .capture
+            .outlet
+            .durable()
+            .borrow()
+            .offsets
+            .number(&partition(self.capture.options), "lsn_commit")?;
+        let confirmed = self.confirmed.max(Lsn(durable.unwrap_or(0)));
+        self.report(confirmed, Some(confirmed)).await
+    }
+
+    async fn report(&mut self, received: Lsn, confirmed: Option<Lsn>) -> Result<(), Fault> {
+        self.connection.send_data(&pgoutput::status(received, confirmed, io::Clock::System.now_ms())).await
+    }
+}

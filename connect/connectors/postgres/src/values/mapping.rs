@@ -1,0 +1,188 @@
+//! The schema and the conversion of each type, under the handling modes.
+
+use connect_model::settings::{Problems, Settings};
+use connect_model::{Field, Logical, Schema, Type};
+
+use super::binary::{Binary, of_hex};
+use super::times::{Temporal, Unit};
+use super::{Kind, Number, Shape};
+use crate::relation::DataType;
+use crate::settings::choices;
+
+choices! { Decimals { Precise = "precise", Double = "double", String = "string" } }
+choices! { Times {
+    Adaptive = "adaptive", AdaptiveTimestamps = "adaptive_time_microseconds", Connect = "connect", Iso = "isostring",
+    Micros = "microseconds", Nanos = "nanoseconds"
+} }
+
+/// Debezium knows no arrays of these types, and a connector that moves must keep its schemas.
+const UNKNOWN_IN_ARRAYS: [&str; 6] = ["interval", "money", "name", "point", "varbit", "xml"];
+
+type Mapping = (Kind, Schema);
+
+pub(crate) struct Modes {
+    pub(crate) binary: Binary,
+    /// Replaces an unchanged value that the stream lacks.
+    pub(crate) placeholder: Vec<u8>,
+    decimals: Decimals,
+    money_scale: i32,
+    times: Times,
+    has_iso_intervals: bool,
+    has_maps: bool,
+    has_unknown_types: bool,
+}
+
+impl Modes {
+    pub(crate) fn read(settings: &Settings) -> Result<Self, Problems> {
+        const PLACEHOLDER: &str = "unavailable.value.placeholder";
+        let text = settings.text(PLACEHOLDER).unwrap_or_default();
+        let placeholder = text.strip_prefix("hex:").map_or(Some(text.into()), of_hex);
+        Ok(Self {
+            binary: settings.get("binary.handling.mode")?,
+            placeholder: placeholder
+                .ok_or_else(|| Problems::of(PLACEHOLDER, "needs pairs of hexadecimal digits after hex:"))?,
+            decimals: settings.get("decimal.handling.mode")?,
+            money_scale: settings.get("money.fraction.digits")?,
+            times: settings.get("time.precision.mode")?,
+            has_iso_intervals: settings.text("interval.handling.mode") == Some("string"),
+            has_maps: settings.text("hstore.handling.mode") == Some("map"),
+            has_unknown_types: settings.get("include.unknown.datatypes")?,
+        })
+    }
+
+    /// `None` if the column is left out.
+    pub(crate) fn mapping(&self, data_type: &DataType) -> Option<Mapping> {
+        let unknown =
+            || self.has_unknown_types.then(|| (Kind::Unknown(self.binary), self.binary.stored_as().into()));
+        if let Some(labels) = &data_type.labels {
+            return Some((Kind::Text, enumeration(&labels.join(","))));
+        }
+        if let Some(element) = &data_type.element {
+            let is_unknown = element.is_domain || UNKNOWN_IN_ARRAYS.contains(&element.name.as_str());
+            let (kind, schema) = if is_unknown { unknown() } else { self.mapping(element) }?;
+            let delimiter = match element.name.as_str() {
+                "box" => ';',
+                "geometry" | "geography" => ':',
+                _ => ',',
+            };
+            return Some((Kind::Array(Box::new(kind), delimiter), Schema::array(schema.optional())));
+        }
+
+        self.scalar(&data_type.name, data_type.modifier).or_else(unknown)
+    }
+
+    fn scalar(&self, name: &str, modifier: i32) -> Option<Mapping> {
+        let text = |name| (Kind::Text, named(Type::String, name));
+        let vector =
+            |kind, item: Type, name| (Kind::Vector(Box::new(kind)), named(Schema::array(item), name));
+        Some(match name {
+            "bool" => (Kind::Boolean, Type::Boolean.into()),
+            "int2" => (Kind::Int16, Type::Int16.into()),
+            "int4" => (Kind::Int32, Type::Int32.into()),
+            "int8" | "oid" => (Kind::Int64, Type::Int64.into()),
+            "float4" => (Kind::Float32, Type::Float32.into()),
+            "float8" => (Kind::Float64, Type::Float64.into()),
+            "numeric" => self.numeric(modifier),
+            "money" => {
+                let (number, schema) = self.number(Some(self.money_scale));
+                (Kind::Money(number, modifier), schema)
+            }
+            "text" | "varchar" | "bpchar" | "char" | "name" | "citext" | "isbn" | "inet" | "cidr"
+            | "macaddr" | "macaddr8" | "int4range" | "int8range" | "numrange" | "daterange" | "tsrange"
+            | "tstzrange" => (Kind::Text, Type::String.into()),
+            "json" | "jsonb" => text("data.Json"),
+            "xml" => text("data.Xml"),
+            "uuid" => text("data.Uuid"),
+            "ltree" => text("data.Ltree"),
+            "tsvector" => text("data.Tsvector"),
+            "bytea" => (Kind::Bytes(self.binary), self.binary.stored_as().into()),
+            "bit" | "varbit" if modifier == 1 => (Kind::Boolean, Type::Boolean.into()),
+            "bit" | "varbit" => {
+                let length = if modifier < 0 { i32::MAX } else { modifier };
+                (
+                    Kind::Bits,
+                    named(Type::Bytes, "data.Bits").with_parameters([("length", length.to_string())]),
+                )
+            }
+            "hstore" if self.has_maps => {
+                (Kind::HstoreMap, Schema::map(Type::String, Schema::from(Type::String).optional()))
+            }
+            "hstore" => (Kind::HstoreJson, named(Type::String, "data.Json")),
+            "vector" => vector(Kind::Float64, Type::Float64, "data.DoubleVector"),
+            "halfvec" => vector(Kind::Float32, Type::Float32, "data.FloatVector"),
+            "sparsevec" => {
+                let fields =
+                    [("dimensions", Type::Int16.into()), ("vector", Schema::map(Type::Int16, Type::Float64))];
+                (
+                    Kind::SparseVector,
+                    structure("io.debezium.data.SparseDoubleVector", fields).with_doc("Sparse double vector"),
+                )
+            }
+            _ => match self.temporal(name, modifier) {
+                Some(temporal) => (Kind::Temporal(temporal), temporal.schema()),
+                None => Shape::named(name).map(|shape| (Kind::Shape(shape), shape.schema()))?,
+            },
+        })
+    }
+
+    /// Less 4, the modifier has the precision in its upper half, and the scale in 11 bits with a sign.
+    fn numeric(&self, modifier: i32) -> Mapping {
+        let (number, mut schema) = self.number((modifier >= 4).then(|| (modifier - 4) << 21 >> 21));
+        if let Number::Fixed(_) = number {
+            schema =
+                schema.with_parameters([("connect.decimal.precision", ((modifier - 4) >> 16).to_string())]);
+        }
+        (Kind::Number(number), schema)
+    }
+
+    fn number(&self, scale: Option<i32>) -> (Number, Schema) {
+        match (self.decimals, scale) {
+            (Decimals::Double, _) => (Number::Double, Type::Float64.into()),
+            (Decimals::String, _) => (Number::String(scale), Type::String.into()),
+            (Decimals::Precise, Some(scale)) => (Number::Fixed(scale), Logical::Decimal { scale }.into()),
+            (Decimals::Precise, None) => {
+                let schema = structure(
+                    "io.debezium.data.VariableScaleDecimal",
+                    [("scale", Type::Int32), ("value", Type::Bytes)],
+                );
+                (Number::Variable, schema.with_doc("Variable scaled decimal"))
+            }
+        }
+    }
+
+    fn temporal(&self, name: &str, modifier: i32) -> Option<Temporal> {
+        let digits = usize::try_from(modifier).unwrap_or(6).min(6);
+        let unit = match self.times {
+            Times::Adaptive if digits <= 3 => Unit::Millis,
+            Times::AdaptiveTimestamps if digits <= 3 && name == "timestamp" => Unit::Millis,
+            Times::Adaptive | Times::AdaptiveTimestamps | Times::Micros => Unit::Micros,
+            Times::Nanos => Unit::Nanos,
+            Times::Connect => Unit::Connect,
+            Times::Iso => Unit::Iso,
+        };
+        Some(match name {
+            "date" => Temporal::Date(unit),
+            "time" => Temporal::Time(unit),
+            "timestamp" => Temporal::Timestamp(unit),
+            "timetz" => Temporal::ZonedTime,
+            "timestamptz" => Temporal::ZonedTimestamp { digits },
+            "interval" if self.has_iso_intervals => Temporal::Interval,
+            "interval" => Temporal::Duration,
+            _ => return None,
+        })
+    }
+}
+
+/// A struct with fixed fields, in its first version.
+pub(crate) fn structure<const N: usize>(name: &str, fields: [(&str, impl Into<Schema>); N]) -> Schema {
+    let schema = Schema::structure(fields.map(|(name, schema)| Field::new(name, schema)));
+    schema.expect("the names of the fields differ").named(name).with_version(1)
+}
+
+pub(crate) fn enumeration(labels: &str) -> Schema {
+    named(Type::String, "data.Enum").with_parameters([("allowed", labels)])
+}
+
+pub(super) fn named(schema: impl Into<Schema>, name: &str) -> Schema {
+    schema.into().named(format!("io.debezium.{name}")).with_version(1)
+}
