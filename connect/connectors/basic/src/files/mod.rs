@@ -1,5 +1,6 @@
 //! Kafka's two connectors for lines of text.
 
+mod place;
 pub(crate) mod sink;
 pub(crate) mod source;
 

@@ -1,4 +1,4 @@
-//! Follows a file, and makes a record of each line. The offsets are those of Java's connector.
+//! Follows a file, and makes a record of each line.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, ErrorKind, Read, Seek, SeekFrom};
@@ -13,6 +13,7 @@ use connector::{
 };
 use io::{Blocking, Clock};
 
+use super::place::Place;
 use super::{path_of, unusable};
 
 pub(crate) static CLASS: Class = Class {
@@ -22,7 +23,7 @@ pub(crate) static CLASS: Class = Class {
         keys: &[
             Key::string(
                 "file",
-                "The file. The task waits until it exists, and fails if it shrinks, or is removed or replaced while the task runs.",
+                "The file. The task waits until it exists, and fails if it is cut, removed or replaced.",
             )
             .required(),
             Key::string("topic", "The topic for the lines.").required(),
@@ -67,9 +68,9 @@ impl Connector for FileSource {
 
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
         Box::pin(async {
-            let position = task.offsets.number(&self.partition(), "position")?.unwrap_or(0).unsigned_abs();
+            let place = Place::of_offsets(&task.offsets, &self.partition())?;
             let directories = task.connector.directories.clone();
-            Ok(Task::Source(Box::new(Reader { source: self.clone(), directories, position, inode: None })))
+            Ok(Task::Source(Box::new(Reader { source: self.clone(), directories, place, inode: None })))
         })
     }
 
@@ -98,8 +99,7 @@ impl Connector for FileSource {
 struct Reader {
     source: FileSource,
     directories: Directories,
-    /// In bytes, after the last line that was read.
-    position: u64,
+    place: Place,
     inode: Option<u64>,
 }
 
@@ -124,11 +124,10 @@ impl Source for Reader {
                     .into_iter()
                     .map(|line| Record { value: Data::new(Type::String, line), ..blank.clone() })
                     .collect();
-                let offset = Map::from_iter([("position", self.position.cast_signed())]);
                 outlet
                     .send(Batch {
                         records,
-                        offsets: Offsets::of(self.source.partition(), offset),
+                        offsets: Offsets::of(self.source.partition(), self.place.offset()),
                         ..Batch::default()
                     })
                     .await;
@@ -140,15 +139,13 @@ impl Source for Reader {
 impl Reader {
     /// Opens the file each time, which shows whether it was replaced.
     fn next_lines(&mut self) -> Result<Vec<Text>, Fault> {
-        let name = &self.source.name;
+        let (name, position) = (&self.source.name, self.place.position);
         let failed = |error| unusable(name, error);
         let mut file = match File::open(path_of(&self.directories, name)?) {
-            // After a temporary fault, a new reader would take the next file with this name for the old one.
-            Err(error)
-                if error.kind() == ErrorKind::NotFound && self.inode.is_some() && self.position > 0 =>
-            {
+            // Lines can have been added to the file before it was removed, so a person has to look.
+            Err(error) if error.kind() == ErrorKind::NotFound && self.inode.is_some() && position > 0 => {
                 return Err(Fault::lasting(
-                    format!("{name} was removed after {} bytes had been read", self.position),
+                    format!("{name} was removed after {position} bytes had been read"),
                     "to read a new file, stop the connector, delete its offsets, and resume it",
                 ));
             }
@@ -157,22 +154,27 @@ impl Reader {
             }
             opened => opened.map_err(failed)?,
         };
-        let metadata = file.metadata().map_err(failed)?;
-        if metadata.len() < self.position || *self.inode.get_or_insert(metadata.ino()) != metadata.ino() {
-            return Err(Fault::lasting(
-                format!("{name} was cut or replaced after {} bytes had been read", self.position),
+        let replaced = || {
+            Fault::lasting(
+                format!("{name} was cut or replaced after {position} bytes had been read"),
                 "to read it from the start, stop the connector, delete its offsets, and resume it",
-            ));
+            )
+        };
+        let inode = file.metadata().map_err(failed)?.ino();
+        if *self.inode.get_or_insert(inode) != inode {
+            return Err(replaced());
         }
-        file.seek(SeekFrom::Start(self.position)).map_err(failed)?;
+        file.seek(SeekFrom::Start(position)).map_err(failed)?;
         let (mut rest, mut lines, mut line) =
-            (BufReader::new(file).take(BATCH_BYTES_MAX), Vec::new(), Vec::new());
+            (BufReader::new(&file).take(BATCH_BYTES_MAX), Vec::new(), Vec::new());
+        let mut read_bytes = 0;
         while lines.len() < self.source.lines_max {
             line.clear();
             let length = rest.read_until(b'\n', &mut line).map_err(failed)? as u64;
             let Some(text) = line.strip_suffix(b"\n") else {
                 if length == BATCH_BYTES_MAX {
-                    let cause = format!("{name}: the line at byte {} has more than 16 MiB", self.position);
+                    let cause =
+                        format!("{name}: the line at byte {} has more than 16 MiB", position + read_bytes);
                     return Err(Fault::lasting(
                         cause,
                         "stop the connector, set its position behind the line, and resume it",
@@ -181,8 +183,9 @@ impl Reader {
                 break;
             };
             lines.push(String::from_utf8_lossy(text.strip_suffix(b"\r").unwrap_or(text)).into());
-            self.position += length;
+            read_bytes += length;
         }
+        self.place = self.place.advanced(&file, read_bytes).map_err(failed)?.ok_or_else(replaced)?;
         Ok(lines)
     }
 }
@@ -197,12 +200,12 @@ mod tests {
         let source = FileSource { name: "in".into(), topic: "lines".into(), lines_max: 2 };
         let directories =
             Directories { roots: vec![scratch.path().canonicalize().unwrap()], withheld: Vec::new() };
-        let mut reader = Reader { source, directories, position: 0, inode: None };
+        let mut reader = Reader { source, directories, place: Place::default(), inode: None };
         assert!(reader.next_lines().unwrap_err().is_temporary());
         std::fs::write(scratch.path().join("in"), "ä\r\n\nthird\nunfinished").unwrap();
         assert_eq!(reader.next_lines().unwrap(), ["ä", ""]);
         assert_eq!(reader.next_lines().unwrap(), ["third"]);
-        assert_eq!((reader.next_lines().unwrap().len(), reader.position), (0, 11));
+        assert_eq!((reader.next_lines().unwrap().len(), reader.place.position), (0, 11));
         std::fs::write(scratch.path().join("in"), "new\n").unwrap();
         assert!(reader.next_lines().unwrap_err().cause.contains("was cut"));
         std::fs::rename(scratch.path().join("in"), scratch.path().join("old")).unwrap();

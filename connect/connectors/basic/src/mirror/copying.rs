@@ -20,7 +20,7 @@ const BATCH_BYTES: usize = 4 << 20;
 pub(super) struct Copier {
     client: NetworkClient,
     consumer: Consumer,
-    /// The id that the topic of each partition had when this task first read it. Java's offsets have no member for it.
+    /// The id that the topic of each partition had when it was first read. Offsets keep it as `topic_id`, which Java ignores.
     topic_ids: BTreeMap<TopicPartition, Uuid>,
     naming: Naming,
     schema: Schema,
@@ -38,7 +38,7 @@ impl Copier {
             .ok_or_else(|| Fault::lasting(format!("{ASSIGNED} is invalid"), "restart the connector"))?;
         let (client, config) = mirror.consumer.clone();
         let client = NetworkClient::new(client);
-        let copier = Self {
+        let mut copier = Self {
             consumer: Consumer::new(&client, config),
             client,
             topic_ids: BTreeMap::new(),
@@ -48,7 +48,13 @@ impl Copier {
         let mut positions = Vec::new();
         let mut new = Vec::new();
         for partition in &partitions {
-            match task.offsets.number(&copier.key_of(partition), "offset")? {
+            let key = copier.key_of(partition);
+            let id = task
+                .offsets
+                .get(&key)
+                .and_then(|offset| offset.get("topic_id")?.as_str()?.parse::<Uuid>().ok());
+            copier.topic_ids.extend(id.map(|id| (partition.clone(), id)));
+            match task.offsets.number(&key, "offset")? {
                 Some(last) => positions.push((partition.clone(), Offset(last + 1))),
                 None => new.push(partition.clone()),
             }
@@ -107,7 +113,9 @@ impl Copier {
                 "stop the connector, delete its offsets for this topic, and resume it",
             ));
         }
-        batch.offsets.set(self.key_of(partition), Some(Map::from_iter([("offset", next.0 - 1)])));
+        let id = self.topic_ids.get(partition).map(|id| ("topic_id", id.to_string().into()));
+        let offset = [("offset", Value::from(next.0 - 1))].into_iter().chain(id).collect();
+        batch.offsets.set(self.key_of(partition), Some(offset));
         Ok(())
     }
 }

@@ -15,7 +15,7 @@ pub(super) const KEYS: &[Key] = &[
         "Settings of the consumer. It reads committed records from the start. Without `auto.offset.reset`, the task fails if records \
          were deleted before they were copied.",
     ),
-    Key::string("consumer.", "The same, with lower precedence."),
+    Key::string("consumer.", "Settings of the consumer, which `source.consumer.*` overrides."),
     Key::string("source.admin.", "Settings of the client that lists topics."),
     Key::string("target.cluster.alias", "The name of the worker's cluster. Topics that came from there are not copied back.").default("target"),
     Key::string("target.cluster.", "Settings of the client that creates the copies. Without any, it is the worker's. Another cluster also needs `producer.override.*`."),
