@@ -18,5 +18,5 @@ pub use class::{Catalog, Class, Connector, Context, Kind, Plan, Task, TaskContex
 pub use directories::Directories;
 pub use fault::{Fault, Step};
 pub use offsets::Offsets;
-pub use sink::{Feedback, Flush, Origin, Positions, Sink, SinkRecord};
+pub use sink::{Feedback, Flush, Notes, Origin, Positions, Sink, SinkRecord};
 pub use source::{Batch, Commit, Durable, Outlet, Source};

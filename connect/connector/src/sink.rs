@@ -13,10 +13,13 @@ use crate::fault::{Step, done};
 /// For each partition, the offset at which reading would continue.
 pub type Positions = BTreeMap<TopicPartition, Offset>;
 
+/// For each partition, a short text that is committed with its offset.
+pub type Notes = BTreeMap<TopicPartition, String>;
+
 /// The worker calls one method at a time, and a rebalance or a stop waits for the call. So calls should take seconds at most.
 ///
-/// After a temporary fault of `put` or of [`Flush::Due`], the worker repeats the call, and the task keeps its partitions. After any
-/// other fault it drops the sink, and the next one begins at the committed offsets.
+/// After a temporary fault of `put` or of [`Flush::Due`], the task keeps its partitions, and the worker repeats the call: `put`
+/// only while records are left. After any other fault it drops the sink, and the next one begins at the committed offsets.
 ///
 /// All effects are in the arguments. A sink around another sink can therefore hold records back, see which ones are rejected, and
 /// learn from `flush` which ones are delivered.
@@ -31,7 +34,8 @@ pub trait Sink: Send {
     }
 
     /// Removes from `records` those that the sink has delivered, buffered or rejected. The others are offered again, in order, and
-    /// hold back the commit. No further records are read until `records` is empty.
+    /// hold back the commit. No further records are read until `records` is empty. If the sink takes none, the next call comes
+    /// after a flush or a short pause.
     fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a>;
 
     /// Precedes each commit, and comes at least every `offset.flush.interval.ms`. `positions` are behind all records that the sink
@@ -55,7 +59,7 @@ pub trait Sink: Send {
 pub enum Flush {
     /// The time has come. The sink may keep files open.
     Due,
-    /// The partitions in `positions` are about to be removed.
+    /// The partitions in `positions` are about to be removed. The call is repeated as long as it changes [`Feedback::notes`].
     Final,
 }
 
@@ -84,11 +88,16 @@ pub struct Origin {
 #[derive(Debug, Default)]
 pub struct Feedback {
     /// Records that the target will never take. `errors.*` decides between a dead letter and a failure at this record.
+    /// That happens after the call. A sink that keeps offsets in its target must therefore not store an offset behind such a record
+    /// until the `positions` of a later flush are behind it.
     pub rejected: Vec<(Arc<Origin>, DataError)>,
     /// Where reading continues. Records of these partitions that the sink has not taken are discarded.
     pub seeks: Positions,
+    /// `assigned` and `flush` find the committed notes here. What `flush` changes is committed with its `positions`. The group
+    /// refuses the commit of a task that has lost the partition, so a note that comes back is one that the next owner sees, too.
+    pub notes: Notes,
     /// The next flush comes after this time at the latest.
     pub flush_within: Option<Duration>,
-    /// The least pause after a temporary fault, as a target asks with `Retry-After`.
+    /// The least pause after a temporary fault, as a target asks with `Retry-After`. Times above a day count as a day.
     pub retry_after: Option<Duration>,
 }

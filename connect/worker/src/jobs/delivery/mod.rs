@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use client::TopicPartition;
 use client::consumer::{Consumer, OffsetAndMetadata};
-use connector::{Fault, Feedback, Flush, Positions, Sink};
+use connector::{Fault, Feedback, Flush, Notes, Positions, Sink};
 use tokio::time::Instant;
 
 use super::dead_letters::DeadLetters;
@@ -16,6 +16,11 @@ use super::running::{Attempts, Running};
 use crate::conversion::{BadRecord, Conversion};
 use crate::handle::{Counter, Wish};
 use progress::Progress;
+
+/// The pause before records are offered again to a sink that took none, and had no fault.
+const IDLE_TIME: Duration = Duration::from_millis(50);
+/// Longer times of a sink could overflow the clock.
+const DELAY_MAX: Duration = Duration::from_secs(86_400);
 
 pub(super) struct Delivery<'a> {
     task: Running<'a>,
@@ -90,36 +95,55 @@ impl<'a> Delivery<'a> {
         if wish == Wish::Run && offered > 0 && self.put.at <= Instant::now() {
             let mut feedback = Feedback::default();
             let put = self.sink.put(&mut self.progress.pending, &mut feedback).await;
-            self.task.handle.add(Counter::Written, offered.saturating_sub(self.progress.pending.len()));
-            self.put.follow(self.task, put, &feedback, Duration::ZERO)?;
+            let taken = offered.saturating_sub(self.progress.pending.len());
+            self.task.handle.add(Counter::Written, taken);
+            self.put.follow(
+                self.task,
+                put,
+                &feedback,
+                if taken == 0 { IDLE_TIME } else { Duration::ZERO },
+            )?;
             self.heed(feedback).await?;
         }
         if self.flush.at <= Instant::now() {
-            let (mut positions, mut feedback) = (self.progress.positions(), Feedback::default());
+            let (mut positions, mut feedback) = (self.progress.positions(), self.progress.feedback());
             let flushed = self.sink.flush(Flush::Due, &mut positions, &mut feedback).await;
             self.flush.follow(self.task, flushed, &feedback, self.task.worker.settings.flush_interval)?;
+            let notes = std::mem::take(&mut feedback.notes);
             self.heed(feedback).await?;
             if self.flush.failures == 0 {
-                self.commit(&positions).await?;
+                self.commit(&positions, &notes).await?;
+                // The flush can have made room in the sink.
+                if self.put.failures == 0 {
+                    self.put.at = Instant::now();
+                }
             }
         }
         Ok(())
     }
 
     pub(super) async fn assign(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
-        let mut feedback = Feedback::default();
+        if !partitions.is_empty() {
+            let committed = self.consumer.committed(partitions).await?;
+            let notes = committed.into_iter().map(|(partition, offset)| (partition, offset.metadata));
+            self.progress.notes.extend(notes.filter(|(_, note)| !note.is_empty()));
+        }
+        let mut feedback = self.progress.feedback();
         self.sink.assigned(partitions, &mut feedback).await?;
         self.heed(feedback).await
     }
 
     /// Flushes, commits and removes partitions.
     pub(super) async fn give_up(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
-        let (mut positions, mut feedback, leaving) =
-            (self.progress.positions(), Feedback::default(), BTreeSet::from_iter(partitions));
-        positions.retain(|partition, _| leaving.contains(partition));
-        self.sink.flush(Flush::Final, &mut positions, &mut feedback).await?;
-        self.heed(feedback).await?;
-        self.commit(&positions).await?;
+        let (leaving, mut earlier_notes) = (BTreeSet::from_iter(partitions), None);
+        while earlier_notes.replace(self.progress.notes.clone()).as_ref() != Some(&self.progress.notes) {
+            let (mut positions, mut feedback) = (self.progress.positions(), self.progress.feedback());
+            positions.retain(|partition, _| leaving.contains(partition));
+            self.sink.flush(Flush::Final, &mut positions, &mut feedback).await?;
+            let notes = std::mem::take(&mut feedback.notes);
+            self.heed(feedback).await?;
+            self.commit(&positions, &notes).await?;
+        }
         self.remove(partitions).await
     }
 
@@ -145,24 +169,28 @@ impl<'a> Delivery<'a> {
             self.progress.seek(partition, offset);
         }
         if let Some(time) = feedback.flush_within.filter(|_| self.flush.failures == 0) {
-            self.flush.at = self.flush.at.min(Instant::now() + time);
+            self.flush.at = self.flush.at.min(Instant::now() + time.min(DELAY_MAX));
         }
         Ok(())
     }
 
-    async fn commit(&mut self, wanted: &Positions) -> Result<(), Fault> {
+    async fn commit(&mut self, wanted: &Positions, notes: &Notes) -> Result<(), Fault> {
+        self.progress.compare_notes(notes);
         let positions = self.progress.to_commit(wanted);
         if positions.is_empty() {
             return Ok(());
         }
         let offsets = positions
             .iter()
-            .map(|(partition, offset)| (partition.clone(), OffsetAndMetadata::at(*offset)))
+            .map(|(partition, offset)| {
+                let metadata = notes.get(partition).cloned().unwrap_or_default();
+                (partition.clone(), OffsetAndMetadata { metadata, ..OffsetAndMetadata::at(*offset) })
+            })
             .collect();
         match self.consumer.commit_sync(offsets).await.map_err(Fault::from) {
             Ok(()) => {
                 self.task.handle.add(Counter::Commits, 1);
-                self.progress.committed.extend(positions);
+                self.progress.confirm(positions, notes);
             }
             Err(fault) if fault.is_temporary() => {
                 tracing::warn!(job = %self.task.handle.job, cause = fault.cause, "a commit has failed")
@@ -189,7 +217,7 @@ impl Schedule {
                     + task
                         .handle
                         .retry_delay(&fault, &mut self.failures)
-                        .max(feedback.retry_after.unwrap_or_default());
+                        .max(feedback.retry_after.unwrap_or_default().min(DELAY_MAX));
             }
             Err(fault) => return Err(fault),
         }

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use client::{Offset, TopicPartition};
-use connector::{Fault, Origin, Positions, SinkRecord};
+use connector::{Fault, Feedback, Notes, Origin, Positions, SinkRecord};
 
 #[derive(Default)]
 pub(super) struct Progress {
@@ -14,6 +14,8 @@ pub(super) struct Progress {
     /// Behind the records that were read.
     pub(super) read: Positions,
     pub(super) committed: Positions,
+    /// The committed notes.
+    pub(super) notes: Notes,
     /// With which the task ends, when the records before the bad one are delivered.
     pub(super) failure: Option<Fault>,
     /// The first record of each partition at which the task fails.
@@ -29,6 +31,25 @@ impl Progress {
             positions.entry(partition.clone()).and_modify(|position| *position = *limit.min(position));
         }
         positions
+    }
+
+    pub(super) fn feedback(&self) -> Feedback {
+        Feedback { notes: self.notes.clone(), ..Feedback::default() }
+    }
+
+    /// Makes a position new again if its note differs from the committed one.
+    pub(super) fn compare_notes(&mut self, wanted: &Notes) {
+        self.committed.retain(|partition, _| wanted.get(partition) == self.notes.get(partition));
+    }
+
+    pub(super) fn confirm(&mut self, positions: Positions, notes: &Notes) {
+        for (partition, position) in positions {
+            match notes.get(&partition) {
+                Some(note) => self.notes.insert(partition.clone(), note.clone()),
+                None => self.notes.remove(&partition),
+            };
+            self.committed.insert(partition, position);
+        }
     }
 
     /// What is new and safe of the positions that a sink wants to commit.
@@ -49,15 +70,20 @@ impl Progress {
     }
 
     pub(super) fn seek(&mut self, partition: TopicPartition, offset: Offset) {
-        self.remove(&partition);
+        self.discard(&partition);
         self.read.insert(partition, offset);
     }
 
-    pub(super) fn remove(&mut self, partition: &TopicPartition) {
+    fn discard(&mut self, partition: &TopicPartition) {
         self.pending.retain(|record| record.origin.partition != *partition);
         self.unconverted.retain(|origin| origin.partition != *partition);
+    }
+
+    pub(super) fn remove(&mut self, partition: &TopicPartition) {
+        self.discard(partition);
         self.read.remove(partition);
         self.committed.remove(partition);
+        self.notes.remove(partition);
     }
 }
 
@@ -86,7 +112,9 @@ mod tests {
         progress.fail_at(&origin(7), Fault::lasting("cause", "remedy"));
         assert_eq!(progress.pending.drain(..).count(), 2);
         assert_eq!(progress.to_commit(&at(9)), at(7));
+        progress.notes.insert(partition.clone(), "committed".into());
         progress.seek(partition.clone(), Offset(2));
+        assert_eq!(progress.feedback().notes.len(), 1, "a seek keeps the note");
         assert_eq!(progress.to_commit(&at(9)), at(2));
         progress.unconverted.push_back(origin(1));
         assert_eq!(progress.to_commit(&at(9)), at(1));
