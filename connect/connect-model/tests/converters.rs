@@ -40,6 +40,7 @@ fn numbers_are_those_of_java() {
         let [double, float, decimal, bytes] =
             ["double", "float", "decimal", "bytes"].map(|name| text(&case[name]));
         assert_eq!(float_text(double.parse::<f64>().unwrap()), double);
+        assert_eq!(types::java_numbers::double_text(double.parse().unwrap()), double);
         assert_eq!(float_text(float.parse::<f32>().unwrap()), float);
         let number = Decimal::parse(decimal).unwrap();
         assert_eq!(number.to_string(), decimal);

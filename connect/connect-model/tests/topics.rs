@@ -2,7 +2,8 @@
 
 use connect_model::Map;
 use connect_model::converters::JsonFormat;
-use connect_model::topics::{ConfigRecord, ConfigTable, Encoded, Restart, StatusRecord, offsets};
+use connect_model::settings::Config;
+use connect_model::topics::{ConfigRecord, ConfigTable, Encoded, KeyOrder, Restart, StatusRecord, offsets};
 use serde_json::{Value as Json, json};
 
 use crate::golden::{bytes, compare, latin, lines, text};
@@ -27,6 +28,18 @@ fn configs_and_statuses_have_the_bytes_of_java() {
             StatusRecord::decode(text(&line["key"]).as_bytes(), bytes(&line["value"]).as_deref()).unwrap();
         assert_eq!(shown(&record.encode()), line);
     }
+}
+
+#[test]
+fn settings_keep_the_order_of_their_request_until_a_patch() {
+    let config = Config::from_iter(["a", "b", "name", "q"].map(|key| (key.to_owned(), String::new())));
+    let written =
+        |order| ConfigRecord::Connector("c".into(), Some((config.clone(), order))).encode().value.unwrap();
+    let order = KeyOrder::of_request(br#"{"name":"c","config":{"b":"","q":"","gone":null,"a":""}}"#);
+    assert_eq!(written(order.clone()), br#"{"properties":{"b":"","q":"","a":"","name":""}}"#);
+    // In a table of eight, name has the place 0, q and a have 1, and b has 2.
+    let patched = order.patched(&config, &KeyOrder::default(), &config);
+    assert_eq!(written(patched), br#"{"properties":{"name":"","q":"","a":"","b":""}}"#);
 }
 
 #[test]

@@ -26,7 +26,7 @@ macro_rules! keys {
             Key::boolean("use.latest.version", "Without registration: write with the version that is the latest at the first record.").default("false"),
             Key::int("use.schema.id", "Without registration: write with the schema of this id.").default("-1"),
             Key::class("key.subject.name.strategy", "`TopicNameStrategy`, `RecordNameStrategy` or `TopicRecordNameStrategy`.").default("TopicNameStrategy"),
-            Key::class("value.subject.name.strategy", "The same for values.").default("TopicNameStrategy"),
+            Key::class("value.subject.name.strategy", "The strategy for the subjects of values.").default("TopicNameStrategy"),
             Key::boolean("ignore.default.for.nullables", "Whether null is written as null, and not as the default.").default("false"),
             Key::boolean("ignore.unknown.fields", "Whether a field that the registered schema lacks is dropped. Otherwise the record is bad.").default("false"),
             Key::boolean("schemas.enable", "For files that once named `JsonConverter`. A record here always has a schema."),

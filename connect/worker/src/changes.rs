@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use connect_model::settings::{Config, names_class};
-use connect_model::topics::{ConfigRecord, TargetState};
+use connect_model::topics::{ConfigRecord, KeyOrder, TargetState};
 use serde_json::Value;
 
 use crate::definition::{CLASS, class_named};
@@ -16,6 +16,7 @@ pub struct NewConnector {
     pub(crate) name: String,
     /// Includes the name.
     pub(crate) config: Config,
+    pub(crate) order: KeyOrder,
     pub(crate) initial_state: Option<TargetState>,
 }
 
@@ -69,7 +70,7 @@ impl NewConnector {
         if config.entry("name".into()).or_insert_with(|| name.into()) != name {
             return Err("the setting name differs from the name of the connector".into());
         }
-        Ok(Self { name: name.to_owned(), config, initial_state: None })
+        Ok(Self { name: name.to_owned(), config, order: KeyOrder::default(), initial_state: None })
     }
 
     /// Validates and writes the settings. Returns whether the connector is new.
@@ -87,7 +88,7 @@ impl NewConnector {
         };
         let (mut is_new, mut revision) = (false, 0);
         let decide = |configs: &Configs| {
-            let present = configs.table.connectors().get(name).map(|connector| &connector.config);
+            let present = configs.connectors().get(name).map(|connector| &connector.config);
             (is_new, revision) = (present.is_none(), configs.revision(name));
             match &precondition {
                 Precondition::Absent if !is_new => {
@@ -97,19 +98,21 @@ impl NewConnector {
                 _ => {}
             }
             // An interrupted change can leave a state without a connector.
-            let has_stale_state = configs.table.target_state(name) != TargetState::Started;
+            let has_stale_state = configs.target_state(name) != TargetState::Started;
             let state =
                 self.initial_state.or(has_stale_state.then_some(TargetState::Started)).filter(|_| is_new);
             let state = state.map(|state| ConfigRecord::TargetState(name.into(), Some(state)));
             Ok(state
                 .into_iter()
-                .chain([ConfigRecord::Connector(name.into(), Some(self.config.clone()))])
+                .chain([ConfigRecord::Connector(
+                    name.into(),
+                    Some((self.config.clone(), self.order.clone())),
+                )])
                 .collect())
         };
         worker.configs.change(decide).await?;
         // Without transactions, two workers can write at the same time. The later one always sees both records.
-        let is_alone =
-            worker.settings.fences || worker.configs.log.table.borrow().revision(name) == revision + 1;
+        let is_alone = worker.settings.fences || worker.configs.table().revision(name) == revision + 1;
         if is_alone { Ok(is_new) } else { Err(raced()) }
     }
 }

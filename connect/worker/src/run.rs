@@ -116,10 +116,7 @@ async fn begin(
         let is_written = || {
             worker
                 .configs
-                .log
-                .table
-                .borrow()
-                .table
+                .table()
                 .connectors()
                 .get(&*connector.name)
                 .is_some_and(|it| *it.config == connector.config)
@@ -138,6 +135,6 @@ async fn begin(
         group = worker.settings.member.group_id,
         "the worker is ready"
     );
-    levels.follow(worker.configs.log.table.clone()).await;
+    levels.follow(worker.configs.watch()).await;
     Ok(())
 }

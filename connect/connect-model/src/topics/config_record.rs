@@ -1,5 +1,6 @@
 //! The records of the config topic.
 
+use super::key_order::KeyOrder;
 use super::{Encoded, TaskId, member, object, parsed};
 use crate::error::{DataError, Outcome, fail};
 use crate::json::Json;
@@ -53,7 +54,7 @@ pub struct Restart {
 #[derive(Clone, PartialEq, Eq)]
 pub enum ConfigRecord {
     /// `connector-C`: the settings. To delete a connector, write this tombstone, and then that of the target state.
-    Connector(Text, Option<Config>),
+    Connector(Text, Option<(Config, KeyOrder)>),
     /// `target-state-C`. An initial state is written before the connector.
     TargetState(Text, Option<TargetState>),
     /// `task-C-N`: the settings of a task, which count from the next commit.
@@ -89,12 +90,13 @@ impl ConfigRecord {
 
     /// The bytes.
     pub fn encode(&self) -> Encoded {
-        let properties =
-            |config: &Config| object([("properties", Map::from_iter(config.clone()).in_java_order().into())]);
+        let properties = |map: Map| object([("properties", map.into())]);
         let value = match self {
-            Self::Connector(_, config) => config.as_ref().map(properties),
+            Self::Connector(_, config) => {
+                config.as_ref().map(|(config, order)| properties(order.arrange(config)))
+            }
             Self::TargetState(_, state) => state.map(TargetState::value),
-            Self::Task(_, config) => Some(properties(config)),
+            Self::Task(_, config) => Some(properties(Map::from_iter(config.clone()).in_java_order())),
             Self::Commit(_, tasks) => Some(object([("tasks", i64::from(*tasks).into())])),
             Self::TaskCount(_, tasks) => Some(object([("task-count", i64::from(*tasks).into())])),
             Self::Restart(_, restart) => Some(object([
@@ -121,7 +123,8 @@ impl ConfigRecord {
             (|prefix| key.strip_prefix(prefix).map(Text::new), value.as_ref().unwrap_or(&Json::Null));
         let text = |name| member(json, name, Json::as_str);
         Ok(if let Some(name) = after("connector-") {
-            Self::Connector(name, value.as_ref().map(properties).transpose()?)
+            let config = value.as_ref().map(properties).transpose()?;
+            Self::Connector(name, config.map(|config| (config, KeyOrder::of_members(json.get("properties")))))
         } else if let Some(name) = after("target-state-") {
             Self::TargetState(name, value.as_ref().map(TargetState::read).transpose()?)
         } else if let Some(id) = after("task-") {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::config_record::{ConfigRecord, TargetState};
+use super::key_order::KeyOrder;
 use crate::Text;
 use crate::settings::Config;
 
@@ -23,6 +24,8 @@ pub struct ConfigTable {
 pub struct Connector {
     /// The newest settings.
     pub config: Arc<Config>,
+    /// The order of those settings in their record.
+    pub order: KeyOrder,
     /// The settings at the last complete commit. If they differ from `config`, the tasks have to be written again.
     pub applied_config: Option<Arc<Config>>,
     /// The settings of the committed tasks; empty while `is_inconsistent`.
@@ -49,9 +52,10 @@ impl ConfigTable {
     /// Applies the next record. Restarts, logger levels and session keys do not change the table.
     pub fn replay(&mut self, record: ConfigRecord) {
         match record {
-            ConfigRecord::Connector(name, Some(config)) => {
+            ConfigRecord::Connector(name, Some((config, order))) => {
                 let connector = self.connectors.entry(name).or_default();
-                (connector.config, connector.is_newer_than_tasks) = (config.into(), true);
+                (connector.config, connector.order, connector.is_newer_than_tasks) =
+                    (config.into(), order, true);
             }
             ConfigRecord::Connector(name, None) => {
                 self.connectors.remove(&name);

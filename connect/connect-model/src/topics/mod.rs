@@ -2,11 +2,13 @@
 
 mod config_record;
 mod config_table;
+mod key_order;
 pub mod offsets;
 mod status;
 
 pub use config_record::{ConfigRecord, Restart, TargetState};
 pub use config_table::{ConfigTable, Connector, Fencing};
+pub use key_order::KeyOrder;
 pub use status::{State, Status, StatusRecord, TopicUse};
 
 use crate::converters::JsonFormat;

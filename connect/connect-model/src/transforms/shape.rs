@@ -44,7 +44,7 @@ pub(super) fn without_fields<T>(value: &Value) -> Outcome<T> {
 
 /// Changes a map. Kafka changes a copy, whose table has another size, and so another order.
 pub(super) fn edit(map: &mut Map, change: impl FnOnce(&mut Map) -> Outcome<()>) -> Outcome<()> {
-    let capacity = if map.is_empty() { 16 } else { (map.len() * 4).div_ceil(3) };
+    let capacity = map.capacity_of_copy();
     change(map)?;
     map.reorder(capacity);
     Ok(())

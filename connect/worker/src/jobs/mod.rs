@@ -56,9 +56,9 @@ enum Work {
 impl Order {
     /// `None` if there is no such job.
     pub(crate) fn of(job: &Job, configs: &Configs, statuses: &Statuses) -> Option<Self> {
-        let (name, table) = (&job.connector, &configs.table);
-        let connector = table.connectors().get(name)?;
-        let work = match (job.task, table.target_state(name)) {
+        let name = &job.connector;
+        let connector = configs.connectors().get(name)?;
+        let work = match (job.task, configs.target_state(name)) {
             (None, TargetState::Stopped) => Work::Dismiss,
             (None, _) => Work::Plan { revision: configs.revision(name) },
             (Some(_), TargetState::Stopped) => return None,
@@ -66,7 +66,7 @@ impl Order {
             (Some(number), _) => Work::Task {
                 number,
                 share: connector.tasks.get(number as usize)?.clone(),
-                commits: table.fencing(name).commits,
+                commits: configs.fencing(name).commits,
             },
         };
         Some(Self {

@@ -17,9 +17,8 @@ use crate::worker::Worker;
 pub(super) async fn plan(worker: &Worker, handle: &Handle, config: &Arc<Config>) -> Result<(), Fault> {
     let definition = worker.define(config).await?.0;
     handle.adopt(&definition);
-    let mut configs = worker.configs.log.table.clone();
-    if configs.borrow().table.connectors().get(&handle.job.connector).is_some_and(|own| own.tasks.is_empty())
-    {
+    let mut configs = worker.configs.watch();
+    if configs.borrow().connectors().get(&handle.job.connector).is_some_and(|own| own.tasks.is_empty()) {
         handle.rest_while_paused().await;
     }
     loop {
@@ -55,7 +54,7 @@ pub(super) async fn dismiss(worker: &Worker, handle: &Handle, config: &Arc<Confi
     let (name, mut statuses) = (&handle.job.connector, worker.statuses.table.clone());
     write_tasks(worker, handle, config, None).await?;
     drop(statuses.wait_for(|statuses| statuses.of(name).all(|(job, _)| job.task.is_none())).await);
-    if worker.configs.log.table.borrow().table.fencing(name).task_count.is_some() {
+    if worker.configs.table().fencing(name).task_count.is_some() {
         // A connector with invalid settings can be stopped, too.
         let client = worker
             .define(config)
@@ -75,11 +74,11 @@ async fn write_tasks(
     tasks: Option<&[Config]>,
 ) -> Result<(), Fault> {
     let records = |table: &ConfigTable| task_records(table, &handle.job.connector, config, tasks);
-    if records(&worker.configs.log.table.borrow().table).is_empty() {
+    if records(&worker.configs.table()).is_empty() {
         return Ok(());
     }
     worker.owning(&handle.job).await;
-    worker.configs.change(|configs| Ok(records(&configs.table))).await
+    worker.configs.change(|configs| Ok(records(configs))).await
 }
 
 /// Empty if the table has these tasks, or if the connector has changed since they were planned.
@@ -110,7 +109,7 @@ fn task_records(
 /// `client` is that of the producers, because the connector's admin client can reach another cluster.
 async fn fence(worker: &Worker, handle: &Handle, client: &ClientConfig) -> Result<(), Fault> {
     let name = &handle.job.connector;
-    let fencing = worker.configs.log.table.borrow().table.fencing(name);
+    let fencing = worker.configs.table().fencing(name);
     if !worker.settings.fences || !fencing.is_pending {
         return Ok(());
     }
@@ -122,7 +121,7 @@ async fn fence(worker: &Worker, handle: &Handle, client: &ClientConfig) -> Resul
         let connector = table.connectors().get(name).filter(|_| table.fencing(name) == fencing)?;
         Some(ConfigRecord::TaskCount(name.clone(), connector.tasks.len() as u32))
     };
-    worker.configs.change(|configs| Ok(Vec::from_iter(count(&configs.table)))).await
+    worker.configs.change(|configs| Ok(Vec::from_iter(count(configs)))).await
 }
 
 #[cfg(test)]
@@ -133,7 +132,7 @@ mod tests {
     fn tasks_are_written_again_after_unchanged_settings_and_so_outlive_compaction() {
         let (name, config, mut table) = (Text::from("a"), Arc::default(), ConfigTable::default());
         let missing = |table: &ConfigTable| task_records(table, &name, &config, Some(&[Config::new()]));
-        let settings = ConfigRecord::Connector(name.clone(), Some(Config::new()));
+        let settings = ConfigRecord::Connector(name.clone(), Some(Default::default()));
         for _ in 0..2 {
             let mut compacted = ConfigTable::default();
             table.replay(settings.clone());

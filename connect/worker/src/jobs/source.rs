@@ -61,12 +61,12 @@ async fn open<'a>(
     commits: u64,
 ) -> Result<(Writer, OffsetStore<'a>, Box<dyn Source>), Fault> {
     let Running { worker, definition, .. } = task;
-    let (name, mut configs) = (&task.handle.job.connector, worker.configs.log.table.clone());
+    let (name, mut configs) = (&task.handle.job.connector, worker.configs.watch());
     let id = worker.settings.is_exactly_once.then(|| worker.settings.transactional_id(name, task.number));
-    drop(configs.wait_for(|configs| id.is_none() || !configs.table.fencing(name).is_pending).await);
+    drop(configs.wait_for(|configs| id.is_none() || !configs.fencing(name).is_pending).await);
     let writer = Writer::open(definition.clients.producer.clone(), id).await?;
-    worker.configs.log.sync().await?;
-    if configs.borrow().table.fencing(name).commits != commits {
+    worker.configs.sync().await?;
+    if configs.borrow().fencing(name).commits != commits {
         // The supervisor sees the new plan, too, and stops this task.
         return pending().await;
     }

@@ -45,7 +45,7 @@ impl Call {
     /// Lets a client see the change that it has just made at another worker.
     pub(super) async fn refresh(&self) {
         _ = timeout(REFRESH_TIME, async {
-            tokio::join!(self.worker.configs.log.sync(), self.worker.statuses.sync())
+            tokio::join!(self.worker.configs.sync(), self.worker.statuses.sync())
         })
         .await;
     }
@@ -57,21 +57,12 @@ impl Call {
     }
 
     pub(super) fn known(&self, name: &str) -> Result<Connector, Error> {
-        self.worker
-            .configs
-            .log
-            .table
-            .borrow()
-            .table
-            .connectors()
-            .get(name)
-            .cloned()
-            .ok_or_else(|| Error::no_connector(name))
+        self.worker.configs.table().connectors().get(name).cloned().ok_or_else(|| Error::no_connector(name))
     }
 
     /// Writes records about the connector in the path, which must exist.
     pub(super) async fn write(&self, records: &[ConfigRecord]) -> Result<(), Error> {
-        let exists = |configs: &Configs| configs.table.connectors().contains_key(self.name());
+        let exists = |configs: &Configs| configs.connectors().contains_key(self.name());
         self.worker
             .configs
             .change(|configs| {

@@ -1,7 +1,7 @@
 //! The routes for connectors and their settings. Settings are shown as they were written, without the values of providers.
 
 use connect_model::settings::Config;
-use connect_model::topics::{ConfigRecord, Connector};
+use connect_model::topics::{ConfigRecord, Connector, KeyOrder};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 
@@ -14,7 +14,7 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b
 
 pub(super) async fn list(call: &Call) -> Answer {
     call.refresh().await;
-    let connectors = call.worker.configs.log.table.borrow().table.connectors().clone();
+    let connectors = call.worker.configs.table().connectors().clone();
     if call.query.get("expand").is_none() {
         return ok(Value::from_iter(connectors.keys().map(|name| name.as_str())));
     }
@@ -47,7 +47,8 @@ pub(super) async fn tasks(call: &Call) -> Answer {
 }
 
 pub(super) async fn create(call: &Call) -> Answer {
-    put(call, NewConnector::of_request(&call.json()?).map_err(Error::invalid)?, Precondition::Absent).await
+    let new = NewConnector::of_request(&call.json()?).map_err(Error::invalid)?;
+    put(call, NewConnector { order: KeyOrder::of_request(&call.body), ..new }, Precondition::Absent).await
 }
 
 pub(super) async fn replace(call: &Call) -> Answer {
@@ -55,8 +56,10 @@ pub(super) async fn replace(call: &Call) -> Answer {
 }
 
 pub(super) async fn patch(call: &Call) -> Answer {
-    let present = call.connector().await?.config;
-    put(call, with_body(call, Config::clone(&present))?, Precondition::Unchanged(present)).await
+    let present = call.connector().await?;
+    let mut new = with_body(call, Config::clone(&present.config))?;
+    new.order = present.order.patched(&present.config, &new.order, &new.config);
+    put(call, new, Precondition::Unchanged(present.config)).await
 }
 
 /// The offsets stay, as in Java's workers.
@@ -72,6 +75,7 @@ pub(super) async fn delete(call: &Call) -> Answer {
 fn with_body(call: &Call, base: Config) -> Result<NewConnector, Error> {
     patched(base, &call.json()?)
         .and_then(|config| NewConnector::named(call.name(), config))
+        .map(|new| NewConnector { order: KeyOrder::of_request(&call.body), ..new })
         .map_err(Error::invalid)
 }
 

@@ -95,9 +95,9 @@ async fn change(call: &Call, changes: Option<Offsets>) -> Result<(), Error> {
 /// A task that is still stopping would overwrite the new offsets with its last commit.
 async fn await_standstill(call: &Call) -> Result<(), Error> {
     let (name, mut configs, mut statuses) =
-        (call.name(), call.worker.configs.log.table.clone(), call.worker.statuses.table.clone());
+        (call.name(), call.worker.configs.watch(), call.worker.statuses.table.clone());
     loop {
-        if configs.borrow_and_update().table.target_state(name) != TargetState::Stopped {
+        if configs.borrow_and_update().target_state(name) != TargetState::Stopped {
             return Err(Error::invalid(format!(
                 "offsets can be changed only in the STOPPED state: first PUT /connectors/{name}/stop"
             )));

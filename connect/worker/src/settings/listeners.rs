@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs};
+use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 
 use connect_model::settings::{Config, Problems, Settings};
 use connection::logins::{LoginLimits, Logins};
@@ -73,9 +73,7 @@ impl Listeners {
         })?;
         let host: String = match settings.optional("rest.advertised.host.name")? {
             Some(host) => host,
-            None if first.addresses.iter().any(|it| it.ip().is_unspecified()) => {
-                rustix::system::uname().nodename().to_string_lossy().into()
-            }
+            None if first.addresses.iter().any(|it| it.ip().is_unspecified()) => io::host_name(),
             None => first.host.clone(),
         };
         let advertised = format!(
@@ -126,11 +124,16 @@ impl Url {
         let (Some(scheme), Ok(port @ 1..)) = (scheme, port.parse::<u16>()) else {
             return Err("expected PORT, HOST:PORT, http://HOST:PORT or https://HOST:PORT".into());
         };
-        let addresses = match host.trim_matches(['[', ']']) {
-            "" => [(Ipv4Addr::UNSPECIFIED, port).into()].into(),
-            host => (host, port).to_socket_addrs().map_err(|error| error.to_string())?.collect(),
-        };
+        let addresses = (bare(host), port).to_socket_addrs().map_err(|error| error.to_string())?.collect();
         Ok(Self { scheme, host: host.to_owned(), port, addresses })
+    }
+}
+
+/// The host of a URL, in the form for a look-up.
+fn bare(host: &str) -> &str {
+    match host.trim_matches(['[', ']']) {
+        "" => "0.0.0.0",
+        host => host,
     }
 }
 
@@ -138,24 +141,18 @@ impl Listener {
     /// Listens at each address of the host that belongs to this machine.
     pub(crate) fn bind(&self) -> Result<Vec<TcpListener>, Failure> {
         let Url { host, port, addresses, .. } = &self.url;
-        let failure = |code, error: std::io::Error| {
+        // The addresses have decided whether users log in, so a second look-up of the name must not add any.
+        let is_known = |socket: &TcpListener| socket.local_addr().is_ok_and(|it| addresses.contains(&it));
+        let checked = |sockets: Vec<_>| {
+            if sockets.iter().all(is_known) { Ok(sockets) } else { Err(ErrorKind::AddrNotAvailable.into()) }
+        };
+        web_api::bind_all(bare(host), *port).and_then(checked).map_err(|error| {
+            let code = if error.kind() == ErrorKind::AddrInUse { "port-taken" } else { "listen-address" };
+            let help = "name another address with --listener";
             Failure::runtime(
                 code,
-                format!(
-                    "the worker cannot listen at {host}:{port}: {error}\n  help: name another address with --listener"
-                ),
+                format!("the worker cannot listen at {host}:{port}: {error}\n  help: {help}"),
             )
-        };
-        let (mut sockets, mut last) = (Vec::new(), ErrorKind::AddrNotAvailable.into());
-        for address in addresses {
-            match TcpListener::bind(address) {
-                Ok(socket) => sockets.push(socket),
-                Err(error) if error.kind() == ErrorKind::AddrInUse => {
-                    return Err(failure("port-taken", error));
-                }
-                Err(error) => last = error,
-            }
-        }
-        if sockets.is_empty() { Err(failure("listen-address", last)) } else { Ok(sockets) }
+        })
     }
 }

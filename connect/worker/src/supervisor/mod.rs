@@ -40,8 +40,8 @@ struct Supervisor {
 pub(crate) async fn supervise(worker: Arc<Worker>, mut stop: watch::Receiver<()>) -> Result<(), Fault> {
     let classes = worker.catalog.classes.iter().map(|class| class.plugin.class.to_owned()).collect();
     let peer = Peer { url: worker.settings.listeners.advertised.clone(), classes };
-    let (mut configs, mut statuses) = (worker.configs.log.table.clone(), worker.statuses.table.clone());
-    let jobs = assignment::jobs(&configs.borrow().table);
+    let (mut configs, mut statuses) = (worker.configs.watch(), worker.statuses.table.clone());
+    let jobs = assignment::jobs(&configs.borrow());
     worker.standing.lock().jobs = jobs;
     let member = group::join(worker.admin.client(), &worker.settings.member, peer, worker.standing.clone());
     let (mut memberships, running, publishing) = (member.membership(), TaskSet::new(), TaskSet::new());
@@ -92,18 +92,14 @@ impl Supervisor {
         let mut standing = worker.standing.lock();
         standing.note(membership);
         self.judge_health(&mut standing, membership);
-        let (configs, statuses) = (worker.configs.log.table.borrow(), worker.statuses.table.borrow());
+        let (configs, statuses) = (worker.configs.table(), worker.statuses.table.borrow());
         let mut handles = worker.handles.lock();
-        standing.jobs = assignment::jobs(&configs.table);
+        standing.jobs = assignment::jobs(&configs);
         let order = |job: &Job| {
             Order::of(job, &configs, &statuses).filter(|_| standing.assignment.jobs.contains(job))
         };
         let wish = |job: &Job| {
-            if configs.table.target_state(&job.connector) == TargetState::Paused {
-                Wish::Pause
-            } else {
-                Wish::Run
-            }
+            if configs.target_state(&job.connector) == TargetState::Paused { Wish::Pause } else { Wish::Run }
         };
         for (job, handle) in handles.iter() {
             handle.ask(if order(job).as_ref() == self.orders.get(job) { wish(job) } else { Wish::Stop });

@@ -4,6 +4,7 @@
 //! this worker took the id, so every decision is made on all earlier ones.
 
 use std::collections::BTreeMap;
+use std::ops::Deref;
 use std::time::Duration;
 
 use client::admin::Admin;
@@ -13,7 +14,7 @@ use client::{ClientConfig, Entropy};
 use connect_model::topics::{ConfigRecord, ConfigTable};
 use connect_model::{DataError, Text};
 use connector::Fault;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, sleep};
 
 use super::log::{Log, Readers, Table};
@@ -27,7 +28,7 @@ const CONTENTION_TIME: Duration = Duration::from_secs(30);
 
 #[derive(Default)]
 pub(crate) struct Configs {
-    pub(crate) table: ConfigTable,
+    table: ConfigTable,
     /// The last request for each logger: its offset, and the level.
     pub(crate) levels: BTreeMap<Text, (i64, Text)>,
     revisions: BTreeMap<Text, u64>,
@@ -37,6 +38,14 @@ impl Configs {
     /// How often this worker has read settings of the connector, or its deletion.
     pub(crate) fn revision(&self, connector: &str) -> u64 {
         self.revisions.get(connector).copied().unwrap_or(0)
+    }
+}
+
+impl Deref for Configs {
+    type Target = ConfigTable;
+
+    fn deref(&self) -> &ConfigTable {
+        &self.table
     }
 }
 
@@ -56,7 +65,7 @@ impl Table for Configs {
 }
 
 pub(crate) struct ConfigTopic {
-    pub(crate) log: Log<Configs>,
+    log: Log<Configs>,
     producer: (ClientConfig, ProducerConfig),
     transactional_id: Option<String>,
     /// Locked for a whole change. Empty after a change that failed or was dropped.
@@ -88,6 +97,21 @@ impl ConfigTopic {
             transactional_id,
             writer: Mutex::default(),
         })
+    }
+
+    /// What this worker has read so far. The reader of the topic waits while the result exists.
+    pub(crate) fn table(&self) -> watch::Ref<'_, Configs> {
+        self.log.table.borrow()
+    }
+
+    /// Follows the changes of the table.
+    pub(crate) fn watch(&self) -> watch::Receiver<Configs> {
+        self.log.table.clone()
+    }
+
+    /// Waits until the table has all that was committed before this call.
+    pub(crate) async fn sync(&self) -> Result<(), Fault> {
+        self.log.sync().await
     }
 
     /// Writes the records that `decide` returns for the newest table, and waits until the table has them. `decide` can run again.
@@ -128,7 +152,7 @@ impl ConfigTopic {
             None => Writer::open(self.producer.clone(), self.transactional_id.clone()).await?,
         };
         self.log.sync().await?;
-        let decided = decide(&self.log.table.borrow());
+        let decided = decide(&self.table());
         let records = Vec::from_iter(decided.iter().flatten().map(ConfigRecord::encode));
         if !records.is_empty() {
             writer.begin().await?.commit_with(&self.log.topic, &records).await?;

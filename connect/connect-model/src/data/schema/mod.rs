@@ -169,7 +169,7 @@ impl Schema {
         self.field(name).ok_or_else(|| DataError::new(format!("the schema has no field {name}")))
     }
 
-    /// The same for all clones, and unique while one of them exists.
+    /// A number that all clones share, and that is unique while one of them exists.
     pub(super) fn identity(&self) -> usize {
         Arc::as_ptr(&self.0).addr()
     }

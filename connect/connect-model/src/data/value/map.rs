@@ -53,6 +53,11 @@ impl Map {
         });
     }
 
+    /// The capacity of Java's `new HashMap<>(map)`.
+    pub(crate) fn capacity_of_copy(&self) -> usize {
+        if self.is_empty() { 16 } else { (self.len() * 4).div_ceil(3) }
+    }
+
     fn position(&self, name: &str) -> Option<usize> {
         self.0.iter().position(|(key, _)| key.as_str() == Some(name))
     }

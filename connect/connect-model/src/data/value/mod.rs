@@ -10,7 +10,7 @@ use super::kinds::Type;
 use crate::Text;
 use crate::java::DAY_MS;
 
-/// A key, a value, a header, or a part of one. Functions recurse into values, so whoever reads foreign data limits the depth to 128.
+/// A key, a value, a header, or a part of one. Functions recurse into values, so readers of foreign data limit the depth to 128.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[allow(missing_docs, reason = "the names say it")]
 pub enum Value {

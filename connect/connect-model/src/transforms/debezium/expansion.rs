@@ -47,7 +47,7 @@ impl Expansion {
         Some(Data::new(self.last.clone(), value))
     }
 
-    /// The schema for all `samples`, which stand in the same place of an array's elements; `None` leaves the field out. The first
+    /// The schema for all `samples`, which have the same place in an array's elements; `None` leaves the field out. The first
     /// sample decides the type. Reading the value then finds the samples that do not fit.
     fn schema(&self, name: &str, samples: &[&Json<'_>], names: NameAdjustment) -> Outcome<Option<Schema>> {
         let mut present = samples.iter().filter(|sample| !matches!(sample, Json::Null));
