@@ -10,10 +10,11 @@ use connect_model::{DataError, Record, Text, Value};
 use connector::{
     Class, Connector, Fault, Feedback, Flush, Kind, Positions, Sink, SinkRecord, Step, Task, TaskContext,
 };
+use http_service::retry_after;
 use tokio::time::Instant;
 use web::client::Method;
 
-use super::endpoint::{Endpoint, retry_after};
+use super::endpoint::Endpoint;
 
 pub(crate) static CLASS: Class = Class {
     plugin: Plugin {
@@ -101,7 +102,7 @@ impl HttpSink {
             .endpoint
             .path(&[("${topic}", &record.topic), ("${key}", &key)])
             .filter(|_| !key.is_empty() || !self.endpoint.uses("${key}"));
-        let path = path.ok_or_else(|| DataError::new("the key or the topic cannot stand in the URL"))?;
+        let path = path.ok_or_else(|| DataError::new("the key or the topic cannot be part of the URL"))?;
         let mut body = Vec::new();
         match &record.value.value {
             Value::Null if self.on_null == "delete" => return Ok((path, None)),
@@ -155,9 +156,10 @@ impl HttpSink {
         let media_type = if self.is_json { "application/json" } else { "text/plain; charset=utf-8" };
         let answer = self
             .endpoint
+            .service
             .send(method, &path, &[("content-type", media_type), ("idempotency-key", &id)], body.into())
             .await?;
-        let refusal = self.endpoint.refusal(answer.status());
+        let refusal = self.endpoint.service.refusal(answer.status());
         match answer.status().as_u16() {
             200..300 => {}
             // A repeated deletion finds nothing.

@@ -11,10 +11,11 @@ use connector::{
     Batch, Class, Commit, Connector, Context, Fault, Kind, Offsets, Outlet, Plan, Source, Step, Task,
     TaskContext,
 };
+use http_service::retry_after;
 use tokio::time::sleep;
 use web::client::Method;
 
-use super::endpoint::{Endpoint, retry_after};
+use super::endpoint::Endpoint;
 use super::pointer::Pointer;
 
 pub(crate) static CLASS: Class = Class {
@@ -182,14 +183,15 @@ impl Source for HttpSource {
                 let path = self
                     .endpoint
                     .path(&[(OFFSET, &before)])
-                    .ok_or_else(|| misfit("the offset cannot stand in the URL"))?;
+                    .ok_or_else(|| misfit("the offset cannot be part of the URL"))?;
                 let answer = self
                     .endpoint
+                    .service
                     .send(&Method::GET, &path, &[("accept", "application/json")], Bytes::new())
                     .await?;
                 if !answer.status().is_success() {
                     sleep(retry_after(&answer).unwrap_or_default()).await;
-                    return Err(self.endpoint.refusal(answer.status()));
+                    return Err(self.endpoint.service.refusal(answer.status()));
                 }
                 let items = if answer.body().is_empty() {
                     Vec::new()

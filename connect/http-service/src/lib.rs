@@ -1,0 +1,149 @@
+//! A service of HTTP as connectors reach it. Requests follow no redirects, and reach no link-local addresses.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use connect_model::settings::{Problems, Settings};
+use connector::Fault;
+use connector::clients::check_tls_keys;
+use net::tls::{ClientTls, EndpointIdentification, TlsSettings};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use web::access::Credentials;
+use web::client::header::{self, HeaderMap, HeaderValue};
+use web::client::{
+    Client, Full, HttpAddress, Method, Pool, ProxySettings, Reach, Request, RequestError, Response,
+    StatusCode,
+};
+
+const ANSWER_BYTES_MAX: usize = 16 << 20;
+const RETRY_AFTER_SECONDS_MAX: u64 = 3600;
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+
+/// The names that a connector has for the settings of its service.
+#[derive(Clone, Copy)]
+pub struct KeyNames {
+    /// The address.
+    pub url: &'static str,
+    /// What stands before Kafka's keys `ssl.*`, and before `trust.all.certificates` if the connector has that key.
+    pub tls_prefix: &'static str,
+    /// The time for a connection.
+    pub connect_timeout_ms: &'static str,
+    /// The time for a whole answer.
+    pub answer_timeout_ms: &'static str,
+    /// What a person has to correct if the login is refused.
+    pub login: &'static str,
+}
+
+/// The connections to one host.
+pub struct Service {
+    pool: Pool<Full<Bytes>>,
+    /// The host, for messages. The path can contain a token.
+    name: String,
+    headers: HeaderMap,
+    keys: KeyNames,
+}
+
+impl Service {
+    /// Connects to nothing yet. Every request gets `headers`. The call blocks while it reads certificates.
+    ///
+    /// # Errors
+    /// The settings for TLS, or the proxy of the process, cannot be used.
+    pub fn new(
+        address: HttpAddress,
+        headers: HeaderMap,
+        settings: &Settings,
+        keys: KeyNames,
+    ) -> Result<Self, Problems> {
+        let client = Client {
+            tls: tls(settings, keys.tls_prefix, &address)?,
+            proxy: ProxySettings::of_process()
+                .on_the_way_to(&address)
+                .map_err(|reason| Problems::of(keys.url, reason))?,
+            reach: Reach::Services,
+            connect_timeout: Duration::from_millis(settings.get(keys.connect_timeout_ms)?),
+            answer_timeout: Duration::from_millis(settings.get(keys.answer_timeout_ms)?),
+        };
+        let name = HttpAddress { path: String::new(), ..address.clone() }.to_string();
+        Ok(Self { name, pool: Pool::new(client, address, ANSWER_BYTES_MAX), headers, keys })
+    }
+
+    /// The scheme, the host and the port.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The answer, whatever its status. The headers of the service replace those in `headers`. The request can arrive twice.
+    ///
+    /// # Errors
+    /// Temporary if there is no answer. Lasting for a forbidden address, and for an answer of more than 16 MiB.
+    pub async fn send(
+        &self,
+        method: &Method,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: Bytes,
+    ) -> Result<Response<Bytes>, Fault> {
+        let request =
+            headers.iter().fold(Request::builder().method(method).uri(path), |request, (name, value)| {
+                request.header(*name, *value)
+            });
+        let mut request =
+            request.body(Full::new(body)).map_err(|error| Fault::lasting(error, "correct the URL"))?;
+        request.headers_mut().extend(self.headers.clone());
+        let failed = |error| match error {
+            RequestError::Forbidden(_) => Fault::lasting(error, "name another host").about(&self.name),
+            RequestError::TooLong(_) => {
+                Fault::lasting(error, "let the service send smaller answers").about(&self.name)
+            }
+            _ => Fault::temporary(error).about(&self.name),
+        };
+        let (head, content) = self.pool.send(request).await.map_err(failed)?.into_parts();
+        Ok(Response::from_parts(head, content.whole().await.map_err(failed)?))
+    }
+
+    /// The fault for an answer without success. Its body can repeat the record, and is not shown.
+    pub fn refusal(&self, status: StatusCode) -> Fault {
+        let cause = format!("{} answers {status}", self.name);
+        match status.as_u16() {
+            408 | 409 | 425 | 429 | 500.. => Fault::temporary(cause),
+            401 | 403 => Fault::lasting(cause, format!("correct {}", self.keys.login)),
+            _ => Fault::lasting(cause, "correct the URL; redirects are not followed"),
+        }
+    }
+}
+
+/// The pause for which an answer asks in seconds.
+pub fn retry_after(answer: &Response<Bytes>) -> Option<Duration> {
+    let seconds: u64 = answer.headers().get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
+    Some(Duration::from_secs(seconds.min(RETRY_AFTER_SECONDS_MAX)))
+}
+
+/// A text as one part of a path or of a query. The caller has to refuse `.` and `..`.
+pub fn escaped(text: &str) -> String {
+    utf8_percent_encode(text, RESERVED).to_string()
+}
+
+/// The header `Authorization` for the settings with these keys.
+///
+/// # Errors
+/// One of the two is missing, or cannot stand in a header.
+pub fn basic_login(settings: &Settings, user: &str, password: &str) -> Result<HeaderValue, Problems> {
+    let login = Credentials::Password { user: settings.filled(user)?, password: settings.get(password)? };
+    login.header().ok_or_else(|| Problems::of(user, "cannot stand in a header"))
+}
+
+fn tls(settings: &Settings, prefix: &str, address: &HttpAddress) -> Result<Option<ClientTls>, Problems> {
+    let (keys, family) = (settings.family(prefix), format!("{prefix}ssl.*"));
+    check_tls_keys(&settings.family(""), prefix)?;
+    if !address.has_tls && keys.keys().any(|key| key.starts_with("ssl.")) {
+        return Err(Problems::of(&family, "needs a URL with https"));
+    }
+    let read = || {
+        let mut read = TlsSettings::read(|key| keys.get(key).cloned())?;
+        if keys.get("trust.all.certificates").is_some_and(|value| value == "true") {
+            read.endpoint_identification = EndpointIdentification::Unverified;
+        }
+        ClientTls::new(read, io::Clock::System)
+    };
+    address.has_tls.then(read).transpose().map_err(|error| Problems::of(&family, error))
+}
