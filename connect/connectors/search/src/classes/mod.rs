@@ -1,0 +1,56 @@
+//! The classes, and the keys that they share.
+
+/// The shared keys, around those of a class.
+macro_rules! with_shared_keys {
+    ($($key:expr),* $(,)?) => {
+        &[
+            Key::list("connection.url", "The URLs of nodes. A task changes to the next node after a fault.").required(),
+            Key::string("connection.username", "The user for a Basic login."),
+            Key::password("connection.password", "The password of that user."),
+            Key::boolean("key.ignore", "Whether the id of a document is `TOPIC+PARTITION+OFFSET` instead of the key.").default("false"),
+            Key::list("topic.key.ignore", "Topics for which `key.ignore` is true.").default(""),
+            Key::boolean("schema.ignore", "Whether the server infers the mapping, although records have a schema.").default("false"),
+            Key::list("topic.schema.ignore", "Topics for which `schema.ignore` is true.").default(""),
+            Key::boolean("compact.map.entries", "Whether a map with string keys is an object, or an array of `key` and `value`.")
+                .default("true"),
+            Key::boolean("drop.invalid.message", "Whether the task goes on after a record that cannot become a document.").default("false"),
+            Key::string("behavior.on.malformed.documents", "With `ignore` and `warn`, the task goes on after a refused document.")
+                .one_of(&["fail", "report", "warn", "ignore"])
+                .default("fail"),
+            Key::string("behavior.on.version.conflict", "With `fail` and `report`, a record that is older than its document is bad.")
+                .one_of(&["fail", "report", "warn", "ignore"])
+                .default("warn"),
+            $($key,)*
+            Key::int("batch.size", "The most records in a request.").default("2000").range(1, 1_000_000),
+            Key::int("bulk.size.bytes", "The most bytes in a request with several records; -1 is 100 MiB.").default("5242880"),
+            Key::boolean("connection.compression", "Whether documents are sent with gzip.").default("false"),
+            Key::int("connection.timeout.ms", "The time for a connection.").default("10000").range(1, 3_600_000),
+            Key::int("read.timeout.ms", "The time for a whole answer.").default("30000").range(1, 3_600_000),
+            Key::string("type.name", "Without effect, as in Java: the servers no longer have types."),
+            Key::int("max.in.flight.requests", "Without effect: a task sends one request at a time."),
+            Key::int("max.buffered.records", super::UNBUFFERED),
+            Key::long("linger.ms", super::UNBUFFERED),
+            Key::long("flush.timeout.ms", super::UNBUFFERED),
+            Key::int("max.retries", "Without effect: a task waits for its server without end."),
+            Key::long("retry.backoff.ms", "The shortest pause after a temporary fault.").default("100").range(0, 3_600_000),
+        ]
+    };
+}
+
+pub(crate) mod aiven;
+pub(crate) mod confluent;
+#[cfg(test)]
+mod requests_test;
+
+use connect_model::settings::Key;
+
+const UNBUFFERED: &str = "Without effect: a task sends records as soon as it has read them.";
+const TLS: &str = "Kafka's settings `ssl.*`. Without a trust store, the authorities of the machine count.";
+const METHOD: &str = "Whether a record replaces its document, or only the fields that it has.";
+const EXISTING: &str = "Whether the targets exist already, and their kind. The task then creates none.";
+const PAIRS: &str = "Those targets, as pairs `TOPIC:NAME`.";
+const ON_NULL: Key = Key::string(
+    "behavior.on.null.values",
+    "A tombstone is skipped, deletes its document, or is a bad record.",
+)
+.one_of(&["ignore", "delete", "fail"]);

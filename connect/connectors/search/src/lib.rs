@@ -1,0 +1,15 @@
+//! The sink for OpenSearch and Elasticsearch. Confluent's and Aiven's classes differ only in their keys, and each works with both servers.
+
+mod action;
+mod classes;
+mod cluster;
+mod document;
+mod indexes;
+mod naming;
+mod outcome;
+mod rules;
+mod sink;
+
+/// The classes of this crate.
+pub static CLASSES: [&connector::Class; 3] =
+    [&classes::confluent::CLASS, &classes::aiven::CLASS, &classes::aiven::FORMER_CLASS];
