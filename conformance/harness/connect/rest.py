@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import ssl
 import urllib.parse
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
@@ -36,16 +37,22 @@ class Answer(NamedTuple):
 class Rest:
     """The API of one worker. `ask` is for comparisons of answers; the other methods fail unless the worker agrees."""
 
-    def __init__(self, port: int, headers: Mapping[str, str] | None = None):
+    def __init__(self, port: int, headers: Mapping[str, str] | None = None, tls: ssl.SSLContext | None = None):
+        self.tls = tls
         self.port, self.headers = port, {"Content-Type": "application/json", **(headers or {})}
 
     def ask(self, method: str, path: str, body: object = None) -> Answer:
         """Sends one request, and returns any answer. A body of bytes is sent as it is, any other as JSON."""
         content = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=SECONDS)) as connection:
+        with contextlib.closing(self.connect()) as connection:
             connection.request(method, path, content, self.headers)
             answer = connection.getresponse()
             return Answer(answer.status, {name.lower(): value for name, value in answer.getheaders()}, answer.read())
+
+    def connect(self) -> http.client.HTTPConnection:
+        if self.tls:
+            return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=SECONDS, context=self.tls)
+        return http.client.HTTPConnection("127.0.0.1", self.port, timeout=SECONDS)
 
     def decide(self, method: str, path: str, body: object = None) -> Answer:
         """As `ask`, but the request is repeated during a rebalance."""
@@ -71,7 +78,7 @@ class Rest:
         """Whether the worker has started and joined its group."""
         try:
             return self.ask("GET", "/health").status == 200
-        except OSError:
+        except (OSError, http.client.HTTPException):
             return False
 
     def create(self, connector: Mapping[str, Any]) -> None:
@@ -83,6 +90,13 @@ class Rest:
         """Asks a connector to "pause", "stop" or "resume", and waits until it has."""
         self.call("PUT", path_of(name, verb))
         self.await_state(name, {"pause": "PAUSED", "stop": "STOPPED", "resume": "RUNNING"}[verb])
+
+    def stop_failed(self, name: str) -> None:
+        """Stops a connector that may have failed, and waits until it has no tasks."""
+        self.call("PUT", path_of(name, "stop"))
+        processes.wait_until(
+            lambda: [each["state"] for each in self.statuses(name)] == ["STOPPED"], SECONDS, "the stop", pause=0.1
+        )
 
     def delete(self, name: str) -> None:
         """Deletes a connector; its offsets stay."""

@@ -19,7 +19,7 @@ class Worker(brokers.Node):
     """A worker of any kind; a subclass has its `name` and `command`.
 
     `properties` is the text of its file, in which `listeners` is replaced by a free port of loopback. The worker runs in
-    `directory`, which the workers of a group share, with `variables` added to its environment.
+    `directory`, which the workers of a group share, with `variables` added to its environment. With `rest.tls` it serves HTTPS.
     """
 
     def __init__(self, properties: str, directory: pathlib.Path, variables: Mapping[str, str] | None = None):
@@ -31,8 +31,9 @@ class Worker(brokers.Node):
         self.rest = Rest(self.port)
 
     def prepare(self) -> None:
+        scheme = "https" if self.rest.tls else "http"
         # The last line with a key counts.
-        self.properties_file.write_text(f"{self.properties}\nlisteners=http://{self.id}\n")
+        self.properties_file.write_text(f"{self.properties}\nlisteners={scheme}://{self.id}\n")
 
     def spawn(self, command: Sequence[str]) -> None:
         with open(self.log, "ab") as log:
@@ -69,6 +70,14 @@ def binary() -> str:
     workspace = brokers.ROOT / "connect"
     processes.run(["cargo", "build", "--release", "--manifest-path", workspace / "Cargo.toml"], seconds=3600)
     return str(pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or workspace / "target").resolve() / "release/milena-connect")
+
+
+def example(name: str) -> pathlib.Path:
+    """An example of the workspace, in the directory `examples` beside the worker."""
+    if not os.environ.get("MILENA_CONNECT_BINARY"):
+        manifest = brokers.ROOT / "connect/Cargo.toml"
+        processes.run(["cargo", "build", "--release", "--manifest-path", manifest, "--example", name], seconds=3600)
+    return pathlib.Path(binary()).parent / "examples" / name
 
 
 class JavaWorker(Worker):

@@ -4,7 +4,6 @@ import os
 import secrets
 from typing import Any
 
-from harness import processes
 from harness.checks import case, equal, search, true
 from harness.clients import kcat, wire
 from harness.connect import workers
@@ -44,6 +43,7 @@ def run(world: Any) -> None:
                 worker.rest.create(plain.connector("killed", "FileStreamSource", {"file": "one", "topic": "killed"}))
                 equal(plain.values(node, "killed", 1), ["1"], "the records")
             out_of_reach(node, worker.rest)
+            rotated(node, worker.rest)
             without_registry(node, worker.rest)
             commands(node, worker)
             two_clusters.play(node, other, worker)
@@ -74,6 +74,17 @@ def out_of_reach(node: Node, rest: Rest) -> None:
             true(mistakes(file), f"{file} is accepted")
 
 
+def rotated(node: Node, rest: Rest) -> None:
+    with case("a file that is replaced by a longer one during a stop fails the next task, and no line is skipped"):
+        files.append(node.scratch / "rotated", ["old"])
+        rest.create(plain.connector("rotated", "FileStreamSource", {"file": "rotated", "topic": "rotated"}))
+        plain.values(node, "rotated", 1)
+        rest.change("rotated", "stop")
+        (node.scratch / "rotated").write_text("one\ntwo\n")
+        two_clusters.fails_until_reset(rest, "rotated", "was cut or replaced")
+        equal(plain.values(node, "rotated", 3), ["old", "one", "two"], "the records")
+
+
 def without_registry(node: Node, rest: Rest) -> None:
     with case("a sink whose registry is down delivers earlier records, can be paused, and then loses nothing"):
         registry, copied = Registry(), lambda: plain.lines(node.scratch / "avro")
@@ -93,7 +104,7 @@ def without_registry(node: Node, rest: Rest) -> None:
 
 def commands(node: Node, old: workers.Worker) -> None:
     def milena(worker: workers.Worker, *words: str) -> str:
-        return processes.run([brokers.Milena.binary(), *words, "--connect", worker.id, "-b", node.bootstrap]).decode()
+        return plain.milena(node, *words, "--connect", worker.id)
 
     own = {"group.id": "new"} | {f"{kind}.storage.topic": f"new-{kind}" for kind in ("config", "offset", "status")}
     path = os.pathsep.join([os.path.dirname(workers.binary()), os.environ["PATH"]])

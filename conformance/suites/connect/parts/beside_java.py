@@ -28,6 +28,7 @@ def play(world: Any) -> None:
         with workers.running([java]):
             with workers.MilenaWorker(properties.replace("=connect", "=ours"), node.scratch) as other:
                 compare(node, java, other)
+                move(node, java, other)
             try:
                 take_turns(node, java, ours)
             finally:
@@ -103,7 +104,7 @@ def compare(node: Node, java: workers.Worker, ours: workers.Worker) -> None:
 
 
 def outline(answer: Answer) -> tuple[int, str, Any]:
-    mask = lambda found: {name: None if name in OWN_MEMBERS else value for name, value in found.items()}
+    mask = lambda found: {name: None if name in OWN_MEMBERS else value for name, value in found.items() if name != "fingerprint"}
     return (
         answer.status,
         answer.headers.get("location", "").rpartition("/")[2],
@@ -119,11 +120,33 @@ def members(value: Any) -> set[str]:
 
 
 def records(node: Node, topic: str) -> set[bytes]:
-    """Without the values that differ from run to run. Java orders the settings of a connector partly as the request did."""
+    """Without the values that differ from run to run, and without the member that only our offsets have."""
     lines = kcat.consume(node, topic, "-Z", format="%p %k %s\\n")
-    in_order = lambda found: found[1] + b",".join(sorted(found[2].split(b",")))
-    lines = [re.sub(rb'(^0 connector-.*"properties":\{)([^}]*)', in_order, line) for line in lines]
+    lines = [re.sub(rb'"fingerprint":"[^"]*",', b"", line) for line in lines]
     return {re.sub(rb'("(worker_id|generation|version|discoverTimestamp)":)[^,}]*', rb"\1", line) for line in lines}
+
+
+def move(node: Node, java: workers.Worker, ours: workers.Worker) -> None:
+    written, copied = list[str](), lambda: plain.lines(node.scratch / "moved.out")
+
+    def copy_more(worker: workers.Worker) -> None:
+        written.append(f"line {len(written)}")
+        files.append(node.scratch / "moved.txt", written[-1:])
+        worker.rest.wait_until("reader", lambda: written[-1] in copied(), "the last line")
+        equal(copied(), written, "the copy")
+        equal(sorted(worker.rest.call("GET", "/connectors")), ["reader", "writer"], "the connectors")
+
+    with case("`milena connector move` takes a source and a sink from Java's worker to ours and back, and nothing is repeated"):
+        java.rest.create({"name": "reader", "config": SOURCE | {"file": "moved.txt", "topic": "moved"}})
+        java.rest.create({"name": "writer", "config": SINK | {"file": "moved.out", "topics": "moved"}})
+        copy_more(java)
+        for old, new in ((java, ours), (ours, java)):
+            for name in ("reader", "writer"):
+                plain.milena(node, "connector", "move", name, "--connect", old.id, "--to", new.id, "--timeout=120s")
+            equal(old.rest.call("GET", "/connectors"), [], "what stays behind")
+            copy_more(new)
+        for name in ("reader", "writer"):
+            java.rest.delete(name)
 
 
 def take_turns(node: Node, java: workers.Worker, ours: workers.Worker) -> None:

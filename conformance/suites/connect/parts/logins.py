@@ -1,52 +1,49 @@
 """The worker has only the ACLs of docs/connect-java.md, and the brokers check the logins and rights of its users."""
 
 import base64
-import secrets
-import shutil
+import ssl
 from typing import Any
 
-from harness import processes
-from harness.checks import case, equal, search
+from harness.checks import case, equal, search, true
 from harness.connect import workers
 from harness.connect.rest import Rest
-from harness.nodes import brokers, listeners
-from harness.security import protection
-from suites.connect.parts import files, page
+from harness.nodes import listeners
+from suites.connect.parts import files, page, plain, secured
 
 
 def play(world: Any) -> None:
-    settings = {**protection.AUTHORIZER, "super.users": "User:ANONYMOUS", "auto.create.topics.enable": "false"}
-    node = listeners.add(world.Node(overrides=settings | protection.logins("USERS", protection.SCRAM, {})), USERS="SASL_SSL")
-    shutil.copy(listeners.add_certificate(node), node.scratch / "authority.pem")
-    password = secrets.token_hex(16)
-    with node:
-        milena = lambda *words, stdin=None: processes.run([brokers.Milena.binary(), *words, "-b", node.bootstrap], stdin)
-        for user in ("connect", "operator", "viewer", "stranger"):
-            milena("user", "set", user, stdin=f"{password}\n".encode())
-        milena("acl", "allow", "operator", "alter", "--cluster")
-        milena("acl", "allow", "viewer", "describe", "--cluster")
-        for words in page.acls():
-            milena(*words)
+    with secured.cluster(world, "operator", "viewer", "stranger") as (node, password):
+        plain.milena(node, "acl", "allow", "operator", "alter", "--cluster")
+        plain.milena(node, "acl", "allow", "viewer", "describe", "--cluster")
         # The clients of tasks inherit the worker's login.
         properties = page.worker(f"127.0.0.1:{node.ports['USERS']}") + page.file("login.properties").partition("producer.")[0]
-        with workers.MilenaWorker(
-            properties + "milena.logins=always", node.scratch, {"CONNECT_KAFKA_PASSWORD": password}
-        ) as worker:
-            login = lambda user: Rest(
-                worker.port, {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()}
+        properties += "".join(
+            f"listeners.https.{key}={node.overrides[key]}\n" for key in ("ssl.keystore.type", "ssl.keystore.location")
+        )
+        worker = workers.MilenaWorker(properties + "milena.logins=always", node.scratch, {"CONNECT_KAFKA_PASSWORD": password})
+        worker.rest.tls = ssl.create_default_context(cafile=listeners.certificate_of(node))
+
+        def login(user: str) -> Rest:
+            return Rest(
+                worker.port,
+                {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()},
+                worker.rest.tls,
             )
 
+        with worker:
             with case("seeing needs Describe on the cluster, and changing needs Alter"):
                 users = [worker.rest, *map(login, ("nobody", "stranger", "viewer", "operator"))]
                 equal([user.ask("GET", "/connectors").status for user in users], [401, 401, 403, 200, 200], "the lists")
                 equal([user.ask("DELETE", "/connectors/a").status for user in users], [401, 401, 403, 403, 404], "the deletions")
 
             worker.rest = login("operator")
-            files.play(node, [worker])
+            with case("a listener with https names https in its answers, and serves nothing without TLS"):
+                created = worker.rest.ask(
+                    "POST", "/connectors", page.connector("source.json") | {"name": "a", "initial_state": "STOPPED"}
+                )
+                equal(created.headers["location"], f"https://{worker.id}/connectors/a", "the location")
+                true(not Rest(worker.port).is_healthy(), "plain HTTP is served")
 
+            files.play(node, [worker])
             with case("a sink of another topic fails, and its status names the topic and the remedy"):
-                milena("topic", "create", "salaries")
-                sink = page.connector("sink.json")
-                sink["config"]["topics"] = "salaries"
-                worker.rest.call("POST", "/connectors", sink)
-                search(r"(?s)salaries.*milena acl allow", worker.rest.await_trace(files.SINK, "FAILED"))
+                search(r"(?s)salaries.*milena acl allow", secured.trace_of_forbidden_sink(node, worker))

@@ -1,4 +1,4 @@
-"""The connector for another cluster continues where Java's MirrorMaker has stopped."""
+"""The connector for another cluster and Java's MirrorMaker each continue where the other has stopped."""
 
 import json
 
@@ -19,13 +19,22 @@ def play(apache: brokers.Node, node: brokers.Node) -> None:
     wire.create_topic(apache.port, mirror.TOPIC, mirror.PARTITIONS, mirror.SETTINGS)
     mirror.write(flow, range(100))
     offsets = lambda: dict(line.split() for line in kcat.consume(node, OFFSETS, format="%k %s\\n") if b'"orders"' in line)
-    is_at = lambda last: [json.loads(offset) for offset in offsets().values()] == [{"offset": last}] * mirror.PARTITIONS
+    is_at = lambda last: [json.loads(offset)["offset"] for offset in offsets().values()] == [last] * mirror.PARTITIONS
     properties = page.file("mirror.properties", {"localhost:9192": apache.bootstrap, "localhost:9092": node.bootstrap})
-    with workers.MirrorMaker(properties + "milena->kafka.enabled=false\nemit.heartbeats.enabled=false", node.scratch) as maker:
-        processes.wait_until(
-            lambda: node.end_offsets(flow.copy, 1) == [100] and is_at(99), 180, "Java's offsets", maker.process, 0.5
-        )
+    properties += "milena->kafka.enabled=false\nemit.heartbeats.enabled=false"
 
+    def copy_by_java(last: int) -> None:
+        with workers.MirrorMaker(properties, node.scratch) as maker:
+            processes.wait_until(
+                lambda: node.end_offsets(flow.copy, 1)[0] > last and is_at(last), 180, "Java's offsets", maker.process, 0.5
+            )
+
+    def compare() -> None:
+        records = lambda broker, topic, index: kcat.consume(broker, topic, "-p", index, format="%k %s %h %T\\n")
+        for index in range(mirror.PARTITIONS):
+            equal(records(node, flow.copy, index), records(apache, mirror.TOPIC, index), f"partition {index}")
+
+    copy_by_java(99)
     config = {"source.cluster.alias": "kafka", "source.cluster.bootstrap.servers": apache.bootstrap, "topics": "orders,new.*"}
     config |= {"tasks.max": "2", "exactly.once.support": "required", "refresh.topics.interval.seconds": "1"}
     with plain.worker(node, {"offset.storage.topic": OFFSETS, "exactly.once.source.support": "enabled"}) as worker:
@@ -33,9 +42,7 @@ def play(apache: brokers.Node, node: brokers.Node) -> None:
             mirror.write(flow, range(100, 150))
             worker.rest.create(plain.connector(NAME, NAME, config))
             worker.rest.wait_until(NAME, lambda: is_at(149), "our offsets")
-            for index in range(mirror.PARTITIONS):
-                records = lambda broker, topic: kcat.consume(broker, topic, "-p", index, format="%k %s %h %T\\n")
-                equal(records(node, flow.copy), records(apache, mirror.TOPIC), f"partition {index}")
+            compare()
 
         with case("a new topic is found, and its copy gets its settings"):
             wire.create_topic(apache.port, "news", 1, mirror.SETTINGS)
@@ -49,3 +56,9 @@ def play(apache: brokers.Node, node: brokers.Node) -> None:
             worker.rest.call("PATCH", path_of(NAME, "offsets"), {"offsets": [{"partition": partition, "offset": {"offset": 50}}]})
             worker.rest.call("PUT", path_of(NAME, "resume"))
             search("(?s)news-0.*set its offsets", worker.rest.await_trace(NAME, "FAILED"))
+
+    with case("MirrorMaker goes on at our offsets, which have the id of the topic"):
+        equal({tuple(sorted(json.loads(offset))) for offset in offsets().values()}, {("offset", "topic_id")}, "the members")
+        mirror.write(flow, range(150, 160))
+        copy_by_java(159)
+        compare()

@@ -22,7 +22,7 @@ JSON = {"value.converter": "JsonConverter", "value.converter.schemas.enable": "f
 
 
 class FirstWorker(workers.MilenaWorker):
-    """The command of docs/connect.md; `properties` is the address of the broker."""
+    """The worker with the files of docs/connect.md; `properties` is the address of the broker."""
 
     def command(self) -> list[str]:
         return [workers.binary(), "-b", self.properties, "--listener", self.id, "in.properties", "out.json"]
@@ -47,10 +47,15 @@ def play(world: Any) -> None:
                 search("connect-configs was cut, replaced", group[0].last_words())
 
 
-def first_start(node: brokers.Node) -> None:
-    page, out = (brokers.ROOT / "docs/connect.md").read_text(), node.scratch / "out.txt"
+def write_first_files(node: brokers.Node) -> None:
+    page = (brokers.ROOT / "docs/connect.md").read_text()
     for name in ("in.properties", "out.json"):
         (node.scratch / name).write_text(search(rf"(?s)`{name}`:\n\n```text\n(.*?)```", page)[1])
+
+
+def first_start(node: brokers.Node) -> None:
+    write_first_files(node)
+    out = node.scratch / "out.txt"
     with case("the files of the page run without settings, and a clean stop repeats nothing"):
         for line in ("one", "two"):
             files.append(node.scratch / "in.txt", [line])
@@ -133,7 +138,7 @@ def failures(node: brokers.Node, rest: Rest) -> None:
         files.append(node.scratch / "cut", ["one", "two"])
         rest.call("POST", path_of("cut", "restart?includeTasks=true&onlyFailed=true"))
         equal(plain.values(node, "cut", 2), ["one", "two"], "the records")
-        equal(kcat.consume(node, "own")[0], b'{"position":4}', "the first offset")
+        equal(json.loads(kcat.consume(node, "own")[0])["position"], 4, "the first offset")
         search(
             b"86400123", processes.run([brokers.Milena.binary(), "topic", "describe", "cut", "-o", "json", "-b", node.bootstrap])
         )
@@ -141,8 +146,7 @@ def failures(node: brokers.Node, rest: Rest) -> None:
     with case("a class of Java in the topic is FAILED with a hint, and can be stopped"):
         kcat.produce(node, "connect-configs", [b'connector-java|{"properties":{"connector.class":"com.example.Other"}}'], "-K|")
         search("connect-java.md", rest.await_trace("java", "FAILED"))
-        rest.call("PUT", path_of("java", "stop"))
-        processes.wait_until(lambda: rest.statuses("java")[0]["state"] == "STOPPED", 120, "the stop", pause=0.05)
+        rest.stop_failed("java")
 
 
 def hidden(node: brokers.Node, worker: workers.Worker, secret: str) -> None:

@@ -7,7 +7,7 @@ from typing import Any
 from harness import processes
 from harness.clients import kcat
 from harness.connect import workers
-from harness.nodes.brokers import Node
+from harness.nodes.brokers import Milena, Node
 
 
 def worker(node: Node, settings: Mapping[str, object] | None = None, **variables: str) -> workers.MilenaWorker:
@@ -24,6 +24,11 @@ def properties(node: Node, settings: Mapping[str, object] | None) -> str:
 def connector(name: str, class_name: str, config: Mapping[str, str]) -> dict[str, Any]:
     """The body of a request that creates a connector."""
     return {"name": name, "config": {"connector.class": class_name, **config}}
+
+
+def milena(node: Node, *words: str, stdin: bytes | None = None) -> str:
+    """What a command for this node prints. It must succeed."""
+    return processes.run([Milena.binary(), *words, "-b", node.bootstrap], stdin, 360).decode()
 
 
 def lines(file: pathlib.Path) -> list[str]:

@@ -7,7 +7,7 @@ from harness.checks import case, equal, search
 from harness.clients import kcat, wire
 from harness.connect.rest import Rest, path_of
 from harness.connect.workers import Worker
-from harness.nodes.brokers import Milena, Node
+from harness.nodes.brokers import Node
 from suites.connect.parts import plain
 
 
@@ -27,10 +27,24 @@ def pull(own: Node, other: Node, worker: Worker) -> None:
     with case("a topic that is created again fails the running mirror"):
         plain.values(own, "pulled", 1)
         with worker.paused():
-            processes.run([Milena.binary(), "topic", "delete", "pulled", "--yes", "-b", other.bootstrap])
+            plain.milena(other, "topic", "delete", "pulled", "--yes")
             kcat.produce(other, "pulled", [b"first", b"second"])
         search("pulled was deleted and created again", worker.rest.await_trace("pull", "FAILED"))
         equal(plain.values(own, "pulled", 1), ["old"], "the copy")
+
+    with case("a new task notices that topic, too, and copies all of it after a reset"):
+        fails_until_reset(worker.rest, "pull", "pulled was deleted and created again")
+        equal(plain.values(own, "pulled", 3), ["old", "first", "second"], "the copy")
+
+
+def fails_until_reset(rest: Rest, name: str, cause: str) -> None:
+    """Checks that a new task fails. Then it follows the remedy."""
+    rest.stop_failed(name)
+    rest.call("PUT", path_of(name, "resume"))
+    search(cause, rest.await_trace(name, "FAILED"))
+    rest.stop_failed(name)
+    rest.call("DELETE", path_of(name, "offsets"))
+    rest.change(name, "resume")
 
 
 def push(own: Node, other: Node, rest: Rest) -> None:

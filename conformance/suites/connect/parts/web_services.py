@@ -2,12 +2,14 @@
 
 import http.server
 import json
+import ssl
 import threading
-from typing import Any
+from typing import Any, Self
 
 from harness.checks import case, equal, search
 from harness.clients import kcat, wire
 from harness.connect.rest import Rest, path_of
+from harness.nodes import listeners
 from harness.nodes.brokers import Node
 from suites.connect.parts import operating, plain
 
@@ -15,11 +17,21 @@ from suites.connect.parts import operating, plain
 class Service(http.server.ThreadingHTTPServer):
     """Takes bodies without the word `bad`, and serves `items` in pages of two."""
 
-    def __init__(self) -> None:
+    def __init__(self, tls: ssl.SSLContext | None = None) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
-        self.url, self.status = f"http://127.0.0.1:{self.server_port}", 200
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.url, self.status = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}", 200
         self.taken: list[tuple[str, str, str]] = []
         self.items = [{"id": number} for number in range(1, 4)]
+
+    def __enter__(self) -> Self:
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.shutdown()
+        self.server_close()
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -37,22 +49,22 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.answer(200, {"data": items[first : first + 2], "next": first + 2 if first + 2 < len(items) else None})
 
     def answer(self, status: int, body: object) -> None:
+        content = json.dumps(body).encode()
         self.send_response(status)
+        self.send_header("Content-Length", str(len(content)))
         self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
+        self.wfile.write(content)
 
     def log_message(self, format: str, *arguments: Any) -> None:
         pass
 
 
 def play(world: Any) -> None:
-    with world.Node() as node, plain.worker(node) as worker, Service() as service:
-        threading.Thread(target=service.serve_forever, daemon=True).start()
-        try:
+    with world.Node() as node, plain.worker(node) as worker:
+        with Service() as service:
             sink(node, worker.rest, service)
             source(node, worker.rest, service)
-        finally:
-            service.shutdown()
+        over_tls(node, worker.rest)
 
 
 def sink(node: Node, rest: Rest, service: Service) -> None:
@@ -108,3 +120,27 @@ def source(node: Node, rest: Rest, service: Service) -> None:
             rest.change(mode, "resume")
             equal(list(map(json.loads, plain.values(node, mode, len(service.items)))), service.items, "the records")
             rest.delete(mode)
+
+
+def over_tls(node: Node, rest: Rest) -> None:
+    trust = {"https.ssl.truststore.type": "PEM", "https.ssl.truststore.location": listeners.add_certificate(node).name}
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(node.overrides["ssl.keystore.location"])
+    with Service(tls) as service:
+        with case("the source reads over https"):
+            config = {"url": service.url + "/?after=${offset}", "http.response.data.json.pointer": "/data", "topic": "tls"}
+            rest.create(plain.connector("tls", "HttpSource", config | trust | operating.JSON))
+            equal(list(map(json.loads, plain.values(node, "tls", 3))), service.items, "the records")
+
+        for name, config in {
+            "an unknown authority": {"http.api.url": service.url},
+            "another host": {"http.api.url": service.url.replace("127.0.0.1", "localhost")} | trust,
+        }.items():
+            with case(f"the sink sends nothing to a certificate of {name}, and everything when its settings are right"):
+                service.taken.clear()
+                rest.create(plain.connector(name, "HttpSink", config | {"topics": "tls"}))
+                search("certificate", rest.await_trace(name, "RUNNING"))
+                equal(service.taken, [], "the requests")
+                rest.call("PATCH", path_of(name, "config"), {"http.api.url": service.url} | trust)
+                rest.wait_until(name, lambda: len(service.taken) >= 3, "the requests")
+                equal([json.loads(body) for _, _, body in service.taken], service.items, "the bodies")
