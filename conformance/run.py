@@ -121,10 +121,15 @@ SUITES = [
     "cluster_streams_groups",
     "spring",
     "connect_corners",
+    "connect_pages",
     "connect_java",
     "connect_commands",
     "connect_worker",
     "connect_faults",
+    "connect_postgres",
+    "connect_redis",
+    "connect_search",
+    "connect_lake",
 ]
 # What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it
 # depends on how fast the machine is.
