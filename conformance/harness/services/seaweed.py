@@ -5,16 +5,26 @@ import json
 import pathlib
 import re
 import secrets
+import shutil
 import tempfile
 import urllib.request
 from collections.abc import Mapping, Sequence
 
 from harness import checks, processes
-from harness.nodes import brokers
+from harness.nodes import brokers, kafka
 from harness.security.certificates import Authority
 
 BUCKET = "kafka"
 SERVICES = ("master", "volume", "filer", "s3")
+
+
+def program() -> str:
+    """The machine's `weed`. If it has none, micromamba installs one into the cache."""
+    prefix = kafka.CACHES / "milena-seaweedfs"
+    path = shutil.which("weed") or str(prefix / "bin/weed")
+    if not shutil.which(path):
+        processes.run(["micromamba", "create", "--yes", "--prefix", prefix, "--channel", "conda-forge", "seaweedfs"], seconds=900)
+    return path
 
 
 class Seaweed:
@@ -41,7 +51,7 @@ class Seaweed:
             **{"s3.config": self.scratch / "users.json", "s3.cert.file": identity, "s3.key.file": identity},
         }
         with open(self.scratch / "weed.log", "wb") as log:
-            command = ["weed", "server", *(f"-{name}={value}" for name, value in options.items())]
+            command = [program(), "server", *(f"-{name}={value}" for name, value in options.items())]
             self.process = processes.start(command, stdout=log, stderr=log, cwd=self.scratch)
         try:
             for name in ("s3.port", "s3.port.https"):
@@ -59,7 +69,7 @@ class Seaweed:
     def shell(self, command: str) -> str:
         """Runs a command of its own shell."""
         address = lambda name: f"-{name}=127.0.0.1:{self.ports[f'{name}.port']}.{self.ports[f'{name}.port.grpc']}"
-        return processes.run(["weed", "shell", address("master"), address("filer")], stdin=f"{command}\n".encode()).decode()
+        return processes.run([program(), "shell", address("master"), address("filer")], stdin=f"{command}\n".encode()).decode()
 
     def served(self) -> collections.Counter[str]:
         """The requests to S3 so far by their methods, and the bytes that it has "sent"."""

@@ -2,6 +2,7 @@
 
 use connect_model::settings::{Key, Plugin, reference};
 use connect_worker::{COMMON_KEYS, JAVA_KEYS, METRICS, SINK_KEYS, SOURCE_KEYS, WORKER_KEYS};
+use connector::Class;
 
 const MARK: &str =
     "<!-- The rest is written by `MILENA_WRITE_DOCS=1 cargo test reference` in connect/. -->\n";
@@ -9,6 +10,24 @@ const MARK: &str =
 fn section<T>(plugin: &Plugin<T>, keys: &[Key]) -> String {
     let Plugin { class, summary, .. } = plugin;
     format!("\n### {}\n\n`{class}`. {summary}\n\n{}", class.rsplit('.').next().unwrap(), reference(keys))
+}
+
+/// Keys that an earlier class has, too, are only named if they are many.
+fn connector(class: &Class, earlier: &[&Class]) -> String {
+    if earlier.last().is_some_and(|last| reference(last.plugin.keys) == reference(class.plugin.keys)) {
+        return format!("\n`{}` has the same keys. {}\n", class.plugin.class, class.plugin.summary);
+    }
+    let splits = earlier.iter().map(|other| {
+        let rows = Vec::from_iter(other.plugin.keys.chunks(1).map(reference));
+        let is_shared = |key: &Key| rows.contains(&reference(&[*key]));
+        (other.plugin.class, class.plugin.keys.iter().copied().partition::<Vec<_>, _>(is_shared))
+    });
+    let mut similar = splits.filter(|(_, (shared, own))| shared.len() >= 10 && !own.is_empty());
+    let Some((other, (shared, own))) = similar.next() else {
+        return section(&class.plugin, class.plugin.keys);
+    };
+    let names = Vec::from_iter(shared.iter().map(|key| key.name)).join("`, `");
+    format!("{}\nIt also has these keys of `{other}`: `{names}`.\n", section(&class.plugin, &own))
 }
 
 fn generated() -> String {
@@ -20,7 +39,9 @@ fn generated() -> String {
         text += &format!("\n### {title}\n\n{}", reference(keys));
     }
     text.extend(catalog.wrappers.iter().map(|wrapper| section(wrapper, wrapper.keys)));
-    text.extend(catalog.classes.iter().map(|class| section(&class.plugin, class.plugin.keys)));
+    text.extend(
+        catalog.classes.iter().enumerate().map(|(at, class)| connector(class, &catalog.classes[..at])),
+    );
 
     let is_shared =
         |key: &Key| converters.iter().all(|plugin| plugin.keys.iter().any(|own| own.name == key.name));

@@ -17,6 +17,7 @@ mod scalars;
 mod shape;
 mod writing;
 
+pub use avro::AvroWriter;
 pub use converter::RegistryConverter;
 pub use error::ConversionError;
 pub use keys::CONVERTERS;

@@ -13,11 +13,15 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 33] = [
+const PAGES: [&str; 37] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
     "connect-java.md",
+    "connect-lake.md",
+    "connect-postgres.md",
+    "connect-redis.md",
+    "connect-search.md",
     "connect-transforms.md",
     "connect.md",
     "connector-commands.md",

@@ -2,12 +2,14 @@
 
 mod parser;
 mod printer;
+mod writer;
 
 use connect_model::Logical;
 
 use crate::labels::Names;
 pub(crate) use parser::shape;
 pub(crate) use printer::text;
+pub use writer::AvroWriter;
 
 const LABELS: Names = ["connect.name", "connect.doc"];
 const UNNAMED: &str = "io.confluent.connect.avro.ConnectDefault";

@@ -1,0 +1,119 @@
+//! Aiven's three classes.
+
+mod files;
+mod template;
+
+use connect_model::settings::{Key, Plugin};
+use connector::{Class, Kind};
+
+use self::files::{COMPRESSION, KEYS, layout};
+use super::{AWS_LOGIN, GCS_BUCKET, MEMORY, ONE_REQUEST, RETRIES, joined, lake};
+use crate::store::{BucketKeys, Cloud, Target};
+
+pub(super) static S3: Class = Class {
+    plugin: Plugin {
+        class: "io.aiven.kafka.connect.s3.AivenKafkaConnectS3SinkConnector",
+        summary: "Writes each record once into [files](connect-lake.md) in S3, with Aiven's names and envelopes.",
+        keys: joined![
+            &[
+                Key::string("aws.s3.bucket.name", "The bucket.").required(),
+                Key::string("aws.s3.region", "The region of the bucket.").default("us-east-1"),
+                Key::string("aws.s3.endpoint", "The address of the service, if it is not the usual one."),
+                Key::class(
+                    "aws.credentials.provider",
+                    "A provider of AWS's SDK for variables, profiles or the worker's role."
+                ),
+                Key::string(
+                    "aws.s3.prefix",
+                    "Without `file.name.template`: a template before the default name, whose offset then has 20 digits."
+                ),
+                Key::long("aws.s3.part.size.bytes", ONE_REQUEST),
+                Key::long("aws.s3.backoff.", RETRIES),
+                COMPRESSION.default("gzip"),
+            ],
+            AWS_LOGIN,
+            KEYS,
+            MEMORY,
+        ],
+        create: |settings| {
+            let names = &[
+                ("aws.s3.bucket.name", "s3.bucket.name"),
+                ("aws.s3.region", "s3.region"),
+                ("aws.s3.endpoint", "s3.endpoint.url"),
+                ("aws.access.key.id", "aws.access.key.id"),
+                ("aws.secret.access.key", "aws.secret.access.key"),
+                ("aws.credentials.provider", "aws.credentials.provider.class"),
+            ];
+            let target = Target::Bucket(BucketKeys::read(Cloud::S3, names, settings));
+            Ok(lake(layout(settings, settings.optional("aws.s3.prefix")?)?, target))
+        },
+    },
+    kind: Kind::Sink,
+    task_class: "io.aiven.kafka.connect.s3.S3SinkTask",
+    defaults: &[],
+};
+
+pub(super) static GCS: Class = Class {
+    plugin: Plugin {
+        class: "io.aiven.kafka.connect.gcs.GcsSinkConnector",
+        summary: "Writes each record once into [files](connect-lake.md) in Google Cloud Storage, with Aiven's names and envelopes.",
+        keys: joined![
+            GCS_BUCKET,
+            &[
+                Key::boolean(
+                    "gcs.credentials.default",
+                    "Without a key: whether the worker's identity is used, or none."
+                ),
+                Key::string("gcs.endpoint", "The address of the service, if it is not the usual one."),
+                Key::double("gcs.retry.backoff.", RETRIES),
+                COMPRESSION,
+            ],
+            KEYS,
+            MEMORY,
+        ],
+        create: |settings| {
+            let names = &[
+                ("gcs.bucket.name", "gcs.bucket.name"),
+                ("gcs.endpoint", "gcs.endpoint.url"),
+                ("gcs.credentials.json", "gcs.credentials.json"),
+                ("gcs.credentials.path", "gcs.credentials.path"),
+                ("gcs.credentials.default", "gcs.credentials.default"),
+            ];
+            Ok(lake(layout(settings, None)?, Target::Bucket(BucketKeys::read(Cloud::Gcs, names, settings))))
+        },
+    },
+    kind: Kind::Sink,
+    task_class: "io.aiven.kafka.connect.gcs.GcsSinkTask",
+    defaults: &[],
+};
+
+pub(super) static AZURE: Class = Class {
+    plugin: Plugin {
+        class: "io.aiven.kafka.connect.azure.sink.AzureBlobSinkConnector",
+        summary: "Writes each record once into [files](connect-lake.md) in Azure Blob Storage, with Aiven's names and envelopes.",
+        keys: joined![
+            &[
+                Key::string("azure.storage.container.name", "The container.").required(),
+                Key::password(
+                    "azure.storage.connection.string",
+                    "The account, with its key or a shared access signature."
+                )
+                .required(),
+                Key::long("azure.retry.backoff.", RETRIES),
+                COMPRESSION,
+            ],
+            KEYS,
+            MEMORY,
+        ],
+        create: |settings| {
+            let names = &[
+                ("azure.storage.container.name", "azure.container.name"),
+                ("azure.storage.connection.string", "azure.connection.string"),
+            ];
+            Ok(lake(layout(settings, None)?, Target::Bucket(BucketKeys::read(Cloud::Azure, names, settings))))
+        },
+    },
+    kind: Kind::Sink,
+    task_class: "io.aiven.kafka.connect.azure.sink.AzureBlobSinkTask",
+    defaults: &[],
+};

@@ -1,0 +1,134 @@
+//! The batches of one partition: where they end, and what may be committed. The time is an argument.
+
+use std::collections::VecDeque;
+
+use connect_model::DataError;
+use connector::SinkRecord;
+use types::Offset;
+
+use crate::batch::{Batch, Cut, Fit};
+use crate::layout::Layout;
+
+/// The pause before a note is offered again whose commit has failed.
+const REPETITION_MS: i64 = 500;
+
+#[derive(Default)]
+pub(crate) struct Lane {
+    /// The oldest first. Only that one is announced and written.
+    closed: VecDeque<Batch>,
+    open: Option<Batch>,
+    /// What an earlier task has announced, and may have written. No limit ends a batch before it.
+    inherited: Option<Cut>,
+    /// Whether an earlier task may have left unfinished files of the oldest batch.
+    pub(crate) is_repeating: bool,
+    /// How often in a row the group did not have the note.
+    misses: u32,
+}
+
+impl Lane {
+    pub(crate) fn inheriting(cut: Option<Cut>) -> Self {
+        Self { inherited: cut, is_repeating: cut.is_some(), ..Self::default() }
+    }
+
+    pub(crate) fn add(&mut self, layout: &Layout, record: &SinkRecord, now_ms: i64) -> Result<(), DataError> {
+        self.reach(record.origin.offset);
+        if layout.outputs_of(&record.record)?.is_empty() {
+            return Ok(());
+        }
+        let time_ms = match layout.time.of(&record.record) {
+            // A tombstone has no fields.
+            Err(_) if record.record.value.value.is_null() => record.record.timestamp_ms,
+            time_ms => time_ms?,
+        };
+        let limits = &layout.limits;
+        let is_beyond = |batch: &Batch| {
+            time_ms.zip(limits.span_ms).is_some_and(|(at, span)| at.saturating_sub(batch.time_ms) >= span)
+        };
+        if self.open.as_ref().is_some_and(is_beyond) {
+            self.close();
+        }
+        if self.open.as_mut().map(|batch| batch.add(layout, record, time_ms)).transpose()? != Some(Fit::Added)
+        {
+            let clock_ms = self.inherited.map_or(now_ms, |cut| cut.clock_ms);
+            let mut batch = Batch::new(record.origin.offset, clock_ms, time_ms.unwrap_or(clock_ms));
+            let fit = batch.add(layout, record, time_ms)?;
+            assert!(fit == Fit::Added, "a new file has the schema of its first record");
+            self.closed.extend(self.open.replace(batch));
+        }
+        let is_full = |batch: &Batch| {
+            limits.batch_records.is_some_and(|max| batch.records >= max)
+                || limits.batch_bytes.is_some_and(|max| batch.size_bytes >= max)
+        };
+        if self.open.as_ref().is_some_and(is_full) {
+            self.close();
+        }
+        Ok(())
+    }
+
+    /// All records before `position` are added or skipped.
+    pub(crate) fn reach(&mut self, position: Offset) {
+        if self.inherited.take_if(|cut| position >= cut.end).is_some() {
+            self.close();
+        }
+    }
+
+    /// The open batch, unless its end is inherited.
+    pub(crate) fn closable(&self) -> Option<&Batch> {
+        self.open.as_ref().filter(|_| self.inherited.is_none())
+    }
+
+    pub(crate) fn close(&mut self) {
+        self.closed.extend(self.open.take_if(|_| self.inherited.is_none()));
+    }
+
+    pub(crate) fn close_if_due(&mut self, layout: &Layout, now_ms: i64) {
+        if self.deadline_ms(layout).is_some_and(|deadline_ms| now_ms >= deadline_ms) {
+            self.close();
+        }
+    }
+
+    /// The batch that may be written, because its cut is the `committed` note.
+    pub(crate) fn announced(&mut self, committed: Option<&String>) -> Option<&mut Batch> {
+        self.closed.front_mut().filter(|batch| Some(&batch.cut.note()) == committed)
+    }
+
+    /// Forgets a written batch, lowers `position` to the first record that is not written, and returns the note for it.
+    pub(crate) fn settle(&mut self, position: &mut Offset, committed: Option<&String>) -> Option<String> {
+        if self.closed.pop_front_if(|batch| batch.files.is_empty() && batch.objects.is_empty()).is_some() {
+            (self.is_repeating, self.misses) = (false, 0);
+        }
+        *position = self.batches().map(|batch| batch.start).fold(*position, Offset::min);
+        let note = self.closed.front().map(|batch| batch.cut).or(self.inherited).map(Cut::note);
+        self.misses = if note.is_none() || note.as_ref() == committed { 0 } else { self.misses + 1 };
+        note
+    }
+
+    /// When the lane needs a flush.
+    pub(crate) fn next_flush_ms(&self, layout: &Layout, now_ms: i64) -> Option<i64> {
+        if !self.closed.is_empty() {
+            return Some(now_ms + if self.misses > 1 { REPETITION_MS } else { 0 });
+        }
+        // Only a flush tells that the inherited end is reached, if no further record comes.
+        self.inherited.map(|_| now_ms + REPETITION_MS).or_else(|| self.deadline_ms(layout))
+    }
+
+    pub(crate) fn closed_batches(&self) -> usize {
+        self.closed.len()
+    }
+
+    pub(crate) fn size_bytes(&self) -> usize {
+        self.batches().map(|batch| batch.size_bytes).sum()
+    }
+
+    pub(crate) fn files(&self) -> usize {
+        self.batches().map(|batch| batch.files.len() + batch.objects.len()).sum()
+    }
+
+    fn batches(&self) -> impl Iterator<Item = &Batch> {
+        self.closed.iter().chain(&self.open)
+    }
+
+    fn deadline_ms(&self, layout: &Layout) -> Option<i64> {
+        layout.deadline_ms(self.closable()?.cut.clock_ms)
+    }
+}

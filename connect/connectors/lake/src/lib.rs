@@ -1,0 +1,28 @@
+//! Sinks that write files to S3, GCS, Azure or a directory.
+//!
+//! | module | content |
+//! |---|---|
+//! | `classes` | Confluent's and Aiven's keys, which both become a `Layout` and a `Target` |
+//! | `layout`, `naming`, `times`, `views` | which files a record goes into, and what of it is written |
+//! | `formats`, `projection` | the content of a file |
+//! | `batch`, `lane` | the files of a range of offsets, and where the ranges of a partition end |
+//! | `sink`, `store` | the task, and its requests |
+//!
+//! *Invariant:* a file is written only after the end of its batch is committed as a note. The next owner of the partition ends its
+//! first batch there, so all tasks that write a name write the same records. The store needs no conditional writes.
+
+mod batch;
+mod classes;
+mod formats;
+mod lane;
+mod layout;
+mod naming;
+mod projection;
+mod sink;
+#[cfg(test)]
+mod sink_test;
+mod store;
+mod times;
+mod views;
+
+pub use classes::CLASSES;

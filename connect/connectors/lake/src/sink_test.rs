@@ -1,0 +1,181 @@
+//! Tasks with a directory, a simulated clock, and a group in memory.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
+use std::path::Path;
+
+use connect_model::settings::{Config, Settings};
+use connect_model::{Data, Map, Record, Value};
+use connector::{Directories, Feedback, Flush, Notes, Origin, Positions, Sink, SinkRecord};
+use io::{Clock, Entropy};
+use types::{Offset, TopicPartition};
+
+use crate::classes::{CLASSES, confluent_layout};
+use crate::formats::Compression;
+use crate::sink::LakeSink;
+use crate::store::Target;
+
+const BY_FIELD: &str = "partitioner.class=FieldPartitioner partition.field.name=kind";
+
+/// An offset and its note.
+#[derive(Clone, Default)]
+struct Commit(i64, Notes);
+
+struct Task {
+    sink: LakeSink,
+    position: i64,
+    committed: Commit,
+}
+
+fn partition() -> TopicPartition {
+    TopicPartition::new("t", 0)
+}
+
+/// Records are a second apart, and of three kinds.
+fn record(at: i64) -> SinkRecord {
+    let value = Data::schemaless(Map::from_iter([("at", at), ("kind", at % 3)]));
+    let origin = Origin {
+        partition: partition(),
+        offset: Offset(at),
+        timestamp_ms: None,
+        key: None,
+        value: None,
+        headers: Vec::new(),
+    };
+    SinkRecord {
+        record: Record { topic: "t".into(), timestamp_ms: Some(at * 1000), value, ..Record::default() },
+        origin: origin.into(),
+    }
+}
+
+impl Task {
+    async fn start(root: &Path, settings: &str, clock: &Clock, committed: Commit) -> Self {
+        let words =
+            format!("directory=. format.class=JsonFormat filename.offset.zero.pad.width=0 {settings}");
+        let pairs = words.split(' ').filter_map(|word| word.split_once('='));
+        let config = Config::from_iter(pairs.map(|(key, value)| (key.into(), value.into())));
+        let layout =
+            confluent_layout(&Settings::read(CLASSES[0].plugin.keys, &config).unwrap(), Compression::None)
+                .unwrap();
+        let directories = Directories { roots: vec![root.canonicalize().unwrap()], withheld: Vec::new() };
+        let store = Target::Directory(".".into()).open(&directories).unwrap();
+        let mut sink = LakeSink::new(layout.into(), store, clock.clone());
+        sink.assigned(&[partition()], &mut Feedback { notes: committed.1.clone(), ..Feedback::default() })
+            .await
+            .unwrap();
+        Self { sink, position: committed.0, committed }
+    }
+
+    async fn put(&mut self, records: impl IntoIterator<Item = SinkRecord>) -> Feedback {
+        let (mut records, mut feedback) = (VecDeque::from_iter(records), Feedback::default());
+        let offered = records.len();
+        self.sink.put(&mut records, &mut feedback).await.unwrap();
+        self.position += (offered - records.len()) as i64;
+        feedback
+    }
+
+    /// What the task wants to commit.
+    async fn flush(&mut self, why: Flush) -> Commit {
+        let mut positions = Positions::from([(partition(), Offset(self.position))]);
+        let mut feedback = Feedback { notes: self.committed.1.clone(), ..Feedback::default() };
+        self.sink.flush(why, &mut positions, &mut feedback).await.unwrap();
+        Commit(positions[&partition()].0, feedback.notes)
+    }
+
+    async fn deliver_until(&mut self, end: i64) {
+        while self.committed.0 < end {
+            self.put((self.position..end).map(record)).await;
+            self.committed = self.flush(if self.position < end { Flush::Due } else { Flush::Final }).await;
+        }
+    }
+}
+
+/// The contents by the names below a directory.
+fn files(directory: &Path) -> BTreeMap<String, String> {
+    let mut found = BTreeMap::new();
+    for entry in std::fs::read_dir(directory).unwrap().map(Result::unwrap) {
+        let name = entry.file_name().into_string().unwrap();
+        match std::fs::read_to_string(entry.path()) {
+            Ok(content) => found.extend([(name, content)]),
+            Err(_) => found.extend(
+                files(&entry.path()).into_iter().map(|(below, content)| (format!("{name}/{below}"), content)),
+            ),
+        }
+    }
+    found
+}
+
+fn has_each_once(root: &Path, offsets: Range<i64>) -> bool {
+    let all: String = files(root).into_values().collect();
+    offsets.into_iter().all(|at| all.matches(&format!("\"at\":{at},")).count() == 1)
+}
+
+#[tokio::test]
+async fn each_record_is_in_one_file_although_replaced_tasks_go_on_writing() {
+    let by_clock = "partitioner.class=TimeBasedPartitioner path.format=mm-ss partition.duration.ms=7000";
+    for (seed, settings) in (0..12).zip(["flush.size=7", BY_FIELD, by_clock].into_iter().cycle()) {
+        let (root, clock, chance) =
+            (tempfile::tempdir().unwrap(), Clock::simulated(0), Entropy::from_seed(seed));
+        let (mut group, mut replaced) = (Commit::default(), Vec::new());
+        let mut task = Task::start(root.path(), settings, &clock, group.clone()).await;
+        while task.position < 40 {
+            clock.set_ms(clock.now_ms() + chance.below(6000) as i64);
+            match chance.below(10) {
+                0 => replaced.push(std::mem::replace(
+                    &mut task,
+                    Task::start(root.path(), settings, &clock, group.clone()).await,
+                )),
+                // The commit is lost, or its answer.
+                1 | 2 => _ = task.flush(Flush::Due).await,
+                3 => group = task.flush(Flush::Due).await,
+                4 | 5 => {
+                    group = task.flush(Flush::Due).await;
+                    task.committed = group.clone();
+                }
+                _ => _ = task.put((task.position..).take(chance.below(6) as usize).map(record)).await,
+            }
+        }
+        task.deliver_until(50).await;
+        for mut late in replaced {
+            late.flush(Flush::Final).await;
+        }
+        assert!(has_each_once(root.path(), 0..50), "seed {seed}: {:?}", files(root.path()));
+    }
+}
+
+#[tokio::test]
+async fn each_limit_ends_files() {
+    let few_files = format!("{BY_FIELD} milena.open.files=2");
+    for (settings, records, expected) in [
+        ("flush.size=4", 9, &[0, 4, 8][..]),
+        ("rotate.interval.ms=3000 timestamp.extractor=Record", 7, &[0, 3, 6]),
+        ("milena.buffer.bytes=1024", 60, &[0, 55]),
+        (BY_FIELD, 5, &[0, 1, 2]),
+        (&few_files, 5, &[0, 3, 1, 4, 2]),
+    ] {
+        let root = tempfile::tempdir().unwrap();
+        Task::start(root.path(), settings, &Clock::simulated(0), Commit::default())
+            .await
+            .deliver_until(records)
+            .await;
+        let start = |name: String| name.rsplit(['+', '.']).nth(1).unwrap().parse::<i32>().unwrap();
+        assert_eq!(Vec::from_iter(files(root.path()).into_keys().map(start)), expected, "{settings}");
+        assert!(has_each_once(root.path(), 0..records), "{settings}");
+    }
+}
+
+#[tokio::test]
+async fn a_bad_key_leaves_no_value_and_holds_back_later_records() {
+    let (root, settings) =
+        (tempfile::tempdir().unwrap(), "store.kafka.keys=true keys.format.class=ByteArrayFormat");
+    let mut task = Task::start(root.path(), settings, &Clock::simulated(0), Commit::default()).await;
+    let mut records = [0, 1, 2].map(record);
+    records[1].record.key.value = Value::Int32(1);
+    assert_eq!(task.put(records).await.rejected[0].0.offset, Offset(1));
+    assert_eq!(task.position, 2);
+    task.deliver_until(3).await;
+    assert_eq!(
+        Vec::from_iter(files(root.path()).into_values()),
+        ["{\"at\":0,\"kind\":0}\n{\"at\":2,\"kind\":2}\n", "\n\n"]
+    );
+}

@@ -1,0 +1,126 @@
+//! A bucket. The keys of a connector are translated into those of tiered storage, which checks them and finds the credentials.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use config::{AIVEN_PLUG_IN, Properties};
+use connect_model::settings::{Config, Problems, Settings};
+use connector::{Directories, Fault};
+use io::{Blocking, Clock, Disk};
+use remote_storage::settings::{Issuer, Place};
+use remote_storage::{Cause, Key, ObjectStore, SettingError, StoreSettings};
+
+const PREFIX: &str = "rsm.config.storage.";
+const GCS_FILE: &str = "gcs.credentials.path";
+const PROVIDER: &str = "aws.credentials.provider.class";
+/// Providers of the first SDK for Java that have another name in the second.
+const RENAMED: [(&str, &str); 4] = [
+    ("DefaultAWSCredentialsProviderChain", "DefaultCredentialsProvider"),
+    ("SystemPropertiesCredentialsProvider", "SystemPropertyCredentialsProvider"),
+    ("WebIdentityTokenCredentialsProvider", "WebIdentityTokenFileCredentialsProvider"),
+    ("profile.ProfileCredentialsProvider", "ProfileCredentialsProvider"),
+];
+
+/// Keys of a class, each with its name in tiered storage. The first names the bucket.
+type Names = &'static [(&'static str, &'static str)];
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Cloud {
+    S3,
+    Gcs,
+    Azure,
+}
+
+#[derive(Clone)]
+pub(crate) struct BucketKeys {
+    names: Names,
+    /// By the names of tiered storage.
+    values: Config,
+}
+
+pub(crate) struct Bucket {
+    objects: Arc<dyn ObjectStore>,
+    address: String,
+    /// Whether a service issues the credentials, which can be away for a while.
+    has_issuer: bool,
+}
+
+impl BucketKeys {
+    pub(crate) fn read(cloud: Cloud, names: Names, settings: &Settings) -> Self {
+        let given =
+            names.iter().filter_map(|(own, name)| Some(((*name).to_owned(), settings.text(own)?.to_owned())));
+        let mut values = Config::from_iter(given.filter(|(_, value)| !value.is_empty()));
+        let backend = ["s3.S3Storage", "gcs.GcsStorage", "azure.AzureBlobStorage"][cloud as usize];
+        values.insert("backend.class".into(), format!("io.aiven.kafka.tieredstorage.storage.{backend}"));
+        if let Some(class) = values.remove(PROVIDER) {
+            let name = class.trim_start_matches("com.amazonaws.auth.");
+            let name = RENAMED.iter().find(|(old, _)| *old == name).map_or(name, |(_, new)| new);
+            // Keys in the settings come before the default chain.
+            values.extend((!name.ends_with(RENAMED[0].1)).then(|| (PROVIDER.into(), name.into())));
+        }
+        if values.contains_key("s3.endpoint.url") {
+            values.entry("s3.path.style.access.enabled".into()).or_insert("true".into());
+        }
+        if cloud == Cloud::Gcs && !values.keys().any(|name| name.starts_with("gcs.credentials.")) {
+            values.insert("gcs.credentials.default".into(), "true".into());
+        }
+        Self { names, values }
+    }
+
+    pub(super) fn open(&self, directories: &Directories) -> Result<Bucket, Problems> {
+        let mut properties = Properties::default();
+        properties.set("remote.log.storage.manager.class.name", AIVEN_PLUG_IN);
+        self.values.iter().for_each(|(name, value)| properties.set(format!("{PREFIX}{name}"), value));
+        if let Some(path) = self.values.get(GCS_FILE) {
+            let path = directories.resolve(path).map_err(|reason| Problems::of(GCS_FILE, reason))?;
+            properties.set(format!("{PREFIX}{GCS_FILE}"), path.to_string_lossy());
+        }
+        let settings = StoreSettings::read(&properties, &|name| std::env::var(name).ok())
+            .map_err(|it| self.problem(it))?;
+        let objects = cloud_storage::open_store(&settings, &Disk::Real, Blocking::Threads, &Clock::System)
+            .map_err(|mut error| {
+                // The library can quote what it fails to parse.
+                if error.key.contains("gcs.credentials") {
+                    error.reason = "these are not credentials of Google Cloud".into();
+                }
+                self.problem(error)
+            })?;
+        let has_issuer =
+            matches!(&settings.place, Place::Bucket(bucket) if bucket.cloud.issuer() != Issuer::Nobody);
+        Ok(Bucket { objects, address: settings.address(), has_issuer })
+    }
+
+    /// The error with the connector's own names.
+    fn problem(&self, SettingError { key, reason }: SettingError) -> Problems {
+        let reason = self
+            .names
+            .iter()
+            .fold(reason, |reason, (own, name)| reason.replace(&format!("storage.{name}"), own));
+        let key = key.trim_start_matches(PREFIX);
+        match self.names.iter().find(|(_, name)| *name == key) {
+            Some((own, _)) => Problems::of(own, reason),
+            None => Problems::of(self.names[0].0, format!("{key}: {reason}")),
+        }
+    }
+}
+
+impl Bucket {
+    pub(super) async fn put(&self, key: &Key, content: Bytes) -> Result<(), Fault> {
+        self.objects.put(key, content).await.map_err(|error| {
+            let remedy = match error.cause {
+                Cause::Away | Cause::SlowDown | Cause::Full | Cause::Clock => None,
+                Cause::Credentials if self.has_issuer => None,
+                Cause::Credentials => Some("correct the credentials of the connector"),
+                Cause::Denied => {
+                    Some("allow these credentials to create and to replace objects, then restart the task")
+                }
+                Cause::NoBucket => Some("create the bucket, then restart the task"),
+                Cause::WrongRegion => Some("correct the region in the settings"),
+                Cause::NotFound | Cause::Damaged | Cause::Other => {
+                    Some("check the address and the rules of the bucket, then restart the task")
+                }
+            };
+            Fault { cause: format!("{}: {error}", self.address), remedy: remedy.map(str::to_owned) }
+        })
+    }
+}
