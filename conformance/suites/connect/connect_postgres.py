@@ -1,0 +1,34 @@
+"""The connector for PostgreSQL writes Debezium's records, continues at its offsets, and neither loses nor repeats a change."""
+
+from typing import Any
+
+from harness.checks import case
+from harness.connect import workers
+from harness.services.postgres import Postgres
+from suites.connect.postgres import faults, logins, moves, operating, oracle, slots
+from suites.connect.postgres.stage import Stage
+
+BROKER = {"group.min.session.timeout.ms": 2000, "group.initial.rebalance.delay.ms": 0}
+SERVER = {"max_replication_slots": 30, "max_wal_senders": 30, "timezone": "Asia/Kolkata", "datestyle": "German"}
+
+
+def run(world: Any) -> None:
+    for play in (beside_debezium, alone):
+        title = f"{play.__name__.replace('_', ' ')}: everything starts, and all was tried"
+        with case(title), world.Node(overrides=BROKER) as node, Postgres(**SERVER) as database:
+            play(world, Stage(node, database))
+
+
+def beside_debezium(world: Any, stage: Stage) -> None:
+    java = stage.new_worker("java")
+    with workers.running([stage.worker, java]):
+        oracle.play(stage, java.rest, transactions=world.amount(200, 5))
+        moves.play(stage, java)
+
+
+def alone(world: Any, stage: Stage) -> None:
+    with stage.worker:
+        operating.play(stage, large_megabytes=world.amount(1000, 150))
+        slots.play(stage)
+        logins.play(stage)
+    faults.play(stage, kills=world.amount(100, 4))

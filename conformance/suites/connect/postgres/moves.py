@@ -1,0 +1,64 @@
+"""A connector moves from Debezium to our worker and back."""
+
+import json
+
+from harness import processes
+from harness.checks import case, equal, true
+from harness.connect import rest
+from harness.connect.workers import Worker
+from harness.nodes import brokers
+from suites.connect.postgres.stage import SCHEMAS, Stage
+
+COPIED = 6000
+
+
+def play(stage: Stage, java: Worker) -> None:
+    story = ["r0"]
+
+    def insert(count: int) -> None:
+        """The rows of a `COPY` share their LSNs."""
+        ids = [str(len(story) + each) for each in range(count)]
+        stage.sql("\n".join(["copy moved from stdin;", *ids, "\\.\n"]))
+        story.extend(f"c{each}" for each in ids)
+
+    def move(old: Worker, new: Worker, *more: str) -> None:
+        command = [brokers.Milena.binary(), "connector", "move", "moved", "--connect", old.id, "--to", new.id, *more]
+        command += ["-b", stage.node.bootstrap, f"--timeout={rest.SECONDS}s"]
+        processes.run(command, seconds=3 * rest.SECONDS, environment={"XDG_CONFIG_HOME": str(stage.node.scratch)})
+
+    def check(at: Worker) -> None:
+        insert(1)
+        stage.await_text(at.rest, "moved", "moved.public.moved", f'"id":{len(story) - 1}}}')
+        equal(stage.story("moved", len(story)), " ".join(story), "all events")
+
+    with case("the connector moves from Debezium and back, without a snapshot, a loss or a repetition"):
+        stage.sql("create table moved (id int primary key); insert into moved values (0)")
+        java.rest.create(stage.connector("moved", {"max.batch.size": "3"}))
+        stage.story("moved", 1)
+        move(java, stage.worker)
+        check(stage.worker)
+        for old, new in ((stage.worker, java), (java, stage.worker)):
+            insert(3)
+            move(old, new)
+            check(new)
+
+    with case("the connector moves in both directions inside a transaction"):
+        insert(COPIED)
+        for old, new in ((stage.worker, java), (java, stage.worker)):
+            stage.await_more("moved.public.moved", 30)
+            old.rest.change("moved", "stop")
+            true(len(stage.events("moved")) < len(story), "the transaction has ended before the stop")
+            move(old, new, "--state", "paused")
+            new.rest.call("PUT", rest.path_of("moved", "resume"))
+        stage.set_batches(stage.rest, "moved", 1000)
+        check(stage.worker)
+
+    with case("heartbeats are Debezium's"):
+        found = []
+        for worker, name in ((java, "beat_java"), (stage.worker, "beat_ours")):
+            settings = {"heartbeat.interval.ms": "300", "topic.prefix": "beat", "topic.heartbeat.prefix": name}
+            worker.rest.create(stage.connector(name, settings | SCHEMAS))
+            stage.await_text(worker.rest, name, f"{name}.beat", "ts_ms")
+            key, value, headers = stage.read(f"{name}.beat", "-c", "1", form="%k\\t%s\\t%h\\n")[0].split(b"\t")
+            found.append((key, json.loads(value)["schema"], headers))
+        equal(found[1], found[0], "the key, the schema and the headers")
