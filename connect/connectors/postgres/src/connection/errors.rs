@@ -12,6 +12,11 @@ pub(crate) fn malformed() -> Fault {
     Fault::lasting("the answer does not follow PostgreSQL's protocol", "check the host and the port")
 }
 
+/// Whether the server has sent this SQLSTATE.
+pub(crate) fn has_code(fault: &Fault, code: &str) -> bool {
+    fault.cause.ends_with(&format!("(SQLSTATE {code})"))
+}
+
 /// A number in an answer.
 pub(crate) fn number<T: FromStr>(text: &str) -> Result<T, Fault> {
     text.parse().map_err(|_| malformed())

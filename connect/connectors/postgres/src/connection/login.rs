@@ -19,10 +19,11 @@ const LOGIN_TIME: Duration = Duration::from_secs(30);
 const IDLE_TIME_BEFORE_PROBES: Duration = Duration::from_secs(60);
 
 /// These settings make the text of values independent of the server's settings.
-const SESSION: [(&str, &str); 8] = [
+const SESSION: [(&str, &str); 9] = [
     ("application_name", "milena-connect"),
     ("bytea_output", "hex"),
     ("client_encoding", "UTF8"),
+    ("client_min_messages", "warning"),
     ("DateStyle", "ISO"),
     ("extra_float_digits", "3"),
     ("IntervalStyle", "iso_8601"),

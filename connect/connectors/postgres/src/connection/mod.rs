@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use connector::Fault;
-pub(crate) use errors::{malformed, number};
+pub(crate) use errors::{has_code, malformed, number};
 pub(crate) use login::{Login, Purpose, Server};
 use net::client::Stream;
 pub(crate) use postgres_protocol::escape::{escape_identifier as identifier, escape_literal as literal};

@@ -10,7 +10,7 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, sleep_
 
 use super::decoding::{Decoder, Unread};
 use super::{Capture, partition};
-use crate::connection::{Connection, Frame, Purpose, identifier, malformed};
+use crate::connection::{Connection, Frame, Purpose, has_code, identifier, malformed};
 use crate::database::{self, slot::Slot};
 use crate::pgoutput::{self, Message};
 use crate::position::{Lsn, Position};
@@ -93,8 +93,8 @@ impl Stream<'_, '_> {
                 }, if is_between && (self.is_due || self.capture.events.count() > 0) => self.send().await?,
                 frame = self.connection.next() => {
                     silence = Duration::ZERO;
-                    self.handle(frame?).await?;
-                    while !self.decoder.has_reached_view && let Some(frame) = self.connection.buffered()? {
+                    self.handle(frame.map_err(explained)?).await?;
+                    while !self.decoder.has_reached_view && let Some(frame) = self.connection.buffered().map_err(explained)? {
                         self.handle(frame).await?;
                     }
                 }
@@ -107,6 +107,10 @@ impl Stream<'_, '_> {
         let (lsn, message) = match frame.tag {
             b'd' => pgoutput::parse(&frame.body).ok_or_else(malformed)?,
             b'c' | b'C' => return Err(Fault::temporary("the server has ended the stream")),
+            // From version 18 on, the server only warns of a missing publication, and skips the changes.
+            b'N' if frame.body.split(|byte| *byte == 0).any(|field| field == b"C55000") => {
+                return Err(no_publication());
+            }
             _ => return Ok(()),
         };
         match message {
@@ -161,4 +165,14 @@ impl Stream<'_, '_> {
     async fn report(&mut self, received: Lsn, confirmed: Option<Lsn>) -> Result<(), Fault> {
         self.connection.send_data(&pgoutput::status(received, confirmed, io::Clock::System.now_ms())).await
     }
+}
+
+/// The only undefined object that a stream can report is its publication.
+fn explained(fault: Fault) -> Fault {
+    if has_code(&fault, "42704") { no_publication() } else { fault }
+}
+
+fn no_publication() -> Fault {
+    let remedy = "name the earlier publication, or stop the connector, drop its slot, delete its offsets and resume it";
+    Fault::lasting("the publication did not exist at the time of the next change", remedy)
 }

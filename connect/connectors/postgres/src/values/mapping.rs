@@ -5,7 +5,7 @@ use connect_model::{Field, Logical, Schema, Type};
 
 use super::binary::{Binary, of_hex};
 use super::times::{Temporal, Unit};
-use super::{Kind, Number, Shape};
+use super::{Kind, Number, Shape, numbers};
 use crate::relation::DataType;
 use crate::settings::choices;
 
@@ -125,9 +125,8 @@ impl Modes {
         })
     }
 
-    /// Less 4, the modifier has the precision in its upper half, and the scale in 11 bits with a sign.
     fn numeric(&self, modifier: i32) -> Mapping {
-        let (number, mut schema) = self.number((modifier >= 4).then(|| (modifier - 4) << 21 >> 21));
+        let (number, mut schema) = self.number(numbers::scale(modifier));
         if let Number::Fixed(_) = number {
             schema =
                 schema.with_parameters([("connect.decimal.precision", ((modifier - 4) >> 16).to_string())]);

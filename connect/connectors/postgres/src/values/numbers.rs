@@ -13,6 +13,11 @@ pub(crate) enum Number {
     String(Option<i32>),
 }
 
+/// Less 4, the modifier of `numeric` has the precision in its upper half, and the scale in 11 bits with a sign.
+pub(super) fn scale(modifier: i32) -> Option<i32> {
+    (modifier >= 4).then(|| (modifier - 4) << 21 >> 21)
+}
+
 impl Number {
     pub(super) fn value(self, text: &str) -> Option<Value> {
         Some(match (self, text) {
@@ -33,10 +38,7 @@ impl Number {
                 if text.split('.').nth(1).map(str::len) != Some(scale as usize) =>
             {
                 let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-                Self::Fixed(scale)
-                    .value(text)
-                    .map(|_| format!("{whole}.{fraction:0<0$}", scale as usize))?
-                    .into()
+                format!("{whole}.{fraction:0<0$.0$}", scale as usize).into()
             }
             (Self::String(_), _) => text.into(),
         })

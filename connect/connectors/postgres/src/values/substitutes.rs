@@ -3,7 +3,7 @@
 use connect_model::{Map, Schema, Type, Value};
 use md5::{Digest, Md5};
 
-use super::{Kind, Temporal, arrays, uuid_text};
+use super::{Kind, Number, Temporal, arrays, numbers, uuid_text};
 use crate::relation::Column;
 
 const CLOCKS: [&str; 5] =
@@ -26,6 +26,10 @@ pub(crate) fn default_value(Column { default, data_type, .. }: &Column, kind: &K
         _ => return None,
     };
     let text = if is_call(default) { zero?.into() } else { first_literal(default) };
+    if let ("numeric", Some(scale)) = (data_type.name.as_str(), numbers::scale(data_type.modifier)) {
+        // A default that the column would round is left out in all modes.
+        Number::Fixed(scale).value(&text)?;
+    }
     kind.value(&text).filter(|value| !matches!(value, Value::Struct(_)))
 }
 
