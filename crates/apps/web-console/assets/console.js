@@ -88,11 +88,14 @@ function updates() {
   const label = (text) => (pause.textContent = text ?? (isPaused ? "Resume updates" : "Pause updates"));
   pause.hidden = false;
   pause.addEventListener("click", () => label(void (isPaused = !isPaused)));
+  // A reload would cancel the navigation of a logout.
+  one('form[action$="/logout"]')?.addEventListener("submit", () => (isPaused = true));
   const isUsed = (part) =>
     part.contains(document.activeElement) || part.matches("form, details[open]") || part.scrollLeft > 0;
   async function update() {
     if (!isPaused && !document.hidden && getSelection().isCollapsed) {
       const response = await fetch(location.href).catch(() => null);
+      if (isPaused) return setTimeout(update, UPDATE_MS);
       if (response?.status === 401) return location.reload();
       const fresh = response && one("#content", parsed(await response.text().catch(() => "")));
       label(fresh ? undefined : "No connection: this page is old");
