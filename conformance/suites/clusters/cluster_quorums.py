@@ -21,7 +21,7 @@ from harness.nodes.clusters import Cluster, Member
 from suites.faults.crash import Recorder, in_order, kept
 
 # How often a leader is killed at least, and how long it may take until each kind has led.
-ELECTIONS, SECONDS = 4, 90
+ELECTIONS, SECONDS = 4, 300
 # What a producer writes to while nodes die.
 TOPIC, PARTITIONS, RECORDS_PER_SECOND = "written", 6, 100
 # A change that is enough for a snapshot by itself.

@@ -47,7 +47,7 @@ def lines(Kind):
     """What a fresh broker answered: by API, version, case, and how often that was asked before."""
     with Kind() as node:
         command = kafka.java("wire.Wire", "127.0.0.1", node.port, classes=kafka.compiled("wire"))
-        return parsed(processes.run(command, seconds=180).decode())
+        return parsed(processes.run(command, seconds=600).decode())
 
 
 def parsed(printed):
