@@ -13,14 +13,21 @@ NOT_PASSED = ("connection", "keep-alive", "transfer-encoding", "host")
 
 
 @contextlib.contextmanager
-def started(port: int, identity: pathlib.Path, base: str, behind: int, keeps_base: bool) -> Iterator[None]:
-    """Serves https://localhost:`port``base` by the port `behind`. `identity` is a PEM file with key and certificate."""
+def started(
+    port: int, identity: pathlib.Path, base: str, behind: int, keeps_base: bool, login: str | None = None
+) -> Iterator[None]:
+    """Serves https://localhost:`port``base` by the port `behind`. `identity` is a PEM file with key and certificate.
+
+    With `login`, each request needs this value in its header Authorization.
+    """
 
     class Passing(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             if not self.path.startswith(base):
                 return self.send_error(404)
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            if login and self.headers.get("Authorization") != login:
+                return self.send_error(401)
             headers = {name: value for name, value in self.headers.items() if name.lower() not in NOT_PASSED}
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", behind)) as onward:
                 onward.request(self.command, self.path if keeps_base else self.path.removeprefix(base), body or None, headers)
@@ -33,7 +40,7 @@ def started(port: int, identity: pathlib.Path, base: str, behind: int, keeps_bas
                 while part := answer.read1():
                     self.wfile.write(part)
 
-        do_POST = do_GET
+        do_HEAD = do_POST = do_PUT = do_GET
 
         def log_message(self, *_: object) -> None:
             """Nothing is logged."""

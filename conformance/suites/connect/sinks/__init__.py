@@ -1,0 +1,1 @@
+"""The parts of the suites `connect-redis` and `connect-search`."""
