@@ -43,6 +43,11 @@ fn explain(connector: &Connector, lag: Option<i64>) -> Waits {
         let freed_by = "milena connector restart, after the cause is removed";
         add("connector.failed", &format!("{} has failed", part.name()), part.causes().collect(), freed_by);
     }
+    // Only Milena's worker gives a trace for a part that runs.
+    for part in status.parts().filter(|part| part.state == RUNNING && !part.trace.is_empty()) {
+        let freed_by = "the end of the cause; the worker tries again by itself";
+        add("connector.waits", &format!("{} cannot go on", part.name()), part.causes().collect(), freed_by);
+    }
     for (state, code, cause, freed_by) in [
         (PAUSED, "connector.paused", "somebody has paused the connector", "milena connector resume"),
         (
