@@ -126,10 +126,10 @@ pub fn escaped(text: &str) -> String {
 /// The header `Authorization` for the settings with these keys.
 ///
 /// # Errors
-/// One of the two is missing, or cannot stand in a header.
+/// One of the two is missing, or cannot be part of a header.
 pub fn basic_login(settings: &Settings, user: &str, password: &str) -> Result<HeaderValue, Problems> {
     let login = Credentials::Password { user: settings.filled(user)?, password: settings.get(password)? };
-    login.header().ok_or_else(|| Problems::of(user, "cannot stand in a header"))
+    login.header().ok_or_else(|| Problems::of(user, "cannot be part of a header"))
 }
 
 fn tls(settings: &Settings, prefix: &str, address: &HttpAddress) -> Result<Option<ClientTls>, Problems> {
