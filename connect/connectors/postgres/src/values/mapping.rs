@@ -1,9 +1,10 @@
 //! The schema and the conversion of each type, under the handling modes.
 
 use connect_model::settings::{Problems, Settings};
-use connect_model::{Field, Logical, Schema, Type};
+use connect_model::{Logical, Schema, Type};
 
 use super::binary::{Binary, of_hex};
+use super::schemas::{enumeration, named, structure};
 use super::times::{Temporal, Unit};
 use super::{Kind, Number, Shape, numbers};
 use crate::relation::DataType;
@@ -170,18 +171,4 @@ impl Modes {
             _ => return None,
         })
     }
-}
-
-/// A struct with fixed fields, in its first version.
-pub(crate) fn structure<const N: usize>(name: &str, fields: [(&str, impl Into<Schema>); N]) -> Schema {
-    let schema = Schema::structure(fields.map(|(name, schema)| Field::new(name, schema)));
-    schema.expect("the names of the fields differ").named(name).with_version(1)
-}
-
-pub(crate) fn enumeration(labels: &str) -> Schema {
-    named(Type::String, "data.Enum").with_parameters([("allowed", labels)])
-}
-
-pub(super) fn named(schema: impl Into<Schema>, name: &str) -> Schema {
-    schema.into().named(format!("io.debezium.{name}")).with_version(1)
 }

@@ -5,6 +5,7 @@ mod binary;
 mod geometry;
 mod mapping;
 mod numbers;
+mod schemas;
 mod substitutes;
 mod times;
 #[cfg(test)]
@@ -15,8 +16,9 @@ use binary::Binary;
 pub(crate) use binary::uuid_text;
 use connect_model::Value;
 use geometry::Shape;
-pub(crate) use mapping::{Modes, enumeration, structure};
+pub(crate) use mapping::Modes;
 use numbers::Number;
+pub(crate) use schemas::{enumeration, structure};
 pub(crate) use substitutes::default_value;
 use times::Temporal;
 

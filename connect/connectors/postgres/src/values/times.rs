@@ -3,7 +3,7 @@
 use connect_model::{Logical, Schema, Type, Value};
 use types::calendar::Date;
 
-use super::mapping::named;
+use super::schemas::named;
 
 const SECOND_US: i64 = 1_000_000;
 const DAY_US: i64 = 86_400 * SECOND_US;
