@@ -15,5 +15,6 @@ def run(world: Any) -> None:
             site.rest = worker.rest
             for part in (formats, names, stores):
                 part.run(site)
+            faults.of_topic(site)
             faults.of_store(site, worker)
         faults.of_workers(site, kills=world.amount(100, 4), pauses=world.amount(10, 2))

@@ -12,6 +12,7 @@ from harness.faults.store_proxy import StoreProxy
 from harness.nodes import brokers
 from suites.connect.lake.names import BY_FIELD
 from suites.connect.lake.site import TYPED, Site, json_rows, struct, typed
+from suites.connect.parts import plain
 
 SCHEMA = struct(at={"type": "int32"}, kind={"type": "int32"})
 CUTS = TYPED | {"value.converter.schemas.enable": "true", "flush.size": "50", "rotate.schedule.interval.ms": "1500"}
@@ -34,9 +35,10 @@ def of_store(site: Site, worker: workers.Worker) -> None:
         StoreProxy(site.server.ports["s3.port"]) as proxy,
         site.connector(name, name, site.s3(name, proxy.url) | CUTS | BY_FIELD),
     ):
-        for fault in ("away", "slow down", "unanswered", "full"):
+        # Listings have no slash before the topic, so the last faults hit only writes.
+        for fault, key in {"away": "", "slow down": "", "unanswered": "/shaky", "full": "/shaky"}.items():
             with case(f"the task waits for the store, and `milena why` names it: {fault}"):
-                with proxy.failing(fault):
+                with proxy.failing(fault, key):
                     grow(site, name)
                     search(proxy.url, site.rest.await_trace(name, "RUNNING"))
                     why = [brokers.Milena.binary(), "why", "connector", name, "--connect", worker.id, "-b", site.node.bootstrap]
@@ -58,7 +60,7 @@ def of_store(site: Site, worker: workers.Worker) -> None:
 
         with case("each record is in one file, and no upload was begun"):
             has_each_once(site, name, json_rows(site.objects(name)))
-            equal(list(proxy.counts), ["PUT"], "the methods")
+            equal(list(proxy.counts), ["GET", "PUT"], "the methods")
 
     wrong = site.server.secret[::-1]
     with (
@@ -68,6 +70,23 @@ def of_store(site: Site, worker: workers.Worker) -> None:
         search("help: correct the credentials", trace := site.rest.await_trace("wrong", "FAILED"))
         true(wrong not in trace + worker.log.read_text(), "the secret is shown")
         equal(site.committed("wrong"), 0, "the offsets")
+
+
+def of_topic(site: Site) -> None:
+    name = "reborn"
+    site.produce(name, ["old", "older"])
+    with case("a topic that is created again replaces no file, until a setting allows it"):
+        site.copy(name, name, site.s3(name))
+        plain.milena(site.node, "topic", "delete", name, "--yes")
+        del site.counts[name]
+        site.produce(name, ["new"])
+        for _restart in range(2):
+            with site.connector(name, name, site.s3(name)):
+                search("(?s)reborn-0 from offset 0 would replace.*help: write to a new", site.rest.await_trace(name, "FAILED"))
+                equal((json_rows(site.objects(name)), site.committed(name)), (["old", "older"], 0), "the rows and the offset")
+                site.rest.stop_failed(name)
+        site.copy(name, name, site.s3(name) | {"milena.replace.files": "true"})
+        equal(json_rows(site.objects(name)), ["new", "older"], "the rows")
 
 
 def of_workers(site: Site, kills: int, pauses: int) -> None:
@@ -108,9 +127,10 @@ def of_workers(site: Site, kills: int, pauses: int) -> None:
                 victim.start()
 
         with case(f"{pauses} times, a worker with unwritten files returns after its tasks have moved"):
-            for _ in range(pauses):
+            for turn in range(pauses):
                 victim, survivor = choose_victim()
-                with proxy.failing("slow down"):
+                # In turns, the tasks stop before their writes and before their listings.
+                with proxy.failing("slow down", "" if turn % 2 else "/load"):
                     grow_until(lambda: all("trace" in each for each in site.rest.statuses("bucket")[1:]), "refused writes")
                     with victim.paused():
                         proxy.fault = None
@@ -123,6 +143,10 @@ def of_workers(site: Site, kills: int, pauses: int) -> None:
                 site.rest.change(name, "stop")
             objects, files = site.objects("bucket"), site.files("disk")
             has_each_once(site, "load", json_rows(objects))
-            equal(([name for name in files if "/." in name], list(proxy.counts)), ([], ["PUT"]), "hidden files, and the methods")
+            equal(
+                ([name for name in files if "/." in name], list(proxy.counts)),
+                ([], ["GET", "PUT"]),
+                "hidden files, and the methods",
+            )
             has_each_once(site, "load", [row for content in files.values() for row in read.parquet(content)])
             print(f"       {site.counts['load']} records in {len(objects)} objects and in {len(files)} files", flush=True)

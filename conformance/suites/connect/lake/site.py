@@ -14,7 +14,7 @@ from harness.nodes.brokers import Node
 from harness.services.seaweed import BUCKET, Seaweed
 from suites.connect.parts import plain
 
-USERS = {"sink": ["Write"], "anonymous": ["Read", "List"]}
+USERS = {"sink": ["Write", "List"], "anonymous": ["Read", "List"]}
 TYPED = {"value.converter": "JsonConverter"}
 JSON = TYPED | {"value.converter.schemas.enable": "false"}
 Config = Mapping[str, str]

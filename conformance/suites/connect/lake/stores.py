@@ -71,18 +71,26 @@ def aiven(site: Site) -> None:
 
 
 class Recorder(http.server.BaseHTTPRequestHandler):
-    """Accepts every object."""
+    """Accepts every object, and lists none."""
 
     # The path, the login and the content.
     requests: list[tuple[str, str, bytes]] = []
 
+    def do_GET(self) -> None:
+        is_azure = "comp=list" in self.path
+        self.answer(b"<EnumerationResults><Blobs/></EnumerationResults>" if is_azure else b"<ListBucketResult/>")
+
     def do_PUT(self) -> None:
         content = self.rfile.read(int(self.headers["Content-Length"]))
         self.requests.append((urllib.parse.unquote(self.path), self.headers["Authorization"], content))
+        self.answer(b"")
+
+    def answer(self, content: bytes) -> None:
         self.send_response_only(200)
         self.send_header("ETag", '"1"')
-        self.send_header("Content-Length", "0")
+        self.send_header("Content-Length", str(len(content)))
         self.end_headers()
+        self.wfile.write(content)
 
 
 def clouds(site: Site, url: str) -> None:

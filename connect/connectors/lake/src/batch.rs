@@ -1,11 +1,11 @@
 //! The files for a range of offsets of one partition. They follow from the records and the batch's clock alone.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use connect_model::{Data, DataError};
-use connector::SinkRecord;
+use connector::{Origin, SinkRecord};
 use remote_storage::Key;
 use types::Offset;
 
@@ -15,8 +15,8 @@ use crate::naming::Moment;
 use crate::projection::project;
 
 pub(crate) struct Batch {
-    pub(crate) start: Offset,
     pub(crate) cut: Cut,
+    pub(crate) names: Names,
     /// The time of the first record.
     pub(crate) time_ms: i64,
     pub(crate) records: usize,
@@ -28,6 +28,15 @@ pub(crate) struct Batch {
     pub(crate) objects: BTreeMap<Key, Bytes>,
 }
 
+/// Whether the store has other files under the names of a batch.
+pub(crate) enum Names {
+    /// The batch may replace them.
+    Own,
+    /// The names that the store has yet to be asked for. The others are free.
+    Unchecked(BTreeSet<Key>),
+    Taken,
+}
+
 pub(crate) struct File {
     pub(crate) key: Key,
     pub(crate) writer: Box<dyn Writer>,
@@ -36,6 +45,9 @@ pub(crate) struct File {
 /// What another task has to know to make the same batch.
 #[derive(Clone, Copy)]
 pub(crate) struct Cut {
+    pub(crate) start: Offset,
+    /// That of the first record in Kafka, or -1.
+    timestamp_ms: i64,
     /// Behind the last record.
     pub(crate) end: Offset,
     /// The worker's clock at the first record.
@@ -44,12 +56,32 @@ pub(crate) struct Cut {
 
 impl Cut {
     pub(crate) fn note(self) -> String {
-        format!("files until {} at {}", self.end.0, self.clock_ms)
+        format!(
+            "files from {} of {} until {} at {}",
+            self.start.0, self.timestamp_ms, self.end.0, self.clock_ms
+        )
     }
 
     pub(crate) fn of_note(note: &str) -> Option<Self> {
-        let (end, clock_ms) = note.strip_prefix("files until ")?.split_once(" at ")?;
-        Some(Self { end: Offset(end.parse().ok()?), clock_ms: clock_ms.parse().ok()? })
+        let ["files", "from", start, "of", timestamp_ms, "until", end, "at", clock_ms] =
+            Vec::from_iter(note.split(' '))[..]
+        else {
+            return None;
+        };
+        let [start, timestamp_ms, end, clock_ms] =
+            [start, timestamp_ms, end, clock_ms].map(|it| it.parse().ok());
+        Some(Self {
+            start: Offset(start?),
+            timestamp_ms: timestamp_ms?,
+            end: Offset(end?),
+            clock_ms: clock_ms?,
+        })
+    }
+
+    /// Whether a record shows that the partition no longer has the records of this cut.
+    pub(crate) fn is_voided_by(self, origin: &Origin) -> bool {
+        origin.offset < self.start
+            || origin.offset == self.start && origin.timestamp_ms.unwrap_or(-1) != self.timestamp_ms
     }
 }
 
@@ -62,9 +94,21 @@ pub(crate) enum Fit {
 }
 
 impl Batch {
-    pub(crate) fn new(start: Offset, clock_ms: i64, time_ms: i64) -> Self {
+    pub(crate) fn new(first: &Origin, names: Names, clock_ms: i64, time_ms: i64) -> Self {
         let (files, objects) = Default::default();
-        Self { start, cut: Cut { end: start, clock_ms }, time_ms, records: 0, size_bytes: 0, files, objects }
+        let (start, timestamp_ms) = (first.offset, first.timestamp_ms.unwrap_or(-1));
+        let cut = Cut { start, timestamp_ms, end: start, clock_ms };
+        Self { cut, names, time_ms, records: 0, size_bytes: 0, files, objects }
+    }
+
+    /// What has to be committed before the task writes the files, or fails for their names. A task that was replaced finds the
+    /// files of its successor. It does not fail, because the group refuses its note.
+    pub(crate) fn note(&self) -> Option<String> {
+        match &self.names {
+            Names::Unchecked(keys) if !keys.is_empty() => None,
+            Names::Unchecked(_) | Names::Own => Some(self.cut.note()),
+            Names::Taken => Some(format!("no free names for {}", self.cut.note())),
+        }
     }
 
     /// Adds a record to all of its files, or to none. Without `time_ms`, its time is the batch's clock.
@@ -109,6 +153,9 @@ impl Batch {
             fit
         });
         if !is_new || fit == Ok(Fit::Added) {
+            if is_new && let Names::Unchecked(keys) = &mut self.names {
+                keys.insert(file.key.clone());
+            }
             self.files.insert(group, file);
         }
         fit

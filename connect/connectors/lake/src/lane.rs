@@ -1,12 +1,12 @@
 //! The batches of one partition: where they end, and what may be committed. The time is an argument.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use connect_model::DataError;
-use connector::SinkRecord;
+use connector::{Origin, SinkRecord};
 use types::Offset;
 
-use crate::batch::{Batch, Cut, Fit};
+use crate::batch::{Batch, Cut, Fit, Names};
 use crate::layout::Layout;
 
 /// The pause before a note is offered again whose commit has failed.
@@ -31,6 +31,7 @@ impl Lane {
     }
 
     pub(crate) fn add(&mut self, layout: &Layout, record: &SinkRecord, now_ms: i64) -> Result<(), DataError> {
+        self.notice_rewind(&record.origin);
         self.reach(record.origin.offset);
         if layout.outputs_of(&record.record)?.is_empty() {
             return Ok(());
@@ -50,7 +51,9 @@ impl Lane {
         if self.open.as_mut().map(|batch| batch.add(layout, record, time_ms)).transpose()? != Some(Fit::Added)
         {
             let clock_ms = self.inherited.map_or(now_ms, |cut| cut.clock_ms);
-            let mut batch = Batch::new(record.origin.offset, clock_ms, time_ms.unwrap_or(clock_ms));
+            let replaces = self.inherited.is_some() || layout.replaces_files;
+            let names = if replaces { Names::Own } else { Names::Unchecked(BTreeSet::new()) };
+            let mut batch = Batch::new(&record.origin, names, clock_ms, time_ms.unwrap_or(clock_ms));
             let fit = batch.add(layout, record, time_ms)?;
             assert!(fit == Fit::Added, "a new file has the schema of its first record");
             self.closed.extend(self.open.replace(batch));
@@ -63,6 +66,20 @@ impl Lane {
             self.close();
         }
         Ok(())
+    }
+
+    /// Offsets go back when a topic is truncated or created again. The records from then on need a new batch with free names.
+    fn notice_rewind(&mut self, origin: &Origin) {
+        let has_gone_back = self.open.as_ref().is_some_and(|batch| origin.offset < batch.cut.end);
+        if self.inherited.take_if(|cut| has_gone_back || cut.is_voided_by(origin)).is_some() {
+            // A part of a repeated batch must not replace the whole.
+            if let Some(batch) = &mut self.open {
+                batch.names = Names::Unchecked(batch.files.values().map(|file| file.key.clone()).collect());
+            }
+        }
+        if has_gone_back {
+            self.close();
+        }
     }
 
     /// All records before `position` are added or skipped.
@@ -87,18 +104,23 @@ impl Lane {
         }
     }
 
-    /// The batch that may be written, because its cut is the `committed` note.
+    /// The oldest closed batch, if its note is the `committed` one.
     pub(crate) fn announced(&mut self, committed: Option<&String>) -> Option<&mut Batch> {
-        self.closed.front_mut().filter(|batch| Some(&batch.cut.note()) == committed)
+        self.closed.front_mut().filter(|batch| committed.is_some() && batch.note().as_ref() == committed)
     }
 
-    /// Forgets a written batch, lowers `position` to the first record that is not written, and returns the note for it.
-    pub(crate) fn settle(&mut self, position: &mut Offset, committed: Option<&String>) -> Option<String> {
+    /// Forgets a written batch, and returns the next closed one.
+    pub(crate) fn advance(&mut self) -> Option<&mut Batch> {
         if self.closed.pop_front_if(|batch| batch.files.is_empty() && batch.objects.is_empty()).is_some() {
             (self.is_repeating, self.misses) = (false, 0);
         }
-        *position = self.batches().map(|batch| batch.start).fold(*position, Offset::min);
-        let note = self.closed.front().map(|batch| batch.cut).or(self.inherited).map(Cut::note);
+        self.closed.front_mut()
+    }
+
+    /// Lowers `position` to the first record that is not written, and returns the note for it.
+    pub(crate) fn settle(&mut self, position: &mut Offset, committed: Option<&String>) -> Option<String> {
+        *position = self.batches().map(|batch| batch.cut.start).fold(*position, Offset::min);
+        let note = self.closed.front().map_or(self.inherited.map(Cut::note), Batch::note);
         self.misses = if note.is_none() || note.as_ref() == committed { 0 } else { self.misses + 1 };
         note
     }

@@ -13,6 +13,8 @@ pub(crate) struct Layout {
     pub(crate) tombstones: Option<Vec<Output>>,
     /// Whether a record joins a file whose schema has more fields than its own.
     pub(crate) projects: bool,
+    /// Whether files are written without a look for older ones.
+    pub(crate) replaces_files: bool,
     pub(crate) time: TimeSource,
     pub(crate) zone: Zone,
     /// To which the time in a name is rounded down; `None` if names have no time.

@@ -10,6 +10,8 @@
 //!
 //! *Invariant:* a file is written only after the end of its batch is committed as a note. The next owner of the partition ends its
 //! first batch there, so all tasks that write a name write the same records. The store needs no conditional writes.
+//!
+//! *Invariant:* a batch is first announced only after all of its names were found free. So a repetition replaces only its own files.
 
 mod batch;
 mod classes;

@@ -1,4 +1,4 @@
-//! The task. `put` only fills memory. One flush announces a batch, and the next one writes it.
+//! The task. `put` only fills memory. One flush checks the names of a batch and announces it, and the next one writes it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -8,13 +8,13 @@ use connector::{Fault, Feedback, Flush, Notes, Positions, Sink, SinkRecord, Step
 use io::{Blocking, Clock, TaskSet};
 use types::TopicPartition;
 
-use crate::batch::{Batch, Cut, File};
+use crate::batch::{Batch, Cut, File, Names};
 use crate::lane::Lane;
 use crate::layout::Layout;
 use crate::store::Store;
 
 /// The requests at a time.
-const WRITES_MAX: usize = 16;
+const REQUESTS_MAX: usize = 16;
 /// Of a partition: the commit behind one batch announces the other.
 const CLOSED_BATCHES_MAX: usize = 2;
 
@@ -67,13 +67,16 @@ impl LakeSink {
         for (partition, lane) in &mut self.lanes {
             let (is_repeating, note) =
                 (lane.is_repeating, positions.get(partition).and(notes.get(partition)));
-            batches.extend(lane.announced(note).map(|batch| (batch, is_repeating)));
+            match lane.announced(note) {
+                Some(Batch { names: Names::Taken, cut, .. }) => return Err(taken(partition, *cut)),
+                batch => batches.extend(batch.map(|batch| (batch, is_repeating))),
+            }
         }
         batches.sort_by_key(|(batch, _)| batch.cut.clock_ms);
         let mut writes = TaskSet::new();
         for (at, (batch, is_repeating)) in batches.iter_mut().enumerate() {
             finish(batch).await?;
-            for (key, content) in batch.objects.iter().take(WRITES_MAX - writes.len()) {
+            for (key, content) in batch.objects.iter().take(REQUESTS_MAX - writes.len()) {
                 let (store, key, content, is_repeating) =
                     (self.store.clone(), key.clone(), content.clone(), *is_repeating);
                 writes.spawn(async move {
@@ -94,12 +97,46 @@ impl LakeSink {
         outcome
     }
 
+    /// Asks the store for some names of the next batches, the oldest first. Returns whether there were any.
+    async fn check(&mut self) -> Result<bool, Fault> {
+        let mut batches = Vec::from_iter(self.lanes.values_mut().filter_map(Lane::advance));
+        batches.sort_by_key(|batch| batch.cut.clock_ms);
+        let mut checks = TaskSet::new();
+        for (at, batch) in batches.iter().enumerate() {
+            let Names::Unchecked(keys) = &batch.names else { continue };
+            for key in keys.iter().take(REQUESTS_MAX - checks.len()) {
+                let (store, key) = (self.store.clone(), key.clone());
+                checks.spawn(async move { (at, store.has(&key).await, key) });
+            }
+        }
+        let mut outcome = Ok(!checks.is_empty());
+        for (at, exists, key) in checks.join_all().await {
+            match (exists, &mut batches[at].names) {
+                (Ok(true), names) => *names = Names::Taken,
+                (Ok(false), Names::Unchecked(keys)) => _ = keys.remove(&key),
+                (Ok(false), Names::Own | Names::Taken) => {}
+                (Err(fault), _) => outcome = Err(fault),
+            }
+        }
+        outcome
+    }
+
     fn next_flush(&self) -> Option<Duration> {
         let now_ms = self.clock.now_ms();
         let next_ms =
             self.lanes.values().filter_map(|lane| lane.next_flush_ms(&self.layout, now_ms)).min()?;
         Some(Duration::from_millis((next_ms - now_ms).try_into().unwrap_or(0)))
     }
+}
+
+fn taken(partition: &TopicPartition, Cut { start, .. }: Cut) -> Fault {
+    Fault::lasting(
+        format!(
+            "a file for {partition} from offset {start} would replace an older one: the offsets have gone back, \
+                 the topic was created again, or another connector has written here"
+        ),
+        "write to a new directory, or move the older files away and restart the task; milena.replace.files=true gives them up",
+    )
 }
 
 async fn finish(batch: &mut Batch) -> Result<(), Fault> {
@@ -146,6 +183,7 @@ impl Sink for LakeSink {
                 }
             }
             while self.write(positions, &feedback.notes).await? && why == Flush::Final {}
+            while self.check().await? && why == Flush::Final {}
             for (partition, position) in positions {
                 let committed = feedback.notes.remove(partition);
                 let note =

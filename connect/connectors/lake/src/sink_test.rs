@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 use std::path::Path;
+use std::sync::Arc;
 
 use connect_model::settings::{Config, Settings};
 use connect_model::{Data, Map, Record, Value};
-use connector::{Directories, Feedback, Flush, Notes, Origin, Positions, Sink, SinkRecord};
+use connector::{Directories, Fault, Feedback, Flush, Notes, Origin, Positions, Sink, SinkRecord};
 use io::{Clock, Entropy};
 use types::{Offset, TopicPartition};
 
@@ -76,10 +77,26 @@ impl Task {
 
     /// What the task wants to commit.
     async fn flush(&mut self, why: Flush) -> Commit {
+        self.try_flush(why).await.unwrap()
+    }
+
+    async fn try_flush(&mut self, why: Flush) -> Result<Commit, Fault> {
         let mut positions = Positions::from([(partition(), Offset(self.position))]);
         let mut feedback = Feedback { notes: self.committed.1.clone(), ..Feedback::default() };
-        self.sink.flush(why, &mut positions, &mut feedback).await.unwrap();
-        Commit(positions[&partition()].0, feedback.notes)
+        self.sink.flush(why, &mut positions, &mut feedback).await?;
+        Ok(Commit(positions[&partition()].0, feedback.notes))
+    }
+
+    /// Offers the first record of a topic that was created again, and writes all that the task holds.
+    async fn begin_again(&mut self) -> Result<(), Fault> {
+        let mut first = record(99);
+        let origin = Arc::get_mut(&mut first.origin).unwrap();
+        (origin.offset, origin.timestamp_ms, self.position) = (Offset(0), Some(99), 0);
+        self.put([first]).await;
+        for _ in 0..3 {
+            self.committed = self.try_flush(Flush::Final).await?;
+        }
+        Ok(())
     }
 
     async fn deliver_until(&mut self, end: i64) {
@@ -138,6 +155,8 @@ async fn each_record_is_in_one_file_although_replaced_tasks_go_on_writing() {
         task.deliver_until(50).await;
         for mut late in replaced {
             late.flush(Flush::Final).await;
+            // It has now seen the files of its successors, which is no reason to fail.
+            late.flush(Flush::Final).await;
         }
         assert!(has_each_once(root.path(), 0..50), "seed {seed}: {:?}", files(root.path()));
     }
@@ -178,4 +197,37 @@ async fn a_bad_key_leaves_no_value_and_holds_back_later_records() {
         Vec::from_iter(files(root.path()).into_values()),
         ["{\"at\":0,\"kind\":0}\n{\"at\":2,\"kind\":2}\n", "\n\n"]
     );
+}
+
+#[tokio::test]
+async fn offsets_that_go_back_replace_no_file_unless_that_is_allowed() {
+    let (root, clock) = (tempfile::tempdir().unwrap(), Clock::simulated(0));
+    let mut task = Task::start(root.path(), "", &clock, Commit::default()).await;
+    task.deliver_until(3).await;
+    task.put([3, 4].map(record)).await;
+    for _restart in 0..2 {
+        assert!(task.begin_again().await.unwrap_err().cause.contains("t-0 from offset 0 would replace"));
+        assert!(has_each_once(root.path(), 0..5));
+        assert_eq!(task.committed.0, 0);
+        task = Task::start(root.path(), "", &clock, task.committed).await;
+    }
+    task = Task::start(root.path(), "milena.replace.files=true", &clock, task.committed).await;
+    task.begin_again().await.unwrap();
+    assert!(has_each_once(root.path(), 99..100));
+}
+
+#[tokio::test]
+async fn a_note_about_other_records_gives_no_right_to_replace() {
+    for (start, repeated) in [(0, 0), (0, 1), (2, 0)] {
+        let (root, clock) = (tempfile::tempdir().unwrap(), Clock::simulated(0));
+        let mut task = Task::start(root.path(), "", &clock, Commit::default()).await;
+        task.deliver_until(start).await;
+        task.put((start..4).map(record)).await;
+        task.committed = task.flush(Flush::Final).await;
+        task.flush(Flush::Final).await;
+        task = Task::start(root.path(), "", &clock, task.committed).await;
+        task.put((start..).take(repeated).map(record)).await;
+        assert!(!task.begin_again().await.unwrap_err().is_temporary());
+        assert!(has_each_once(root.path(), 0..4), "{start} {repeated}");
+    }
 }

@@ -44,7 +44,7 @@ const DEBEZIUM: Key = Key::boolean(
 const AVRO_CODEC: Key = Key::string("avro.codec", "The compression of Avro's blocks.")
     .one_of(&["null", "deflate", "snappy", "zstandard"])
     .default("null");
-const MEMORY: &[Key] = &[
+const OWN_KEYS: &[Key] = &[
     Key::long(
         "milena.buffer.bytes",
         "The uncompressed rows that a task holds. Above it, the files of its largest partition end.",
@@ -57,6 +57,11 @@ const MEMORY: &[Key] = &[
     )
     .range(1, 100_000)
     .default("1000"),
+    Key::boolean(
+        "milena.replace.files",
+        "Whether a file may replace an older one with the same name, whose records are then lost.",
+    )
+    .default("false"),
 ];
 const AWS_LOGIN: &[Key] = &[
     Key::password(

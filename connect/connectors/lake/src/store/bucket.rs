@@ -8,7 +8,7 @@ use connect_model::settings::{Config, Problems, Settings};
 use connector::{Directories, Fault};
 use io::{Blocking, Clock, Disk};
 use remote_storage::settings::{Issuer, Place};
-use remote_storage::{Cause, Key, ObjectStore, SettingError, StoreSettings};
+use remote_storage::{Cause, Key, ObjectStore, SettingError, StoreError, StoreSettings};
 
 const PREFIX: &str = "rsm.config.storage.";
 const GCS_FILE: &str = "gcs.credentials.path";
@@ -105,22 +105,36 @@ impl BucketKeys {
 }
 
 impl Bucket {
+    /// A listing needs no right to read records. A key comes before all others that begin with it.
+    pub(super) async fn has(&self, key: &Key) -> Result<bool, Fault> {
+        let mut after = None;
+        loop {
+            let page = self.objects.list(key.as_str(), after).await.map_err(|error| self.fault(&error))?;
+            if !page.objects.is_empty() || page.next.is_none() {
+                return Ok(page.objects.iter().any(|object| object.key == *key));
+            }
+            after = page.next;
+        }
+    }
+
     pub(super) async fn put(&self, key: &Key, content: Bytes) -> Result<(), Fault> {
-        self.objects.put(key, content).await.map_err(|error| {
-            let remedy = match error.cause {
-                Cause::Away | Cause::SlowDown | Cause::Full | Cause::Clock => None,
-                Cause::Credentials if self.has_issuer => None,
-                Cause::Credentials => Some("correct the credentials of the connector"),
-                Cause::Denied => {
-                    Some("allow these credentials to create and to replace objects, then restart the task")
-                }
-                Cause::NoBucket => Some("create the bucket, then restart the task"),
-                Cause::WrongRegion => Some("correct the region in the settings"),
-                Cause::NotFound | Cause::Damaged | Cause::Other => {
-                    Some("check the address and the rules of the bucket, then restart the task")
-                }
-            };
-            Fault { cause: format!("{}: {error}", self.address), remedy: remedy.map(str::to_owned) }
-        })
+        self.objects.put(key, content).await.map_err(|error| self.fault(&error))
+    }
+
+    fn fault(&self, error: &StoreError) -> Fault {
+        let remedy = match error.cause {
+            Cause::Away | Cause::SlowDown | Cause::Full | Cause::Clock => None,
+            Cause::Credentials if self.has_issuer => None,
+            Cause::Credentials => Some("correct the credentials of the connector"),
+            Cause::Denied => {
+                Some("allow these credentials to list, create and replace objects, then restart the task")
+            }
+            Cause::NoBucket => Some("create the bucket, then restart the task"),
+            Cause::WrongRegion => Some("correct the region in the settings"),
+            Cause::NotFound | Cause::Damaged | Cause::Other => {
+                Some("check the address and the rules of the bucket, then restart the task")
+            }
+        };
+        Fault { cause: format!("{}: {error}", self.address), remedy: remedy.map(str::to_owned) }
     }
 }

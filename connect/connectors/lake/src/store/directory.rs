@@ -26,6 +26,10 @@ impl Directory {
         Ok(Self { root, allowed: allowed.clone() })
     }
 
+    pub(super) fn has(&self, key: &Key) -> Result<bool, Fault> {
+        self.at(key, Path::try_exists)
+    }
+
     pub(super) fn put(&self, key: &Key, content: &[u8]) -> Result<(), Fault> {
         self.at(key, |path| {
             let unfinished = path.with_file_name(format!(
@@ -62,12 +66,15 @@ impl Directory {
     }
 
     /// Creates the directories of a key, and does work with its path. A fault does not name the key, which has text of records.
-    fn at(&self, key: &Key, work: impl FnOnce(&Path) -> std::io::Result<()>) -> Result<(), Fault> {
+    fn at<T>(&self, key: &Key, work: impl FnOnce(&Path) -> std::io::Result<T>) -> Result<T, Fault> {
         let descend = |directory: PathBuf, name: &str| {
             fs::create_dir(&directory)
                 .or_else(|error| if directory.is_dir() { Ok(()) } else { Err(error) })?;
-            let resolved = self.allowed.resolve(&directory.join(name).to_string_lossy());
-            resolved.map_err(|reason| Error::other(format!("each file {reason}")))
+            match self.allowed.resolve(&directory.join(name).to_string_lossy()) {
+                Ok(path) if path.starts_with(&self.root) => Ok(path),
+                Ok(_) => Err(Error::other("a link leads out of this directory")),
+                Err(reason) => Err(Error::other(format!("each file {reason}"))),
+            }
         };
         key.as_str().split('/').try_fold(self.root.clone(), descend).and_then(|path| work(&path)).map_err(
             |error| {
@@ -109,8 +116,13 @@ mod tests {
         assert_eq!(fs::read_dir(&directory.root).unwrap().count(), 1);
         assert_eq!(fs::read(directory.root.join("file")).unwrap(), b"whole");
 
-        std::os::unix::fs::symlink(&outside, directory.root.join("link")).unwrap();
-        assert!(!directory.put(&Key::new("link/below/file").unwrap(), b"").unwrap_err().is_temporary());
-        assert_eq!(fs::read_dir(&outside).unwrap().count(), 0);
+        let beside = inside.path().join("beside");
+        fs::create_dir(&beside).unwrap();
+        for (link, target) in [("far", outside.path()), ("near", &beside)] {
+            std::os::unix::fs::symlink(target, directory.root.join(link)).unwrap();
+            let key = Key::new(format!("{link}/below/file")).unwrap();
+            assert!(!directory.put(&key, b"").unwrap_err().is_temporary());
+            assert_eq!(fs::read_dir(target).unwrap().count(), 0);
+        }
     }
 }

@@ -36,6 +36,17 @@ impl Target {
 }
 
 impl Store {
+    /// Whether a file exists.
+    pub(crate) async fn has(&self, key: &Key) -> Result<bool, Fault> {
+        match self {
+            Self::Bucket(bucket) => bucket.has(key).await,
+            Self::Directory(directory) => {
+                let (directory, key) = (directory.clone(), key.clone());
+                Blocking::Threads.run(move || directory.has(&key)).await
+            }
+        }
+    }
+
     /// Creates or replaces a file durably. Readers see all of it or nothing.
     pub(crate) async fn put(&self, key: &Key, content: Bytes) -> Result<(), Fault> {
         match self {

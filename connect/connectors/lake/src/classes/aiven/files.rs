@@ -63,6 +63,7 @@ pub(super) fn layout(settings: &Settings, old_prefix: Option<String>) -> Result<
         },
         outputs,
         // The envelope of a tombstone has no field for the value.
+        replaces_files: settings.get("milena.replace.files")?,
         projects: true,
         time: if is_of_event { TimeSource::Record } else { TimeSource::Clock },
         zone: settings.get(ZONE)?,

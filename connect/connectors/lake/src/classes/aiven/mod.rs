@@ -7,7 +7,7 @@ use connect_model::settings::{Key, Plugin};
 use connector::{Class, Kind};
 
 use self::files::{COMPRESSION, KEYS, layout};
-use super::{AWS_LOGIN, GCS_BUCKET, MEMORY, ONE_REQUEST, RETRIES, joined, lake};
+use super::{AWS_LOGIN, GCS_BUCKET, ONE_REQUEST, OWN_KEYS, RETRIES, joined, lake};
 use crate::store::{BucketKeys, Cloud, Target};
 
 pub(super) static S3: Class = Class {
@@ -33,7 +33,7 @@ pub(super) static S3: Class = Class {
             ],
             AWS_LOGIN,
             KEYS,
-            MEMORY,
+            OWN_KEYS,
         ],
         create: |settings| {
             let names = &[
@@ -69,7 +69,7 @@ pub(super) static GCS: Class = Class {
                 COMPRESSION,
             ],
             KEYS,
-            MEMORY,
+            OWN_KEYS,
         ],
         create: |settings| {
             let names = &[
@@ -103,7 +103,7 @@ pub(super) static AZURE: Class = Class {
                 COMPRESSION,
             ],
             KEYS,
-            MEMORY,
+            OWN_KEYS,
         ],
         create: |settings| {
             let names = &[

@@ -88,6 +88,7 @@ pub(crate) fn layout(settings: &Settings, compression: Compression) -> Result<La
     Ok(Layout {
         outputs: outputs(&contents, &directory)?,
         tombstones,
+        replaces_files: settings.get("milena.replace.files")?,
         projects: settings.text("schema.compatibility") != Some("NONE"),
         // A record needs a time only if something depends on it.
         time: period_ms.or(span_ms).map_or(TimeSource::Clock, |_| time),

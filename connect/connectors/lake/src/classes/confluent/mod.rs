@@ -8,7 +8,7 @@ use connector::{Class, Kind};
 
 pub(crate) use self::files::layout;
 use super::{
-    AWS_LOGIN, DEBEZIUM, GCS_BUCKET, MEMORY, ONE_REQUEST, RETRIES, SCHEDULE, TOMBSTONES, joined, lake,
+    AWS_LOGIN, DEBEZIUM, GCS_BUCKET, ONE_REQUEST, OWN_KEYS, RETRIES, SCHEDULE, TOMBSTONES, joined, lake,
 };
 use crate::formats::Compression;
 use crate::store::{BucketKeys, Cloud, Target};
@@ -20,7 +20,7 @@ const FORMAT: Key = Key::class(
 const FLUSH_SIZE: Key = Key::int("flush.size", "The files of a partition end after this number of records.")
     .range(1, i32::MAX as i64);
 const TOPICS_DIR: Key = Key::string("topics.dir", "The directory above those of the topics.");
-const SHARED: &[Key] = joined![files::KEYS, partitioner::KEYS, MEMORY];
+const SHARED: &[Key] = joined![files::KEYS, partitioner::KEYS, OWN_KEYS];
 const OF_BUCKETS: &[Key] = &[
     Key::string("store.url", "The address of the service, if it is not the usual one."),
     FORMAT.required(),
