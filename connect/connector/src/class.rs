@@ -107,6 +107,8 @@ pub struct Context {
 pub struct TaskContext<'a> {
     /// That of the connector.
     pub connector: &'a Context,
+    /// The id of the worker's cluster.
+    pub cluster_id: &'a str,
     /// The number of the task, from 0.
     pub number: u32,
     /// Contains the task's entry of [`Plan::shares`].

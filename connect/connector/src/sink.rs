@@ -91,6 +91,8 @@ pub struct Feedback {
     /// That happens after the call. A sink that keeps offsets in its target must therefore not store an offset behind such a record
     /// until the `positions` of a later flush are behind it.
     pub rejected: Vec<(Arc<Origin>, DataError)>,
+    /// Bad records that the sink skips because of its own settings. Only a sink around this one acts on them.
+    pub dropped: Vec<Arc<Origin>>,
     /// Where reading continues. Records of these partitions that the sink has not taken are discarded.
     pub seeks: Positions,
     /// `assigned` and `flush` find the committed notes here. What `flush` changes is committed with its `positions`. The group

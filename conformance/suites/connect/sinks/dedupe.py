@@ -33,7 +33,7 @@ def play(bench: Bench) -> None:
 def around_a_file(bench: Bench, redis: Redis) -> None:
     base = of_page("connect-redis.md", "payments-file", {"redis://localhost:6379": redis.url, "payments.txt": "paid"})
     bench.refuses(base, {"dedupe.id": "offset", "dedupe.redis.url": "", "dedupe.redis.ssl.misspelt": "1"})
-    mark = "milena:dedupe:paid:mark:paid:id:"
+    mark = f"milena:dedupe:{bench.worker.rest.call('GET', '/')['kafka_cluster_id']}/paid:mark:paid:id:"
     with bench.pipe("paid", base | {"dedupe.lease.ms": "5000"}, partitions=2) as pipe:
         with case("the connector of the page delivers the first record of each id, and all without an id"):
             pipe.deliver(("", "a"), ("", "a"), ("", "changed"), header="id=7")
@@ -86,6 +86,28 @@ def around_a_lake(bench: Bench, redis: Redis, base: dict[str, str]) -> None:
         pipe.restart(BY_KIND)
         pipe.deliver(("a", {"kind": 3}))
         equal(kinds("failed"), [1, 2], "the rows")
+
+    expire = lambda name: equal(redis.call("DEL", *redis.call("KEYS", f"*:mark:{name}:id:a")), 1, "the expired ids")
+    # A task may replace the files that it repeats after a crash. These cases repeat files by a change of offsets.
+    repeating = base | {"flush.size": "2", "rotate.schedule.interval.ms": "-1", "milena.replace.files": "true"}
+    with (
+        case("a replay gives the same files after a later record has taken an expired id"),
+        bench.pipe("taken", repeating | {"directory": "taken"}) as pipe,
+    ):
+        pipe.deliver(("a", {"kind": 1}), ("b", {"kind": 2}))
+        expire("taken")
+        pipe.deliver(("a", {"kind": 3}), ("c", {"kind": 4}))
+        pipe.replay()
+        equal(kinds("taken"), [1, 2, 3, 4], "the rows")
+
+    with (
+        case("a replay gives the same files after the id of a skipped copy has expired"),
+        bench.pipe("skipped", repeating | {"directory": "skipped", "flush.size": "1"}) as pipe,
+    ):
+        pipe.deliver(("a", {"kind": 1}), ("a", {"kind": 1}), ("b", {"kind": 2}))
+        expire("skipped")
+        pipe.replay(offset=1)
+        equal(kinds("skipped"), [1, 2], "the rows")
 
     config = base | {"directory": "open", "flush.size": "2", "rotate.schedule.interval.ms": "86400000"}
     config |= {"consumer.override.session.timeout.ms": "4000", "consumer.override.heartbeat.interval.ms": "300"}

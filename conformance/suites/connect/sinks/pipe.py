@@ -80,10 +80,11 @@ class Pipe:
             self.send(*records, **options)
         self.rest.wait_until(self.name, lambda: committed(self.worker, self.name) == self.count, "the commit")
 
-    def replay(self) -> None:
-        """Lets the sink read all records again."""
+    def replay(self, offset: int = 0) -> None:
+        """Lets the sink read the first partition again."""
         self.rest.change(self.name, "stop")
-        self.rest.call("DELETE", path_of(self.name, "offsets"))
+        change = {"partition": {"kafka_topic": self.name, "kafka_partition": 0}, "offset": {"kafka_offset": offset}}
+        self.rest.call("PATCH", path_of(self.name, "offsets"), {"offsets": [change]})
         self.rest.change(self.name, "resume")
         self.deliver()
 

@@ -135,6 +135,18 @@ def logins(bench: Bench, redis: Redis, base: dict[str, str]) -> None:
         pipe.deliver()
         equal(redis.call("GET", "rights:7"), "7", "the value")
 
+    config = base | {"redis.uri": f"redis://app:{password}@{redis.bootstrap}", "redis.type": "LIST"}
+    with case("with dedupe, a missing right neither repeats a record nor omits its expiry"):
+        redis.call("ACL", "SETUSER", "app", "~queue", "~milena:dedupe:*", "+rpush", "+get", "-set")
+        with bench.pipe("queue", config | {"dedupe.id": "offset", "redis.key.ttl": "1000"}) as pipe:
+            pipe.send(("a", 1))
+            for right in ("+set", "+expire"):
+                pipe.fails("help: allow the user")
+                redis.call("ACL", "SETUSER", "app", right)
+                pipe.restart()
+            pipe.deliver()
+        equal((redis.call("LLEN", "queue"), round(redis.call("TTL", "queue"), -3)), (1, 1000), "the length and the seconds")
+
 
 def certificates(bench: Bench, redis: Redis, authority: Authority, port: int) -> None:
     """The server demands a certificate of its clients."""

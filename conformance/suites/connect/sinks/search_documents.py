@@ -1,6 +1,6 @@
 """What records become in OpenSearch: ids, versions, mappings and data streams."""
 
-from harness.checks import case, equal, true
+from harness.checks import case, equal, search, true
 from harness.services.opensearch import OpenSearch
 from suites.connect.sinks.pipe import TOLERANT, Bench, of_page
 
@@ -129,6 +129,21 @@ def streams(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:
         pipe.deliver()
         pipe.replay()
         equal(server.documents("logs-shop-clicks"), {"clicks+0+0": {"at": 10**12, "@timestamp": 10**12}}, "the documents")
+        search("the id of a record is already in use.*clicks-0", bench.worker.log.read_text())
+
+    with (
+        case("the warning for a second event of a key in a data stream has the remedy"),
+        bench.pipe("keyed", config | {"key.ignore": "false"}) as pipe,
+    ):
+        pipe.deliver(("a", {}), ("a", {}))
+        search("keyed-0.*set key.ignore=true", bench.worker.log.read_text())
+
+    config = base | AIVEN | {"data.stream.enabled": "true", "data.streams.existing.index.template.name": "missing"}
+    with case("each data stream gets a template if the named one is missing"):
+        for name in ("first", "second"):
+            with bench.pipe(name, config) as pipe:
+                pipe.deliver(("", {}))
+                equal([hit["_index"] for hit in server.hits(name)], [f".ds-{name}-000001"], "the indexes of the documents")
 
     config = base | TYPED | {"connector.class": "OpenSearchSink", "data.stream.enabled": "true", "data.stream.prefix": "all"}
     with (

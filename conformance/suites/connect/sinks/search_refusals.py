@@ -8,6 +8,7 @@ from harness.checks import case, equal, true
 from harness.security.certificates import Authority
 from harness.services import reverse_proxy
 from harness.services.opensearch import REQUEST_BYTES_MAX, OpenSearch
+from harness.services.redis import Redis
 from suites.connect.sinks.pipe import TOLERANT, Bench
 from suites.connect.sinks.search_documents import AIVEN, confluent, routed
 
@@ -56,6 +57,15 @@ def documents(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:
         pipe.deliver()
         equal(sorted(server.documents("strict")), ["a", "c"], "the documents")
         true("confidential" not in trace + bench.worker.log.read_text(), "the value is shown")
+
+    config = base | {"behavior.on.malformed.documents": "ignore", "drop.invalid.message": "true", "dedupe.id": "key"}
+    with (
+        case("with dedupe, a dropped record frees its id for a corrected one"),
+        Redis() as redis,
+        bench.pipe("mended", config | {"dedupe.redis.url": redis.url}) as pipe,
+    ):
+        pipe.deliver(("a", {"n": 1}), ("b", {"n": "x"}), ("c", [1]), ("b", {"n": 2}), ("c", {"n": 3}), ("a", {"n": 4}))
+        equal(server.documents("mended"), {"a": {"n": 1}, "b": {"n": 2}, "c": {"n": 3}}, "the documents")
 
     with case("a topic does not become a path"), bench.pipe("renamed", base | routed("strict/_doc/x")) as pipe:
         pipe.send(("a", {}))

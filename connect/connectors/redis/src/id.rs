@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use connect_model::settings::{FromSetting, Problems, Settings};
 use connect_model::{Data, Value};
-use connector::{Origin, SinkRecord};
+use connector::{Origin, SinkRecord, TaskContext};
 
 /// The settings `dedupe.id` and `dedupe.ttl`.
 #[derive(Clone)]
@@ -67,6 +67,11 @@ impl Ids {
 /// Names one record. The time tells apart the records of a topic that was deleted and created again.
 pub(crate) fn position(origin: &Origin) -> String {
     format!("{}@{}@{}", origin.partition, origin.offset, origin.timestamp_ms.unwrap_or(-1))
+}
+
+/// The name for the ids of a connector. Several clusters can share one Redis.
+pub(crate) fn scope(task: &TaskContext<'_>) -> String {
+    format!("{}/{}", task.cluster_id, task.connector.name)
 }
 
 /// The beginning of all keys of a connector or of a group. No prefix is the beginning of another.

@@ -23,10 +23,12 @@ pub(crate) struct Action {
 /// What the status 409 means for an action.
 #[derive(Clone, Copy)]
 pub(crate) enum Conflict {
-    /// This record was written before.
+    /// A record with this position was written before.
     Repeated,
     /// Another record with this id has precedence.
     Outdated,
+    /// The data stream has an event with this key.
+    Occupied,
     /// Another client has changed the document at the same moment.
     Race,
 }
@@ -82,6 +84,7 @@ impl Action {
         }
         let conflict = match source {
             _ if rules.upserts => Conflict::Race,
+            Id::Key if rules.stream.is_some() => Conflict::Occupied,
             Id::Key => Conflict::Outdated,
             Id::Position | Id::Generated => Conflict::Repeated,
         };

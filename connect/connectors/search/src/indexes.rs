@@ -66,11 +66,16 @@ impl Index<'_> {
             return Err(Fault::lasting(cause, "create it, then restart"));
         }
         let Some(stream) = &self.rules.stream else { return self.put(&path, None).await };
-        if let Some(template) = &stream.template {
-            let path = match template {
-                Template::Named(name) => format!("/_index_template/{}", escaped(name)),
-                Template::OfStream => format!("/_index_template{path}-connector-data-stream-template"),
-            };
+        let needs_template = match &stream.template {
+            Some(Template::Named(name)) => {
+                !self.exists(&format!("/_index_template/{}", escaped(name))).await?
+            }
+            Some(Template::OfStream) => true,
+            None => false,
+        };
+        // Each data stream gets its own: tasks that added patterns to a shared template would undo each other's changes.
+        if needs_template {
+            let path = format!("/_index_template{path}-connector-data-stream-template");
             let mut body = json!({"index_patterns": [self.name], "priority": 200, "data_stream": {}});
             // Only OpenSearch has this member.
             if stream.field != "@timestamp" {

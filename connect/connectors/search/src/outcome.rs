@@ -30,7 +30,9 @@ const OF_INDEXES: [&str; 4] =
 #[derive(Debug, PartialEq)]
 pub(crate) enum Outcome {
     Written,
-    Outdated,
+    /// The id of the position was in use, by this record or by one of an earlier topic.
+    Repeated,
+    Outdated(DataError),
     Malformed(DataError),
     /// The record has to be sent again.
     Failed(Fault),
@@ -91,6 +93,10 @@ impl Item {
     fn outcome(&self, action: &Action) -> Outcome {
         let (kind, reason) = match &self.error {
             Some(error) => (&*error.kind, error.reason.as_deref().unwrap_or_default()),
+            // A new document gets 201.
+            None if matches!((self.status, action.conflict), (200, Conflict::Repeated)) => {
+                return Outcome::Repeated;
+            }
             // A repeated deletion finds nothing.
             None if matches!(self.status, 200..300 | 404) => return Outcome::Written,
             None => ("", ""),
@@ -105,8 +111,13 @@ impl Item {
                 None => cause,
             };
         match (self.status, action.conflict) {
-            (409, Conflict::Repeated) => Outcome::Written,
-            (409, Conflict::Outdated) => Outcome::Outdated,
+            (409, Conflict::Repeated) => Outcome::Repeated,
+            (409, Conflict::Outdated) => Outcome::Outdated(DataError::new(
+                "version conflict: the stored document with this id has precedence",
+            )),
+            (409, Conflict::Occupied) => Outcome::Outdated(DataError::new(
+                "a data stream keeps only the first record of each key; set key.ignore=true to keep all",
+            )),
             _ if OF_DOCUMENTS.contains(&kind) && !is_of_index => Outcome::Malformed(DataError::new(cause)),
             (408 | 409 | 429 | 500.., _) => Outcome::Failed(Fault::temporary(cause)),
             _ => Outcome::Failed(Fault::lasting(
@@ -144,6 +155,13 @@ mod tests {
         let answer = Answer::read(body.to_string().as_bytes());
         let outcomes = answer.outcomes(&["a", "b", "a"].map(upsert)).unwrap();
         assert!(matches!(outcomes[..], [Outcome::Failed(_), Outcome::Written, Outcome::Failed(_)]));
+    }
+
+    #[test]
+    fn a_position_that_is_in_use_is_noticed_in_indexes_and_data_streams() {
+        let action = Action { conflict: Conflict::Repeated, ..upsert("t+0+0") };
+        let outcomes = [201, 200, 409].map(|status| Item { status, error: None }.outcome(&action));
+        assert_eq!(outcomes, [Outcome::Written, Outcome::Repeated, Outcome::Repeated]);
     }
 
     #[test]

@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use connect_model::DataError;
 use connect_model::settings::{Problems, Settings};
-use connector::{Connector, Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step, Task, TaskContext};
+use connector::{
+    Connector, Fault, Feedback, Flush, Origin, Positions, Sink, SinkRecord, Step, Task, TaskContext,
+};
 use http_service::retry_after;
 use web::client::Method;
 
@@ -33,6 +35,8 @@ pub(crate) struct SearchSink {
     on_invalid: Treatment,
     on_malformed: Treatment,
     on_outdated: Treatment,
+    /// The records so far whose positions were in use as ids.
+    repeated: u64,
 }
 
 /// What becomes of a record that is not written.
@@ -67,6 +71,7 @@ impl SearchSink {
             on_invalid: of_bad("drop.invalid.message"),
             on_malformed: of_bad("behavior.on.malformed.documents"),
             on_outdated: treatment("behavior.on.version.conflict"),
+            repeated: 0,
         })
     }
 
@@ -89,7 +94,7 @@ impl SearchSink {
                     continue;
                 }
                 Ok(None) => {}
-                Err(error) => self.on_invalid.apply(record, error, feedback),
+                Err(error) => self.on_invalid.apply_to_bad(record, error, feedback),
             }
             records.remove(actions.len());
         }
@@ -143,20 +148,33 @@ impl SearchSink {
                     return true;
                 }
                 Some(Outcome::Written) => {}
-                Some(Outcome::Malformed(error)) => self.on_malformed.apply(record, error, feedback),
-                Some(Outcome::Outdated) => {
-                    let error =
-                        DataError::new("version conflict: the stored document with this id has precedence");
-                    self.on_outdated.apply(record, error, feedback);
-                }
+                Some(Outcome::Malformed(error)) => self.on_malformed.apply_to_bad(record, error, feedback),
+                Some(Outcome::Outdated(error)) => self.on_outdated.apply(record, error, feedback),
+                Some(Outcome::Repeated) => self.warn_of_repetition(&record.origin),
             }
             false
         });
         first_fault.map_or(Ok(()), |fault| Err(fault.about(self.cluster.node().name())))
     }
+
+    fn warn_of_repetition(&mut self, Origin { partition, offset, .. }: &Origin) {
+        self.repeated += 1;
+        if self.repeated.is_power_of_two() {
+            let help = "harmless after a crash or a retry; if the topic was created again, documents are lost: write to a new index";
+            tracing::warn!(%partition, %offset, count = self.repeated, help, "the id of a record is already in use");
+        }
+    }
 }
 
 impl Treatment {
+    /// Dedupe has to let the correction of a bad record pass, but not the copy of an outdated one.
+    fn apply_to_bad(&mut self, record: &SinkRecord, error: DataError, feedback: &mut Feedback) {
+        if !matches!(self, Self::Reject) {
+            feedback.dropped.push(record.origin.clone());
+        }
+        self.apply(record, error, feedback);
+    }
+
     fn apply(&mut self, SinkRecord { origin, .. }: &SinkRecord, error: DataError, feedback: &mut Feedback) {
         match self {
             Self::Reject => feedback.rejected.push((origin.clone(), error)),

@@ -33,7 +33,8 @@ pub(super) struct Attempts {
 
 impl<'a> Running<'a> {
     pub(super) fn context(&self, offsets: Offsets) -> TaskContext<'a> {
-        TaskContext { connector: &self.definition.context, number: self.number, share: self.share, offsets }
+        let (connector, cluster_id) = (&self.definition.context, &self.worker.cluster_id);
+        TaskContext { connector, cluster_id, number: self.number, share: self.share, offsets }
     }
 
     /// Fails for the worker's three topics, in which records would change the settings and offsets of connectors.

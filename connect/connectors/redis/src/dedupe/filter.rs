@@ -4,7 +4,8 @@
 //! that, two tasks with open files could wait for each other without end.
 //!
 //! *Invariant:* the owner of an id is never withheld. No commit passes it before it is durable, so after a crash it is read and
-//! offered again. The inner sink then sees the same records as before, and cuts the same files.
+//! offered again. The inner sink then sees the same records as before, and cuts the same files. For that, a copy
+//! stays a copy for a whole lifetime, also if its id expires earlier.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -69,6 +70,7 @@ impl Filter {
     /// Tells Redis the effects of a call of the inner sink.
     async fn follow(&mut self, called: Result<(), Fault>, feedback: &Feedback) -> Result<(), Fault> {
         self.rejected.extend(feedback.rejected.iter().map(|(origin, _)| position(origin)));
+        self.rejected.extend(feedback.dropped.iter().map(|origin| position(origin)));
         called.and(self.settle().await)
     }
 

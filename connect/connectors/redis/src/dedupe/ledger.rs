@@ -43,7 +43,7 @@ pub enum Verdict {
 }
 
 impl Claim {
-    /// `position` names the record by topic, partition and offset; it is not empty.
+    /// `position` names the record, and begins with `TOPIC-PARTITION@OFFSET`.
     pub fn new(id: impl Into<Vec<u8>>, position: String) -> Self {
         Self { id: id.into(), position, twin: None }
     }
@@ -74,7 +74,12 @@ impl Ledger {
         }
         let positions =
             claims.iter().flat_map(|claim| [&*claim.position, claim.twin.as_deref().unwrap_or_default()]);
-        let command = self.script(include_str!("claim.lua"), claims, self.lease, &Words::of(positions));
+        let mut arguments = Words::of(positions);
+        arguments.push(self.lease.as_millis().to_string());
+        let keys = claims
+            .iter()
+            .flat_map(|claim| [self.key("mark:", &claim.id), self.key("copy:", claim.position.as_bytes())]);
+        let command = self.script(include_str!("claim.lua"), &Words::of(keys), &arguments);
         let [epoch, letters] = self.connection.call(&command).await?;
         let known = std::mem::replace(&mut self.epoch, epoch);
         if !known.is_empty() && known != self.epoch {
@@ -100,15 +105,20 @@ impl Ledger {
     /// Temporary if Redis is away; the call can be repeated. Lasting if Redis refuses the login or the script.
     pub async fn settle(&mut self, done: &[Claim], rejected: &[String]) -> Result<(), Fault> {
         let positions = Words::of(done.iter().map(|claim| &claim.position).chain(rejected));
-        let command = self.script(include_str!("settle.lua"), done, self.lifetime, &positions);
+        let marks = Words::of(done.iter().map(|claim| self.key("mark:", &claim.id)));
+        let command = self.script(include_str!("settle.lua"), &marks, &positions);
         self.connection.call(&command).await.map(|[_]| ())
     }
 
-    fn script(&self, script: &str, claims: &[Claim], time: Duration, positions: &Words) -> Words {
-        let mut keys = Words::of(["epoch", "rejected"].map(|name| format!("{}{name}", self.prefix)));
-        claims.iter().for_each(|claim| keys.push([self.prefix.as_bytes(), b"mark:", &claim.id].concat()));
-        let mut arguments = Words::of([&self.epoch, &time.as_millis().to_string()]);
-        arguments.append(positions);
+    fn key(&self, kind: &str, name: &[u8]) -> Vec<u8> {
+        [self.prefix.as_bytes(), kind.as_bytes(), name].concat()
+    }
+
+    fn script(&self, script: &str, own_keys: &Words, own_arguments: &Words) -> Words {
+        let mut keys = Words::of(["epoch", "rejected"].map(|kind| self.key(kind, b"")));
+        keys.append(own_keys);
+        let mut arguments = Words::of([&self.epoch, &self.lifetime.as_millis().to_string()]);
+        arguments.append(own_arguments);
         Words::eval(script, &keys, &arguments)
     }
 }

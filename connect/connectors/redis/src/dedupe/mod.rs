@@ -9,7 +9,7 @@ use connect_model::settings::{Key, Plugin, Problems, Settings, names_class};
 use connector::Wrap;
 use connector::clients::check_tls_keys;
 
-use crate::id::{Ids, Source};
+use crate::id::{Ids, Source, scope};
 use crate::server::Url;
 use crate::sink::classes::CLASSES;
 use filter::Filter;
@@ -62,7 +62,7 @@ fn create(settings: &Settings) -> Result<Option<Wrap>, Problems> {
     let server = settings.filled::<Url>(URL)?.secured(&of_redis, URL)?;
     let lease = Duration::from_millis(settings.get("dedupe.lease.ms")?);
     Ok(Some(Box::new(move |task, inner| {
-        let ledger = Ledger::new(server.clone(), &task.connector.name, lease, ids.lifetime);
+        let ledger = Ledger::new(server.clone(), &scope(task), lease, ids.lifetime);
         Box::new(Filter::new(inner, ledger, ids.clone()))
     })))
 }

@@ -13,7 +13,7 @@ use io::Blocking;
 
 use super::layout::Layout;
 use super::target::{Replicas, Target};
-use crate::id::{Ids, position, prefix};
+use crate::id::{Ids, position, prefix, scope};
 use crate::server::{Connection, Words};
 
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
@@ -34,7 +34,7 @@ impl Connector for RedisSink {
 
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
         let (Self { settings, read }, directories) = (self.clone(), task.connector.directories.clone());
-        let prefix = prefix(&task.connector.name) + "written:";
+        let prefix = prefix(&scope(task)) + "written:";
         Box::pin(Blocking::Threads.run(move || {
             let (Target { server, layout, replicas }, ids) =
                 (read(&settings, &directories)?, Ids::read(&settings)?);

@@ -7,6 +7,13 @@ local dedupes, at, done = ARGV[1] ~= '0', 2, 0
 for n = 1, #KEYS, dedupes and 2 or 1 do
   local last = at + 2 + ARGV[at + 2]
   if not (dedupes and redis.call('GET', KEYS[n + 1])) then
+    -- A script is not rolled back, so a missing right has to show before the write. These calls change nothing without a mark.
+    if dedupes then
+      redis.call('SET', KEYS[n + 1], '', 'XX')
+      if ARGV[at + 1] ~= '0' then
+        redis.call('EXPIRE', KEYS[n + 1], ARGV[at + 1])
+      end
+    end
     local reply = redis.pcall(ARGV[at], KEYS[n], unpack(ARGV, at + 3, last))
     if type(reply) == 'table' and reply.err then
       return {done, reply.err}

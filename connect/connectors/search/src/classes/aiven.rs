@@ -39,7 +39,10 @@ pub(crate) static CLASS: Class = Class {
                 "A document without this field gets the record's time."
             )
             .default("@timestamp"),
-            Key::string(TEMPLATE, "The index template for new data streams. It is created if it is missing."),
+            Key::string(
+                TEMPLATE,
+                "The index template for new data streams. If it is missing, each gets its own."
+            ),
             Key::string("existing.resource.type", EXISTING)
                 .one_of(&["none", "index", "data_stream", "index_alias"])
                 .default("none"),
