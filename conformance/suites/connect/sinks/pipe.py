@@ -108,7 +108,9 @@ class Pipe:
     def waits_for(self, address: str) -> None:
         """The status and `milena why connector` name a server."""
         self.waits(address)
-        search(address, plain.milena(self.node, "why", "connector", self.name, "--connect", self.worker.id))
+        answer = plain.milena(self.node, "why", "connector", self.name, "--connect", self.worker.id)
+        search(address, answer)
+        search("cannot go on", answer)
 
     def dead_keys(self) -> list[str]:
         """The keys of the dead letters, sorted."""
