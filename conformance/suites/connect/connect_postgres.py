@@ -5,11 +5,13 @@ from typing import Any
 from harness.checks import case
 from harness.connect import workers
 from harness.services.postgres import Postgres
-from suites.connect.postgres import faults, logins, moves, operating, oracle, slots
+from suites.connect.postgres import corners, faults, logins, moves, operating, oracle, slots
 from suites.connect.postgres.stage import Stage
 
 BROKER = {"group.min.session.timeout.ms": 2000, "group.initial.rebalance.delay.ms": 0}
 SERVER = {"max_replication_slots": 30, "max_wal_senders": 30, "timezone": "Asia/Kolkata", "datestyle": "German"}
+# A prepared transaction holds locks without a session.
+SERVER |= {"max_prepared_transactions": 1}
 
 
 def run(world: Any) -> None:
@@ -29,6 +31,7 @@ def beside_debezium(world: Any, stage: Stage) -> None:
 def alone(world: Any, stage: Stage) -> None:
     with stage.worker:
         operating.play(stage, large_megabytes=world.amount(1000, 150))
+        corners.play(stage)
         slots.play(stage)
         logins.play(stage)
     faults.play(stage, kills=world.amount(100, 4))

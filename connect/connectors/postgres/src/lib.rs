@@ -65,7 +65,7 @@ impl Connector for Postgres {
     }
 
     fn is_exactly_once(&self) -> bool {
-        self.0.snapshot_mode != SnapshotMode::Always
+        !matches!(self.0.snapshot_mode, SnapshotMode::Always | SnapshotMode::InitialOnly)
     }
 
     fn marks_boundaries(&self) -> bool {

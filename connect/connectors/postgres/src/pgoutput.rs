@@ -25,7 +25,7 @@ pub(crate) enum Message<'a> {
         lsn: Lsn,
         name: &'a str,
     },
-    /// The columns have only their names, type numbers and modifiers, and the rank 0 if they are in the primary key.
+    /// The columns lack what only the catalog tells, and have the rank 0 if they are in the primary key.
     Relation(Relation),
     Type,
     /// An insert has no `old`, a delete no `new`, and an update has `old` only as its replica identity demands.
@@ -98,8 +98,10 @@ fn relation(mut data: Reader<'_>) -> Option<Relation> {
     let (oid, name) = (data.u32()?, TableName { schema: data.name()?.into(), table: data.name()?.into() });
     let marks_primary_key = data.u8()? == b'd';
     let columns = data.list(|data| {
+        let is_in_identity = data.u8()? == 1;
         Some(Column {
-            key_rank: (data.u8()? == 1 && marks_primary_key).then_some(0),
+            key_rank: (is_in_identity && marks_primary_key).then_some(0),
+            is_outside_identity: !is_in_identity,
             name: data.name()?.into(),
             type_oid: data.u32()?,
             data_type: DataType { modifier: data.u32()?.cast_signed(), ..DataType::default() },

@@ -50,16 +50,7 @@ pub(crate) async fn describe(connection: &mut Connection, table: &Listed) -> Res
 /// Adds what the stream does not tell. The catalog can be newer than the stream, and can lack the table.
 pub(crate) async fn complete(connection: &mut Connection, mut relation: Relation) -> Result<Relation, Fault> {
     let present = columns(connection, relation.oid).await?;
-    let knows_key = relation.columns.iter().any(|column| column.key_rank.is_some());
-    for column in &mut relation.columns {
-        column.is_required = column.key_rank.is_some();
-        let Some(now) = present.iter().find(|now| now.name == column.name) else { continue };
-        column.is_required |= now.is_required;
-        column.default.clone_from(&now.default);
-        if !knows_key || column.key_rank.is_some() {
-            column.key_rank = now.key_rank.or(column.key_rank);
-        }
-    }
+    relation.complete(&present);
     with_types(connection, relation).await
 }
 
@@ -81,6 +72,7 @@ async fn columns(connection: &mut Connection, table: Oid) -> Result<Vec<Column>,
             is_required: is_required == "t",
             default,
             key_rank: rank.parse().ok(),
+            ..Column::default()
         })
     };
     connection.query(&sql).await?.into_iter().map(column).collect()

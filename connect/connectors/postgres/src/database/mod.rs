@@ -2,6 +2,7 @@
 
 pub(crate) mod catalog;
 pub(crate) mod order;
+pub(crate) mod partitions;
 pub(crate) mod publication;
 pub(crate) mod slot;
 
@@ -17,6 +18,11 @@ const SESSION: &str = "SELECT set_config(name, '0', false) FROM pg_settings WHER
     'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout', 'row_security', \
     'synchronize_seqscans', 'max_parallel_workers_per_gather', 'jit')";
 
+/// With any other schema in the path, its functions and operators could run with the connector's rights (CVE-2018-1058).
+pub(crate) const OWN_PATH: &str = "SET search_path = pg_catalog, pg_temp";
+/// For the statements in the settings. [`OWN_PATH`] must follow them.
+pub(crate) const USER_PATH: &str = "RESET search_path";
+
 pub(crate) struct Facts {
     /// The major version.
     pub(crate) version: u32,
@@ -29,8 +35,18 @@ pub(crate) struct Facts {
 
 pub(crate) async fn connect(server: &Server, purpose: Purpose) -> Result<Connection, Fault> {
     let mut connection = server.connect(purpose).await?;
-    connection.execute(SESSION).await?;
+    // A session that waits for a lock does not notice that its client has left, so the server must give up first.
+    let limit = lock_limit(server.login.query_time / 10 * 9);
+    connection.execute(&format!("{OWN_PATH}; {SESSION}; {limit}")).await?;
     Ok(connection)
+}
+
+/// The statement that lowers the session's `lock_timeout` to `limit`.
+fn lock_limit(limit: Duration) -> String {
+    let ms = i32::try_from(limit.as_millis()).unwrap_or(i32::MAX).max(1);
+    format!(
+        "SELECT set_config(name, least(nullif(setting::int, 0), {ms})::text, false) FROM pg_settings WHERE name = 'lock_timeout'"
+    )
 }
 
 impl Facts {

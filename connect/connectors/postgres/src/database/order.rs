@@ -14,6 +14,8 @@ pub(crate) struct Order {
     /// The name of each column, and the cast that gives a literal its type and its collation.
     columns: Vec<[String; 2]>,
     is_key: bool,
+    /// Whether a type, such as `citext`, can have its operators outside the search path.
+    has_foreign_type: bool,
 }
 
 impl Order {
@@ -21,16 +23,20 @@ impl Order {
         let oid = table.oid;
         let sql = format!(
             "SELECT attname, '::' || format_type(atttypid, atttypmod) \
-                || coalesce(' COLLATE ' || nullif(attcollation, 0)::regcollation::text, '') \
+                || coalesce(' COLLATE ' || nullif(attcollation, 0)::regcollation::text, ''), \
+                (SELECT typnamespace <> 'pg_catalog'::regnamespace FROM pg_type t WHERE t.oid = atttypid) \
              FROM pg_constraint, unnest(conkey) WITH ORDINALITY k(number, rank), pg_attribute \
              WHERE conrelid = {oid} AND contype = 'p' AND attrelid = {oid} AND attnum = number ORDER BY rank"
         );
-        let columns = connection.query::<2>(&sql).await?;
+        let rows = connection.query::<3>(&sql).await?;
+        let has_foreign_type = rows.iter().any(|[.., is_foreign]| is_foreign == "t");
+        let columns = Vec::from_iter(rows.into_iter().map(|[name, cast, _]| [name, cast]));
         if !columns.is_empty() {
             return Ok(Self {
                 identity: format!("{oid} {}", columns.as_flattened().join(" ")),
                 columns,
                 is_key: true,
+                has_foreign_type,
             });
         }
         // `ctid` needs the right to read the whole table, and repeats in partitions.
@@ -40,7 +46,7 @@ impl Order {
         Ok(connection.query(&sql).await?.pop().map_or_else(Self::default, |[file]| Self {
             identity: format!("{oid} in file {file}"),
             columns: vec![["ctid".into(), "::tid".into()]],
-            is_key: false,
+            ..Self::default()
         }))
     }
 
@@ -57,7 +63,7 @@ impl Order {
         let (order, only) = (all[..own.len()].join(", "), if table.is_partitioned { "" } else { "ONLY " });
         let mut sql = format!("SELECT {} FROM {only}{}", all.join(", "), table.name.quoted());
         if !last.is_empty() {
-            sql += &format!(" WHERE ({order}) > ({})", self.literals(last));
+            sql += &format!(" WHERE {}", self.is_after(&order, last));
         }
         if self.is_key {
             sql += &format!(" ORDER BY {order}");
@@ -82,7 +88,17 @@ impl Order {
             _ => None,
         };
         let key: Vec<_> = self.columns.iter().map(value).collect::<Option<_>>()?;
-        Some(format!("SELECT ({}) > ({})", self.literals(&key), self.literals(last)))
+        Some(format!("SELECT {}", self.is_after(&self.literals(&key), last)))
+    }
+
+    /// `record_gt` compares as `ORDER BY` does, without the names of operators, but it cannot seek in an index.
+    fn is_after(&self, row: &str, last: &[String]) -> String {
+        let last = self.literals(last);
+        if self.has_foreign_type {
+            format!("record_gt(ROW({row}), ROW({last}))")
+        } else {
+            format!("({row}) > ({last})")
+        }
     }
 
     fn literals(&self, values: &[String]) -> String {

@@ -1,12 +1,17 @@
 //! The publication, which selects the tables in the stream, and their replica identities.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use connector::Fault;
 
 use super::catalog::{self, Listed};
+use super::{lock_limit, partitions};
 use crate::connection::{Connection, identifier, literal};
 use crate::settings::{Autocreate, Identity, Options, first_match};
+
+/// All other users of a table wait behind an `ALTER TABLE` that waits for its lock.
+const ALTER_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// The server looks a publication up as of each change, so this must happen before the slot is created.
 pub(crate) async fn prepare(connection: &mut Connection, options: &Options) -> Result<(), Fault> {
@@ -20,16 +25,20 @@ pub(crate) async fn prepare(connection: &mut Connection, options: &Options) -> R
     if let Some(sql) = statement(connection, options, &tables).await? {
         connection.execute(&sql).await.map_err(|fault| fault.about("publication.autocreate.mode"))?;
     }
-    connection.execute("COMMIT").await?;
     let sql = format!(
         "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = {}",
         literal(&options.publication)
     );
     let published = BTreeSet::from_iter(connection.query(&sql).await?);
-    for table in &tables {
-        if !table.is_partitioned && !published.contains(&[table.name.to_string()]) {
-            tracing::warn!(table = ?table.name.to_string(), options.publication, "the publication has no changes under this name");
+    for table in tables.iter().filter(|table| !published.contains(&[table.name.to_string()])) {
+        if table.is_partitioned {
+            partitions::check(connection, options, table, &published).await?;
         }
+        tracing::warn!(table = ?table.name.to_string(), options.publication, "the publication has no changes under this name");
+    }
+    // A new publication that was refused above is not kept, so that corrected settings create it again.
+    connection.execute("COMMIT").await?;
+    for table in &tables {
         if let Some(identity) = first_match(&options.identities, &table.name.to_string())? {
             set_identity(connection, table, identity).await?;
         }
@@ -95,5 +104,11 @@ async fn set_identity(connection: &mut Connection, table: &Listed, identity: &Id
         }
         _ => return Ok(()),
     };
-    connection.execute(&format!("ALTER TABLE {} REPLICA IDENTITY {clause}", table.name.quoted())).await
+    let [before] = connection.row("SELECT current_setting('lock_timeout')").await?;
+    let (limit, name, before) = (lock_limit(ALTER_WAIT_MAX), table.name.quoted(), literal(&before));
+    let sql = format!("{limit}; ALTER TABLE {name} REPLICA IDENTITY {clause}; SET lock_timeout = {before}");
+    connection
+        .execute(&sql)
+        .await
+        .map_err(|fault| fault.about(format!("the replica identity of {}", table.name)))
 }

@@ -6,7 +6,7 @@ use connect_model::Value;
 
 use super::{Events, Table};
 use crate::pgoutput::Operation;
-use crate::relation::Cell::{Null, Text};
+use crate::relation::Cell::{Null, Text, Unchanged};
 use crate::relation::{Column, DataType, Relation, TableName};
 use crate::settings::tests::options;
 
@@ -16,6 +16,7 @@ fn orders(settings: &[(&str, &str)]) -> (Events, Table) {
         data_type: DataType { name: "numeric".into(), modifier: -1, ..DataType::default() },
         is_required: key_rank.is_some(),
         key_rank,
+        is_outside_identity: key_rank.is_none(),
         ..Column::default()
     };
     let name = TableName { schema: "../a".into(), table: "orders".into() };
@@ -48,5 +49,42 @@ fn a_bad_value_becomes_null_only_where_that_is_allowed() {
     {
         let (mut events, table) = orders(&[("event.converting.failure.handling.mode", mode)]);
         assert_eq!(events.read(&table, &row.map(Text), "true").is_ok(), is_ok, "{mode} {row:?}");
+    }
+}
+
+#[test]
+fn a_delete_without_its_key_fails_unless_it_is_skipped() {
+    for (skipped, is_ok) in [("t", false), ("d", true)] {
+        let (mut events, table) =
+            orders(&[("message.key.columns", ".*:price"), ("skipped.operations", skipped)]);
+        let old = [Text("1"), Null];
+        events.change(&table, Operation::Update, Some(&old), Some(&[Text("2"), Text("5")])).unwrap();
+        assert_eq!(events.change(&table, Operation::Delete, Some(&old), None).is_ok(), is_ok);
+        assert_eq!(events.count(), 1);
+    }
+}
+
+#[test]
+fn a_mask_on_a_number_is_refused() {
+    let options = options(&[("column.mask.with.3.chars", ".*price")]).unwrap();
+    let fault = Table::new(orders(&[]).1.relation, &options).err().unwrap();
+    assert_eq!(fault.cause, "../a.orders.price is not a string, and cannot be masked");
+}
+
+#[test]
+fn a_placeholder_is_whole_or_counts_as_a_bad_value() {
+    for (decimals, failures, price) in [
+        ("string", "fail", Some(Value::from("__debezium_unavailable_value"))),
+        ("precise", "warn", Some(Value::Null)),
+        ("precise", "fail", None),
+    ] {
+        let (events, table) = orders(&[
+            ("column.truncate.to.3.chars", ".*price"),
+            ("column.exclude.list", ".*id"),
+            ("decimal.handling.mode", decimals),
+            ("event.converting.failure.handling.mode", failures),
+        ]);
+        let row = table.value(Some(&[Text("1"), Unchanged]), &events.options);
+        assert_eq!(row.ok(), price.map(|price| Value::Struct(vec![price])));
     }
 }

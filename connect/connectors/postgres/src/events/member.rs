@@ -20,7 +20,8 @@ pub(super) struct Member {
     /// The value for null. An old row has null also in the required columns that the replica identity lacks.
     absent: Value,
     unchanged: Option<Value>,
-    warning: Once,
+    value_warning: Once,
+    placeholder_warning: Once,
 }
 
 impl Member {
@@ -40,21 +41,29 @@ impl Member {
             edit: None,
             absent,
             unchanged,
-            warning: Once::new(),
+            value_warning: Once::new(),
+            placeholder_warning: Once::new(),
         })
     }
 
-    pub(super) fn edited(self, edit: Option<Edit>, column: &Column) -> Self {
+    /// Fails for a mask that cannot hide the column.
+    pub(super) fn edited(self, edit: Option<Edit>, column: &Column) -> Result<Self, Fault> {
         let has_length = matches!(column.data_type.name.as_str(), "varchar" | "bpchar");
         let length = usize::try_from(column.data_type.modifier.saturating_sub(4)).ok().filter(|_| has_length);
         let parameter = match edit {
+            Some(Edit::Mask(_)) if self.schema.kind() != Type::String => {
+                return Err(Fault::lasting(
+                    format!("{} is not a string, and cannot be masked", self.path),
+                    "leave the column out with column.exclude.list, or remove it from column.mask.with.N.chars",
+                ));
+            }
             Some(Edit::Mask(_)) => ("masked", "true".into()),
             Some(Edit::Truncate(max)) if length.is_none_or(|length| length > max) => {
                 ("truncateLength", max.to_string())
             }
-            _ => return self,
+            _ => return Ok(self),
         };
-        Self { schema: self.schema.with_parameters([parameter]), edit, ..self }
+        Ok(Self { schema: self.schema.with_parameters([parameter]), edit, ..self })
     }
 
     pub(super) fn value(&self, cell: Cell<'_>, options: &Options) -> Result<Value, Fault> {
@@ -64,7 +73,9 @@ impl Member {
             Cell::Unchanged => self.unchanged.clone(),
         };
         Ok(match (self.edit, value) {
-            (Some(Edit::Mask(count)), _) if self.schema.kind() == Type::String => "*".repeat(count).into(),
+            (Some(Edit::Mask(count)), _) => "*".repeat(count).into(),
+            // Consumers would take a part of the placeholder for a value.
+            (_, Some(placeholder)) if cell == Cell::Unchanged => placeholder,
             (Some(Edit::Truncate(max)), Some(Value::String(text))) if text.len() > max => {
                 String::from_utf16_lossy(&Vec::from_iter(text.encode_utf16().take(max))).into()
             }
@@ -78,12 +89,14 @@ impl Member {
 
     #[cold]
     fn bad_value(&self, cell: Cell<'_>, mode: BadValues) -> Result<Value, Fault> {
-        let (what, remedy) = match cell {
+        let (warning, what, remedy) = match cell {
             Cell::Unchanged => (
+                &self.placeholder_warning,
                 "the placeholder of an unchanged value",
                 "leave the column out, and set REPLICA IDENTITY FULL for later changes",
             ),
             _ => (
+                &self.value_warning,
                 "a value, such as NaN or a nested array",
                 "choose another handling mode for its type, or leave the column out",
             ),
@@ -93,7 +106,7 @@ impl Member {
             return Err(Fault::lasting(cause, remedy));
         }
         if mode == BadValues::Warn {
-            self.warning.call_once(|| tracing::warn!(cause, remedy, "values are replaced with null"));
+            warning.call_once(|| tracing::warn!(cause, remedy, "values are replaced with null"));
         }
         Ok(Value::Null)
     }

@@ -87,6 +87,11 @@ impl Events {
         old: Option<Row<'_>>,
         new: Option<Row<'_>>,
     ) -> Result<Event, Fault> {
+        if let (Some(old), None) = (old, new)
+            && !self.options.skips(operation)
+        {
+            table.check_old_key(old)?;
+        }
         Ok(Event {
             operation,
             key: new.or(old).map(|row| table.key(row, &self.options)).transpose()?.unwrap_or_default(),

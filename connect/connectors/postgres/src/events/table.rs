@@ -31,7 +31,7 @@ impl Table {
             if options.columns.allows(&path)? {
                 match Member::new(at, column, &path, options) {
                     Some(member) => {
-                        value.push(member.edited(first_match(&options.edits, &path)?.copied(), column))
+                        value.push(member.edited(first_match(&options.edits, &path)?.copied(), column)?)
                     }
                     None => {
                         tracing::warn!(column = path, "a column is left out; see include.unknown.datatypes")
@@ -51,6 +51,12 @@ impl Table {
             })
         });
         let key = key.collect::<Result<Vec<_>, _>>()?;
+        if key.iter().any(|member| relation.columns[member.at].is_outside_identity) {
+            tracing::warn!(
+                table = name,
+                "the replica identity lacks a part of the key, so old keys are unknown"
+            );
+        }
 
         let whole =
             [options.prefix.as_str(), &relation.name.schema, &relation.name.table].join(&options.delimiter);
@@ -120,8 +126,23 @@ impl Table {
     /// Null can stand for a column that the replica identity lacks, and so is no change of a required column.
     pub(super) fn changes_key(&self, old: &[Cell<'_>], new: &[Cell<'_>]) -> bool {
         self.key.iter().any(|Member { at, schema, .. }| {
-            old[*at] != new[*at] && (old[*at] != Cell::Null || schema.is_optional())
+            old[*at] != new[*at] && (old[*at] != Cell::Null || schema.is_optional()) && !self.lacks(old, *at)
         })
+    }
+
+    /// Fails unless an old row has its whole key. A zero in its place would delete another row.
+    pub(super) fn check_old_key(&self, old: &[Cell<'_>]) -> Result<(), Fault> {
+        let Some(member) = self.key.iter().find(|member| self.lacks(old, member.at)) else { return Ok(()) };
+        let column = &self.relation.columns[member.at].name;
+        Err(Fault::lasting(
+            format!("a delete lacks the key {}.{column}, which is not in the replica identity", self.name),
+            "name the columns of the identity in message.key.columns, or add d to skipped.operations; \
+             REPLICA IDENTITY FULL helps only with later changes",
+        ))
+    }
+
+    fn lacks(&self, old: &[Cell<'_>], at: usize) -> bool {
+        old[at] == Cell::Null && self.relation.columns[at].is_outside_identity
     }
 }
 

@@ -1,26 +1,17 @@
 //! Turns the messages of the stream into records, and moves the position.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use connector::Fault;
 
 use super::Capture;
-use crate::connection::{Connection, malformed};
-use crate::database::catalog;
-use crate::database::order::Order;
+use super::unread::Unread;
+use crate::connection::malformed;
+use crate::database::{catalog, partitions};
 use crate::events::Table;
 use crate::pgoutput::{Message, Operation};
 use crate::position::{Lsn, Mark};
-use crate::relation::{Cell, Oid, Relation};
-
-/// The rows that an interrupted snapshot has yet to read. It will see their inserts and updates, so the stream leaves these out.
-/// Deletes are reported: without exactly once, Kafka can have rows beyond the offset.
-pub(super) struct Unread {
-    pub(super) view: Lsn,
-    pub(super) tables: BTreeSet<Oid>,
-    /// The table that is partly read, with its last row.
-    pub(super) partial: Option<(Oid, Order, Vec<String>)>,
-}
+use crate::relation::Oid;
 
 pub(super) struct Decoder {
     /// Only the captured tables.
@@ -67,7 +58,10 @@ impl Decoder {
                 let relation = Box::pin(catalog::complete(side, relation)).await?;
                 self.tables.insert(relation.oid, Table::new(relation, options)?);
             }
-            Message::Relation(relation) => drop(self.tables.remove(&relation.oid)),
+            Message::Relation(relation) => {
+                self.tables.remove(&relation.oid);
+                Box::pin(partitions::warn_of_captured_parent(side, options, &relation)).await?;
+            }
             Message::Begin { time_us, xid, .. } => {
                 (self.xid, position.time_us) = (Some(xid), time_us);
                 events.begin(xid, time_us);
@@ -102,13 +96,18 @@ impl Decoder {
                         let relation = Box::pin(catalog::with_types(side, table.relation.clone())).await?;
                         *table = Table::admitting(row, relation, options)?;
                     }
-                    match (&self.unread, &new) {
-                        (Some(unread), Some(row))
+                    let (old, new) = (old.as_deref(), new.as_deref());
+                    match (&self.unread, new, &mut position.snapshot) {
+                        (Some(unread), Some(row), _)
                             if Box::pin(unread.contains(side, &table.relation, row)).await? =>
                         {
-                            events.leave_key(table, old.as_deref(), row)?;
+                            events.leave_key(table, old, row)?;
                         }
-                        _ => events.change(table, operation, old.as_deref(), new.as_deref())?,
+                        (Some(unread), Some(row), Some(progress)) => {
+                            Box::pin(unread.keep_values(side, &table.relation, old, row, progress)).await?;
+                            events.change(table, operation, old, new)?;
+                        }
+                        _ => events.change(table, operation, old, new)?,
                     }
                 }
                 let kind = match operation {
@@ -136,31 +135,5 @@ impl Decoder {
             capture.events.keep_first(count);
         }
         Ok(())
-    }
-}
-
-impl Unread {
-    fn ends_before(&self, lsn: Lsn, message: &Message<'_>) -> bool {
-        match message {
-            Message::Begin { commit, .. } => *commit >= self.view,
-            Message::Keepalive { .. } => lsn >= self.view,
-            _ => lsn > self.view,
-        }
-    }
-
-    /// Only the server knows the order of all types and collations.
-    async fn contains(
-        &self,
-        side: &mut Connection,
-        relation: &Relation,
-        row: &[Cell<'_>],
-    ) -> Result<bool, Fault> {
-        match &self.partial {
-            Some((oid, order, last)) if *oid == relation.oid => match order.comparison(relation, row, last) {
-                Some(sql) => Ok(side.row(&sql).await? == ["t"]),
-                None => Ok(false),
-            },
-            _ => Ok(self.tables.contains(&relation.oid)),
-        }
     }
 }

@@ -6,6 +6,7 @@
 mod decoding;
 mod snapshot;
 mod stream;
+mod unread;
 
 use std::sync::Arc;
 
@@ -64,12 +65,13 @@ pub(crate) async fn run(
 }
 
 impl Capture<'_> {
+    /// After an interruption it begins again: without a slot, nothing tells of rows that have moved into the part that was read.
     async fn only_snapshot(mut self, stored: Option<Position>) -> Result<(), Fault> {
         let lsn = self.facts.log_end;
-        let Some(progress) = stored.map_or(Some(Progress::default()), |stored| stored.snapshot) else {
+        if stored.is_some_and(|stored| stored.snapshot.is_none()) {
             return Ok(());
-        };
-        self.position = Position { commit: lsn, snapshot: Some(progress), ..Position::default() };
+        }
+        self.position = Position { commit: lsn, snapshot: Some(Progress::default()), ..Position::default() };
         let view = View::without_slot(self.server, lsn).await?;
         Box::pin(snapshot::run(&mut self, view)).await
     }

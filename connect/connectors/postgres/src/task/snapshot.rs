@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use connector::{Commit, Fault};
 
-use super::decoding::Unread;
+use super::unread::Unread;
 use super::{Capture, stream};
 use crate::connection::{Connection, Reader, literal, malformed, number};
 use crate::database::catalog::{self, Listed};
 use crate::database::order::Order;
 use crate::database::slot::View;
+use crate::database::{OWN_PATH, USER_PATH};
 use crate::events::{Table, now_us};
 use crate::position::Progress;
 use crate::relation::Cell;
@@ -34,6 +35,8 @@ pub(super) async fn run(capture: &mut Capture<'_>, View { connection, lsn }: Vie
         let partial = partial.map(|order| (tables[0].oid, order, snapshot.progress.row.clone()));
         let unread = Unread { view: lsn, tables: BTreeSet::from_iter(whole.map(|table| table.oid)), partial };
         Box::pin(stream::run(snapshot.capture, Some(unread))).await?;
+        // The stream can demand that the partly read table begins again.
+        snapshot.progress = snapshot.capture.position.snapshot.clone().unwrap_or_default();
     }
     tracing::info!(slot = snapshot.capture.options.slot, tables = tables.len(), %lsn, "reading a snapshot");
     let [xid] = snapshot.connection.row("SELECT txid_snapshot_xmax(txid_current_snapshot())").await?;
@@ -91,7 +94,8 @@ impl Snapshot<'_, '_> {
         let options = self.capture.options;
         let table = Table::new(catalog::describe(&mut self.connection, listed).await?, options)?;
         let order = self.order(listed).await?;
-        let own = options.snapshot_queries.get(&listed.name.to_string()).cloned();
+        let own =
+            options.snapshot_queries.get(&listed.name.to_string()).map(|sql| format!("{USER_PATH}; {sql}"));
         let sql = own.unwrap_or_else(|| order.select(listed, &table.used_columns(), &self.progress.row));
         self.connection.start(&sql).await?;
         let places = self.places(&table).await?;
@@ -112,6 +116,7 @@ impl Snapshot<'_, '_> {
             self.capture.events.read(&table, &cells, label)?;
             previous = Some(row);
         }
+        self.connection.execute(OWN_PATH).await?;
         self.capture.events.relabel("last_in_data_collection");
         self.progress.done.insert(listed.oid);
         self.progress.row.clear();

@@ -8,7 +8,8 @@ use std::time::Duration;
 use connector::{Commit, Fault};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, sleep_until};
 
-use super::decoding::{Decoder, Unread};
+use super::decoding::Decoder;
+use super::unread::Unread;
 use super::{Capture, partition};
 use crate::connection::{Connection, Frame, Purpose, has_code, identifier, malformed};
 use crate::database::{self, slot::Slot};
@@ -81,7 +82,9 @@ impl Stream<'_, '_> {
                 }
                 () = &mut heartbeat, if !self.is_due => {
                     if let Some(sql) = &options.heartbeat_query {
-                        self.capture.side.execute(sql).await.map_err(|fault| fault.about("heartbeat.action.query"))?;
+                        for sql in [database::USER_PATH, sql, database::OWN_PATH] {
+                            self.capture.side.execute(sql).await.map_err(|fault| fault.about("heartbeat.action.query"))?;
+                        }
                     }
                     self.capture.events.heartbeat();
                     self.is_due = true;
