@@ -100,3 +100,20 @@ async fn each_node_has_a_page_of_metrics() {
     until(async || values(&leader).await.contains("has_leader 1, is_leader 1")).await;
     until(async || values(&follower).await.contains("has_leader 1, is_leader 0")).await;
 }
+
+#[tokio::test]
+async fn a_leader_and_a_follower_each_report_once_that_they_are_ready() {
+    use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+    static REPORTS: AtomicUsize = AtomicUsize::new(0);
+    let broker = broker();
+    let start =
+        || Node::with(broker.bootstrap(), |setup| setup.on_ready = || _ = REPORTS.fetch_add(1, SeqCst));
+    let first = start();
+    until(async || REPORTS.load(SeqCst) == 1).await;
+    let second = start();
+    until(async || REPORTS.load(SeqCst) == 2).await;
+
+    first.stop().await;
+    second.until(r#"POST /subjects/a/versions {"schema":`"int"`}"#, r#"{"id":1}"#).await;
+    assert_eq!(REPORTS.load(SeqCst), 2, "a new role is not reported");
+}
