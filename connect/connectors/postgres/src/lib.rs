@@ -1,9 +1,8 @@
 //! The changes of a PostgreSQL database, with the class name, the records and the offsets of Debezium 3.8.
 //!
-//! `task` drives `database` over a `connection`. The other modules have no IO: `pgoutput` reads messages, `values` and `events` make
+//! `task` drives `database` over a connection. The other modules have no IO: `pgoutput` reads messages, `values` and `events` make
 //! records of them, and `position` makes offsets. Snapshot and stream both deliver values as text, and share one conversion.
 
-mod connection;
 mod database;
 mod events;
 mod pgoutput;
@@ -20,8 +19,8 @@ use connector::{
     Class, Connector, Context, Directories, Fault, Kind, Offsets, Outlet, Plan, Source, Step, Task,
     TaskContext,
 };
+use postgres_connection::Server;
 
-use crate::connection::Server;
 use crate::position::Position;
 use crate::settings::{Options, SnapshotMode};
 

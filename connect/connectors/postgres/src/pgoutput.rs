@@ -1,6 +1,7 @@
 //! The messages of a replication stream, with version 1 of `pgoutput`. Transactions arrive whole, in the order of their commits.
 
-use crate::connection::Reader;
+use postgres_connection::Reader;
+
 use crate::position::Lsn;
 use crate::relation::{Cell, Column, DataType, Oid, Relation, TableName};
 

@@ -3,8 +3,7 @@
 use std::fmt;
 
 use connect_model::Text;
-
-use crate::connection::identifier;
+use postgres_connection::identifier;
 
 /// The number of a table or a type.
 pub(crate) type Oid = u32;

@@ -1,8 +1,8 @@
 //! Tables, columns and types from the system catalog.
 
 use connector::Fault;
+use postgres_connection::{Connection, malformed, number};
 
-use crate::connection::{Connection, malformed, number};
 use crate::relation::{Column, DataType, Oid, Relation, TableName};
 use crate::settings::Options;
 use crate::values::array_items;

@@ -9,8 +9,8 @@ pub(crate) mod slot;
 use std::time::Duration;
 
 use connector::Fault;
+use postgres_connection::{Connection, Purpose, Server, number};
 
-use crate::connection::{Connection, Purpose, Server, number};
 use crate::position::Lsn;
 
 /// A snapshot can take hours, must see all rows or fail, and relies on scans that begin at the first page.

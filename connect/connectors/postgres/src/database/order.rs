@@ -1,9 +1,9 @@
 //! The order in which a snapshot reads a table, so that it can continue after any row.
 
 use connector::Fault;
+use postgres_connection::{Connection, identifier, literal};
 
 use super::catalog::Listed;
-use crate::connection::{Connection, identifier, literal};
 use crate::relation::{Cell, Relation};
 
 /// The primary key, or else the place of the rows in their file. The default has no columns, and cannot be continued.

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use connector::Fault;
+use postgres_connection::Connection;
 
 use super::catalog::Listed;
-use crate::connection::Connection;
 use crate::relation::{Relation, TableName};
 use crate::settings::Options;
 

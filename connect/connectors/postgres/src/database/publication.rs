@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use connector::Fault;
+use postgres_connection::{Connection, identifier, literal};
 
 use super::catalog::{self, Listed};
 use super::{lock_limit, partitions};
-use crate::connection::{Connection, identifier, literal};
 use crate::settings::{Autocreate, Identity, Options, first_match};
 
 /// All other users of a table wait behind an `ALTER TABLE` that waits for its lock.

@@ -1,9 +1,9 @@
 //! The replication slot, which keeps the log from its confirmed position on.
 
 use connector::Fault;
+use postgres_connection::{Connection, Purpose, Server, number};
 
 use super::Facts;
-use crate::connection::{Connection, Purpose, Server, number};
 use crate::position::Lsn;
 use crate::settings::Options;
 

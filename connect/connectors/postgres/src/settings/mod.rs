@@ -13,9 +13,9 @@ use connector::Fault;
 pub(crate) use filter::first_match;
 use filter::{Filter, Patterns};
 pub(crate) use keys::KEYS;
+use postgres_connection::{Login, TlsOptions};
 pub(crate) use rules::{Edit, Identity};
 
-use crate::connection::{Login, TlsOptions};
 use crate::relation::TableName;
 use crate::values::Modes;
 

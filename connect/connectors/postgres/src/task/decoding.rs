@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use connector::Fault;
+use postgres_connection::malformed;
 
 use super::Capture;
 use super::unread::Unread;
-use crate::connection::malformed;
 use crate::database::{catalog, partitions};
 use crate::events::Table;
 use crate::pgoutput::{Message, Operation};

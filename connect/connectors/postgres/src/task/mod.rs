@@ -12,8 +12,8 @@ use std::sync::Arc;
 
 use connect_model::Map;
 use connector::{Batch, Commit, Fault, Offsets, Outlet};
+use postgres_connection::{Connection, Purpose, Server};
 
-use crate::connection::{Connection, Purpose, Server};
 use crate::database::slot::{Slot, View, gap};
 use crate::database::{self, Facts, publication};
 use crate::events::Events;

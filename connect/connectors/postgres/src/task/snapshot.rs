@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use connector::{Commit, Fault};
+use postgres_connection::{Connection, Reader, literal, malformed, number};
 
 use super::unread::Unread;
 use super::{Capture, stream};
-use crate::connection::{Connection, Reader, literal, malformed, number};
 use crate::database::catalog::{self, Listed};
 use crate::database::order::Order;
 use crate::database::slot::View;

@@ -6,12 +6,12 @@ use std::pin::pin;
 use std::time::Duration;
 
 use connector::{Commit, Fault};
+use postgres_connection::{Connection, Frame, Purpose, has_code, identifier, malformed};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, sleep_until};
 
 use super::decoding::Decoder;
 use super::unread::Unread;
 use super::{Capture, partition};
-use crate::connection::{Connection, Frame, Purpose, has_code, identifier, malformed};
 use crate::database::{self, slot::Slot};
 use crate::pgoutput::{self, Message};
 use crate::position::{Lsn, Position};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use connector::Fault;
+use postgres_connection::Connection;
 
-use crate::connection::Connection;
 use crate::database::order::Order;
 use crate::pgoutput::Message;
 use crate::position::{Lsn, Progress};

@@ -1,4 +1,4 @@
-//! A connection to PostgreSQL, for queries and for replication. This module uses nothing else of its crate.
+//! A connection to PostgreSQL, for queries and for replication.
 
 mod errors;
 mod login;
@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use connector::Fault;
-pub(crate) use errors::{has_code, malformed, number};
-pub(crate) use login::{Login, Purpose, Server};
+pub use errors::{has_code, malformed, number};
+pub use login::{Login, Purpose, Server};
 use net::client::Stream;
-pub(crate) use postgres_protocol::escape::{escape_identifier as identifier, escape_literal as literal};
+pub use postgres_protocol::escape::{escape_identifier as identifier, escape_literal as literal};
 use postgres_protocol::message::frontend;
-pub(crate) use reader::Reader;
-pub(crate) use tls::TlsOptions;
+pub use reader::Reader;
+pub use tls::{Tls, TlsOptions};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
@@ -24,21 +24,23 @@ const READ_BYTES: usize = 64 << 10;
 const MESSAGE_BYTES_MAX: usize = 1 << 30;
 
 /// After an error, a connection is of no further use.
-pub(crate) struct Connection {
+pub struct Connection {
     stream: Box<dyn Stream>,
     received: BytesMut,
     query_time: Duration,
 }
 
 /// A message of the server, without its length.
-pub(crate) struct Frame {
-    pub(crate) tag: u8,
-    pub(crate) body: Bytes,
+pub struct Frame {
+    /// The letter that names the kind of message.
+    pub tag: u8,
+    /// The fields.
+    pub body: Bytes,
 }
 
 impl Connection {
     /// The first `N` columns of all rows, within the time limit of queries. Null is an empty text.
-    pub(crate) async fn query<const N: usize>(&mut self, sql: &str) -> Result<Vec<[String; N]>, Fault> {
+    pub async fn query<const N: usize>(&mut self, sql: &str) -> Result<Vec<[String; N]>, Fault> {
         within(self.query_time, async {
             self.start(sql).await?;
             let mut rows = Vec::new();
@@ -52,21 +54,22 @@ impl Connection {
     }
 
     /// The only row of a query.
-    pub(crate) async fn row<const N: usize>(&mut self, sql: &str) -> Result<[String; N], Fault> {
+    pub async fn row<const N: usize>(&mut self, sql: &str) -> Result<[String; N], Fault> {
         self.query(sql).await?.pop().ok_or_else(malformed)
     }
 
-    pub(crate) async fn execute(&mut self, sql: &str) -> Result<(), Fault> {
+    /// Runs statements within the time limit of queries, and drops their rows.
+    pub async fn execute(&mut self, sql: &str) -> Result<(), Fault> {
         self.query::<0>(sql).await.map(drop)
     }
 
     /// Sends statements, and leaves their answer to the caller.
-    pub(crate) async fn start(&mut self, sql: &str) -> Result<(), Fault> {
+    pub async fn start(&mut self, sql: &str) -> Result<(), Fault> {
         self.send(|out| frontend::query(sql, out)).await
     }
 
     /// The next message with this tag; `None` at the end of the answer.
-    pub(crate) async fn next_of(&mut self, tag: u8) -> Result<Option<Bytes>, Fault> {
+    pub async fn next_of(&mut self, tag: u8) -> Result<Option<Bytes>, Fault> {
         loop {
             match self.next().await? {
                 frame if frame.tag == tag => return Ok(Some(frame.body)),
@@ -77,7 +80,7 @@ impl Connection {
     }
 
     /// The future can be dropped without a loss.
-    pub(crate) async fn next(&mut self) -> Result<Frame, Fault> {
+    pub async fn next(&mut self) -> Result<Frame, Fault> {
         loop {
             if let Some(frame) = self.buffered()? {
                 return Ok(frame);
@@ -90,7 +93,7 @@ impl Connection {
     }
 
     /// The next message, if it has arrived.
-    pub(crate) fn buffered(&mut self) -> Result<Option<Frame>, Fault> {
+    pub fn buffered(&mut self) -> Result<Option<Frame>, Fault> {
         let Some(&[tag, a, b, c, d]) = self.received.first_chunk() else { return Ok(None) };
         let length = u32::from_be_bytes([a, b, c, d]) as usize;
         if !(4..=MESSAGE_BYTES_MAX).contains(&length) {
@@ -109,12 +112,12 @@ impl Connection {
     }
 
     /// Sends data during `COPY` or replication.
-    pub(crate) async fn send_data(&mut self, data: &[u8]) -> Result<(), Fault> {
+    pub async fn send_data(&mut self, data: &[u8]) -> Result<(), Fault> {
         self.send(|out| frontend::CopyData::new(data).map(|message| message.write(out))).await
     }
 
     /// Waits until the server has ended the session, and so has released its slots.
-    pub(crate) async fn close(mut self) {
+    pub async fn close(mut self) {
         let closing = within(self.query_time, async {
             self.send(|out| {
                 frontend::terminate(out);

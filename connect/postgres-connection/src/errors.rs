@@ -8,21 +8,22 @@ use net::tls::TlsHandshakeError;
 /// Beginnings of SQLSTATE: connections, conflicts, resources, a slot in use, a lock, and a server that stops or starts.
 const TEMPORARY: [&str; 7] = ["0800", "25P03", "40", "53", "55006", "55P03", "57"];
 
-pub(crate) fn malformed() -> Fault {
+/// The fault for an answer that cannot be read.
+pub fn malformed() -> Fault {
     Fault::lasting("the answer does not follow PostgreSQL's protocol", "check the host and the port")
 }
 
 /// Whether the server has sent this SQLSTATE.
-pub(crate) fn has_code(fault: &Fault, code: &str) -> bool {
+pub fn has_code(fault: &Fault, code: &str) -> bool {
     fault.cause.ends_with(&format!("(SQLSTATE {code})"))
 }
 
 /// A number in an answer.
-pub(crate) fn number<T: FromStr>(text: &str) -> Result<T, Fault> {
+pub fn number<T: FromStr>(text: &str) -> Result<T, Fault> {
     text.parse().map_err(|_| malformed())
 }
 
-pub(super) fn of_socket(error: std::io::Error) -> Fault {
+pub(crate) fn of_socket(error: std::io::Error) -> Fault {
     match error.get_ref().and_then(|inner| inner.downcast_ref::<TlsHandshakeError>()) {
         Some(tls) if tls.is_lasting() => {
             Fault::lasting(tls, "correct sslmode, sslrootcert or the certificates")
@@ -32,7 +33,7 @@ pub(super) fn of_socket(error: std::io::Error) -> Fault {
 }
 
 /// The fault for an `ErrorResponse`. Its detail can show a row, and is left out.
-pub(super) fn of_server(body: &[u8]) -> Fault {
+pub(crate) fn of_server(body: &[u8]) -> Fault {
     let text = String::from_utf8_lossy(body);
     let field = |letter| text.split('\0').find_map(|field| field.strip_prefix::<char>(letter));
     let code = field('C').unwrap_or_default();

@@ -11,9 +11,9 @@ use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, Scr
 use postgres_protocol::message::frontend;
 use rustix::net::sockopt;
 
-use super::errors::of_socket;
-use super::tls::Tls;
-use super::{Connection, Reader, malformed, within};
+use crate::errors::of_socket;
+use crate::tls::Tls;
+use crate::{Connection, Reader, malformed, within};
 
 const LOGIN_TIME: Duration = Duration::from_secs(30);
 const IDLE_TIME_BEFORE_PROBES: Duration = Duration::from_secs(60);
@@ -31,30 +31,41 @@ const SESSION: [(&str, &str); 9] = [
     ("TimeZone", "UTC"),
 ];
 
+/// The server, the database and the user of a session.
 #[derive(Clone)]
-pub(crate) struct Login {
+pub struct Login {
     /// `host:port`.
-    pub(crate) address: String,
-    pub(crate) database: String,
-    pub(crate) user: String,
-    pub(crate) password: Secret,
-    pub(crate) query_time: Duration,
+    pub address: String,
+    /// The name of the database.
+    pub database: String,
+    /// The name of the role.
+    pub user: String,
+    /// It is used only if the server asks for it.
+    pub password: Secret,
+    /// The time limit of a query.
+    pub query_time: Duration,
 }
 
-pub(crate) struct Server {
-    pub(crate) login: Login,
-    pub(crate) tls: Option<Tls>,
+/// All that is needed to connect.
+pub struct Server {
+    /// The address and the user.
+    pub login: Login,
+    /// `None` never asks for TLS.
+    pub tls: Option<Tls>,
 }
 
+/// The kind of a session.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Purpose {
+pub enum Purpose {
+    /// Only SQL.
     Queries,
     /// Queries and the commands of logical replication.
     Replication,
 }
 
 impl Server {
-    pub(crate) async fn connect(&self, purpose: Purpose) -> Result<Connection, Fault> {
+    /// Logs in. The fault is temporary if the server is away, and lasting if it refuses the login or TLS fails.
+    pub async fn connect(&self, purpose: Purpose) -> Result<Connection, Fault> {
         within(LOGIN_TIME, Box::pin(self.open(purpose))).await
     }
 

@@ -12,21 +12,22 @@ use postgres_protocol::message::frontend;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use super::errors::{malformed, of_socket};
+use crate::errors::{malformed, of_socket};
 
 const FILE_BYTES_MAX: u64 = 4 << 20;
 
 /// `sslmode`, `sslrootcert`, `sslcert`, `sslkey` and `sslpassword`.
-pub(crate) struct TlsOptions(pub(crate) Config);
+pub struct TlsOptions(pub Config);
 
-pub(crate) struct Tls {
+/// Loaded certificates, and whether a server without TLS is refused.
+pub struct Tls {
     client: ClientTls,
     is_required: bool,
 }
 
 impl TlsOptions {
     /// Reads the files, and so blocks. `None` stands for `sslmode=disable`.
-    pub(crate) fn load(&self, directories: &Directories) -> Result<Option<Tls>, Problems> {
+    pub fn load(&self, directories: &Directories) -> Result<Option<Tls>, Problems> {
         let mode = self.get("sslmode").unwrap_or("prefer");
         let endpoint_identification = match mode {
             "disable" => return Ok(None),
@@ -85,7 +86,7 @@ impl TlsOptions {
 }
 
 impl Tls {
-    pub(super) async fn negotiate(
+    pub(crate) async fn negotiate(
         &self,
         address: &str,
         mut socket: TcpStream,

@@ -1,37 +1,42 @@
 //! Reads the fields of a message.
 
 /// The rest of a message. Each method gives `None` if the rest is too short, or a text is not UTF-8.
-pub(crate) struct Reader<'a>(pub(crate) &'a [u8]);
+pub struct Reader<'a>(pub &'a [u8]);
 
 impl<'a> Reader<'a> {
-    pub(crate) fn bytes(&mut self, count: usize) -> Option<&'a [u8]> {
+    /// The next `count` bytes.
+    pub fn bytes(&mut self, count: usize) -> Option<&'a [u8]> {
         self.0.split_off(..count)
     }
 
-    pub(crate) fn u8(&mut self) -> Option<u8> {
+    /// One byte.
+    pub fn u8(&mut self) -> Option<u8> {
         self.0.split_off_first().copied()
     }
 
-    pub(crate) fn u16(&mut self) -> Option<u16> {
+    /// Two bytes, big-endian.
+    pub fn u16(&mut self) -> Option<u16> {
         self.bytes(2)?.try_into().ok().map(u16::from_be_bytes)
     }
 
-    pub(crate) fn u32(&mut self) -> Option<u32> {
+    /// Four bytes, big-endian.
+    pub fn u32(&mut self) -> Option<u32> {
         self.bytes(4)?.try_into().ok().map(u32::from_be_bytes)
     }
 
-    pub(crate) fn i64(&mut self) -> Option<i64> {
+    /// Eight bytes, big-endian.
+    pub fn i64(&mut self) -> Option<i64> {
         self.bytes(8)?.try_into().ok().map(i64::from_be_bytes)
     }
 
     /// A text that ends with a zero.
-    pub(crate) fn name(&mut self) -> Option<&'a str> {
+    pub fn name(&mut self) -> Option<&'a str> {
         let end = self.0.iter().position(|byte| *byte == 0)?;
         str::from_utf8(&self.bytes(end + 1)?[..end]).ok()
     }
 
     /// A text after its length, or null.
-    pub(crate) fn cell(&mut self) -> Option<Option<&'a str>> {
+    pub fn cell(&mut self) -> Option<Option<&'a str>> {
         match self.u32()? {
             u32::MAX => Some(None),
             length => str::from_utf8(self.bytes(length as usize)?).ok().map(Some),
@@ -39,7 +44,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Items after their number, which has 16 bits.
-    pub(crate) fn list<T>(&mut self, item: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {
+    pub fn list<T>(&mut self, item: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {
         let count = self.u16()?;
         let mut items = Vec::with_capacity(count.into());
         for _ in 0..count {
@@ -49,12 +54,12 @@ impl<'a> Reader<'a> {
     }
 
     /// The cells of a `DataRow`.
-    pub(crate) fn row(mut self) -> Option<Vec<Option<&'a str>>> {
+    pub fn row(mut self) -> Option<Vec<Option<&'a str>>> {
         self.list(Self::cell)
     }
 
     /// The names in a `RowDescription`.
-    pub(crate) fn column_names(mut self) -> Option<Vec<&'a str>> {
+    pub fn column_names(mut self) -> Option<Vec<&'a str>> {
         self.list(|field| Some((field.name()?, field.bytes(18)?).0))
     }
 }

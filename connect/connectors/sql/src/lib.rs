@@ -1,0 +1,1 @@
+//! The SQL sink and the SQL source.
