@@ -1,0 +1,187 @@
+//! The task of the sink: a window of messages at a time, and pings while there are none.
+//!
+//! Its sessions are clean. In a kept session, the server could take a new message with QoS 2 for the copy of an old one.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use bytes::Bytes;
+use connect_model::converters::JsonFormat;
+use connect_model::settings::{Problems, Settings};
+use connect_model::{DataError, Record, Value};
+use connector::{Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step};
+use mqttbytes::QoS;
+use mqttbytes::v4::{Packet, PingReq, PubAck, PubComp, PubRel, Publish};
+use tokio::time::Instant;
+use types::TopicPartition;
+
+use crate::connection::Connection;
+use crate::decoder::Received;
+use crate::names::is_topic;
+use crate::server::{Server, qos};
+
+/// A window ends with the message that passes this size.
+const WINDOW_BYTES: usize = 1 << 20;
+/// After this time, `put` lets the worker commit or rebalance.
+const PUT_TIME: Duration = Duration::from_millis(200);
+
+#[derive(Clone, Copy)]
+pub(crate) struct SinkOptions {
+    qos: QoS,
+    retains: bool,
+    window: u16,
+}
+
+pub(crate) struct MqttSink {
+    server: Server,
+    options: SinkOptions,
+    /// `None` after a fault.
+    connection: Option<Connection>,
+}
+
+impl SinkOptions {
+    pub(crate) fn read(settings: &Settings) -> Result<Self, Problems> {
+        let qos = qos(settings)?;
+        // MQTT 3.1.1 cannot tell how many messages with QoS 2 a server holds, nor that it has dropped one.
+        let usual_window = if qos == QoS::ExactlyOnce { 1 } else { 100 };
+        let window = settings.optional("mqtt.max.in.flight")?.unwrap_or(usual_window);
+        Ok(Self { qos, retains: settings.get("mqtt.retained.enabled")?, window })
+    }
+}
+
+impl Sink for MqttSink {
+    fn assigned<'a>(&'a mut self, _: &'a [TopicPartition], feedback: &'a mut Feedback) -> Step<'a> {
+        feedback.flush_within = Some(Duration::ZERO);
+        Box::pin(async { Ok(()) })
+    }
+
+    fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a> {
+        Box::pin(async {
+            let began = Instant::now();
+            while !records.is_empty() && began.elapsed() < PUT_TIME {
+                match self.window(records) {
+                    Ok(messages) => self.publish(&messages, records).await?,
+                    Err(error) => {
+                        feedback.rejected.extend(records.pop_front().map(|record| (record.origin, error)));
+                        break;
+                    }
+                }
+            }
+            Ok(())
+        })
+    }
+
+    /// All records that were taken are confirmed already. The calls only keep the connection alive.
+    fn flush<'a>(&'a mut self, why: Flush, _: &'a mut Positions, feedback: &'a mut Feedback) -> Step<'a> {
+        feedback.flush_within = Some(self.server.ping_interval());
+        Box::pin(async move {
+            if why == Flush::Due {
+                let mut connection = self.take_connection().await?;
+                ping(&mut connection).await?;
+                self.connection = Some(connection);
+            }
+            Ok(())
+        })
+    }
+}
+
+impl MqttSink {
+    pub(crate) async fn open(server: Server, options: SinkOptions) -> Result<Self, Fault> {
+        Ok(Self { connection: Some(Connection::open(&server).await?), server, options })
+    }
+
+    /// The messages of the first records with packet ids from 1, or the error of the very first record.
+    fn window(&self, records: &VecDeque<SinkRecord>) -> Result<Vec<Publish>, DataError> {
+        let (SinkOptions { qos, retains, window }, mut messages, mut size_bytes) =
+            (self.options, Vec::new(), 0);
+        for (pkid, SinkRecord { record, .. }) in (1..=window).zip(records) {
+            match payload(record, self.server.payload_bytes_max) {
+                Ok(payload) if size_bytes < WINDOW_BYTES => {
+                    size_bytes += record.topic.len() + payload.len();
+                    messages.push(Publish {
+                        pkid,
+                        retain: retains,
+                        ..Publish::from_bytes(&*record.topic, qos, payload)
+                    });
+                }
+                Err(error) if messages.is_empty() => return Err(error),
+                _ => break,
+            }
+        }
+        Ok(messages)
+    }
+
+    /// Removes each record when its message and all earlier ones are confirmed.
+    async fn publish(
+        &mut self,
+        messages: &[Publish],
+        records: &mut VecDeque<SinkRecord>,
+    ) -> Result<(), Fault> {
+        let (mut connection, mut confirmed) = (self.take_connection().await?, BTreeSet::new());
+        messages.iter().for_each(|message| connection.queue(|out| message.write(out)));
+        if self.options.qos == QoS::AtMostOnce {
+            // The answer shows at least that the server has read the messages.
+            ping(&mut connection).await?;
+            confirmed.extend(messages.iter().map(|message| message.pkid));
+        }
+        for message in messages {
+            while !confirmed.contains(&message.pkid) {
+                connection.flush().await?;
+                match connection.receive().await? {
+                    Received::Packet(Packet::PubRec(receipt)) => {
+                        connection.queue(|out| PubRel::new(receipt.pkid).write(out))
+                    }
+                    Received::Packet(Packet::PubAck(PubAck { pkid }) | Packet::PubComp(PubComp { pkid })) => {
+                        confirmed.insert(pkid);
+                    }
+                    _ => return Err(connection.unexpected()),
+                }
+            }
+            records.pop_front();
+        }
+        self.connection = Some(connection);
+        Ok(())
+    }
+
+    async fn take_connection(&mut self) -> Result<Connection, Fault> {
+        match self.connection.take() {
+            Some(connection) => Ok(connection),
+            None => Connection::open(&self.server).await,
+        }
+    }
+}
+
+async fn ping(connection: &mut Connection) -> Result<(), Fault> {
+    connection.queue(|out| PingReq.write(out));
+    connection.flush().await?;
+    match connection.receive().await? {
+        Received::Packet(Packet::PingResp) => Ok(()),
+        _ => Err(connection.unexpected()),
+    }
+}
+
+/// The payload of a record that can be published.
+fn payload(record: &Record, bytes_max: usize) -> Result<Bytes, DataError> {
+    if !is_topic(&record.topic) {
+        return Err(DataError::new(
+            "a topic of MQTT needs 1 to 65535 bytes without +, # and control characters",
+        ));
+    }
+    let payload = match &record.value.value {
+        Value::Null => Bytes::new(),
+        Value::Bytes(bytes) => bytes.clone(),
+        Value::String(text) => Bytes::copy_from_slice(text.as_bytes()),
+        value => {
+            let mut json = Vec::new();
+            JsonFormat::default().write(record.value.schema.as_ref(), value, &mut json)?;
+            json.into()
+        }
+    };
+    if payload.len() > bytes_max {
+        return Err(DataError::new(format!(
+            "the value has {} bytes, more than mqtt.message.max.bytes",
+            payload.len()
+        )));
+    }
+    Ok(payload)
+}

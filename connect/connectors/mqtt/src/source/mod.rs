@@ -1,0 +1,194 @@
+//! The task of the source. While Kafka is slow or the connector is paused, it stops reading and goes on with its pings.
+
+mod inbox;
+mod options;
+mod subscriptions;
+
+use std::time::Duration;
+
+use connector::{Durable, Fault, Offsets, Outlet, Source, Step};
+use mqttbytes::QoS;
+use mqttbytes::v4::{
+    Disconnect, Packet, PingReq, PubAck, PubComp, PubRec, Publish, SubAck, Subscribe, SubscribeReasonCode,
+    Unsubscribe,
+};
+use tokio::time::{Instant, sleep_until, timeout};
+
+use crate::connection::Connection;
+use crate::decoder::Received;
+use crate::server::Server;
+use inbox::Inbox;
+pub(crate) use options::SourceOptions;
+use subscriptions::Subscriptions;
+
+const CLOSING_TIME: Duration = Duration::from_secs(1);
+
+pub(crate) struct MqttSource {
+    options: SourceOptions,
+    connection: Connection,
+    ping_interval: Duration,
+    inbox: Inbox,
+    /// The number of subscriptions that the server has not granted yet.
+    unanswered: usize,
+    /// The filters to drop after that, so that a topic that an old and a new filter match has no gap.
+    outdated: Vec<String>,
+    /// The offsets to remove when the server has dropped those filters.
+    removals: Offsets,
+}
+
+impl Source for MqttSource {
+    fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
+        Box::pin(async {
+            let ended = self.copy(outlet).await;
+            // The server does not repeat messages with QoS 0, and it may have lost the session.
+            while self.inbox.has_batch() {
+                outlet.send(self.inbox.batch(self.options.batch_max)).await;
+            }
+            // The connection is sound after a lasting fault. Without this, each restart would repeat the earlier messages.
+            if ended.as_ref().is_err_and(|fault| !fault.is_temporary()) {
+                let (mut durable, batch) = (outlet.durable(), self.inbox.batches);
+                if durable.wait_for(|durable| durable.batch >= batch).await.is_ok() {
+                    self.close(&Durable { batch, ..Durable::default() }).await?;
+                }
+            }
+            ended
+        })
+    }
+
+    fn close<'a>(&'a mut self, durable: &'a Durable) -> Step<'a> {
+        Box::pin(async {
+            self.acknowledge(durable.batch);
+            self.connection.queue(|out| Disconnect.write(out));
+            // Closing a socket with unread data resets it, and the server could miss the acknowledgements.
+            let closing = async {
+                _ = self.connection.flush().await;
+                while self.connection.receive().await.is_ok() {}
+            };
+            _ = timeout(CLOSING_TIME, closing).await;
+            Ok(())
+        })
+    }
+}
+
+impl MqttSource {
+    pub(crate) async fn open(
+        server: &Server,
+        options: SourceOptions,
+        stored: &Offsets,
+    ) -> Result<Self, Fault> {
+        let (mut connection, client_id) = (Connection::open(server).await?, &server.greeting.client_id);
+        let Subscriptions { are_known, additions, outdated, removals } =
+            Subscriptions::compare(client_id, &options.filters, stored);
+        if are_known && !connection.has_session && !server.greeting.clean_session {
+            tracing::warn!(client_id, "the MQTT server has lost the session, so messages can be missing");
+        }
+        // A session that exists can still lack filters: its first task may have died at this point.
+        for (pkid, filter) in (1..).zip(&options.filters) {
+            connection.queue(|out| Subscribe { pkid, ..Subscribe::new(filter, options.qos) }.write(out));
+        }
+        connection.flush().await?;
+        let (ping_interval, unanswered) = (server.ping_interval(), options.filters.len());
+        Ok(Self {
+            options,
+            connection,
+            ping_interval,
+            inbox: Inbox::new(additions),
+            unanswered,
+            outdated,
+            removals,
+        })
+    }
+
+    /// Returns only with a fault.
+    async fn copy(&mut self, outlet: &mut Outlet) -> Result<(), Fault> {
+        let (mut durable, mut next_ping) = (outlet.durable(), Instant::now());
+        loop {
+            tokio::select! {
+                biased;
+                () = sleep_until(next_ping) => {
+                    self.connection.queue(|out| PingReq.write(out));
+                    next_ping = Instant::now() + self.ping_interval;
+                }
+                Ok(()) = durable.changed() => self.acknowledge(durable.borrow_and_update().batch),
+                () = outlet.ready(), if self.inbox.has_batch() => {
+                    outlet.send(self.inbox.batch(self.options.batch_max)).await;
+                }
+                received = self.connection.receive(), if self.inbox.has_room(self.options.waiting_max) => {
+                    self.handle(received?)?;
+                    while self.inbox.has_room(self.options.waiting_max) && let Some(next) = self.connection.buffered()? {
+                        self.handle(next)?;
+                    }
+                }
+            }
+            self.connection.flush().await?;
+        }
+    }
+
+    fn handle(&mut self, received: Received) -> Result<(), Fault> {
+        let packet = match received {
+            Received::Packet(packet) => packet,
+            Received::Oversized(message, size_bytes) => return self.pass_over(&message, size_bytes),
+        };
+        match packet {
+            Packet::Publish(message) => {
+                self.inbox
+                    .add(&message, (!self.options.skips(&message)).then(|| self.options.record(&message)));
+            }
+            Packet::PubRel(release) => self.connection.queue(|out| PubComp::new(release.pkid).write(out)),
+            Packet::SubAck(answer) => {
+                self.check_subscription(&answer)?;
+                self.unanswered = self.unanswered.saturating_sub(1);
+                if self.unanswered == 0 && !self.outdated.is_empty() {
+                    let topics = std::mem::take(&mut self.outdated);
+                    self.connection.queue(|out| Unsubscribe { pkid: 1, topics }.write(out));
+                }
+            }
+            Packet::UnsubAck(_) => self.inbox.offsets.update(std::mem::take(&mut self.removals)),
+            Packet::PingResp => {}
+            _ => return Err(self.connection.unexpected()),
+        }
+        Ok(())
+    }
+
+    fn pass_over(&mut self, message: &Publish, size_bytes: usize) -> Result<(), Fault> {
+        if !self.options.skips_oversized && !self.options.skips(message) {
+            return Err(self.connection.named(Fault::lasting(
+                format!("a message has {size_bytes} bytes, more than mqtt.message.max.bytes"),
+                "raise this limit and those of Kafka, or skip such messages with errors.tolerance=all",
+            )));
+        }
+        tracing::warn!(size_bytes, "a message above mqtt.message.max.bytes is skipped");
+        self.inbox.add(message, None);
+        Ok(())
+    }
+
+    fn check_subscription(&self, answer: &SubAck) -> Result<(), Fault> {
+        let filter = self.options.filters.get(usize::from(answer.pkid).wrapping_sub(1));
+        match (filter, &answer.return_codes[..]) {
+            (Some(filter), [SubscribeReasonCode::Failure]) => Err(self.connection.named(Fault::lasting(
+                format!("it refuses the subscription to {filter:.300}"),
+                "allow the user this filter and restart, or remove it from mqtt.topics",
+            ))),
+            (Some(_), [SubscribeReasonCode::Success(granted)]) => {
+                if *granted == QoS::AtMostOnce && *granted != self.options.qos {
+                    tracing::warn!(
+                        filter_number = answer.pkid,
+                        "the MQTT server grants only QoS 0, which can lose messages"
+                    );
+                }
+                Ok(())
+            }
+            _ => Err(self.connection.unexpected()),
+        }
+    }
+
+    fn acknowledge(&mut self, durable_batch: u64) {
+        while let Some((qos, pkid)) = self.inbox.next_receipt(durable_batch) {
+            match qos {
+                QoS::AtMostOnce => {}
+                QoS::AtLeastOnce => self.connection.queue(|out| PubAck::new(pkid).write(out)),
+                QoS::ExactlyOnce => self.connection.queue(|out| PubRec::new(pkid).write(out)),
+            }
+        }
+    }
+}
