@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 pub struct Directories {
     /// The worker's `milena.files.directories`. Relative paths begin in the first.
     pub roots: Vec<PathBuf>,
-    /// The files on the worker's command line. They have passwords, and decide what the next start allows.
+    /// The files on the worker's command line. They have passwords, and decide what the next start allows. The directories
+    /// of `plugin.path` are withheld, too, because the worker runs their files.
     pub withheld: Vec<PathBuf>,
 }
 
@@ -22,10 +23,10 @@ impl Directories {
             .roots
             .first()
             .and_then(|first| canonical(&first.join(path)))
-            .filter(|path| !self.withheld.contains(path));
+            .filter(|path| !self.withheld.iter().any(|withheld| path.starts_with(withheld)));
         found.filter(|path| self.roots.iter().any(|directory| is_inside(path, directory))).ok_or(
-            "must be in an existing directory within the worker's milena.files.directories, and not on its command line; no name may \
-             begin with a dot",
+            "must be in an existing directory within the worker's milena.files.directories, and not on its command line or in its \
+             plugin.path; no name may begin with a dot",
         )
     }
 }

@@ -30,6 +30,10 @@ pub const WORKER_KEYS: &[Key] = &[
         "milena.files.directories",
         "Where the settings of connectors may name files. Without a value the working directory, unless that is `/`.",
     ),
+    Key::string(
+        "plugin.path",
+        "Directories with [plug-ins](connect-plug-ins.md), between commas. Java's archives in them are not loaded.",
+    ),
     Key::string("config.storage.topic", "The topic for the settings of connectors.")
         .default("connect-configs"),
     Key::int("config.storage.partitions", "Its records need one order.").one_of(&["1"]).default("1"),
@@ -102,7 +106,6 @@ pub const JAVA_KEYS: &[&str] = &[
     "offset.flush.timeout.ms",
     "offset.storage.file.filename",
     "plugin.discovery",
-    "plugin.path",
     "rest.extension.classes",
     "scheduled.rebalance.max.delay.ms",
     "worker.sync.timeout.ms",

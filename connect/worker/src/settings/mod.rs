@@ -23,6 +23,8 @@ pub(crate) use providers::{Providers, Secrets};
 
 /// The checked settings of a worker.
 pub struct WorkerSettings {
+    /// The directories of `plugin.path`, which need not exist.
+    pub plugin_path: Vec<PathBuf>,
     pub(crate) clients: ClientSettings,
     pub(crate) member: MemberConfig,
     pub(crate) listeners: Listeners,
@@ -84,7 +86,11 @@ impl WorkerSettings {
         }
         Conversion::new(&Config::new(), &own)?;
         let clients = ClientSettings::read(&settings, of_client, &member)?;
-        let withheld = own_files.iter().filter_map(|file| file.canonicalize().ok()).collect();
+        // The example in Kafka's file ends with a comma.
+        let entries = settings.text("plugin.path").unwrap_or_default().split(',').map(str::trim);
+        let plugin_path = Vec::from_iter(entries.filter(|entry| !entry.is_empty()).map(PathBuf::from));
+        let own_paths = own_files.iter().copied().chain(&plugin_path);
+        let withheld = own_paths.filter_map(|file| file.canonicalize().ok()).collect();
         let directories = Directories { roots: directories(&settings)?, withheld };
         let topic = |prefix: &str| {
             let mut keys = settings.family(prefix);
@@ -115,6 +121,7 @@ impl WorkerSettings {
             creates_topics: settings.get("topic.creation.enable")?,
             tracks_topics: settings.get("topic.tracking.enable")?,
             resets_topics: settings.get("topic.tracking.allow.reset")?,
+            plugin_path,
             clients,
             member,
             config_topic,

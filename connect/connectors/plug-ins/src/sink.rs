@@ -1,0 +1,95 @@
+//! The task of a sink. Records stay with the worker until the answer to their `put`, so a crash loses none.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use connect_model::DataError;
+use connector::{Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step};
+use serde::Deserialize;
+
+use crate::messages::{Done, Opening, Raw, Request, breach};
+use crate::process::{Process, Program};
+use crate::records::Codec;
+
+const RECORDS_MAX: usize = 500;
+/// A request ends with the record that passes this size.
+const REQUEST_BYTES: usize = 1 << 20;
+
+pub(crate) struct PlugInSink {
+    program: Program,
+    opening: Opening,
+    /// `None` after a fault.
+    process: Option<Process>,
+    codec: Codec,
+}
+
+/// The result of `put`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Written {
+    #[serde(default)]
+    rejected: Vec<Rejection>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Rejection {
+    index: usize,
+    cause: String,
+}
+
+impl Sink for PlugInSink {
+    fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a> {
+        Box::pin(async {
+            let (count, mut errors) = match self.next_texts(records) {
+                Ok(texts) => (texts.len(), self.deliver(texts).await?),
+                Err(error) => (1, [(0, error)].into()),
+            };
+            for (index, record) in records.drain(..count).enumerate() {
+                feedback.rejected.extend(errors.remove(&index).map(|error| (record.origin, error)));
+            }
+            Ok(())
+        })
+    }
+
+    fn flush<'a>(&'a mut self, _: Flush, _: &'a mut Positions, _: &'a mut Feedback) -> Step<'a> {
+        Box::pin(async { Ok(()) })
+    }
+}
+
+impl PlugInSink {
+    pub(crate) fn new(program: Program, opening: Opening, process: Process) -> Self {
+        Self { program, opening, process: Some(process), codec: Codec::new() }
+    }
+
+    /// The first records as JSON, or the error of the very first one.
+    fn next_texts(&mut self, records: &VecDeque<SinkRecord>) -> Result<Vec<Raw>, DataError> {
+        let (mut texts, mut size_bytes) = (Vec::new(), 0);
+        for record in records.iter().take(RECORDS_MAX) {
+            match self.codec.write(record) {
+                Ok(text) if size_bytes < REQUEST_BYTES => {
+                    size_bytes += text.get().len();
+                    texts.push(text);
+                }
+                Err(error) if texts.is_empty() => return Err(error),
+                _ => break,
+            }
+        }
+        Ok(texts)
+    }
+
+    /// Returns the errors of the rejected records by their index.
+    async fn deliver(&mut self, records: Vec<Raw>) -> Result<BTreeMap<usize, DataError>, Fault> {
+        let mut process = match self.process.take() {
+            Some(process) => process,
+            None => self.program.start::<Done>(&Request::Open(&self.opening)).await?.0,
+        };
+        let count = records.len();
+        let Written { rejected } = process.call(&Request::Put { records }).await?;
+        if rejected.len() > count || rejected.iter().any(|rejection| rejection.index >= count) {
+            return Err(breach("it rejects a record that the request does not have"));
+        }
+        self.process = Some(process);
+        let error = |cause: &str| DataError::new(self.program.passwords.shown(cause));
+        Ok(rejected.iter().map(|Rejection { index, cause }| (*index, error(cause))).collect())
+    }
+}

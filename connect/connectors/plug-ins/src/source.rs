@@ -1,0 +1,126 @@
+//! The task of a source: `poll` when the worker has room, and `commit` when Kafka has further offsets.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use connector::{Batch, Commit, Durable, Fault, Offsets, Outlet, Source, Step};
+use serde::Deserialize;
+use tokio::time::{Instant, sleep_until};
+
+use crate::messages::{Done, Position, Request, breach};
+use crate::process::Process;
+use crate::records::{Codec, JsonRecord, offsets, positions};
+use crate::spec::Spec;
+
+const IDLE_MS: u32 = 200;
+/// The defaults of schemas can make records much larger than their JSON.
+const BATCH_BYTES_MAX: usize = 128 << 20;
+/// When the offsets of uncommitted polls need more memory than about this, the task commits early.
+const UNCOMMITTED_BYTES_MAX: usize = 4 << 20;
+
+pub(crate) struct PlugInSource {
+    process: Process,
+    spec: &'static Spec,
+    /// Oldest first.
+    uncommitted: VecDeque<Sent>,
+    uncommitted_bytes: usize,
+}
+
+/// A poll whose batch the worker has.
+struct Sent {
+    poll: u64,
+    batch: u64,
+    offsets: Offsets,
+    size_bytes: usize,
+}
+
+/// The result of `poll`.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Polled {
+    records: Vec<JsonRecord>,
+    offsets: Vec<Position>,
+    wait_ms: Option<u32>,
+    commit: bool,
+}
+
+impl Source for PlugInSource {
+    fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
+        Box::pin(async {
+            let (mut durable, mut codec, mut next_poll) = (outlet.durable(), Codec::new(), Instant::now());
+            loop {
+                tokio::select! {
+                    biased;
+                    Ok(()) = durable.changed() => {
+                        let batch = durable.borrow_and_update().batch;
+                        self.commit(batch).await?;
+                    }
+                    _ = async { tokio::join!(sleep_until(next_poll), outlet.ready()) } => {
+                        next_poll = self.poll(&mut codec, outlet).await?;
+                    }
+                }
+            }
+        })
+    }
+
+    fn close<'a>(&'a mut self, durable: &'a Durable) -> Step<'a> {
+        Box::pin(async { if self.process.is_idle { self.commit(durable.batch).await } else { Ok(()) } })
+    }
+}
+
+impl PlugInSource {
+    pub(crate) fn new(process: Process, spec: &'static Spec) -> Self {
+        Self { process, spec, uncommitted: VecDeque::new(), uncommitted_bytes: 0 }
+    }
+
+    async fn commit(&mut self, durable_batch: u64) -> Result<(), Fault> {
+        let (mut last_poll, mut changed) = (None, Offsets::default());
+        while let Some(sent) = self.uncommitted.pop_front_if(|sent| sent.batch <= durable_batch) {
+            self.uncommitted_bytes -= sent.size_bytes;
+            last_poll = Some(sent.poll);
+            changed.update(sent.offsets);
+        }
+        let Some(poll) = last_poll else { return Ok(()) };
+        self.process.call(&Request::Commit { poll, offsets: positions(&changed) }).await.map(|Done {}| ())
+    }
+
+    /// Returns the time of the next poll.
+    async fn poll(&mut self, codec: &mut Codec, outlet: &mut Outlet) -> Result<Instant, Fault> {
+        let mut polled: Polled = self.process.call(&Request::Poll).await?;
+        let (has_records, has_offsets) = (!polled.records.is_empty(), !polled.offsets.is_empty());
+        if self.spec.exactly_once && has_records && !has_offsets {
+            return Err(breach("with exactly_once, records need offsets in the same answer"));
+        }
+        let wait_ms = polled.wait_ms.unwrap_or(if has_records { 0 } else { IDLE_MS });
+        if has_records || has_offsets || polled.commit {
+            let sizes =
+                polled.offsets.iter().map(|each| 1024 + each.partition.get().len() + each.offset.get().len());
+            let size_bytes = size_of::<Sent>() + sizes.sum::<usize>();
+            self.uncommitted_bytes += size_bytes;
+            polled.commit |= self.uncommitted_bytes > UNCOMMITTED_BYTES_MAX;
+            let batch = polled.into_batch(codec).await?;
+            let (poll, offsets) = (self.process.last_id, batch.offsets.clone());
+            let batch = outlet.send(batch).await;
+            self.uncommitted.push_back(Sent { poll, batch, offsets, size_bytes });
+        }
+        Ok(Instant::now() + Duration::from_millis(wait_ms.into()))
+    }
+}
+
+impl Polled {
+    async fn into_batch(self, codec: &mut Codec) -> Result<Batch, Fault> {
+        let (mut records, mut size_bytes) = (Vec::new(), 0);
+        for (index, json) in self.records.into_iter().enumerate() {
+            let record = codec.read(json).map_err(|error| breach(format!("record {index}: {error}")))?;
+            let parts = record.headers.iter().map(|header| &header.data).chain([&record.key, &record.value]);
+            size_bytes += size_of_val(&record) + parts.map(|data| data.value.size_bytes()).sum::<usize>();
+            if size_bytes > BATCH_BYTES_MAX {
+                return Err(breach("its records need more than 128 MiB"));
+            }
+            records.push(record);
+            tokio::task::coop::consume_budget().await;
+        }
+        let commit = if self.commit { Commit::Now } else { Commit::Later };
+        Ok(Batch { records, offsets: offsets(&self.offsets).map_err(breach)?, commit })
+    }
+}
