@@ -76,3 +76,17 @@ fn all_mistakes_in_a_chain_are_named_by_their_keys() {
     Chain::describe(&settings, &mut form);
     assert_eq!(form.definitions()[6]["name"], "transforms.b.field");
 }
+
+#[test]
+fn a_key_that_is_not_served_passes_only_with_a_harmless_value() {
+    let keys = [
+        Key::int("threads", "There is one.").refused_unless(&["1", "8"]),
+        Key::string("pool.", "There is none.").refused_unless(&[]),
+    ];
+    assert!(Settings::read(&keys, &config("threads=8")).is_ok());
+    assert_eq!(
+        Settings::read(&keys, &config("threads=2 pool.size=1")).unwrap_err().to_string(),
+        "pool.size: is not supported with this value; remove the key. There is none.\n\
+         threads: is not supported with this value; remove the key. There is one."
+    );
+}

@@ -1,8 +1,9 @@
 //! Classes of connectors, and how a connector divides its work into tasks.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::ClientConfig;
+use client::{ClientConfig, TopicPartition};
 use connect_model::Text;
 use connect_model::settings::{Config, Plugin, Problems};
 
@@ -19,6 +20,8 @@ pub struct Catalog {
     pub classes: Vec<&'static Class>,
     /// Options of every sink, the innermost first. Each gives `None` unless the settings switch it on.
     pub wrappers: Vec<&'static Plugin<Option<Wrap>>>,
+    /// Classes that this build lacks, each with the advice how to get it.
+    pub absent: Vec<(&'static str, &'static str)>,
 }
 
 /// Puts a sink around the sink of a task.
@@ -70,6 +73,11 @@ pub trait Connector: Send + Sync {
     /// Starts a task, also after a temporary fault.
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task>;
 
+    /// The pause after the first temporary fault, if a key of the class sets it. Pauses double up to `errors.retry.delay.max.ms`.
+    fn first_retry_delay(&self) -> Option<Duration> {
+        None
+    }
+
     /// Whether a source continues exactly after its offsets, as `exactly.once.support=required` demands.
     fn is_exactly_once(&self) -> bool {
         false
@@ -80,12 +88,21 @@ pub trait Connector: Send + Sync {
         false
     }
 
-    /// A user changes offsets of the stopped connector; a lasting fault refuses the change. A connector that keeps offsets in its
-    /// target changes them there. The offsets of sinks have the members `kafka_topic`, `kafka_partition` and `kafka_offset`.
+    /// A user changes offsets of the stopped connector; a lasting fault refuses the change. The offsets of sinks have
+    /// the members `kafka_topic`, `kafka_partition` and `kafka_offset`.
     fn alter_offsets<'a>(&'a self, _changes: &'a Offsets) -> Step<'a> {
         done()
     }
+
+    /// Follows [`Self::alter_offsets`] for a sink, which changes the offsets that it keeps in its target. `None` removes all of
+    /// them, also those that the group lacks.
+    fn alter_target<'a>(&'a self, _context: &'a Context, _changes: Option<&'a Alterations>) -> Step<'a> {
+        done()
+    }
 }
+
+/// The new offsets of a sink; `None` removes one.
+pub type Alterations = BTreeMap<TopicPartition, Option<i64>>;
 
 /// What a connector knows of its worker.
 pub struct Context {

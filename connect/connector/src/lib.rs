@@ -14,7 +14,7 @@ mod offsets;
 mod sink;
 mod source;
 
-pub use class::{Catalog, Class, Connector, Context, Kind, Plan, Task, TaskContext, Wrap};
+pub use class::{Alterations, Catalog, Class, Connector, Context, Kind, Plan, Task, TaskContext, Wrap};
 pub use directories::Directories;
 pub use fault::{Fault, Step};
 pub use offsets::Offsets;

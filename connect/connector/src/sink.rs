@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use connect_model::{DataError, Record};
-use types::{Offset, TopicPartition};
+use types::{Offset, TopicName, TopicPartition, Uuid};
 
 use crate::fault::{Step, done};
 
@@ -22,8 +22,13 @@ pub type Notes = BTreeMap<TopicPartition, String>;
 /// only while records are left. After any other fault it drops the sink, and the next one begins at the committed offsets.
 ///
 /// All effects are in the arguments. A sink around another sink can therefore hold records back, see which ones are rejected, and
-/// learn from `flush` which ones are delivered.
+/// learn from `committed` which ones are delivered.
 pub trait Sink: Send {
+    /// Whether the sink reads the [`Feedback::notes`] of earlier tasks, which costs a request at each assignment.
+    fn reads_notes(&self) -> bool {
+        false
+    }
+
     /// The task has got these further partitions. A sink that keeps offsets in its target sets [`Feedback::seeks`].
     fn assigned<'a>(
         &'a mut self,
@@ -47,6 +52,11 @@ pub trait Sink: Send {
         feedback: &'a mut Feedback,
     ) -> Step<'a>;
 
+    /// The group has accepted these positions of the last flush. After a temporary fault, the task goes on with a flush.
+    fn committed<'a>(&'a mut self, _positions: &'a Positions) -> Step<'a> {
+        done()
+    }
+
     /// The task no longer has these partitions, and must discard what it holds of them. If no [`Flush::Final`] came before, they
     /// were lost: another task may already deliver their records.
     fn removed<'a>(&'a mut self, _partitions: &'a [TopicPartition]) -> Step<'a> {
@@ -59,7 +69,8 @@ pub trait Sink: Send {
 pub enum Flush {
     /// The time has come. The sink may keep files open.
     Due,
-    /// The partitions in `positions` are about to be removed. The call is repeated as long as it changes [`Feedback::notes`].
+    /// The sink should hold back nothing of the partitions in `positions`. Either they are about to be removed, or dedupe waits for
+    /// their records, and then further records follow. The call is repeated as long as it changes [`Feedback::notes`].
     Final,
 }
 
@@ -95,9 +106,13 @@ pub struct Feedback {
     pub dropped: Vec<Arc<Origin>>,
     /// Where reading continues. Records of these partitions that the sink has not taken are discarded.
     pub seeks: Positions,
-    /// `assigned` and `flush` find the committed notes here. What `flush` changes is committed with its `positions`. The group
-    /// refuses the commit of a task that has lost the partition, so a note that comes back is one that the next owner sees, too.
+    /// `assigned` and `flush` find the committed notes here, with [`Sink::reads_notes`]. What `flush` changes is committed with
+    /// its `positions`. The group refuses the commit of a task that has lost the partition,
+    /// so a note that comes back is one that the next owner sees, too.
     pub notes: Notes,
+    /// `assigned` finds the ids of the topics of its partitions here; [`Uuid::ZERO`] with brokers before Kafka 2.8. If a topic is
+    /// created again, the worker opens a new sink before it offers a record of the new topic.
+    pub topic_ids: BTreeMap<TopicName, Uuid>,
     /// The next flush comes after this time at the latest.
     pub flush_within: Option<Duration>,
     /// The least pause after a temporary fault, as a target asks with `Retry-After`. Times above a day count as a day.

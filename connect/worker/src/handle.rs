@@ -42,20 +42,24 @@ pub(crate) struct Handle {
     /// The state and the trace; `None` while the job starts.
     report: Mutex<Option<(State, Option<Text>)>>,
     reported: Arc<Notify>,
-    /// The secrets of the connector, and its `errors.retry.delay.max.ms`.
-    settings: Mutex<(Secrets, Duration)>,
+    /// The secrets of the connector, and its first and its longest pause after a fault.
+    settings: Mutex<(Secrets, [Duration; 2])>,
     counters: [AtomicU64; 6],
 }
 
 impl Handle {
     pub(crate) fn new(job: Job, wish: Wish, reported: Arc<Notify>) -> Self {
-        let (wish, settings) =
-            (watch::Sender::new(wish), Mutex::new((Secrets::default(), Duration::from_secs(10))));
+        let (wish, settings) = (
+            watch::Sender::new(wish),
+            Mutex::new((Secrets::default(), [RETRY_DELAY_MIN, Duration::from_secs(10)])),
+        );
         Self { job, wish, report: Mutex::default(), reported, settings, counters: Default::default() }
     }
 
     pub(crate) fn adopt(&self, definition: &Definition) {
-        *self.settings.lock() = (definition.secrets.clone(), definition.errors.retry_delay_max);
+        let (own, max) = (definition.connector.first_retry_delay(), definition.errors.retry_delay_max);
+        let delays = own.map_or([RETRY_DELAY_MIN, max], |first| [first, first.max(max)]);
+        *self.settings.lock() = (definition.secrets.clone(), delays);
     }
 
     pub(crate) fn ask(&self, wish: Wish) {
@@ -117,9 +121,10 @@ impl Handle {
     pub(crate) fn retry_delay(&self, fault: &Fault, failures: &mut u32) -> Duration {
         self.set_fault(fault);
         self.add(Counter::Retries, 1);
-        let delay = RETRY_DELAY_MIN * (1 << *failures);
+        let [first, max] = self.settings.lock().1;
+        let delay = first.saturating_mul(1 << *failures);
         *failures = (*failures + 1).min(20);
-        delay.min(self.settings.lock().1)
+        delay.min(max)
     }
 
     pub(crate) fn add(&self, counter: Counter, count: usize) {
@@ -136,5 +141,19 @@ impl Handle {
             self.reported.notify_one();
         }
         is_new
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pauses_double_from_the_first_to_the_longest() {
+        let handle = Handle::new(Job { connector: "c".into(), task: None }, Wish::Run, Arc::default());
+        handle.settings.lock().1 = [3, 10].map(Duration::from_secs);
+        let mut failures = 0;
+        let pauses = [(); 3].map(|()| handle.retry_delay(&Fault::temporary("away"), &mut failures).as_secs());
+        assert_eq!(pauses, [3, 6, 10]);
     }
 }

@@ -56,7 +56,8 @@ pub fn build(role: Role, config: &Config) -> Result<Box<dyn Converter>, Problems
     let plugin = Plugin::find(role.plugins(), config, role.key())?;
     let prefix = format!("{}.", role.key());
     let mut own = below(config, &prefix);
-    // Kafka's example files have this key, and people keep it when they change the class. It has no effect there either.
+    // Kafka's example files have this key, and people keep it when they change the class.
+    // Both values pass: true is its default, and false describes these classes.
     if !plugin.keys.iter().any(|key| key.name == "schemas.enable") {
         own.remove("schemas.enable");
     }

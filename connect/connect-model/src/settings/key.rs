@@ -39,13 +39,15 @@ pub struct Key {
     pub(super) doc: &'static str,
     pub(super) choices: &'static [&'static str],
     pub(super) range: Option<(i64, i64)>,
+    /// If not, only `choices` pass, and `doc` is the reason.
+    pub(super) is_served: bool,
 }
 
 macro_rules! constructors {
     ($($function:ident $kind:ident),*) => {$(
         #[doc = concat!("A key of the type `", stringify!($kind), "`; `doc` is its meaning, in sentences.")]
         pub const fn $function(name: &'static str, doc: &'static str) -> Self {
-            Self { name, kind: KeyType::$kind, default: None, is_required: false, doc, choices: &[], range: None }
+            Self { name, kind: KeyType::$kind, default: None, is_required: false, doc, choices: &[], range: None, is_served: true }
         }
     )*};
 }
@@ -69,6 +71,12 @@ impl Key {
         Self { choices, ..self }
     }
 
+    /// Refuses a key of Java's class, with `doc` as the reason and the advice to remove it. The values `harmless` pass: Java's
+    /// default, and values that describe what happens anyway.
+    pub const fn refused_unless(self, harmless: &'static [&'static str]) -> Self {
+        Self { choices: harmless, is_served: false, ..self }
+    }
+
     /// Allows only integers from `min` to `max`, inclusive.
     pub const fn range(self, min: i64, max: i64) -> Self {
         Self { range: Some((min, max)), ..self }
@@ -86,6 +94,11 @@ impl Key {
     /// The normal form of a value, or what is wrong with the value.
     pub(super) fn checked(&self, text: &str) -> Result<String, String> {
         let text = crate::java::trim(text);
+        if !self.is_served {
+            let harmless = self.choices.iter().find(|choice| choice.eq_ignore_ascii_case(text));
+            let refusal = || format!("is not supported with this value; remove the key. {}", self.doc);
+            return harmless.map(|value| (*value).to_owned()).ok_or_else(refusal);
+        }
         if let Some((min, max)) = self.range
             && !text.parse().is_ok_and(|number| (min..=max).contains(&number))
         {

@@ -14,6 +14,8 @@ pub fn reference(keys: &[Key]) -> String {
 fn row(key: &Key) -> String {
     let name = format!("`{}{}`", key.name, if key.is_family() { "*" } else { "" });
     let values = match (key.range, key.choices) {
+        (_, [] | [""]) if !key.is_served => "refused".to_owned(),
+        (_, harmless) if !key.is_served => format!("only `{}`", harmless.join("`, `")).replace("``", "empty"),
         (Some((min, max)), _) => format!("{min} to {max}"),
         (None, []) => key.kind.name().to_lowercase(),
         (None, choices) => format!("`{}`", choices.join("`, `")),

@@ -145,6 +145,9 @@ pub(crate) fn class_named(catalog: &Catalog, name: &str) -> Option<&'static Clas
 pub(crate) fn class_of(catalog: &Catalog, config: &Config) -> Result<&'static Class, Problems> {
     let name = config.get(CLASS).ok_or_else(|| Problems::of(CLASS, "needs a value"))?;
     class_named(catalog, name).ok_or_else(|| {
+        if let Some((_, advice)) = catalog.absent.iter().find(|(class, _)| names_class(name.trim(), class)) {
+            return Problems::of(CLASS, advice);
+        }
         let plugins = Vec::from_iter(catalog.classes.iter().map(|class| Plugin { ..class.plugin }));
         let mut problems = Plugin::find(&plugins, config, CLASS).err().unwrap_or_default();
         problems.0.iter_mut().for_each(|problem| {

@@ -32,16 +32,15 @@ pub(super) async fn run(
         return Ok(());
     };
     let (client, config) = task.definition.clients.consumer.clone();
-    let (consumer, (listener, rebalances)) =
-        (Consumer::new(&NetworkClient::new(client), config), mpsc::channel(1));
+    let client = NetworkClient::new(client);
+    let (consumer, (listener, rebalances)) = (Consumer::new(&client, config), mpsc::channel(1));
     consumer.set_rebalance_listener(Listener(listener)).await;
     match settings.subscription.clone() {
         Subscription::Topics(topics) => consumer.subscribe(topics)?,
         pattern => consumer.subscribe_matching(move |topic| pattern.contains(topic))?,
     }
-    let ended =
-        drive(task, &consumer, Delivery::new(task, &consumer, sink, conversion, dead_letters), rebalances)
-            .await;
+    let delivery = Delivery::new(task, client, &consumer, sink, conversion, dead_letters);
+    let ended = drive(task, &consumer, delivery, rebalances).await;
     // The other tasks get the partitions at once.
     _ = timeout(task.worker.settings.stop_time, consumer.close()).await;
     ended

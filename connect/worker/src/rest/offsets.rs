@@ -84,9 +84,12 @@ async fn change(call: &Call, changes: Option<Offsets>) -> Result<(), Error> {
         }
         let (group, mut removals) = (Group::of(&definition), Offsets::default());
         group.read().await?.iter().for_each(|(partition, _)| removals.set(partition.clone(), None));
-        let changes = changes.unwrap_or(removals);
+        let (is_partial, changes) = (changes.is_some(), changes.unwrap_or(removals));
         let positions = positions(&changes).map_err(refused)?;
+        group.check_empty().await?;
         definition.connector.alter_offsets(&changes).await.map_err(refused)?;
+        let in_target = is_partial.then_some(&positions);
+        definition.connector.alter_target(&definition.context, in_target).await.map_err(refused)?;
         group.alter(positions).await
     };
     changing.await.map_err(|error| hidden(&definition, error))
@@ -184,11 +187,24 @@ impl Group {
             outcomes.extend(self.admin.delete_group_offsets(&self.id, &removed).await?);
         }
         outcomes.into_values().collect::<Result<(), _>>().map_err(|error| match error.code() {
-            Some(ErrorCode::UnknownMemberId | ErrorCode::GroupSubscribedToTopic) => Error::Status(
-                409,
-                format!("the group {} still has members: try again when their sessions have ended", self.id),
-            ),
+            Some(ErrorCode::UnknownMemberId | ErrorCode::GroupSubscribedToTopic) => self.busy(),
             _ => error.into(),
         })
+    }
+
+    /// A change that the group will refuse must not reach the offsets in a sink's target.
+    async fn check_empty(&self) -> Result<(), Error> {
+        match self.admin.describe_groups(std::slice::from_ref(&self.id)).await?.into_values().next() {
+            Some(Ok(group)) if !group.members.is_empty() => Err(self.busy()),
+            Some(Err(error)) if error.code() != Some(ErrorCode::GroupIdNotFound) => Err(error.into()),
+            _ => Ok(()),
+        }
+    }
+
+    fn busy(&self) -> Error {
+        Error::Status(
+            409,
+            format!("the group {} still has members: try again when their sessions have ended", self.id),
+        )
     }
 }

@@ -1,7 +1,7 @@
 //! Where the REST API listens, and whether its users log in.
 
 use std::collections::BTreeSet;
-use std::io::ErrorKind;
+use std::io::{Error, ErrorKind};
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 
 use connect_model::settings::{Config, Problems, Settings};
@@ -141,12 +141,7 @@ impl Listener {
     /// Listens at each address of the host that belongs to this machine.
     pub(crate) fn bind(&self) -> Result<Vec<TcpListener>, Failure> {
         let Url { host, port, addresses, .. } = &self.url;
-        // The addresses have decided whether users log in, so a second look-up of the name must not add any.
-        let is_known = |socket: &TcpListener| socket.local_addr().is_ok_and(|it| addresses.contains(&it));
-        let checked = |sockets: Vec<_>| {
-            if sockets.iter().all(is_known) { Ok(sockets) } else { Err(ErrorKind::AddrNotAvailable.into()) }
-        };
-        web_api::bind_all(bare(host), *port).and_then(checked).map_err(|error| {
+        bind_each(addresses).map_err(|error| {
             let code = if error.kind() == ErrorKind::AddrInUse { "port-taken" } else { "listen-address" };
             let help = "name another address with --listener";
             Failure::runtime(
@@ -154,5 +149,38 @@ impl Listener {
                 format!("the worker cannot listen at {host}:{port}: {error}\n  help: {help}"),
             )
         })
+    }
+}
+
+/// These addresses have decided whether users log in, so the name is not looked up again.
+fn bind_each(addresses: &BTreeSet<SocketAddr>) -> Result<Vec<TcpListener>, Error> {
+    let (mut sockets, mut last) = (Vec::new(), ErrorKind::AddrNotAvailable.into());
+    for address in addresses {
+        match TcpListener::bind(address) {
+            Ok(socket) => sockets.push(socket),
+            Err(error) if error.kind() == ErrorKind::AddrInUse => return Err(error),
+            Err(error) => last = error,
+        }
+    }
+    if sockets.is_empty() { Err(last) } else { Ok(sockets) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_listener_uses_the_addresses_of_the_first_look_up() {
+        let bind = |address: SocketAddr| {
+            let url = Url {
+                scheme: "http",
+                host: "no\0name".into(),
+                port: address.port(),
+                addresses: [address].into(),
+            };
+            Listener { url, scope: Scope::All, http: Default::default() }.bind()
+        };
+        let sockets = bind(([127, 0, 0, 1], 0).into()).unwrap();
+        assert!(bind(sockets[0].local_addr().unwrap()).is_err(), "the port is taken");
     }
 }

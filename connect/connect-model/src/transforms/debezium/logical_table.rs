@@ -18,9 +18,10 @@ pub(in crate::transforms) const fn keys(key_field: &'static str) -> [Key; 9] {
         Key::string("key.field.regex", "A regular expression for the old topic, to shorten that field."),
         Key::string("key.field.replacement", "The value of that field if `key.field.regex` matches."),
         NameAdjustment::key("schema.name.adjustment.mode"),
-        Key::int("logical.destination.cache.size", "Has no effect: the cache is limited by its memory.")
+        Key::int("logical.destination.cache.size", "The cache is limited by its memory.")
+            .refused_unless(&["16"])
             .default("16"),
-        Key::int("logical.table.cache.size", "The former name of `logical.destination.cache.size`."),
+        Key::int("logical.table.cache.size", "The cache is limited by its memory.").refused_unless(&["16"]),
     ]
 }
 

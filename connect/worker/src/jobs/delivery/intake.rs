@@ -15,6 +15,7 @@ use crate::handle::Counter;
 impl Delivery<'_> {
     /// Queues the records of a poll.
     pub(in crate::jobs) async fn accept(&mut self, polled: &PartitionRecords) -> Result<(), Fault> {
+        self.topic_ids.check([&polled.partition])?;
         self.task.worker.track(&self.task.handle.job, &polled.partition.topic).await?;
         let origins = origins(polled)?;
         self.task.handle.add(Counter::Read, origins.len());

@@ -2,12 +2,13 @@
 
 mod intake;
 mod progress;
+mod topic_ids;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use client::TopicPartition;
 use client::consumer::{Consumer, OffsetAndMetadata};
+use client::{NetworkClient, TopicPartition};
 use connector::{Fault, Feedback, Flush, Notes, Positions, Sink};
 use tokio::time::Instant;
 
@@ -16,6 +17,7 @@ use super::running::{Attempts, Running};
 use crate::conversion::{BadRecord, Conversion};
 use crate::handle::{Counter, Wish};
 use progress::Progress;
+use topic_ids::TopicIds;
 
 /// The pause before records are offered again to a sink that took none, and had no fault.
 const IDLE_TIME: Duration = Duration::from_millis(50);
@@ -29,6 +31,7 @@ pub(super) struct Delivery<'a> {
     conversion: Conversion,
     dead_letters: DeadLetters<'a>,
     progress: Progress,
+    topic_ids: TopicIds,
     /// While the registry is down: when the first unconverted record is tried again, and its attempts so far.
     registry_retry: Option<(Instant, Attempts)>,
     put: Schedule,
@@ -44,6 +47,7 @@ struct Schedule {
 impl<'a> Delivery<'a> {
     pub(super) fn new(
         task: Running<'a>,
+        client: NetworkClient,
         consumer: &'a Consumer,
         sink: Box<dyn Sink>,
         conversion: Conversion,
@@ -58,6 +62,7 @@ impl<'a> Delivery<'a> {
             conversion,
             dead_letters,
             progress: Progress::default(),
+            topic_ids: TopicIds::new(client),
             registry_retry: None,
             put,
             flush,
@@ -106,6 +111,7 @@ impl<'a> Delivery<'a> {
             self.heed(feedback).await?;
         }
         if self.flush.at <= Instant::now() {
+            self.topic_ids.check(&self.consumer.assignment())?;
             let (mut positions, mut feedback) = (self.progress.positions(), self.progress.feedback());
             let flushed = self.sink.flush(Flush::Due, &mut positions, &mut feedback).await;
             self.flush.follow(self.task, flushed, &feedback, self.task.worker.settings.flush_interval)?;
@@ -123,12 +129,13 @@ impl<'a> Delivery<'a> {
     }
 
     pub(super) async fn assign(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
-        if !partitions.is_empty() {
+        self.topic_ids.learn(partitions).await?;
+        if self.sink.reads_notes() && !partitions.is_empty() {
             let committed = self.consumer.committed(partitions).await?;
             let notes = committed.into_iter().map(|(partition, offset)| (partition, offset.metadata));
             self.progress.notes.extend(notes.filter(|(_, note)| !note.is_empty()));
         }
-        let mut feedback = self.progress.feedback();
+        let mut feedback = Feedback { topic_ids: self.topic_ids.known.clone(), ..self.progress.feedback() };
         self.sink.assigned(partitions, &mut feedback).await?;
         self.heed(feedback).await
     }
@@ -175,6 +182,7 @@ impl<'a> Delivery<'a> {
     }
 
     async fn commit(&mut self, wanted: &Positions, notes: &Notes) -> Result<(), Fault> {
+        self.topic_ids.check(wanted.keys())?;
         self.progress.compare_notes(notes);
         let positions = self.progress.to_commit(wanted);
         if positions.is_empty() {
@@ -190,6 +198,10 @@ impl<'a> Delivery<'a> {
         match self.consumer.commit_sync(offsets).await.map_err(Fault::from) {
             Ok(()) => {
                 self.task.handle.add(Counter::Commits, 1);
+                match self.sink.committed(&positions).await {
+                    Err(fault) if fault.is_temporary() => self.flush.at = Instant::now(),
+                    told => told?,
+                }
                 self.progress.confirm(positions, notes);
             }
             Err(fault) if fault.is_temporary() => {
