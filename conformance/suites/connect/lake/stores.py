@@ -8,22 +8,35 @@ import json
 import secrets
 import threading
 import urllib.parse
+import urllib.request
 
 from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.connect import lake_readers as read
 from harness.services.seaweed import BUCKET
-from suites.connect.lake.site import TYPED, Site, struct, typed
+from suites.connect.lake.site import TYPED, Site, json_rows, struct, typed
 
 
 def run(site: Site) -> None:
     site.produce("a", [typed(struct(id={"type": "int32"}), {"id": 1}), None], "-H", "h=x")
     site.produce("one", [1])
     aiven(site)
+    parts(site)
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         clouds(site, f"http://127.0.0.1:{server.server_port}")
         server.shutdown()
+
+
+def parts(site: Site) -> None:
+    with case("a file above s3.part.size is written in parts"):
+        values = [letter * 500_000 for letter in "abcdefghijkl"]
+        site.produce("large", values)
+        site.copy("large", "large", site.s3("large") | {"flush.size": str(len(values)), "s3.part.size": str(5 << 20)})
+        (name,) = files = site.objects("large")
+        equal(json_rows(files), values, "the rows")
+        with urllib.request.urlopen(f"{site.server.url}/{BUCKET}/large/{urllib.parse.quote(name)}", timeout=60) as answer:
+            true(answer.headers["ETag"].endswith('-2"'), f"{answer.headers['ETag']} is not the tag of two parts")
 
 
 def aiven(site: Site) -> None:
@@ -124,7 +137,7 @@ def clouds(site: Site, url: str) -> None:
         with case(f"{name} sends its file and its login to a mock"):
             own, expected = {"file.max.records": "1"}, ("/b/one-0-0", b"MQ==")
             if "confluent" in name:
-                own = {"flush.size": "1", "format.class": "JsonFormat", "confluent.topic.replication.factor": "1"}
+                own = {"flush.size": "1", "format.class": "JsonFormat"}
                 expected = ("/b/topics/one/partition=0/one+0+0000000000.json", b'"1"\n')
             site.copy(name, "one", config | own | {"connector.class": name})
             path, login, content = Recorder.requests.pop()

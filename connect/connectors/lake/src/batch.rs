@@ -52,29 +52,32 @@ pub(crate) struct Cut {
     pub(crate) end: Offset,
     /// The worker's clock at the first record.
     pub(crate) clock_ms: i64,
+    /// Of the offsets in the batch. Dedupe can leave other records out of a repeated batch, which then needs its own commit.
+    digest: i64,
 }
 
 impl Cut {
     pub(crate) fn note(self) -> String {
         format!(
-            "files from {} of {} until {} at {}",
-            self.start.0, self.timestamp_ms, self.end.0, self.clock_ms
+            "files from {} of {} until {} at {} with {}",
+            self.start.0, self.timestamp_ms, self.end.0, self.clock_ms, self.digest
         )
     }
 
     pub(crate) fn of_note(note: &str) -> Option<Self> {
-        let ["files", "from", start, "of", timestamp_ms, "until", end, "at", clock_ms] =
+        let ["files", "from", start, "of", timestamp_ms, "until", end, "at", clock_ms, "with", digest] =
             Vec::from_iter(note.split(' '))[..]
         else {
             return None;
         };
-        let [start, timestamp_ms, end, clock_ms] =
-            [start, timestamp_ms, end, clock_ms].map(|it| it.parse().ok());
+        let [start, timestamp_ms, end, clock_ms, digest] =
+            [start, timestamp_ms, end, clock_ms, digest].map(|it| it.parse().ok());
         Some(Self {
             start: Offset(start?),
             timestamp_ms: timestamp_ms?,
             end: Offset(end?),
             clock_ms: clock_ms?,
+            digest: digest?,
         })
     }
 
@@ -97,7 +100,7 @@ impl Batch {
     pub(crate) fn new(first: &Origin, names: Names, clock_ms: i64, time_ms: i64) -> Self {
         let (files, objects) = Default::default();
         let (start, timestamp_ms) = (first.offset, first.timestamp_ms.unwrap_or(-1));
-        let cut = Cut { start, timestamp_ms, end: start, clock_ms };
+        let cut = Cut { start, timestamp_ms, end: start, clock_ms, digest: 0 };
         Self { cut, names, time_ms, records: 0, size_bytes: 0, files, objects }
     }
 
@@ -123,6 +126,8 @@ impl Batch {
         if fit == Fit::Added {
             self.records += 1;
             self.cut.end = Offset(record.origin.offset.0 + 1);
+            self.cut.digest =
+                (self.cut.digest.rotate_left(5) ^ self.cut.end.0).wrapping_mul(0x517c_c1b7_2722_0a95);
         }
         Ok(fit)
     }

@@ -23,7 +23,7 @@ mod projection;
 mod sink;
 #[cfg(test)]
 mod sink_test;
-mod store;
+pub mod store;
 mod times;
 mod views;
 

@@ -153,6 +153,10 @@ async fn finish(batch: &mut Batch) -> Result<(), Fault> {
 }
 
 impl Sink for LakeSink {
+    fn reads_notes(&self) -> bool {
+        true
+    }
+
     fn assigned<'a>(&'a mut self, partitions: &'a [TopicPartition], feedback: &'a mut Feedback) -> Step<'a> {
         for partition in partitions {
             let cut = feedback.notes.get(partition).and_then(|note| Cut::of_note(note));

@@ -231,3 +231,17 @@ async fn a_note_about_other_records_gives_no_right_to_replace() {
         assert!(has_each_once(root.path(), 0..4), "{start} {repeated}");
     }
 }
+
+#[tokio::test]
+async fn a_replaced_task_does_not_repeat_a_file_with_fewer_records() {
+    let (root, clock) = (tempfile::tempdir().unwrap(), Clock::simulated(0));
+    let mut task = Task::start(root.path(), "", &clock, Commit::default()).await;
+    task.put((0..3).map(record)).await;
+    task.committed = task.flush(Flush::Final).await;
+    let mut late = Task::start(root.path(), "", &clock, task.committed.clone()).await;
+    task.deliver_until(3).await;
+    late.put([0, 2].map(record)).await;
+    late.position = 3;
+    late.flush(Flush::Final).await;
+    assert!(has_each_once(root.path(), 0..3));
+}

@@ -4,6 +4,7 @@ mod aiven;
 mod confluent;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use connect_model::settings::{Key, Problems, Settings};
 use connector::{Class, Connector, Context, Step, Task, TaskContext};
@@ -78,8 +79,29 @@ const GCS_BUCKET: &[Key] = &[
     ),
     Key::string("gcs.credentials.path", "A file with that key."),
 ];
-const ONE_REQUEST: &str = "Without effect: a file is written with one request.";
-const RETRIES: &str = "Without effect: the task tries again until the store answers.";
+const ONE_REQUEST: &str = "A file is written with one request.";
+const RETRIES: &str = "The task tries again until the store answers.";
+const PAUSES: &str = "Pauses double up to `errors.retry.delay.max.ms`.";
+
+const fn part_size(name: &'static str) -> Key {
+    Key::long(name, "A larger file is written in parts with this number of bytes. Without a value, each file is one request.")
+        .range(5 << 20, i32::MAX as i64)
+}
+
+/// Its name has to be in [`BACKOFFS`].
+const fn backoff(name: &'static str) -> Key {
+    Key::long(name, "The first pause after a temporary fault. Of two such keys, the longer pause counts.")
+        .range(0, 86_400_000)
+}
+
+const BACKOFFS: [&str; 6] = [
+    "retry.backoff.ms",
+    "s3.retry.backoff.ms",
+    "kafka.retry.backoff.ms",
+    "aws.s3.backoff.delay.ms",
+    "gcs.retry.backoff.initial.delay.ms",
+    "azure.retry.backoff.initial.delay.ms",
+];
 
 /// One list of the keys in several lists.
 macro_rules! joined {
@@ -123,15 +145,23 @@ fn common_limits(settings: &Settings) -> Result<Limits, Problems> {
 struct Lake {
     layout: Arc<Layout>,
     target: Target,
+    retry_delay: Option<Duration>,
 }
 
-fn lake(layout: Layout, target: Target) -> Box<dyn Connector> {
-    Box::new(Lake { layout: Arc::new(layout), target })
+fn lake(settings: &Settings, layout: Layout, target: Target) -> Box<dyn Connector> {
+    let given = settings.family("");
+    let delay_ms = BACKOFFS.iter().filter_map(|key| given.get(*key)?.parse::<u64>().ok()).max();
+    let retry_delay = delay_ms.map(|ms| Duration::from_millis(ms.max(1)));
+    Box::new(Lake { layout: Arc::new(layout), target, retry_delay })
 }
 
 impl Connector for Lake {
     fn check(&self, context: &Context) -> Result<(), Problems> {
         self.target.open(&context.directories).map(drop)
+    }
+
+    fn first_retry_delay(&self) -> Option<Duration> {
+        self.retry_delay
     }
 
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {

@@ -12,6 +12,7 @@ use remote_storage::{Cause, Key, ObjectStore, SettingError, StoreError, StoreSet
 
 const PREFIX: &str = "rsm.config.storage.";
 const GCS_FILE: &str = "gcs.credentials.path";
+const PART_SIZE: &str = "s3.multipart.upload.part.size";
 const PROVIDER: &str = "aws.credentials.provider.class";
 /// Providers of the first SDK for Java that have another name in the second.
 const RENAMED: [(&str, &str); 4] = [
@@ -22,33 +23,44 @@ const RENAMED: [(&str, &str); 4] = [
 ];
 
 /// Keys of a class, each with its name in tiered storage. The first names the bucket.
-type Names = &'static [(&'static str, &'static str)];
+pub type Names = &'static [(&'static str, &'static str)];
 
+/// The API of a bucket.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Cloud {
+#[allow(missing_docs, reason = "the names say it")]
+pub enum Cloud {
     S3,
     Gcs,
     Azure,
 }
 
-#[derive(Clone)]
-pub(crate) struct BucketKeys {
+/// The settings of a bucket.
+#[derive(Clone, PartialEq)]
+pub struct BucketKeys {
     names: Names,
     /// By the names of tiered storage.
     values: Config,
 }
 
-pub(crate) struct Bucket {
+/// The client of a bucket.
+pub struct Bucket {
     objects: Arc<dyn ObjectStore>,
     address: String,
     /// Whether a service issues the credentials, which can be away for a while.
     has_issuer: bool,
+    /// A larger file is written in parts.
+    part_bytes: usize,
 }
 
 impl BucketKeys {
     pub(crate) fn read(cloud: Cloud, names: Names, settings: &Settings) -> Self {
+        Self::new(cloud, names, &|key| settings.text(key))
+    }
+
+    /// `value_of` is asked for each key of the class in `names`.
+    pub fn new<'a>(cloud: Cloud, names: Names, value_of: &dyn Fn(&str) -> Option<&'a str>) -> Self {
         let given =
-            names.iter().filter_map(|(own, name)| Some(((*name).to_owned(), settings.text(own)?.to_owned())));
+            names.iter().filter_map(|(own, name)| Some(((*name).to_owned(), value_of(own)?.to_owned())));
         let mut values = Config::from_iter(given.filter(|(_, value)| !value.is_empty()));
         let backend = ["s3.S3Storage", "gcs.GcsStorage", "azure.AzureBlobStorage"][cloud as usize];
         values.insert("backend.class".into(), format!("io.aiven.kafka.tieredstorage.storage.{backend}"));
@@ -87,7 +99,8 @@ impl BucketKeys {
             })?;
         let has_issuer =
             matches!(&settings.place, Place::Bucket(bucket) if bucket.cloud.issuer() != Issuer::Nobody);
-        Ok(Bucket { objects, address: settings.address(), has_issuer })
+        let part_bytes = self.values.get(PART_SIZE).map_or(usize::MAX, |_| settings.part_bytes as usize);
+        Ok(Bucket { objects, address: settings.address(), has_issuer, part_bytes })
     }
 
     /// The error with the connector's own names.
@@ -117,8 +130,45 @@ impl Bucket {
         }
     }
 
+    pub(super) async fn get(&self, key: &Key) -> Result<Bytes, Fault> {
+        self.objects.get(key, None).await.map_err(|error| match error.cause {
+            Cause::Denied => {
+                Fault::lasting(error, "allow these credentials to read objects, then restart the task")
+                    .about(&self.address)
+            }
+            _ => self.fault(&error),
+        })
+    }
+
     pub(super) async fn put(&self, key: &Key, content: Bytes) -> Result<(), Fault> {
-        self.objects.put(key, content).await.map_err(|error| self.fault(&error))
+        if content.len() <= self.part_bytes {
+            return self.objects.put(key, content).await.map_err(|error| self.fault(&error));
+        }
+        self.put_parts(key, &content).await.map_err(|error| match error.cause {
+            // A task that was replaced writes the same file, and has removed this upload.
+            Cause::NotFound => Fault::temporary(error).about(&self.address),
+            _ => self.fault(&error),
+        })
+    }
+
+    async fn put_parts(&self, key: &Key, content: &Bytes) -> Result<(), StoreError> {
+        match self.objects.abort_uploads(key).await {
+            // Java's sinks need no right to list uploads.
+            Err(error) if error.cause == Cause::Denied => {}
+            aborted => aborted?,
+        }
+        let mut upload = self.objects.upload(key).await?;
+        let writing = async {
+            for part in content.chunks(self.part_bytes) {
+                upload.add(content.slice_ref(part)).await?;
+            }
+            upload.finish().await
+        };
+        let written = writing.await;
+        if written.is_err() {
+            _ = upload.abort().await;
+        }
+        written
     }
 
     fn fault(&self, error: &StoreError) -> Fault {

@@ -8,13 +8,20 @@ use std::path::{Path, PathBuf};
 use connect_model::settings::Problems;
 use connector::{Directories, Fault};
 use io::Entropy;
-use remote_storage::Key;
+use remote_storage::{Key, READ_BYTES_MAX};
 
-/// All methods block.
+/// A directory with files. All methods block.
 #[derive(Clone)]
-pub(crate) struct Directory {
+pub struct Directory {
     root: PathBuf,
     allowed: Directories,
+}
+
+/// What becomes of missing directories on the way to a file.
+#[derive(Clone, Copy, PartialEq)]
+enum Missing {
+    Create,
+    Leave,
 }
 
 impl Directory {
@@ -27,11 +34,24 @@ impl Directory {
     }
 
     pub(super) fn has(&self, key: &Key) -> Result<bool, Fault> {
-        self.at(key, Path::try_exists)
+        self.at(key, Missing::Leave, Path::try_exists)
+    }
+
+    pub(super) fn get(&self, key: &Key) -> Result<Vec<u8>, Fault> {
+        let content = self.at(key, Missing::Leave, |path| {
+            let is_readable = path.is_file() && path.metadata()?.len() <= READ_BYTES_MAX;
+            is_readable.then(|| fs::read(path)).transpose()
+        })?;
+        content.ok_or_else(|| {
+            Fault::lasting(
+                format!("{}/{key} is missing, or is not a file of at most 64 MiB", self.root.display()),
+                "let all workers share this directory, then restart the task",
+            )
+        })
     }
 
     pub(super) fn put(&self, key: &Key, content: &[u8]) -> Result<(), Fault> {
-        self.at(key, |path| {
+        self.at(key, Missing::Create, |path| {
             let unfinished = path.with_file_name(format!(
                 "{}{:016x}",
                 unfinished_prefix(key),
@@ -54,7 +74,7 @@ impl Directory {
 
     pub(super) fn remove_unfinished(&self, key: &Key) -> Result<(), Fault> {
         let prefix = unfinished_prefix(key);
-        self.at(key, |path| {
+        self.at(key, Missing::Leave, |path| {
             for entry in fs::read_dir(path.with_file_name("."))? {
                 let entry = entry?;
                 if entry.file_name().to_string_lossy().starts_with(&prefix) {
@@ -65,33 +85,49 @@ impl Directory {
         })
     }
 
-    /// Creates the directories of a key, and does work with its path. A fault does not name the key, which has text of records.
-    fn at<T>(&self, key: &Key, work: impl FnOnce(&Path) -> std::io::Result<T>) -> Result<T, Fault> {
-        let descend = |directory: PathBuf, name: &str| {
-            fs::create_dir(&directory)
-                .or_else(|error| if directory.is_dir() { Ok(()) } else { Err(error) })?;
-            match self.allowed.resolve(&directory.join(name).to_string_lossy()) {
-                Ok(path) if path.starts_with(&self.root) => Ok(path),
-                Ok(_) => Err(Error::other("a link leads out of this directory")),
-                Err(reason) => Err(Error::other(format!("each file {reason}"))),
-            }
-        };
-        key.as_str().split('/').try_fold(self.root.clone(), descend).and_then(|path| work(&path)).map_err(
-            |error| {
-                let cause = format!("{}: {error}", self.root.display());
-                match error.kind() {
-                    // The next owner of a partition removes the unfinished files of the one before.
-                    ErrorKind::NotFound | ErrorKind::StaleNetworkFileHandle | ErrorKind::TimedOut => {
-                        Fault::temporary(cause)
-                    }
-                    _ if io::disk::is_no_space(&error) => Fault::temporary(cause),
-                    _ => Fault::lasting(
-                        cause,
-                        "check the rights and the links in this directory, then restart the task",
-                    ),
+    /// Does work with the path of a key. The result is the default if a directory on the way is left missing.
+    fn at<T: Default>(
+        &self,
+        key: &Key,
+        missing: Missing,
+        work: impl FnOnce(&Path) -> std::io::Result<T>,
+    ) -> Result<T, Fault> {
+        let descend = || {
+            let mut path = self.root.clone();
+            for name in key.as_str().split('/') {
+                if missing == Missing::Create {
+                    fs::create_dir(&path).or_else(|error| if path.is_dir() { Ok(()) } else { Err(error) })?;
+                } else if !path.try_exists()? {
+                    return Ok(T::default());
                 }
-            },
-        )
+                path = match self.allowed.resolve(&path.join(name).to_string_lossy()) {
+                    Ok(path) if path.starts_with(&self.root) => path,
+                    Ok(_) => return Err(Error::other("a link leads out of this directory")),
+                    Err(reason) => return Err(Error::other(format!("each file {reason}"))),
+                };
+            }
+            work(&path)
+        };
+        descend().map_err(|error| self.fault(&error))
+    }
+
+    /// The fault does not name the key, which can have text of records.
+    fn fault(&self, error: &Error) -> Fault {
+        let cause = format!("{}: {error}", self.root.display());
+        match error.kind() {
+            ErrorKind::NotFound if !self.root.parent().is_some_and(Path::exists) => {
+                Fault::lasting(cause, "create or mount the parent of this directory, then restart the task")
+            }
+            // The next owner of a partition removes the unfinished files of the one before.
+            ErrorKind::NotFound | ErrorKind::StaleNetworkFileHandle | ErrorKind::TimedOut => {
+                Fault::temporary(cause)
+            }
+            _ if io::disk::is_no_space(error) => Fault::temporary(cause),
+            _ => Fault::lasting(
+                cause,
+                "check the rights and the links in this directory, then restart the task",
+            ),
+        }
     }
 }
 
@@ -103,6 +139,20 @@ fn unfinished_prefix(key: &Key) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_question_creates_nothing_and_a_missing_parent_is_a_lasting_fault() {
+        let parent = tempfile::tempdir().unwrap();
+        let allowed =
+            Directories { roots: vec![parent.path().canonicalize().unwrap()], withheld: Vec::new() };
+        let (directory, key) = (Directory::open("lake", &allowed).unwrap(), Key::new("a/b/file").unwrap());
+        assert_eq!((directory.has(&key), directory.remove_unfinished(&key)), (Ok(false), Ok(())));
+        assert!(directory.get(&key).is_err() && !directory.root.exists());
+        directory.put(&key, b"whole").unwrap();
+        assert_eq!((directory.has(&key), directory.get(&key)), (Ok(true), Ok(b"whole".into())));
+        parent.close().unwrap();
+        assert!(directory.put(&key, b"").unwrap_err().remedy.unwrap().contains("parent"));
+    }
 
     #[test]
     fn leftovers_are_removed_and_no_link_leads_outside() {

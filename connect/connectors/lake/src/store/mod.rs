@@ -1,4 +1,4 @@
-//! Where files go. Each is written with one request, so a crash leaves no parts of an upload.
+//! Where files go. Unless the settings have a part size, each is written with one request.
 
 mod bucket;
 mod directory;
@@ -7,27 +7,33 @@ use bytes::Bytes;
 use connect_model::settings::Problems;
 use connector::{Directories, Fault};
 use io::Blocking;
-use remote_storage::Key;
+pub use remote_storage::Key;
 
 use self::bucket::Bucket;
-pub(crate) use self::bucket::{BucketKeys, Cloud};
+pub use self::bucket::{BucketKeys, Cloud, Names};
 use self::directory::Directory;
 
 /// A store as the settings name it.
-#[derive(Clone)]
-pub(crate) enum Target {
+#[derive(Clone, PartialEq)]
+#[allow(missing_docs, reason = "the names say it")]
+pub enum Target {
     Directory(String),
     Bucket(BucketKeys),
 }
 
-pub(crate) enum Store {
+/// An opened [`Target`].
+#[allow(missing_docs, reason = "the names say it")]
+pub enum Store {
     Directory(Directory),
     Bucket(Bucket),
 }
 
 impl Target {
     /// Sends no request and creates no file. The call blocks.
-    pub(crate) fn open(&self, directories: &Directories) -> Result<Store, Problems> {
+    ///
+    /// # Errors
+    /// The directory is not allowed, or the settings of the bucket are invalid.
+    pub fn open(&self, directories: &Directories) -> Result<Store, Problems> {
         match self {
             Self::Directory(path) => Directory::open(path, directories).map(Store::Directory),
             Self::Bucket(keys) => keys.open(directories).map(Store::Bucket),
@@ -47,8 +53,25 @@ impl Store {
         }
     }
 
+    /// The content of a file.
+    ///
+    /// # Errors
+    /// Temporary while the store is away. Lasting if the file is missing, or has more than 64 MiB.
+    pub async fn get(&self, key: &Key) -> Result<Bytes, Fault> {
+        match self {
+            Self::Bucket(bucket) => bucket.get(key).await,
+            Self::Directory(directory) => {
+                let (directory, key) = (directory.clone(), key.clone());
+                Blocking::Threads.run(move || directory.get(&key).map(Bytes::from)).await
+            }
+        }
+    }
+
     /// Creates or replaces a file durably. Readers see all of it or nothing.
-    pub(crate) async fn put(&self, key: &Key, content: Bytes) -> Result<(), Fault> {
+    ///
+    /// # Errors
+    /// Temporary while the store is away, full or busy.
+    pub async fn put(&self, key: &Key, content: Bytes) -> Result<(), Fault> {
         match self {
             Self::Bucket(bucket) => bucket.put(key, content).await,
             Self::Directory(directory) => {

@@ -4,7 +4,7 @@ use connect_model::Text;
 use connect_model::settings::{Key, Problems, Settings};
 
 use super::template;
-use crate::classes::{AVRO_CODEC, DEBEZIUM, RETRIES, SCHEDULE, TOMBSTONES, common_limits, limit};
+use crate::classes::{AVRO_CODEC, DEBEZIUM, SCHEDULE, TOMBSTONES, backoff, common_limits, limit};
 use crate::formats::{Avro, Compression, Format, Lines, Parquet};
 use crate::layout::{Layout, Limits, Output};
 use crate::naming::{Piece, Template};
@@ -46,7 +46,7 @@ pub(super) const KEYS: &[Key] = &[
     TOMBSTONES.default("write"),
     AVRO_CODEC,
     DEBEZIUM,
-    Key::long("kafka.retry.backoff.ms", RETRIES),
+    backoff("kafka.retry.backoff.ms"),
 ];
 
 /// `old_prefix` is `aws.s3.prefix`.

@@ -7,7 +7,7 @@ use connect_model::settings::{Key, Plugin};
 use connector::{Class, Kind};
 
 use self::files::{COMPRESSION, KEYS, layout};
-use super::{AWS_LOGIN, GCS_BUCKET, ONE_REQUEST, OWN_KEYS, RETRIES, joined, lake};
+use super::{AWS_LOGIN, GCS_BUCKET, OWN_KEYS, PAUSES, RETRIES, backoff, joined, lake, part_size};
 use crate::store::{BucketKeys, Cloud, Target};
 
 pub(super) static S3: Class = Class {
@@ -27,8 +27,10 @@ pub(super) static S3: Class = Class {
                     "aws.s3.prefix",
                     "Without `file.name.template`: a template before the default name, whose offset then has 20 digits."
                 ),
-                Key::long("aws.s3.part.size.bytes", ONE_REQUEST),
-                Key::long("aws.s3.backoff.", RETRIES),
+                part_size("aws.s3.part.size.bytes"),
+                backoff("aws.s3.backoff.delay.ms"),
+                Key::long("aws.s3.backoff.max.delay.ms", PAUSES).refused_unless(&["20000"]),
+                Key::long("aws.s3.backoff.max.retries", RETRIES).refused_unless(&["3"]),
                 COMPRESSION.default("gzip"),
             ],
             AWS_LOGIN,
@@ -39,13 +41,14 @@ pub(super) static S3: Class = Class {
             let names = &[
                 ("aws.s3.bucket.name", "s3.bucket.name"),
                 ("aws.s3.region", "s3.region"),
+                ("aws.s3.part.size.bytes", "s3.multipart.upload.part.size"),
                 ("aws.s3.endpoint", "s3.endpoint.url"),
                 ("aws.access.key.id", "aws.access.key.id"),
                 ("aws.secret.access.key", "aws.secret.access.key"),
                 ("aws.credentials.provider", "aws.credentials.provider.class"),
             ];
             let target = Target::Bucket(BucketKeys::read(Cloud::S3, names, settings));
-            Ok(lake(layout(settings, settings.optional("aws.s3.prefix")?)?, target))
+            Ok(lake(settings, layout(settings, settings.optional("aws.s3.prefix")?)?, target))
         },
     },
     kind: Kind::Sink,
@@ -65,7 +68,11 @@ pub(super) static GCS: Class = Class {
                     "Without a key: whether the worker's identity is used, or none."
                 ),
                 Key::string("gcs.endpoint", "The address of the service, if it is not the usual one."),
-                Key::double("gcs.retry.backoff.", RETRIES),
+                backoff("gcs.retry.backoff.initial.delay.ms"),
+                Key::long("gcs.retry.backoff.max.delay.ms", PAUSES).refused_unless(&["32000"]),
+                Key::double("gcs.retry.backoff.delay.multiplier", PAUSES).refused_unless(&["2", "2.0"]),
+                Key::long("gcs.retry.backoff.total.timeout.ms", RETRIES).refused_unless(&["50000"]),
+                Key::long("gcs.retry.backoff.max.attempts", RETRIES).refused_unless(&["6"]),
                 COMPRESSION,
             ],
             KEYS,
@@ -79,7 +86,11 @@ pub(super) static GCS: Class = Class {
                 ("gcs.credentials.path", "gcs.credentials.path"),
                 ("gcs.credentials.default", "gcs.credentials.default"),
             ];
-            Ok(lake(layout(settings, None)?, Target::Bucket(BucketKeys::read(Cloud::Gcs, names, settings))))
+            Ok(lake(
+                settings,
+                layout(settings, None)?,
+                Target::Bucket(BucketKeys::read(Cloud::Gcs, names, settings)),
+            ))
         },
     },
     kind: Kind::Sink,
@@ -99,7 +110,9 @@ pub(super) static AZURE: Class = Class {
                     "The account, with its key or a shared access signature."
                 )
                 .required(),
-                Key::long("azure.retry.backoff.", RETRIES),
+                backoff("azure.retry.backoff.initial.delay.ms"),
+                Key::long("azure.retry.backoff.max.delay.ms", PAUSES).refused_unless(&["32000"]),
+                Key::long("azure.retry.backoff.max.attempts", RETRIES).refused_unless(&["6"]),
                 COMPRESSION,
             ],
             KEYS,
@@ -110,7 +123,11 @@ pub(super) static AZURE: Class = Class {
                 ("azure.storage.container.name", "azure.container.name"),
                 ("azure.storage.connection.string", "azure.connection.string"),
             ];
-            Ok(lake(layout(settings, None)?, Target::Bucket(BucketKeys::read(Cloud::Azure, names, settings))))
+            Ok(lake(
+                settings,
+                layout(settings, None)?,
+                Target::Bucket(BucketKeys::read(Cloud::Azure, names, settings)),
+            ))
         },
     },
     kind: Kind::Sink,

@@ -8,7 +8,8 @@ use connector::{Class, Kind};
 
 pub(crate) use self::files::layout;
 use super::{
-    AWS_LOGIN, DEBEZIUM, GCS_BUCKET, ONE_REQUEST, OWN_KEYS, RETRIES, SCHEDULE, TOMBSTONES, joined, lake,
+    AWS_LOGIN, DEBEZIUM, GCS_BUCKET, ONE_REQUEST, OWN_KEYS, RETRIES, SCHEDULE, TOMBSTONES, backoff, joined,
+    lake, part_size,
 };
 use crate::formats::Compression;
 use crate::store::{BucketKeys, Cloud, Target};
@@ -29,13 +30,14 @@ const OF_BUCKETS: &[Key] = &[
     TOPICS_DIR.default("topics"),
     TOMBSTONES.default("fail"),
     DEBEZIUM,
-    Key::long("retry.backoff.ms", RETRIES),
-    Key::class("schema.generator.class", "Without effect: it is for Hive's catalog."),
-    Key::int("schemas.cache.config", "Without effect: each file has its schema."),
+    backoff("retry.backoff.ms"),
+    Key::class("schema.generator.class", "It is for Hive's catalog.")
+        .refused_unless(&["io.confluent.connect.storage.hive.schema.DefaultSchemaGenerator"]),
+    Key::int("schemas.cache.config", "Each file has its schema.").refused_unless(&["1000"]),
 ];
 const LICENCE: &[Key] = &[
-    Key::password("confluent.license", "Without effect: no licence is needed."),
-    Key::password("confluent.topic.", "Without effect: no licence is stored."),
+    Key::password("confluent.license", "No licence is needed.").refused_unless(&[""]),
+    Key::password("confluent.topic.", "No licence is stored.").refused_unless(&[]),
 ];
 /// The default converter would infer types, whose text differs from that of the header.
 const DEFAULTS: &[(&str, &str)] = &[("header.converter", "org.apache.kafka.connect.storage.StringConverter")];
@@ -73,7 +75,7 @@ pub(super) static DIRECTORY: Class = Class {
         ],
         create: |settings| {
             let target = Target::Directory(settings.filled("directory")?);
-            Ok(lake(layout(settings, settings.get("file.compression.type")?)?, target))
+            Ok(lake(settings, layout(settings, settings.get("file.compression.type")?)?, target))
         },
     },
     kind: Kind::Sink,
@@ -100,9 +102,9 @@ pub(super) static S3: Class = Class {
                 compression("s3.compression.type"),
                 Key::int("s3.compression.level", "The level of gzip; -1 is 6.").range(-1, 9).default("-1"),
                 Key::boolean("s3.object.tagging", "Objects get no tags.").one_of(&["false"]),
-                Key::long("s3.part.size", ONE_REQUEST),
-                Key::int("s3.part.retries", RETRIES),
-                Key::long("s3.retry.backoff.ms", RETRIES),
+                part_size("s3.part.size"),
+                Key::int("s3.part.retries", RETRIES).refused_unless(&["3"]),
+                backoff("s3.retry.backoff.ms"),
                 storage(&["io.confluent.connect.s3.storage.S3Storage"]),
             ],
             AWS_LOGIN,
@@ -113,6 +115,7 @@ pub(super) static S3: Class = Class {
             let names = &[
                 ("s3.bucket.name", "s3.bucket.name"),
                 ("s3.region", "s3.region"),
+                ("s3.part.size", "s3.multipart.upload.part.size"),
                 ("store.url", "s3.endpoint.url"),
                 ("s3.path.style.access.enabled", "s3.path.style.access.enabled"),
                 ("aws.access.key.id", "aws.access.key.id"),
@@ -125,6 +128,7 @@ pub(super) static S3: Class = Class {
                     (other, _) => other,
                 };
             Ok(lake(
+                settings,
                 layout(settings, compression)?,
                 Target::Bucket(BucketKeys::read(Cloud::S3, names, settings)),
             ))
@@ -143,8 +147,8 @@ pub(super) static GCS: Class = Class {
             GCS_BUCKET,
             &[
                 compression("gcs.compression.type"),
-                Key::long("gcs.part.size", ONE_REQUEST),
-                Key::int("gcs.part.retries", RETRIES),
+                Key::long("gcs.part.size", ONE_REQUEST).refused_unless(&["26214400"]),
+                Key::int("gcs.part.retries", RETRIES).refused_unless(&["3"]),
                 storage(&["io.confluent.connect.gcs.storage.GcsStorage"]),
             ],
             LICENCE,
@@ -159,7 +163,7 @@ pub(super) static GCS: Class = Class {
                 ("gcs.credentials.path", "gcs.credentials.path"),
             ];
             let target = Target::Bucket(BucketKeys::read(Cloud::Gcs, names, settings));
-            Ok(lake(layout(settings, settings.get("gcs.compression.type")?)?, target))
+            Ok(lake(settings, layout(settings, settings.get("gcs.compression.type")?)?, target))
         },
     },
     kind: Kind::Sink,
@@ -180,7 +184,7 @@ pub(super) static AZURE: Class = Class {
                     "The key of the account. The default is the worker's own identity."
                 ),
                 compression("az.compression.type"),
-                Key::long("azblob.block.size", ONE_REQUEST),
+                Key::long("azblob.block.size", ONE_REQUEST).refused_unless(&["26214400"]),
                 storage(&["io.confluent.connect.azure.blob.storage.AzureBlobStorage"]),
             ],
             LICENCE,
@@ -195,7 +199,7 @@ pub(super) static AZURE: Class = Class {
                 ("azblob.account.key", "azure.account.key"),
             ];
             let target = Target::Bucket(BucketKeys::read(Cloud::Azure, names, settings));
-            Ok(lake(layout(settings, settings.get("az.compression.type")?)?, target))
+            Ok(lake(settings, layout(settings, settings.get("az.compression.type")?)?, target))
         },
     },
     kind: Kind::Sink,
