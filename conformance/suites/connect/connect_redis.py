@@ -11,8 +11,6 @@ from suites.connect.sinks import dedupe, redis_sink
 from suites.connect.sinks.load import TOPIC, Load
 from suites.connect.sinks.pipe import JSON, NODE, Bench, line
 
-MILENA_ONLY = "tests Milena's connectors"
-
 
 def run(world: Any) -> None:
     with world.Node(overrides=NODE) as node:
@@ -40,8 +38,21 @@ def faults(world: Any, node: Node, redis: Redis) -> None:
         "lake": dedupe.LAKE | ids | {"directory": "lake", "rotate.schedule.interval.ms": "2500"},
     }
     in_lake = lambda: sorted(json.loads(row)["id"] for row in dedupe.rows(node.scratch / "lake"))
+
+    def has_every_id() -> None:
+        with case("the files have every id"):
+            load.await_end()
+            equal(sorted(set(in_lake())), list(range(load.numbers)), "the ids")
+            print(f"       {load.numbers} ids, and {len(in_lake()) - load.numbers} copies", flush=True)
+
     with Load(node, configs, copies).running() as load:
+        with case("without faults, files that stay open over commits have each id exactly once"):
+            load.await_delivery(load.group)
+            load.await_end()
+            equal(in_lake(), list(range(load.numbers)), "the ids")
+
         load.disturb(kills=world.amount(100, 3), pauses=world.amount(10, 1))
+        load.restart_broker()
 
         with case("the tasks outlive a kill of Redis"):
             load.grow()
@@ -56,12 +67,8 @@ def faults(world: Any, node: Node, redis: Redis) -> None:
             print(f"       {load.records} records; without dedupe, {repeated} are repeated", flush=True)
             true(repeated > 0, "no fault has hit uncommitted records")
 
-        with case("files that stay open over commits have each id exactly once"):
-            equal(in_lake(), list(range(load.numbers)), "the ids")
+        has_every_id()
 
         with titled("Redis loses its keys each time"):
             load.disturb(world.amount(10, 1), world.amount(3, 1), meanwhile=lambda: redis.call("FLUSHDB", database=2))
-            with case("the files have every id"):
-                load.await_end()
-                equal(sorted(set(in_lake())), list(range(load.numbers)), "the ids")
-                print(f"       {load.numbers} ids, and {len(in_lake()) - load.numbers} copies", flush=True)
+            has_every_id()

@@ -11,7 +11,7 @@ from harness.connect import rest, workers
 from harness.nodes import brokers
 from harness.services.redis import Redis
 from suites.connect.parts import plain
-from suites.connect.sinks.pipe import JSON, TOLERANT, Bench, committed, of_page
+from suites.connect.sinks.pipe import JSON, NO_CREATION, TOLERANT, Bench, of_page
 
 LAKE = JSON | {"connector.class": "DirectorySink", "format.class": "JsonFormat"}
 # The sink rejects a record without this field.
@@ -33,21 +33,20 @@ def play(bench: Bench) -> None:
 def around_a_file(bench: Bench, redis: Redis) -> None:
     base = of_page("connect-redis.md", "payments-file", {"redis://localhost:6379": redis.url, "payments.txt": "paid"})
     bench.refuses(base, {"dedupe.id": "offset", "dedupe.redis.url": "", "dedupe.redis.ssl.misspelt": "1"})
-    mark = f"milena:dedupe:{bench.worker.rest.call('GET', '/')['kafka_cluster_id']}/paid:mark:paid:id:"
-    with bench.pipe("paid", base | {"dedupe.lease.ms": "5000"}, partitions=2) as pipe:
+    mark = lambda id: redis.call("KEYS", "milena:dedupe:*/paid:mark:paid:*:id:7")[0].removesuffix("7") + id
+    with bench.pipe("paid", base | NO_CREATION | {"dedupe.lease.ms": "8000"}, partitions=2) as pipe:
         with case("the connector of the page delivers the first record of each id, and all without an id"):
             pipe.deliver(("", "a"), ("", "a"), ("", "changed"), header="id=7")
             pipe.send(("", "elsewhere"), header="id=7", partition=1)
             pipe.send(("", "b"), header="id=07")
             pipe.deliver(("", "c"), ("", "c"))
             equal(pipe.lines(), [*"abcc"], "the file")
-            true(86000 < redis.call("TTL", mark + "7") <= 86400, "the lifetime of the id")
+            true(86000 < redis.call("TTL", mark("7")) <= 86400, "the lifetime of the id")
 
         with case("a copy waits for a pending id, and is delivered when the lease ends"):
-            redis.call("SET", mark + "8", "pending other")
+            redis.call("SET", mark("8"), "taken gone 1 0")
             pipe.send(("", "d"), header="id=8")
             pipe.waits("waits for another with its id")
-            redis.call("PEXPIRE", mark + "8", 1)
             pipe.deliver()
             equal(pipe.lines()[4:], ["d"], "the new lines")
 
@@ -59,12 +58,19 @@ def around_a_file(bench: Bench, redis: Redis) -> None:
             pipe.deliver()
             equal(pipe.lines()[5:], ["e"], "the new lines")
 
-        with case("the task reports that Redis has lost its keys, and then delivers one copy"):
+        with case("after Redis has lost its keys, one copy is delivered"):
             redis.call("FLUSHALL")
             pipe.send(("", "e"), ("", "e"), header="id=9")
-            pipe.waits("the ids are lost")
             pipe.deliver()
             equal(pipe.lines()[6:], ["e"], "the new lines")
+
+        with case("a topic that is created again is read from its start, and has no ids yet"):
+            with bench.worker.paused():
+                pipe.recreate()
+                pipe.send(("", "f"), header="id=9")
+                pipe.send(*[("", "g")] * 20, header="id=10")
+            pipe.deliver()
+            equal(pipe.lines()[7:], ["f", "g"], "the new lines")
 
 
 def around_a_lake(bench: Bench, redis: Redis, base: dict[str, str]) -> None:
@@ -87,7 +93,17 @@ def around_a_lake(bench: Bench, redis: Redis, base: dict[str, str]) -> None:
         pipe.deliver(("a", {"kind": 3}))
         equal(kinds("failed"), [1, 2], "the rows")
 
-    expire = lambda name: equal(redis.call("DEL", *redis.call("KEYS", f"*:mark:{name}:id:a")), 1, "the expired ids")
+    with (
+        case("an owner that a new target rejects frees its id"),
+        bench.pipe("again", base | BY_KIND | TOLERANT | {"directory": "before"}) as pipe,
+    ):
+        pipe.deliver(("a", {"kind": 1}))
+        pipe.restart({"directory": "after", "partition.field.name": "other"})
+        pipe.replay()
+        pipe.deliver(("a", {"kind": 2, "other": 0}))
+        equal(kinds("after"), [2], "the rows")
+
+    expire = lambda name: equal(redis.call("DEL", *redis.call("KEYS", f"*:mark:{name}:*:id:a")), 1, "the expired ids")
     # A task may replace the files that it repeats after a crash. These cases repeat files by a change of offsets.
     repeating = base | {"flush.size": "2", "rotate.schedule.interval.ms": "-1", "milena.replace.files": "true"}
     with (
@@ -104,23 +120,33 @@ def around_a_lake(bench: Bench, redis: Redis, base: dict[str, str]) -> None:
         case("a replay gives the same files after the id of a skipped copy has expired"),
         bench.pipe("skipped", repeating | {"directory": "skipped", "flush.size": "1"}) as pipe,
     ):
-        pipe.deliver(("a", {"kind": 1}), ("a", {"kind": 1}), ("b", {"kind": 2}))
+        pipe.deliver(("a", {"kind": 1}))
+        pipe.deliver(("a", {"kind": 1}), ("b", {"kind": 2}))
         expire("skipped")
         pipe.replay(offset=1)
         equal(kinds("skipped"), [1, 2], "the rows")
 
     config = base | {"directory": "open", "flush.size": "2", "rotate.schedule.interval.ms": "86400000"}
     config |= {"consumer.override.session.timeout.ms": "4000", "consumer.override.heartbeat.interval.ms": "300"}
-    with case("a record in an open file outlives a kill after its copy is committed"), bench.pipe("open", config, 2) as pipe:
-        pipe.send(("a", {"kind": 1}))
-        pipe.rest.wait_until("open", lambda: redis.call("KEYS", "*:open:id:a"), "the claim")
-        pipe.send(("a", {"kind": 9}), partition=1)
-        pipe.rest.wait_until("open", lambda: committed(bench.worker, "open"), "the commit behind the copy")
-        bench.worker.kill()
-        equal(kinds("open"), [], "the rows before the kill")
-        bench.worker.start()
-        pipe.deliver(("b", {"kind": 2}))
-        equal(kinds("open"), [1, 2], "the rows")
+    with bench.pipe("open", config | {"dedupe.lease.ms": "3600000"}, 2) as pipe:
+        await_claim = lambda id: pipe.rest.wait_until("open", lambda: redis.call("KEYS", f"*:mark:open:*:id:{id}"), "the claim")
+        with case("a copy in another partition ends the open file of its owner, and is then skipped"):
+            pipe.send(("a", {"kind": 1}))
+            await_claim("a")
+            pipe.deliver(("a", {"kind": 9}), partition=1)
+            equal(kinds("open"), [1], "the rows")
+
+        with case("a copy is delivered if the offsets have passed its unwritten owner"):
+            pipe.send(("b", {"kind": 2}), ("b", {"kind": 3}))
+            await_claim("b")
+            bench.worker.kill()
+            with redis.away():
+                bench.worker.start()
+                pipe.waits(redis.bootstrap)
+                pipe.rest.change("open", "stop")
+            pipe.send(("c", {"kind": 4}))
+            pipe.resume_at(2)
+            equal(kinds("open"), [1, 3, 4], "the rows")
 
 
 def consumer(node: brokers.Node, redis: Redis) -> None:

@@ -4,9 +4,11 @@ import contextlib
 import random
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
+from harness import processes
 from harness.checks import case, equal
 from harness.clients import kcat, wire
 from harness.connect import workers
+from harness.connect.rest import SECONDS
 from harness.nodes.brokers import Node
 from suites.connect.parts import plain
 from suites.connect.sinks.pipe import IMPATIENT, committed
@@ -34,6 +36,10 @@ class Load:
 
     def disturb(self, kills: int, pauses: int, meanwhile: Callable[[], object] = lambda: None) -> None:
         """`meanwhile` is called each time when a worker has just gone."""
+        self.kill(kills, meanwhile)
+        self.pause(pauses, meanwhile)
+
+    def kill(self, kills: int, meanwhile: Callable[[], object]) -> None:
         with case(f"the other worker takes over after each of {kills} kills"):
             for _ in range(kills):
                 victim, survivor = self.choose_victim()
@@ -42,6 +48,7 @@ class Load:
                 self.await_delivery([survivor])
                 victim.start()
 
+    def pause(self, pauses: int, meanwhile: Callable[[], object]) -> None:
         with case(f"a worker returns {pauses} times after its tasks have moved"):
             for _ in range(pauses):
                 victim, survivor = self.choose_victim()
@@ -49,6 +56,16 @@ class Load:
                     meanwhile()
                     self.await_delivery([survivor])
             self.await_delivery(self.group)
+
+    def restart_broker(self) -> None:
+        for end in (Node.stop, Node.kill):
+            with case(f"the tasks go on after a {end.__name__} of the broker"):
+                self.grow()
+                end(self.node)
+                self.node.start()
+                is_served = lambda: sum(self.node.end_offsets(TOPIC, 3)) == self.records
+                processes.wait_until(is_served, SECONDS, "the records of the topic", pause=0.2)
+                self.await_delivery(self.group)
 
     def choose_victim(self) -> Sequence[workers.Worker]:
         """The victim and the survivor, at a moment at which records are not committed."""

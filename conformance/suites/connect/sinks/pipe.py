@@ -15,6 +15,8 @@ from suites.connect.parts import plain
 NODE = {"group.min.session.timeout.ms": 2000, "group.initial.rebalance.delay.ms": 0}
 JSON = {"value.converter": "JsonConverter", "value.converter.schemas.enable": "false"}
 IMPATIENT = {"errors.retry.delay.max.ms": "300"}
+# Otherwise the consumer can create a deleted topic before the case does.
+NO_CREATION = {"consumer.override.allow.auto.create.topics": "false"}
 TOLERANT = {"errors.tolerance": "all"}
 
 
@@ -83,10 +85,20 @@ class Pipe:
     def replay(self, offset: int = 0) -> None:
         """Lets the sink read the first partition again."""
         self.rest.change(self.name, "stop")
+        self.resume_at(offset)
+
+    def resume_at(self, offset: int) -> None:
+        """Moves the offset of the stopped sink in the first partition, and waits until it has committed all."""
         change = {"partition": {"kafka_topic": self.name, "kafka_partition": 0}, "offset": {"kafka_offset": offset}}
         self.rest.call("PATCH", path_of(self.name, "offsets"), {"offsets": [change]})
         self.rest.change(self.name, "resume")
         self.deliver()
+
+    def recreate(self) -> None:
+        """Deletes the topic, and creates it again with one partition."""
+        plain.milena(self.node, "topic", "delete", self.name, "--yes")
+        wire.create_topic(self.node.port, self.name, 1, {})
+        self.count = 0
 
     def restart(self, changes: Mapping[str, str] | None = None) -> None:
         """Starts the sink again, also after a failure."""

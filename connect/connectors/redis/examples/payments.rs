@@ -7,7 +7,7 @@ use std::time::Duration;
 use connector::Fault;
 use milena_client::consumer::{Consumer, ConsumerRecord};
 use milena_client::serialization::Plain;
-use redis_connectors::{Claim, Ledger, Server, Verdict};
+use redis_connectors::{Claim, Ledger, Server};
 
 const LEASE: Duration = Duration::from_secs(30);
 const LIFETIME: Duration = Duration::from_secs(86_400);
@@ -27,11 +27,11 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         let payments: Vec<ConsumerRecord<String, String>> = consumer.deserialize(&records, &Plain, &Plain)?;
         for payment in payments {
             let id = payment.headers.into_iter().find_map(|(name, id)| id.filter(|_| name == b"id"));
-            let position = format!("{}@{}", records.partition, payment.offset);
-            let claim = [Claim::new(id.ok_or("a payment has no id")?, position)];
-            if patiently(async || ledger.claim(&claim).await).await? == [Verdict::New] {
+            let id = id.ok_or("a payment has no id")?;
+            let claim = Claim::new(id, records.partition.partition.0, payment.offset.0);
+            if patiently(async || ledger.begin(&claim).await).await? {
                 println!("{}", payment.value.unwrap_or_default());
-                patiently(async || ledger.settle(&claim, &[]).await).await?;
+                patiently(async || ledger.finish(&claim).await).await?;
             }
         }
         consumer.commit_sync(consumer.positions()).await?;

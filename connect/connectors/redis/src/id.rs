@@ -1,16 +1,20 @@
 //! The unique id of a record, and the names of the keys that remember ids.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use connect_model::settings::{FromSetting, Problems, Settings};
 use connect_model::{Data, Value};
-use connector::{Origin, SinkRecord, TaskContext};
+use connector::{Feedback, Origin, SinkRecord, TaskContext};
+use types::TopicName;
 
 /// The settings `dedupe.id` and `dedupe.ttl`.
 #[derive(Clone)]
 pub(crate) struct Ids {
     pub(crate) source: Source,
     pub(crate) lifetime: Duration,
+    /// The ids that Kafka has given to the topics.
+    topics: BTreeMap<TopicName, String>,
     has_warned: bool,
 }
 
@@ -36,10 +40,19 @@ impl FromSetting for Source {
 }
 
 impl Ids {
+    pub(crate) fn new(source: Source, lifetime: Duration) -> Self {
+        Self { source, lifetime, topics: BTreeMap::new(), has_warned: false }
+    }
+
     /// `None` if dedupe is off.
     pub(crate) fn read(settings: &Settings) -> Result<Option<Self>, Problems> {
         let lifetime = Duration::from_secs(settings.get("dedupe.ttl")?);
-        Ok(settings.optional("dedupe.id")?.map(|source| Self { source, lifetime, has_warned: false }))
+        Ok(settings.optional("dedupe.id")?.map(|source| Self::new(source, lifetime)))
+    }
+
+    /// A topic that is created again begins without ids, since its producer may count from the start.
+    pub(crate) fn learn_topics(&mut self, assigned: &Feedback) {
+        self.topics.extend(assigned.topic_ids.iter().map(|(topic, id)| (topic.clone(), id.to_string())));
     }
 
     /// The id with its topic. A tombstone is no copy of the value that it deletes.
@@ -60,13 +73,21 @@ impl Ids {
             tracing::warn!(partition = %origin.partition, offset = %origin.offset, "records without their dedupe.id are all delivered");
         }
         let kind = if is_tombstone { "tombstone" } else { "id" };
-        Some([format!("{}:{kind}:", origin.partition.topic).into_bytes(), id?].concat())
+        Some(self.in_topic(origin, kind, &id?))
     }
-}
 
-/// Names one record. The time tells apart the records of a topic that was deleted and created again.
-pub(crate) fn position(origin: &Origin) -> String {
-    format!("{}@{}@{}", origin.partition, origin.offset, origin.timestamp_ms.unwrap_or(-1))
+    /// Names one record. The time tells apart the records at one offset of a partition that was truncated.
+    pub(crate) fn position(&self, origin: &Origin) -> Vec<u8> {
+        let place =
+            format!("{}@{}@{}", origin.partition.partition, origin.offset, origin.timestamp_ms.unwrap_or(-1));
+        self.in_topic(origin, "at", place.as_bytes())
+    }
+
+    fn in_topic(&self, origin: &Origin, kind: &str, name: &[u8]) -> Vec<u8> {
+        let topic = &origin.partition.topic;
+        let topic_id = self.topics.get(topic).map_or("", String::as_str);
+        [format!("{topic}:{topic_id}:{kind}:").as_bytes(), name].concat()
+    }
 }
 
 /// The name for the ids of a connector. Several clusters can share one Redis.
@@ -117,11 +138,8 @@ mod tests {
             record: Record { value: value.clone(), ..Record::default() },
             origin: origin.into(),
         };
-        let mut ids = Ids {
-            source: Source::from_setting(source).unwrap(),
-            lifetime: Duration::ZERO,
-            has_warned: false,
-        };
+        let mut ids = Ids::new(Source::from_setting(source).unwrap(), Duration::ZERO);
+        ids.topics.insert("t".into(), "T".into());
         ids.of(&record).map(|id| String::from_utf8(id).unwrap())
     }
 
@@ -133,9 +151,9 @@ mod tests {
         let row = Data::new(Schema::structure(fields).unwrap(), row);
         assert_eq!(
             ["key", "header:id", "field:a.b"].map(|source| id(source, &row).unwrap()),
-            ["t:id:k", "t:id:07", "t:id:5"]
+            ["t:T:id:k", "t:T:id:07", "t:T:id:5"]
         );
-        assert_eq!(id("key", &Data::default()).unwrap(), "t:tombstone:k");
+        assert_eq!(id("key", &Data::default()).unwrap(), "t:T:tombstone:k");
         for source in ["header:empty", "header:other", "field:a", "field:a.b.c", "field:float"] {
             assert_eq!(id(source, &row), None, "{source}");
         }

@@ -8,6 +8,7 @@ mod server;
 mod sink;
 
 pub use dedupe::DEDUPE;
-pub use dedupe::ledger::{Claim, Ledger, Verdict};
+pub use dedupe::entries::Claim;
+pub use dedupe::ledger::Ledger;
 pub use server::Server;
 pub use sink::classes::CLASSES;

@@ -1,124 +1,121 @@
-//! Which record owns an id. The owner is a position in Kafka and not a process, so the successor of a process that has died finds
-//! the claims as its own.
+//! Applies the rule to a store: reads the marks, decides, and writes the claims unless another task was faster.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use connector::Fault;
-use tokio::time::Instant;
 
-use crate::id::prefix;
-use crate::server::{Connection, Server, Words};
+use super::entries::{self, Claim};
+use super::rule::{Mark, Place, Progress, Stage, Verdict, decide};
+use super::store::{Change, OnMismatch, Redis, Store};
+use crate::server::Server;
 
-/// The ids of one connector or consumer group, in Redis.
+/// A shorter wait is usual, and is not shown as a fault.
+const QUIET_WAIT_MS: i64 = 2000;
+
+/// The ids of one connector, or of one topic of a consumer group, in Redis.
 pub struct Ledger {
-    connection: Connection,
-    prefix: String,
-    lease: Duration,
-    lifetime: Duration,
-    /// Changes when Redis loses its keys; empty before the first call.
-    epoch: String,
-    /// A paused process can return with records that its successor has skipped and committed. If Redis has lost their marks, it
-    /// must not claim them, since it will discard them. So after a loss, it gets one lease to learn that its partitions have moved.
-    resumes_at: Instant,
-}
-
-/// A record that asks for an id.
-#[derive(Clone, Debug)]
-pub struct Claim {
-    pub(super) id: Vec<u8>,
-    pub(super) position: String,
-    /// The position of an earlier claim of the same call whose record is equal in everything. This claim need not wait for that one.
-    pub(super) twin: Option<String>,
-}
-
-/// The answer to a claim.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// The record has the id for the time of a lease.
-    New,
-    /// The same record was done before, and has been read again.
-    Repeated,
-    /// Another record has the id.
-    Copy,
-}
-
-impl Claim {
-    /// `position` names the record, and begins with `TOPIC-PARTITION@OFFSET`.
-    pub fn new(id: impl Into<Vec<u8>>, position: String) -> Self {
-        Self { id: id.into(), position, twin: None }
-    }
+    store: Box<dyn Store>,
+    lease_ms: i64,
+    /// What the store has yet to learn. No further claim comes before that.
+    pub(super) unsent: Vec<Change>,
 }
 
 impl Ledger {
-    /// Connects to nothing yet. A claim ends after `lease`, and an id is forgotten after `lifetime`; both are at least 1 ms.
+    /// Connects to nothing yet. A copy waits up to `lease` for its owner, and an id is forgotten after `lifetime`, at least 1 ms.
     pub fn new(server: Server, name: &str, lease: Duration, lifetime: Duration) -> Self {
-        Self {
-            connection: Connection::new(server),
-            prefix: prefix(name),
-            lease,
-            lifetime,
-            epoch: String::new(),
-            resumes_at: Instant::now(),
-        }
+        Self::with_store(Box::new(Redis::new(server, name, lifetime)), lease)
     }
 
-    /// The verdicts for the first of up to 10,000 claims. The others have to be made again, after these are settled.
+    /// Whether the consumer has to work on this record, because its id is not known to be done.
     ///
     /// # Errors
-    /// Temporary if another record has the first id pending, if Redis is away, and for one lease after it has lost its keys.
-    /// Lasting if Redis refuses the login or the script.
-    pub async fn claim(&mut self, claims: &[Claim]) -> Result<Vec<Verdict>, Fault> {
-        const LOST: &str = "the ids are lost, so copies of earlier records can be delivered; the work goes on after one lease";
-        if Instant::now() < self.resumes_at {
-            return Err(self.connection.delay(LOST));
-        }
-        let positions =
-            claims.iter().flat_map(|claim| [&*claim.position, claim.twin.as_deref().unwrap_or_default()]);
-        let mut arguments = Words::of(positions);
-        arguments.push(self.lease.as_millis().to_string());
-        let keys = claims
-            .iter()
-            .flat_map(|claim| [self.key("mark:", &claim.id), self.key("copy:", claim.position.as_bytes())]);
-        let command = self.script(include_str!("claim.lua"), &Words::of(keys), &arguments);
-        let [epoch, letters] = self.connection.call(&command).await?;
-        let known = std::mem::replace(&mut self.epoch, epoch);
-        if !known.is_empty() && known != self.epoch {
-            self.resumes_at = Instant::now() + self.lease;
-            return Err(self.connection.delay(LOST));
-        }
-        if let Some(claim) = claims.first().filter(|_| letters.is_empty()) {
-            return Err(self
-                .connection
-                .delay(format!("the record {} waits for another with its id", claim.position)));
-        }
-        let verdict = |letter| match letter {
-            'c' => Verdict::Copy,
-            'r' => Verdict::Repeated,
-            _ => Verdict::New,
-        };
-        Ok(letters.chars().map(verdict).collect())
+    /// Temporary while another consumer works on the id, or Redis is away. Lasting if Redis refuses the login or the script.
+    pub async fn begin(&mut self, claim: &Claim) -> Result<bool, Fault> {
+        let verdict = self.claim(&[claim]).await?.pop().ok_or_else(|| waiting(claim))?;
+        Ok(!matches!(verdict, Verdict::Copy | Verdict::Repeated))
     }
 
-    /// Keeps the ids of `done` for their lifetime, and frees those of the records at the positions `rejected`.
+    /// Marks the id as done. Call it when the result of the work is durable.
     ///
     /// # Errors
     /// Temporary if Redis is away; the call can be repeated. Lasting if Redis refuses the login or the script.
-    pub async fn settle(&mut self, done: &[Claim], rejected: &[String]) -> Result<(), Fault> {
-        let positions = Words::of(done.iter().map(|claim| &claim.position).chain(rejected));
-        let marks = Words::of(done.iter().map(|claim| self.key("mark:", &claim.id)));
-        let command = self.script(include_str!("settle.lua"), &marks, &positions);
-        self.connection.call(&command).await.map(|[_]| ())
+    pub async fn finish(&mut self, claim: &Claim) -> Result<(), Fault> {
+        let done = Change { expected: None, ..claim.ending(Some(Stage::Done)) };
+        self.store.write(&[done], OnMismatch::Skip).await.map(drop)
     }
 
-    fn key(&self, kind: &str, name: &[u8]) -> Vec<u8> {
-        [self.prefix.as_bytes(), kind.as_bytes(), name].concat()
+    pub(super) fn with_store(store: Box<dyn Store>, lease: Duration) -> Self {
+        Self { store, lease_ms: lease.as_millis().try_into().unwrap_or(i64::MAX), unsent: Vec::new() }
     }
 
-    fn script(&self, script: &str, own_keys: &Words, own_arguments: &Words) -> Words {
-        let mut keys = Words::of(["epoch", "rejected"].map(|kind| self.key(kind, b"")));
-        keys.append(own_keys);
-        let mut arguments = Words::of([&self.epoch, &self.lifetime.as_millis().to_string()]);
-        arguments.append(own_arguments);
-        Words::eval(script, &keys, &arguments)
+    /// The verdicts for the first claims, up to one that has to wait. No later claim is written, so no two tasks wait for each other.
+    pub(super) async fn claim(&mut self, claims: &[&Claim]) -> Result<Vec<Verdict>, Fault> {
+        self.settle().await?;
+        let keys = Vec::from_iter(claims.iter().flat_map(|claim| claim.keys()));
+        let (now_ms, values) = self.store.read(&keys).await?;
+        let (found, _) = values.as_chunks::<2>();
+        let owners = Vec::from_iter(found.iter().map(|[mark, _]| Mark::parse(mark)));
+        let runs = owners.iter().flatten().map(|owner| owner.run.clone()).collect();
+        let runs = self.progress(runs).await?;
+
+        let (mut verdicts, mut changes, mut granted) = (Vec::new(), Vec::new(), BTreeMap::new());
+        for ((claim, [mark, kept]), owner) in claims.iter().zip(found).zip(&owners) {
+            let verdict = match (entries::kept_verdict(kept), granted.get(&claim.id), owner) {
+                (Some(kept), ..) => kept,
+                (_, Some(first), _) if claim.twin == Some(*first) => Verdict::Behind,
+                // The sink may reject the first record, and take this one.
+                (_, Some(_), _) => break,
+                (_, None, None) => Verdict::New,
+                (_, None, Some(owner)) => decide(&claim.mark, owner, runs[&owner.run], self.lease_ms),
+            };
+            if let (Verdict::Wait, Some(Mark { run, .. })) = (verdict, owner) {
+                match runs[run].awaited_ms {
+                    None => changes.push(entries::wish(run, runs[run].committed, now_ms)),
+                    Some(QUIET_WAIT_MS..) if verdicts.is_empty() => return Err(waiting(claim)),
+                    Some(_) => {}
+                }
+                break;
+            }
+            if matches!(verdict, Verdict::New | Verdict::Doubt) {
+                granted.insert(&claim.id, claim.mark.place.offset);
+            }
+            changes.extend(claim.changes(verdict, mark));
+            verdicts.push((verdict, changes.len()));
+        }
+        let written =
+            if changes.is_empty() { 0 } else { self.store.write(&changes, OnMismatch::Stop).await? };
+        Ok(verdicts
+            .into_iter()
+            .map_while(|(verdict, needed)| (needed <= written).then_some(verdict))
+            .collect())
     }
+
+    pub(super) async fn progress(
+        &mut self,
+        runs: BTreeSet<String>,
+    ) -> Result<BTreeMap<String, Progress>, Fault> {
+        if runs.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        let keys = Vec::from_iter(runs.iter().flat_map(|run| entries::run_keys(run)));
+        let (now_ms, values) = self.store.read(&keys).await?;
+        let progress = values.as_chunks().0.iter().map(|values| entries::progress(values, now_ms));
+        Ok(runs.into_iter().zip(progress).collect())
+    }
+
+    pub(super) async fn settle(&mut self) -> Result<(), Fault> {
+        if !self.unsent.is_empty() {
+            self.store.write(&self.unsent, OnMismatch::Skip).await?;
+            self.unsent.clear();
+        }
+        Ok(())
+    }
+}
+
+fn waiting(claim: &Claim) -> Fault {
+    let Place { partition, offset } = claim.mark.place;
+    Fault::temporary(format!(
+        "the record at offset {offset} of partition {partition} waits for another with its id"
+    ))
 }

@@ -1,13 +1,20 @@
 //! Dedupe by a unique id, as an option of every sink.
 
+pub(crate) mod entries;
 mod filter;
 pub(crate) mod ledger;
+mod rule;
+mod runs;
+#[cfg(test)]
+mod simulation;
+mod store;
 
 use std::time::Duration;
 
 use connect_model::settings::{Key, Plugin, Problems, Settings, names_class};
 use connector::Wrap;
 use connector::clients::check_tls_keys;
+use io::Entropy;
 
 use crate::id::{Ids, Source, scope};
 use crate::server::Url;
@@ -21,7 +28,7 @@ const URL: &str = "dedupe.redis.url";
 /// The keys `dedupe.*` of all sinks.
 pub static DEDUPE: Plugin<Option<Wrap>> = Plugin {
     class: "Dedupe",
-    summary: "An option of all sinks: of the records of a topic that have the same id, only the first is delivered.",
+    summary: "An option of all sinks: a record is skipped if another record of its topic with the same id is delivered.",
     keys: &[
         Key::string(
             "dedupe.id",
@@ -30,9 +37,12 @@ pub static DEDUPE: Plugin<Option<Wrap>> = Plugin {
         Key::long("dedupe.ttl", "How many seconds an id is remembered.")
             .default("86400")
             .range(1, 315_360_000),
-        Key::int("dedupe.lease.ms", "How long a copy waits for a record whose task gives no sign of life.")
-            .default("30000")
-            .range(1000, 3_600_000),
+        Key::int(
+            "dedupe.lease.ms",
+            "How long a copy waits for a record whose task commits nothing. The copy is then delivered.",
+        )
+        .default("30000")
+        .range(1000, 3_600_000),
         Key::string(
             URL,
             "The server for the ids, such as `redis://USER:PASSWORD@HOST:6379/0`; `rediss://` for TLS.",
@@ -61,8 +71,9 @@ fn create(settings: &Settings) -> Result<Option<Wrap>, Problems> {
     check_tls_keys(&settings.family(""), REDIS)?;
     let server = settings.filled::<Url>(URL)?.secured(&of_redis, URL)?;
     let lease = Duration::from_millis(settings.get("dedupe.lease.ms")?);
+    let entropy = Entropy::from_system().map_err(|error| Problems::of("dedupe.id", error))?;
     Ok(Some(Box::new(move |task, inner| {
         let ledger = Ledger::new(server.clone(), &scope(task), lease, ids.lifetime);
-        Box::new(Filter::new(inner, ledger, ids.clone()))
+        Box::new(Filter::new(inner, ledger, ids.clone(), Entropy::from_seed(entropy.next_u64())))
     })))
 }

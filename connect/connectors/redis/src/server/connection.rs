@@ -30,6 +30,11 @@ impl Connection {
 
     /// The values of the reply. After a fault, the command may have been carried out.
     pub(crate) async fn call<const N: usize>(&mut self, command: &Words) -> Result<[String; N], Fault> {
+        Ok(self.call_for(N, command).await?.try_into().expect("the number of values is checked"))
+    }
+
+    /// As [`Self::call`], for a reply with `count` values.
+    pub(crate) async fn call_for(&mut self, count: usize, command: &Words) -> Result<Vec<String>, Fault> {
         let calling = async {
             // The socket returns only after a success, so that no call gets the reply to an earlier one.
             let mut socket = match self.socket.take() {
@@ -38,7 +43,7 @@ impl Connection {
             };
             let values = exchange(&self.server, &mut socket, command).await?;
             self.socket = Some(socket);
-            values.try_into().map_err(|_| refusal("the reply has an unexpected form"))
+            if values.len() == count { Ok(values) } else { Err(refusal("the reply has an unexpected form")) }
         };
         calling.await.map_err(|fault| self.named(fault))
     }

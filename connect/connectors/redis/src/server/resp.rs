@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt};
 
 /// No command of this crate has a longer reply.
-const REPLY_BYTES_MAX: u64 = 64 << 10;
+const REPLY_BYTES_MAX: u64 = 256 << 10;
 
 /// The values of a reply as texts, or the message of an error.
 pub(crate) type Reply = Result<Vec<String>, String>;
@@ -101,7 +101,7 @@ mod tests {
         for length in 0..reply.len() {
             assert!(read(&reply[..length]).await.is_err(), "{length}");
         }
-        for foreign in ["HTTP/1.1 400\r\n", "ä\r\n", "*1\r\n*1\r\n", &format!("+{}\r\n", "a".repeat(70_000))]
+        for foreign in ["HTTP/1.1 400\r\n", "ä\r\n", "*1\r\n*1\r\n", &format!("+{}\r\n", "a".repeat(300_000))]
         {
             assert!(read(foreign.as_bytes()).await.is_err());
         }

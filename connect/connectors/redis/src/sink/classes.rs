@@ -1,5 +1,7 @@
 //! The classes of Redis Inc. and of Jeremy Custenborder, with their keys.
 
+use std::time::Duration;
+
 use connect_model::settings::{Key, Plugin};
 use connector::{Class, Kind};
 
@@ -13,7 +15,7 @@ pub static CLASSES: [&Class; 2] = [&OF_REDIS, &OF_CUSTENBORDER];
 const CHARSET: Key = Key::string("redis.charset", "The encoding of texts.").one_of(&["UTF-8"]);
 const PASSWORD: Key = Key::password("redis.password", "The password for the login.");
 const SINGLE: &str = "Redis Cluster is not supported.";
-const SERIAL: &str = "Without effect: a task has one connection, and sends one batch at a time.";
+const SERIAL: &str = "A task has one connection, and sends one batch at a time.";
 
 static OF_REDIS: Class = Class {
     plugin: Plugin {
@@ -74,9 +76,11 @@ static OF_REDIS: Class = Class {
                 "redis.multiexec",
                 "With either value, no other client sees Redis in the middle of a batch.",
             ),
-            Key::int("redis.pool", SERIAL),
+            Key::int("redis.pool", SERIAL).refused_unless(&["1", "8"]),
         ],
-        create: |settings| Ok(Box::new(RedisSink { settings: settings.clone(), read: Target::of_redis })),
+        create: |settings| {
+            Ok(Box::new(RedisSink { settings: settings.clone(), read: Target::of_redis, retry_delay: None }))
+        },
     },
     kind: Kind::Sink,
     task_class: "com.redis.kafka.connect.sink.RedisSinkTask",
@@ -109,16 +113,17 @@ static OF_CUSTENBORDER: Class = Class {
                 .one_of(&["true"]),
             Key::boolean("redis.socket.keep.alive.enabled", "Idle connections are not probed.")
                 .one_of(&["false"]),
-            Key::string("redis.ssl.provider", "Without effect: it selects a library of Java."),
-            Key::int("redis.request.queue.size", SERIAL),
-            Key::int("redis.connection.attempts", "Without effect: a task waits for its server without end."),
-            Key::int(
-                "redis.connection.retry.delay.ms",
-                "Without effect: pauses grow up to `errors.retry.delay.max.ms`.",
-            ),
+            Key::string("redis.ssl.provider", "It selects a library of Java.").refused_unless(&["JDK"]),
+            Key::int("redis.request.queue.size", SERIAL).refused_unless(&["2147483647"]),
+            Key::int("redis.connection.attempts", "A task waits for its server without end.")
+                .refused_unless(&["3"]),
+            Key::int("redis.connection.retry.delay.ms", "The first pause after a temporary fault.")
+                .range(1, 3_600_000),
         ],
         create: |settings| {
-            Ok(Box::new(RedisSink { settings: settings.clone(), read: Target::of_custenborder }))
+            let retry_delay =
+                settings.optional("redis.connection.retry.delay.ms")?.map(Duration::from_millis);
+            Ok(Box::new(RedisSink { settings: settings.clone(), read: Target::of_custenborder, retry_delay }))
         },
     },
     kind: Kind::Sink,

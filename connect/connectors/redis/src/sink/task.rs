@@ -10,10 +10,11 @@ use connector::{
     TaskContext,
 };
 use io::Blocking;
+use types::TopicPartition;
 
 use super::layout::Layout;
 use super::target::{Replicas, Target};
-use crate::id::{Ids, position, prefix, scope};
+use crate::id::{Ids, prefix, scope};
 use crate::server::{Connection, Words};
 
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
@@ -25,6 +26,7 @@ const RECORDS_MAX: usize = 500;
 pub(super) struct RedisSink {
     pub(super) settings: Settings,
     pub(super) read: fn(&Settings, &Directories) -> Result<Target, Problems>,
+    pub(super) retry_delay: Option<Duration>,
 }
 
 impl Connector for RedisSink {
@@ -32,8 +34,12 @@ impl Connector for RedisSink {
         (self.read)(&self.settings, &context.directories).map(drop)
     }
 
+    fn first_retry_delay(&self) -> Option<Duration> {
+        self.retry_delay
+    }
+
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
-        let (Self { settings, read }, directories) = (self.clone(), task.connector.directories.clone());
+        let (Self { settings, read, .. }, directories) = (self.clone(), task.connector.directories.clone());
         let prefix = prefix(&scope(task)) + "written:";
         Box::pin(Blocking::Threads.run(move || {
             let (Target { server, layout, replicas }, ids) =
@@ -79,7 +85,7 @@ impl Writer {
             keys.push(write.key);
             if let Some(ids) = &mut self.ids {
                 // Without a mark, a repeated tombstone would delete a later value, which is not written again.
-                let id = ids.of(each).unwrap_or_else(|| position(&each.origin).into());
+                let id = ids.of(each).unwrap_or_else(|| ids.position(&each.origin));
                 keys.push([self.prefix.as_bytes(), &id].concat());
             }
             arguments.push(write.verb);
@@ -110,6 +116,13 @@ impl Writer {
 }
 
 impl Sink for Writer {
+    fn assigned<'a>(&'a mut self, _: &'a [TopicPartition], feedback: &'a mut Feedback) -> Step<'a> {
+        if let Some(ids) = &mut self.ids {
+            ids.learn_topics(feedback);
+        }
+        Box::pin(async { Ok(()) })
+    }
+
     fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a> {
         Box::pin(async move {
             feedback.flush_within = Some(COMMIT_INTERVAL);
