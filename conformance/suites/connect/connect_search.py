@@ -10,7 +10,6 @@ from suites.connect.sinks import search_documents, search_refusals
 from suites.connect.sinks.load import Load
 from suites.connect.sinks.pipe import NODE, Bench, line
 
-MILENA_ONLY = "tests Milena's connectors"
 KEYS = 50
 
 
@@ -28,6 +27,7 @@ def faults(world: Any, node: Node, server: OpenSearch) -> None:
     configs = {"latest": base, "every": base | {"key.ignore": "true"} | search_documents.routed("every")}
     with Load(node, configs, lambda number: [line(number % KEYS, {"n": number})]).running() as load:
         load.disturb(kills=world.amount(100, 3), pauses=world.amount(10, 1))
+        load.restart_broker()
         if not world.quick:
             with case("the tasks outlive a kill of the server"):
                 load.grow()

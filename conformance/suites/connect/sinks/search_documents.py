@@ -2,7 +2,7 @@
 
 from harness.checks import case, equal, search, true
 from harness.services.opensearch import OpenSearch
-from suites.connect.sinks.pipe import TOLERANT, Bench, of_page
+from suites.connect.sinks.pipe import NO_CREATION, TOLERANT, Bench, of_page
 
 AIVEN = {"connector.class": "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector"}
 APPENDING = {"key.ignore": "true", "behavior.on.null.values": "ignore"}
@@ -66,6 +66,21 @@ def play(bench: Bench, server: OpenSearch) -> None:
     ids(bench, server, confluent(server))
     mappings(bench, server, confluent(server))
     streams(bench, server, confluent(server) | APPENDING)
+    recreated(bench, server, confluent(server) | NO_CREATION | TOLERANT)
+
+
+def recreated(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:
+    numbers = lambda index: sorted(each["n"] for each in server.documents(index).values())
+    kinds = {"versioned": {}, "numbered": APPENDING, "streamed": AIVEN | APPENDING | {"data.stream.enabled": "true"}}
+    for name, config in kinds.items():
+        with case(f"a topic that is created again needs a new index: {name}"), bench.pipe(name, base | config) as pipe:
+            pipe.deliver(("a", {"n": 1}), ("b", {"n": 2}))
+            pipe.recreate()
+            pipe.send(("b", {"n": 3}))
+            pipe.fails("has records of an earlier topic.*help: write to a new index")
+            pipe.restart(routed(f"new-{name}"))
+            pipe.deliver()
+            equal((numbers(name), numbers(f"new-{name}")), ([1, 2], [3]), "the documents")
 
 
 def ids(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:
@@ -132,11 +147,16 @@ def streams(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:
         search("the id of a record is already in use.*clicks-0", bench.worker.log.read_text())
 
     with (
-        case("the warning for a second event of a key in a data stream has the remedy"),
+        case("a second event of a key in a data stream is a bad record, but the same event is not"),
         bench.pipe("keyed", config | {"key.ignore": "false"}) as pipe,
     ):
-        pipe.deliver(("a", {}), ("a", {}))
-        search("keyed-0.*set key.ignore=true", bench.worker.log.read_text())
+        pipe.deliver(("a", {"n": 1}), ("b", {"n": 0.1}))
+        pipe.replay()
+        pipe.send(("a", {"n": 2}))
+        pipe.fails("offset 2 .*set key.ignore=true")
+        pipe.restart(TOLERANT | {"errors.deadletterqueue.topic.name": "keyed-dead"})
+        pipe.deliver()
+        equal(pipe.dead_keys(), ["a"], "the dead letters")
 
     config = base | AIVEN | {"data.stream.enabled": "true", "data.streams.existing.index.template.name": "missing"}
     with case("each data stream gets a template if the named one is missing"):

@@ -17,6 +17,7 @@ def play(bench: Bench, server: OpenSearch) -> None:
     base = confluent(server)
     bench.refuses(base, {"kerberos.keytab.path": "keytab", "data.stream.type": "logs", "connection.url": "no-scheme"})
     bench.refuses(base | AIVEN, {"aws.region": "eu-west-1", "connection.ssl.misspelt": "1"})
+    bench.refuses(base, {"max.connection.idle.time.ms": "1000", "type.name": "order"})
     documents(bench, server, base)
     logins(bench, server, base)
 
@@ -100,6 +101,10 @@ def logins(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:
         pipe.waits("not in the trust store")
         pipe.restart({"connection.trust.all.certificates": "true"})
         pipe.deliver()
+
+    with case("with max.retries, the task does not wait without end"), bench.pipe("hasty", base | {"max.retries": "1"}) as pipe:
+        pipe.send(("a", {}))
+        pipe.fails("without max.retries")
 
     with case("the task changes to the next node"), bench.pipe("nodes", base | {"connection.url": f"{url},{server.url}"}) as pipe:
         pipe.deliver(("a", {}))

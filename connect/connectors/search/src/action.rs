@@ -4,6 +4,7 @@ use connect_model::converters::{Decimals, JsonFormat};
 use connect_model::{Data, DataError, Nulls, Record, Schema, Type, Value};
 use connector::SinkRecord;
 use serde_json::json;
+use types::TopicName;
 
 use crate::document;
 use crate::rules::{Id, OnNull, Routing, Rules, Stream, Timestamp};
@@ -16,6 +17,8 @@ pub(crate) struct Action {
     pub(crate) id: Option<String>,
     /// The schema from which the index can get its mapping.
     pub(crate) schema: Option<Schema>,
+    /// The topic in Kafka, if the id or the version is made of an offset.
+    pub(crate) offset_of: Option<TopicName>,
     pub(crate) conflict: Conflict,
     pub(crate) lines: Vec<u8>,
 }
@@ -94,7 +97,9 @@ impl Action {
             .clone()
             .filter(|it| it.kind() == Type::Struct && !rules.unmapped.contains(&record.topic));
         let lines = [format!("{{\"{verb}\":{head}}}\n").into_bytes(), body].concat();
-        Ok(Some(Self { index, id, schema, conflict, lines }))
+        let has_offset = source == Id::Position || head["version_type"] == "external_gte";
+        let offset_of = has_offset.then(|| origin.partition.topic.clone());
+        Ok(Some(Self { index, id, schema, offset_of, conflict, lines }))
     }
 }
 

@@ -6,9 +6,12 @@ mod cluster;
 mod document;
 mod indexes;
 mod naming;
+mod occupants;
 mod outcome;
+mod provenance;
 mod rules;
 mod sink;
+mod treatment;
 
 /// The classes of this crate.
 pub static CLASSES: [&connector::Class; 3] =

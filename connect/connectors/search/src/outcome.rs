@@ -11,7 +11,7 @@ use crate::action::{Action, Conflict};
 
 /// The path for answers with only the members that are read here.
 pub(crate) const BULK: &str =
-    "/_bulk?filter_path=error,items.*.status,items.*.error.type,items.*.error.reason";
+    "/_bulk?filter_path=error,items.*.status,items.*.error.type,items.*.error.reason,items.*.error.index";
 
 const OF_DOCUMENTS: [&str; 8] = [
     "action_request_validation_exception",
@@ -30,8 +30,12 @@ const OF_INDEXES: [&str; 4] =
 #[derive(Debug, PartialEq)]
 pub(crate) enum Outcome {
     Written,
-    /// The id of the position was in use, by this record or by one of an earlier topic.
+    /// The id of the position was in use.
     Repeated,
+    /// This index of a data stream has an event with the key.
+    Occupied {
+        index: Option<String>,
+    },
     Outdated(DataError),
     Malformed(DataError),
     /// The record has to be sent again.
@@ -58,6 +62,7 @@ pub(crate) struct Error {
     pub(crate) kind: String,
     /// It can repeat values of a document.
     pub(crate) reason: Option<String>,
+    index: Option<String>,
 }
 
 impl Answer {
@@ -115,9 +120,9 @@ impl Item {
             (409, Conflict::Outdated) => Outcome::Outdated(DataError::new(
                 "version conflict: the stored document with this id has precedence",
             )),
-            (409, Conflict::Occupied) => Outcome::Outdated(DataError::new(
-                "a data stream keeps only the first record of each key; set key.ignore=true to keep all",
-            )),
+            (409, Conflict::Occupied) => {
+                Outcome::Occupied { index: self.error.as_ref().and_then(|error| error.index.clone()) }
+            }
             _ if OF_DOCUMENTS.contains(&kind) && !is_of_index => Outcome::Malformed(DataError::new(cause)),
             (408 | 409 | 429 | 500.., _) => Outcome::Failed(Fault::temporary(cause)),
             _ => Outcome::Failed(Fault::lasting(
@@ -139,13 +144,14 @@ mod tests {
             index: "i".into(),
             id: Some(id.into()),
             schema: None,
+            offset_of: None,
             conflict: Conflict::Race,
             lines: Vec::new(),
         }
     }
 
     fn outcome(status: u16, kind: &str, reason: &str) -> Outcome {
-        Item { status, error: Some(Error { kind: kind.into(), reason: Some(reason.into()) }) }
+        Item { status, error: Some(Error { kind: kind.into(), reason: Some(reason.into()), index: None }) }
             .outcome(&upsert("a"))
     }
 

@@ -10,42 +10,46 @@ use connector::{
     Connector, Fault, Feedback, Flush, Origin, Positions, Sink, SinkRecord, Step, Task, TaskContext,
 };
 use http_service::retry_after;
+use tokio::time::timeout;
+use types::TopicPartition;
 use web::client::Method;
 
 use crate::action::Action;
 use crate::cluster::Cluster;
 use crate::indexes::Indexes;
+use crate::occupants;
 use crate::outcome::{Answer, BULK, Outcome};
+use crate::provenance::{self, Provenance};
 use crate::rules::Rules;
+use crate::treatment::Treatment;
 
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 /// The default limit of both servers.
 const REQUEST_BYTES_MAX: usize = 100 << 20;
+const ON_CONFLICT: &str = "behavior.on.version.conflict";
+const OCCUPIED: &str = "the data stream has another event with this key; set key.ignore=true to keep all";
 
 #[derive(Clone)]
 pub(crate) struct SearchSink {
     cluster: Cluster,
     rules: Arc<Rules>,
     indexes: Indexes,
+    provenance: Option<Provenance>,
     records_max: usize,
     bytes_max: usize,
     /// The limit of the next request. It is halved when a whole request fails, and then grows again.
     window_bytes: usize,
     backoff: Duration,
+    write_time: Duration,
+    retries_max: Option<u64>,
+    /// The writes in a row that have failed without taking a record.
+    failures: u64,
     on_invalid: Treatment,
     on_malformed: Treatment,
     on_outdated: Treatment,
+    on_occupied: Treatment,
     /// The records so far whose positions were in use as ids.
     repeated: u64,
-}
-
-/// What becomes of a record that is not written.
-#[derive(Clone, Copy)]
-enum Treatment {
-    Reject,
-    Ignore,
-    /// With the number of records so far.
-    Warn(u64),
 }
 
 impl SearchSink {
@@ -64,13 +68,18 @@ impl SearchSink {
             cluster,
             rules: rules.into(),
             indexes: Indexes::default(),
-            records_max: settings.get("batch.size")?,
+            provenance: settings.get::<bool>(provenance::KEY)?.then(Provenance::default),
+            records_max: usize::min(settings.get("batch.size")?, settings.get("max.buffered.records")?),
             bytes_max,
             window_bytes: bytes_max,
             backoff: Duration::from_millis(settings.get("retry.backoff.ms")?),
+            write_time: settings.optional("flush.timeout.ms")?.map_or(Duration::MAX, Duration::from_millis),
+            retries_max: settings.optional("max.retries")?,
+            failures: 0,
             on_invalid: of_bad("drop.invalid.message"),
             on_malformed: of_bad("behavior.on.malformed.documents"),
-            on_outdated: treatment("behavior.on.version.conflict"),
+            on_outdated: settings.text(ON_CONFLICT).map_or(Treatment::Warn(0), |_| treatment(ON_CONFLICT)),
+            on_occupied: treatment(ON_CONFLICT),
             repeated: 0,
         })
     }
@@ -106,6 +115,9 @@ impl SearchSink {
         let mut body = Vec::new();
         for action in actions {
             self.indexes.prepare(&self.cluster, &self.rules, action).await?;
+            if let Some((provenance, topic)) = self.provenance.as_mut().zip(action.offset_of.as_ref()) {
+                provenance.check(&self.cluster, &action.index, topic).await?;
+            }
             body.extend_from_slice(&action.lines);
         }
         let window_bytes = std::mem::replace(&mut self.window_bytes, body.len() / 2);
@@ -139,7 +151,13 @@ impl SearchSink {
         if actions.is_empty() {
             return Ok(());
         }
-        let (mut outcomes, mut first_fault) = (self.send(&actions, feedback).await?.into_iter(), None);
+        let late =
+            Fault::temporary("a batch takes longer than flush.timeout.ms").about(self.cluster.node().name());
+        let mut outcomes = timeout(self.write_time, self.send(&actions, feedback)).await.or(Err(late))??;
+        if matches!(self.on_occupied, Treatment::Reject) {
+            occupants::recognise(&self.cluster, &actions, &mut outcomes).await?;
+        }
+        let (mut outcomes, mut first_fault) = (outcomes.into_iter(), None);
         records.retain(|record| {
             match outcomes.next() {
                 None => return true,
@@ -150,6 +168,9 @@ impl SearchSink {
                 Some(Outcome::Written) => {}
                 Some(Outcome::Malformed(error)) => self.on_malformed.apply_to_bad(record, error, feedback),
                 Some(Outcome::Outdated(error)) => self.on_outdated.apply(record, error, feedback),
+                Some(Outcome::Occupied { .. }) => {
+                    self.on_occupied.apply_to_bad(record, DataError::new(OCCUPIED), feedback)
+                }
                 Some(Outcome::Repeated) => self.warn_of_repetition(&record.origin),
             }
             false
@@ -160,31 +181,8 @@ impl SearchSink {
     fn warn_of_repetition(&mut self, Origin { partition, offset, .. }: &Origin) {
         self.repeated += 1;
         if self.repeated.is_power_of_two() {
-            let help = "harmless after a crash or a retry; if the topic was created again, documents are lost: write to a new index";
+            let help = "harmless after a crash or a retry, unless another program has filled the index from an earlier topic";
             tracing::warn!(%partition, %offset, count = self.repeated, help, "the id of a record is already in use");
-        }
-    }
-}
-
-impl Treatment {
-    /// Dedupe has to let the correction of a bad record pass, but not the copy of an outdated one.
-    fn apply_to_bad(&mut self, record: &SinkRecord, error: DataError, feedback: &mut Feedback) {
-        if !matches!(self, Self::Reject) {
-            feedback.dropped.push(record.origin.clone());
-        }
-        self.apply(record, error, feedback);
-    }
-
-    fn apply(&mut self, SinkRecord { origin, .. }: &SinkRecord, error: DataError, feedback: &mut Feedback) {
-        match self {
-            Self::Reject => feedback.rejected.push((origin.clone(), error)),
-            Self::Ignore => {}
-            Self::Warn(count) => {
-                *count += 1;
-                if count.is_power_of_two() {
-                    tracing::warn!(partition = %origin.partition, offset = %origin.offset, %error, count, "a record is not indexed");
-                }
-            }
         }
     }
 }
@@ -198,9 +196,31 @@ impl Connector for SearchSink {
 }
 
 impl Sink for SearchSink {
+    fn assigned<'a>(&'a mut self, _: &'a [TopicPartition], feedback: &'a mut Feedback) -> Step<'a> {
+        if let Some(provenance) = &mut self.provenance {
+            provenance.topic_ids.extend(feedback.topic_ids.clone());
+        }
+        Box::pin(async { Ok(()) })
+    }
+
     fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a> {
         (feedback.flush_within, feedback.retry_after) = (Some(COMMIT_INTERVAL), Some(self.backoff));
-        Box::pin(async { self.write(records, feedback).await.inspect_err(|_| self.cluster.advance(1)) })
+        Box::pin(async {
+            let offered = records.len();
+            let written = self.write(records, feedback).await.inspect_err(|_| self.cluster.advance(1));
+            self.failures = if written.is_err() && records.len() == offered { self.failures + 1 } else { 0 };
+            match written {
+                Err(fault)
+                    if fault.is_temporary() && self.retries_max.is_some_and(|max| self.failures > max) =>
+                {
+                    Err(Fault::lasting(
+                        fault.cause,
+                        "restart the task; without max.retries it waits for the server",
+                    ))
+                }
+                written => written,
+            }
+        })
     }
 
     fn flush<'a>(&'a mut self, _: Flush, _: &'a mut Positions, _: &'a mut Feedback) -> Step<'a> {

@@ -3,7 +3,7 @@
 use connect_model::settings::{Key, Plugin, Problems, Settings};
 use connector::{Class, Connector, Kind};
 
-use super::{EXISTING, METHOD, ON_NULL, PAIRS, TLS, UNBUFFERED};
+use super::{EXISTING, METHOD, ON_NULL, PAIRS, TLS};
 use crate::cluster::Cluster;
 use crate::naming::Naming;
 use crate::rules::{Id, Rules, Stream, Timestamp};
@@ -38,16 +38,18 @@ pub(crate) static CLASS: Class = Class {
                 .one_of(&["disabled", "index", "datastream", "alias_index", "alias_datastream"])
                 .default("disabled"),
             Key::list("topic.to.external.resource.mapping", PAIRS).default(""),
-            Key::int("max.external.resource.mappings", "Without effect: a list can have 10,000 entries."),
+            Key::int("max.external.resource.mappings", "The most pairs in that list.")
+                .range(1, i32::MAX as i64),
             Key::string("elastic.security.protocol", "`SSL` refuses URLs without `https`.")
                 .one_of(&["PLAINTEXT", "SSL"])
                 .default("PLAINTEXT"),
             Key::string("elastic.https.ssl.", TLS),
-            Key::boolean("flush.synchronously", UNBUFFERED),
-            Key::int(
-                "max.connection.idle.time.ms",
-                "Without effect: a connection is not used after 15 idle seconds."
+            Key::boolean(
+                "flush.synchronously",
+                "With either value, a commit follows the answers for its records."
             ),
+            Key::int("max.connection.idle.time.ms", "A connection is not used after 15 idle seconds.")
+                .refused_unless(&["15000", "60000"]),
         ],
         create,
     },
@@ -74,6 +76,10 @@ pub(super) fn rules(settings: &Settings) -> Result<Rules, Problems> {
     }
     let kind =
         settings.optional::<String>("data.stream.type")?.filter(|kind| !kind.eq_ignore_ascii_case("none"));
+    let pairs = settings.get::<Vec<String>>("topic.to.external.resource.mapping")?.len();
+    if settings.optional::<usize>("max.external.resource.mappings")?.is_some_and(|max| pairs > max) {
+        return Err(Problems::of("max.external.resource.mappings", "is lower than the number of pairs"));
+    }
     let existing =
         Naming::existing(settings, "external.resource.usage", "topic.to.external.resource.mapping")?;
     if kind.is_some() || settings.get::<String>("external.resource.usage")?.ends_with("datastream") {

@@ -17,21 +17,22 @@ macro_rules! with_shared_keys {
             Key::string("behavior.on.malformed.documents", "With `ignore` and `warn`, the task goes on after a refused document.")
                 .one_of(&["fail", "report", "warn", "ignore"])
                 .default("fail"),
-            Key::string("behavior.on.version.conflict", "With `fail` and `report`, a record that is older than its document is bad.")
-                .one_of(&["fail", "report", "warn", "ignore"])
-                .default("warn"),
+            Key::string("behavior.on.version.conflict", super::CONFLICT).one_of(&["fail", "report", "warn", "ignore"]),
+            Key::boolean(crate::provenance::KEY, "Whether an index remembers its topics, and refuses one that was created again.")
+                .default("true"),
             $($key,)*
             Key::int("batch.size", "The most records in a request.").default("2000").range(1, 1_000_000),
             Key::int("bulk.size.bytes", "The most bytes in a request with several records; -1 is 100 MiB.").default("5242880"),
             Key::boolean("connection.compression", "Whether documents are sent with gzip.").default("false"),
             Key::int("connection.timeout.ms", "The time for a connection.").default("10000").range(1, 3_600_000),
             Key::int("read.timeout.ms", "The time for a whole answer.").default("30000").range(1, 3_600_000),
-            Key::string("type.name", "Without effect, as in Java: the servers no longer have types."),
-            Key::int("max.in.flight.requests", "Without effect: a task sends one request at a time."),
-            Key::int("max.buffered.records", super::UNBUFFERED),
-            Key::long("linger.ms", super::UNBUFFERED),
-            Key::long("flush.timeout.ms", super::UNBUFFERED),
-            Key::int("max.retries", "Without effect: a task waits for its server without end."),
+            Key::string("type.name", "The servers no longer have types.").refused_unless(&["_doc", ""]),
+            Key::int("max.in.flight.requests", "The most requests at a time. A task sends only one.").range(1, 1000),
+            Key::long("linger.ms", "The longest wait for further records. A task sends each poll at once.").range(0, 604_800_000),
+            Key::int("max.buffered.records", "The most records that await an answer.").default("20000").range(1, i32::MAX as i64),
+            Key::long("flush.timeout.ms", "The time for all requests of a batch, which is then sent again.").range(1, 86_400_000),
+            Key::int("max.retries", "The attempts after the first, before the task fails. Without a value, it waits without end.")
+                .range(0, i32::MAX as i64),
             Key::long("retry.backoff.ms", "The shortest pause after a temporary fault.").default("100").range(0, 3_600_000),
         ]
     };
@@ -44,7 +45,8 @@ mod requests_test;
 
 use connect_model::settings::Key;
 
-const UNBUFFERED: &str = "Without effect: a task sends records as soon as it has read them.";
+const CONFLICT: &str = "With `fail` and `report`, a record is bad if the stored document has precedence. The default is `warn` in an \
+                        index, and `fail` in a data stream.";
 const TLS: &str = "Kafka's settings `ssl.*`. Without a trust store, the authorities of the machine count.";
 const METHOD: &str = "Whether a record replaces its document, or only the fields that it has.";
 const EXISTING: &str = "Whether the targets exist already, and their kind. The task then creates none.";
