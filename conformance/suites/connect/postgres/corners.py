@@ -14,9 +14,11 @@ ROWS = 2000
 
 def play(stage: Stage) -> None:
     partitions(stage)
+    large_values(stage)
     keys(stage)
     sessions(stage)
     interruptions(stage)
+    broker(stage)
 
 
 def correct(stage: Stage, name: str, cause: str, settings: Mapping[str, str]) -> None:
@@ -35,6 +37,42 @@ def partitions(stage: Stage) -> None:
         stage.story("parent", 1)
         stage.sql("insert into parent values (2)")
         equal(stage.story("parent", 2), "r1 c2", "the events")
+
+    for via_root, expected in {"false": [0, 2], "true": [2, 0]}.items():
+        name = f"both_{via_root}"
+        stage.sql(f"""create table {name} (id int primary key) partition by range (id);
+            create table {name}_1 partition of {name} default; insert into {name} values (1)""")
+        settings = {"table.include.list": f"public.{name}.*", "publication.name": name, "publish.via.partition.root": via_root}
+        counts = lambda: [len(stage.read(f"{name}.public.{table}")) for table in (name, f"{name}_1")]
+        with case(f"a row is read once, under the name of its changes: {name}"), stage.following(name, settings):
+            stage.rest.wait_until(name, lambda: sum(counts()), "the snapshot")
+            stage.sql(f"insert into {name} values (2)")
+            stage.rest.wait_until(name, lambda: max(counts()) == 2, "the change")
+            equal(counts(), expected, "the records of the parent and of the partition")
+
+
+def large_values(stage: Stage) -> None:
+    stage.sql("""create table flags (id int primary key, n int, bits bool[]); alter table flags alter bits set storage external;
+        insert into flags values (1, 0, array_fill(true, '{9000}'))""")
+    with case("an unchanged value without a placeholder becomes null only on request"), stage.following("flags"):
+        stage.story("flags", 1)
+        stage.sql("update flags set n = 1; alter table flags replica identity full; update flags set n = 2")
+        correct(stage, "flags", "unchanged value of public.flags.bits", {"milena.unavailable.as.null": "true"})
+        stage.story("flags", 3)
+        equal([each["after"]["bits"] is None for each in stage.events("flags")], [False, True, False], "the nulls")
+
+
+def broker(stage: Stage) -> None:
+    for end in (stage.node.stop, stage.node.kill):
+        name = f"broker_{end.__name__}"
+        insert = lambda first, last: stage.sql(f"insert into {name} select generate_series({first}, {last})")
+        with case(f"each change comes once after a {end.__name__} of the broker"), stage.following(name, {"max.queue.size": "4"}):
+            stage.story(name, 1)
+            insert(2, 200)
+            end()
+            insert(201, 210)
+            stage.node.start()
+            equal(stage.story(name, 210).split(), ["r1", *(f"c{id}" for id in range(2, 211))], "the events")
 
 
 def keys(stage: Stage) -> None:

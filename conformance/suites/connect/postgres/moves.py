@@ -3,7 +3,7 @@
 import json
 
 from harness import processes
-from harness.checks import case, equal, true
+from harness.checks import case, equal, search, true
 from harness.connect import rest
 from harness.connect.workers import Worker
 from harness.nodes import brokers
@@ -30,6 +30,16 @@ def play(stage: Stage, java: Worker) -> None:
         insert(1)
         stage.await_text(at.rest, "moved", "moved.public.moved", f'"id":{len(story) - 1}}}')
         equal(stage.story("moved", len(story)), " ".join(story), "all events")
+
+    with case("a key that is not served ends a move before anything stops"):
+        java.rest.create(stage.connector("tuned", {"snapshot.max.threads": "4"}))
+        command = [brokers.Milena.binary(), "connector", "move", "tuned", "--connect", java.id, "--to", stage.worker.id]
+        command += ["-b", stage.node.bootstrap, f"--timeout={rest.SECONDS}s"]
+        done = processes.finish(command, seconds=3 * rest.SECONDS, environment={"XDG_CONFIG_HOME": str(stage.node.scratch)})
+        search(b"snapshot.max.threads.*remove the key", done.stderr)
+        states = [[each["state"] for each in api.statuses("tuned")] for api in (java.rest, stage.rest)]
+        equal(states, [["RUNNING", "RUNNING"], []], "the states at both workers")
+        java.rest.delete("tuned")
 
     with case("the connector moves from Debezium and back, without a snapshot, a loss or a repetition"):
         stage.sql("create table moved (id int primary key); insert into moved values (0)")

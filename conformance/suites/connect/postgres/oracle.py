@@ -80,6 +80,8 @@ def lines(stage: Stage, topic: str) -> list[bytes]:
 
 def compare(our_lines: list[bytes], java_lines: list[bytes]) -> None:
     ours, java = (list(comparable(each)) for each in (our_lines, java_lines))
+    # Debezium's snapshot has the rows of a partition a second time, under the name of the parent.
+    java = [each for each in java if not each["title"].endswith(".parted r")]
     equal([each["title"] for each in ours], [each["title"] for each in java], "the topics and operations")
     found = {
         path: f"{own!r:.200}, but Debezium has {theirs!r:.200}"

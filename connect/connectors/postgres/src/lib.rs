@@ -13,6 +13,7 @@ mod task;
 mod values;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use connect_model::settings::{Plugin, Problems};
 use connector::{
@@ -61,6 +62,10 @@ impl Connector for Postgres {
             let server = io::Blocking::Threads.run(move || server(&options, &directories)).await?;
             Ok(Task::Source(Box::new(Changes { options: self.0.clone(), server, stored })))
         })
+    }
+
+    fn first_retry_delay(&self) -> Option<Duration> {
+        self.0.pace.retry_delay
     }
 
     fn is_exactly_once(&self) -> bool {

@@ -72,17 +72,17 @@ fn a_mask_on_a_number_is_refused() {
 }
 
 #[test]
-fn a_placeholder_is_whole_or_counts_as_a_bad_value() {
-    for (decimals, failures, price) in [
-        ("string", "fail", Some(Value::from("__debezium_unavailable_value"))),
-        ("precise", "warn", Some(Value::Null)),
-        ("precise", "fail", None),
+fn a_placeholder_is_whole_and_becomes_null_only_on_request() {
+    for (decimals, as_null, price) in [
+        ("string", "true", Some(Value::from("__debezium_unavailable_value"))),
+        ("precise", "true", Some(Value::Null)),
+        ("precise", "false", None),
     ] {
         let (events, table) = orders(&[
             ("column.truncate.to.3.chars", ".*price"),
             ("column.exclude.list", ".*id"),
             ("decimal.handling.mode", decimals),
-            ("event.converting.failure.handling.mode", failures),
+            ("milena.unavailable.as.null", as_null),
         ]);
         let row = table.value(Some(&[Text("1"), Unchanged]), &events.options);
         assert_eq!(row.ok(), price.map(|price| Value::Struct(vec![price])));

@@ -21,7 +21,6 @@ pub(super) struct Member {
     absent: Value,
     unchanged: Option<Value>,
     value_warning: Once,
-    placeholder_warning: Once,
 }
 
 impl Member {
@@ -42,7 +41,6 @@ impl Member {
             absent,
             unchanged,
             value_warning: Once::new(),
-            placeholder_warning: Once::new(),
         })
     }
 
@@ -83,30 +81,37 @@ impl Member {
                 bytes::Bytes::copy_from_slice(&bytes[..max]).into()
             }
             (_, Some(value)) => value,
-            (_, None) => return self.bad_value(cell, options.bad_values),
+            (_, None) if cell == Cell::Unchanged => return self.without_placeholder(options),
+            (_, None) => return self.bad_value(options.bad_values),
         })
     }
 
+    /// Consumers would take null for the new value, and erase their copy.
     #[cold]
-    fn bad_value(&self, cell: Cell<'_>, mode: BadValues) -> Result<Value, Fault> {
-        let (warning, what, remedy) = match cell {
-            Cell::Unchanged => (
-                &self.placeholder_warning,
-                "the placeholder of an unchanged value",
-                "leave the column out, and set REPLICA IDENTITY FULL for later changes",
-            ),
-            _ => (
-                &self.value_warning,
-                "a value, such as NaN or a nested array",
-                "choose another handling mode for its type, or leave the column out",
-            ),
+    fn without_placeholder(&self, options: &Options) -> Result<Value, Fault> {
+        let remedy = match self.schema.is_optional() {
+            true if options.nulls_unavailable => return Ok(Value::Null),
+            true => "set milena.unavailable.as.null=true or leave the column out",
+            false => "leave the column out",
         };
-        let cause = format!("the schema of {} cannot hold {what}", self.path);
+        Err(Fault::lasting(
+            format!(
+                "an update lacks the unchanged value of {}, whose type cannot hold the placeholder",
+                self.path
+            ),
+            format!("set REPLICA IDENTITY FULL for later changes; to pass the earlier ones, {remedy}"),
+        ))
+    }
+
+    #[cold]
+    fn bad_value(&self, mode: BadValues) -> Result<Value, Fault> {
+        let cause = format!("the schema of {} cannot hold a value, such as NaN or a nested array", self.path);
+        let remedy = "choose another handling mode for its type, or leave the column out";
         if mode == BadValues::Fail || !self.schema.is_optional() {
             return Err(Fault::lasting(cause, remedy));
         }
         if mode == BadValues::Warn {
-            warning.call_once(|| tracing::warn!(cause, remedy, "values are replaced with null"));
+            self.value_warning.call_once(|| tracing::warn!(cause, remedy, "values are replaced with null"));
         }
         Ok(Value::Null)
     }

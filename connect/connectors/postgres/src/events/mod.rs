@@ -19,8 +19,6 @@ use crate::relation::TableName;
 use crate::settings::Options;
 use crate::values::uuid_text;
 
-const BATCH_BYTES: usize = 4 << 20;
-
 pub(crate) struct Events {
     pub(crate) source: Source,
     options: Arc<Options>,
@@ -66,11 +64,11 @@ impl Events {
     }
 
     pub(crate) fn is_full(&self) -> bool {
-        self.count() >= self.options.batch_records || self.bytes >= BATCH_BYTES
+        self.count() >= self.options.pace.batch_records || self.bytes >= self.options.pace.batch_bytes
     }
 
     pub(crate) fn is_half_full(&self) -> bool {
-        2 * self.count() >= self.options.batch_records || 2 * self.bytes >= BATCH_BYTES
+        2 * self.count() >= self.options.pace.batch_records || 2 * self.bytes >= self.options.pace.batch_bytes
     }
 
     pub(crate) fn take(&mut self) -> Vec<Record> {

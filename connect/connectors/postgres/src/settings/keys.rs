@@ -4,9 +4,8 @@ use connect_model::settings::Key;
 use connect_model::transforms::NameAdjustment;
 
 const DAY_MS: i64 = 86_400_000;
-const NO_QUEUE: &str = "Without effect: the connector streams, and holds only a few batches.";
-const NO_RETRY: &str = "Without effect: the worker tries again without end.";
-const FOREIGN: &str = "Without effect, as in Debezium 3 for PostgreSQL.";
+const NO_RETRY: &str = "The worker tries again without end.";
+const NO_HISTORY: &str = "The connector for PostgreSQL keeps no history of schemas.";
 
 pub(crate) const KEYS: &[Key] = &[
     Key::string("topic.prefix", "The first part of all topics, and the name of the offset.").required(),
@@ -75,6 +74,8 @@ pub(crate) const KEYS: &[Key] = &[
     Key::boolean("include.unknown.datatypes", "Whether columns of other types appear as the bytes of their text, or are left out with a warning.").default("false"),
     Key::string("unavailable.value.placeholder", "The value of a large column that an update has not changed; `hex:` begins bytes.")
         .default("__debezium_unavailable_value"),
+    Key::boolean("milena.unavailable.as.null", "Whether such a column becomes null if its type cannot hold the placeholder, as in Debezium. Otherwise the task fails.")
+        .default("false"),
     Key::string("event.converting.failure.handling.mode", "Whether a value that its schema cannot hold fails the task, or becomes null with or without a warning.")
         .default("warn")
         .one_of(&["fail", "warn", "skip"]),
@@ -90,17 +91,19 @@ pub(crate) const KEYS: &[Key] = &[
     Key::string("topic.heartbeat.prefix", "The first part of the topic of heartbeats.").default("__debezium-heartbeat"),
     Key::string("topic.heartbeat.name", "The whole name of that topic."),
     Key::int("max.batch.size", "The records after which a batch ends. It also ends after about 4 MiB.").default("2048").range(1, 10_000_000),
-    Key::long("max.queue.size", NO_QUEUE),
-    Key::long("max.queue.size.in.bytes", NO_QUEUE),
-    Key::long("poll.interval.ms", NO_QUEUE),
-    Key::long("snapshot.fetch.size", NO_QUEUE),
-    Key::int("snapshot.max.threads", "Without effect: tables are read one after the other."),
-    Key::long("slot.max.retries", NO_RETRY),
-    Key::long("slot.retry.delay.ms", NO_RETRY),
-    Key::long("retriable.restart.connector.wait.ms", NO_RETRY),
-    Key::string("database.server.name", FOREIGN),
-    Key::string("database.server.id", FOREIGN),
-    Key::boolean("include.schema.changes", FOREIGN),
-    Key::string("database.history.", FOREIGN),
-    Key::string("schema.history.internal.", FOREIGN),
+    Key::int("max.queue.size", "The most records that wait for Kafka. They are two batches.").range(2, i32::MAX as i64),
+    Key::long("max.queue.size.in.bytes", "The size of those two batches; 0 is 8 MiB, which is also the most.").default("0"),
+    Key::long("poll.interval.ms", "The least time between batches that are not full. With exactly once, each costs a transaction.")
+        .default("20")
+        .range(1, DAY_MS),
+    Key::int("snapshot.fetch.size", "The most rows in a batch of the snapshot; 0 is `max.batch.size`.").default("0"),
+    Key::long("retriable.restart.connector.wait.ms", "The first pause after a temporary fault.").range(1, DAY_MS),
+    Key::string("database.server.name", "The former name of `topic.prefix`, with which it has to agree."),
+    Key::int("snapshot.max.threads", "Tables are read one after the other.").refused_unless(&["1"]),
+    Key::int("slot.max.retries", NO_RETRY).refused_unless(&["6"]),
+    Key::long("slot.retry.delay.ms", "`retriable.restart.connector.wait.ms` sets all pauses.").refused_unless(&["10000"]),
+    Key::string("database.server.id", "It is a key of the connector for MySQL.").refused_unless(&[]),
+    Key::boolean("include.schema.changes", "PostgreSQL reports no DDL. As in Debezium, only the schemas of records change."),
+    Key::string("database.history.", NO_HISTORY).refused_unless(&[]),
+    Key::string("schema.history.internal.", NO_HISTORY).refused_unless(&[]),
 ];

@@ -2,6 +2,7 @@
 
 mod filter;
 mod keys;
+mod pace;
 mod rules;
 
 use std::time::Duration;
@@ -13,6 +14,7 @@ use connector::Fault;
 pub(crate) use filter::first_match;
 use filter::{Filter, Patterns};
 pub(crate) use keys::KEYS;
+use pace::Pace;
 use postgres_connection::{Login, TlsOptions};
 pub(crate) use rules::{Edit, Identity};
 
@@ -73,11 +75,12 @@ pub(crate) struct Options {
 
     pub(crate) modes: Modes,
     pub(crate) bad_values: BadValues,
+    pub(crate) nulls_unavailable: bool,
     pub(crate) schema_names: NameAdjustment,
     pub(crate) field_names: NameAdjustment,
     pub(crate) has_tombstones: bool,
     pub(crate) has_headers: bool,
-    pub(crate) batch_records: usize,
+    pub(crate) pace: Pace,
 
     pub(crate) prefix: Text,
     pub(crate) delimiter: String,
@@ -93,6 +96,12 @@ impl Options {
     pub(crate) fn read(settings: &Settings) -> Result<Self, Problems> {
         let part = |key| topic_part(settings, key);
         let (prefix, delimiter) = (part("topic.prefix")?, part("topic.delimiter")?);
+        if settings.text("database.server.name").is_some_and(|name| name != prefix) {
+            return Err(Problems::of(
+                "database.server.name",
+                "differs from topic.prefix, which has replaced it; remove the key",
+            ));
+        }
         let transaction_topic = format!("{prefix}{delimiter}{}", part("topic.transaction")?).into();
         let heartbeat_topic = match settings.optional::<String>("topic.heartbeat.name")? {
             Some(_) => part("topic.heartbeat.name")?,
@@ -123,11 +132,12 @@ impl Options {
             snapshot_queries: rules::queries(settings)?,
             modes: Modes::read(settings)?,
             bad_values: settings.get("event.converting.failure.handling.mode")?,
+            nulls_unavailable: settings.get("milena.unavailable.as.null")?,
             schema_names: settings.get("schema.name.adjustment.mode")?,
             field_names: settings.get("field.name.adjustment.mode")?,
             has_tombstones: settings.get("tombstones.on.delete")?,
             has_headers: settings.get("extended.headers.enabled")?,
-            batch_records: settings.get("max.batch.size")?,
+            pace: Pace::read(settings)?,
             prefix: prefix.into(),
             delimiter,
             transaction_topic: settings
@@ -211,6 +221,9 @@ pub(crate) mod tests {
             ("topic.prefix", "../a"),
             ("database.hostname", "one:5432,two"),
             ("plugin.name", "wal2json"),
+            ("snapshot.max.threads", "4"),
+            ("database.server.name", "other"),
+            ("schema.history.internal.kafka.topic", "a"),
             ("table.whitelist", "a"),
             ("table.include.list", "("),
             ("signal.data.collection", "a"),

@@ -11,7 +11,7 @@ use super::{Capture, stream};
 use crate::database::catalog::{self, Listed};
 use crate::database::order::Order;
 use crate::database::slot::View;
-use crate::database::{OWN_PATH, USER_PATH};
+use crate::database::{OWN_PATH, USER_PATH, partitions};
 use crate::events::{Table, now_us};
 use crate::position::Progress;
 use crate::relation::Cell;
@@ -58,10 +58,8 @@ impl Snapshot<'_, '_> {
     /// The tables to read, and the order of the first one if it is partly read.
     async fn remaining(&mut self) -> Result<(Vec<Listed>, Option<Order>), Fault> {
         let (options, mut tables, mut partial) = (self.capture.options, Vec::new(), None);
-        for table in catalog::tables(&mut self.connection, options).await? {
-            if self.progress.done.contains(&table.oid)
-                || !options.snapshot_tables.allows(&table.name.to_string())?
-            {
+        for table in partitions::of_snapshot(&mut self.connection, options).await? {
+            if self.progress.done.contains(&table.oid) {
                 continue;
             }
             if partial.is_none() && !self.progress.row.is_empty() {
@@ -101,7 +99,7 @@ impl Snapshot<'_, '_> {
         let places = self.places(&table).await?;
         let mut previous = None::<Bytes>;
         while let Some(row) = self.connection.next_of(b'D').await? {
-            if self.capture.events.is_full() {
+            if self.capture.events.is_full() || self.capture.events.count() >= options.pace.snapshot_rows {
                 self.send(&order, previous.as_deref()).await;
             }
             let texts = Reader(&row).row().ok_or_else(malformed)?;

@@ -16,9 +16,6 @@ use crate::database::{self, slot::Slot};
 use crate::pgoutput::{self, Message};
 use crate::position::{Lsn, Position};
 
-/// The least time between batches that are not full. With exactly once, each batch costs a transaction.
-const LINGER: Duration = Duration::from_millis(20);
-
 struct Stream<'a, 'b> {
     capture: &'a mut Capture<'b>,
     connection: Connection,
@@ -91,7 +88,7 @@ impl Stream<'_, '_> {
                     heartbeat.set(sleep(options.heartbeat_interval));
                 }
                 () = async {
-                    sleep_until(self.sent.1 + LINGER).await;
+                    sleep_until(self.sent.1 + options.pace.linger).await;
                     self.capture.outlet.ready().await;
                 }, if is_between && (self.is_due || self.capture.events.count() > 0) => self.send().await?,
                 frame = self.connection.next() => {
