@@ -9,11 +9,20 @@ use std::process::ExitCode;
 use clap::Parser;
 use config::Properties;
 use connect_model::settings::Config;
-use connect_worker::{NewConnector, WorkerSettings};
+use connect_model::transforms::Chain;
+use connect_worker::{COMMON_KEYS, NewConnector, SINK_KEYS, SOURCE_KEYS, WorkerSettings};
 use connector::Catalog;
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
 use terminal::stop_signals::StopSignals;
+
+/// musl's own allocator is slow with several threads.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+const ICEBERG: &str = "org.apache.iceberg.connect.IcebergSinkConnector";
+const ICEBERG_ADVICE: &str = "this worker was built without the sink for Iceberg: build it with \
+    `cargo build --release --manifest-path connect/Cargo.toml --features iceberg`";
 
 /// Runs a worker of Kafka Connect, without a JVM.
 #[derive(Parser)]
@@ -39,12 +48,17 @@ fn catalog() -> Catalog {
     let classes = [
         &basic_connectors::CLASSES[..],
         &postgres_connector::CLASSES,
+        &sql_connectors::CLASSES,
         &lake_connectors::CLASSES,
+        #[cfg(feature = "iceberg")]
+        &iceberg_connector::CLASSES,
         &search_connectors::CLASSES,
         &redis_connectors::CLASSES,
+        &mqtt_connectors::CLASSES,
     ]
     .concat();
-    Catalog { classes, wrappers: vec![&redis_connectors::DEDUPE] }
+    let absent = Vec::from_iter(cfg!(not(feature = "iceberg")).then_some((ICEBERG, ICEBERG_ADVICE)));
+    Catalog { classes, wrappers: vec![&redis_connectors::DEDUPE], absent }
 }
 
 fn main() -> ExitCode {
@@ -69,15 +83,11 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
         .build()
         .map_err(connection::no_threads)?;
     let ended = connection::block_on(&runtime, async {
+        let (mut catalog, keys) = (catalog(), [COMMON_KEYS, SOURCE_KEYS, SINK_KEYS, Chain::KEYS].concat());
+        plug_ins::discover(&settings.plugin_path, &keys, &mut catalog).await;
         let mut signals = StopSignals::listen().map_err(connection::no_threads)?;
-        connect_worker::run(
-            settings,
-            catalog(),
-            connectors,
-            log,
-            Box::pin(async move { signals.stop().await }),
-        )
-        .await
+        connect_worker::run(settings, catalog, connectors, log, Box::pin(async move { signals.stop().await }))
+            .await
     });
     // A connector can hang in a call that blocks.
     runtime.shutdown_background();

@@ -31,11 +31,18 @@ fn connector(class: &Class, earlier: &[&Class]) -> String {
 }
 
 fn generated() -> String {
-    let (catalog, converters) = (crate::catalog(), registry_converters::CONVERTERS);
-    let mut text = "\n## Connectors\n".to_owned();
-    for (title, keys) in
-        [("All connectors", COMMON_KEYS), ("All sources", SOURCE_KEYS), ("All sinks", SINK_KEYS)]
-    {
+    let (mut catalog, converters) = (crate::catalog(), registry_converters::CONVERTERS);
+    // Not every build has this class, so its crate writes its keys into its own page.
+    catalog.classes.retain(|class| class.plugin.class != crate::ICEBERG);
+    let mut text =
+        "\n## Connectors\n\nThe sink for Iceberg has [its keys on its page](connect-iceberg.md#keys).\n"
+            .to_owned();
+    for (title, keys) in [
+        ("All connectors", COMMON_KEYS),
+        ("All sources", SOURCE_KEYS),
+        ("All sinks", SINK_KEYS),
+        ("All plug-ins", plug_ins::KEYS),
+    ] {
         text += &format!("\n### {title}\n\n{}", reference(keys));
     }
     text.extend(catalog.wrappers.iter().map(|wrapper| section(wrapper, wrapper.keys)));
