@@ -15,7 +15,12 @@ pub fn malformed() -> Fault {
 
 /// Whether the server has sent this SQLSTATE.
 pub fn has_code(fault: &Fault, code: &str) -> bool {
-    fault.cause.ends_with(&format!("(SQLSTATE {code})"))
+    code_of(fault) == Some(code)
+}
+
+/// The SQLSTATE of a fault that the server has sent.
+pub fn code_of(fault: &Fault) -> Option<&str> {
+    fault.cause.rsplit_once("(SQLSTATE ")?.1.strip_suffix(')')
 }
 
 /// A number in an answer.

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use connector::Fault;
-pub use errors::{has_code, malformed, number};
+pub use errors::{code_of, has_code, malformed, number};
 pub use login::{Login, Purpose, Server};
 use net::client::Stream;
 pub use postgres_protocol::escape::{escape_identifier as identifier, escape_literal as literal};
@@ -23,7 +23,7 @@ const READ_BYTES: usize = 64 << 10;
 /// The server's own limit.
 const MESSAGE_BYTES_MAX: usize = 1 << 30;
 
-/// After an error, a connection is of no further use.
+/// After an error of a statement, the caller has to read up to the message `Z`. After other errors, a connection is of no use.
 pub struct Connection {
     stream: Box<dyn Stream>,
     received: BytesMut,

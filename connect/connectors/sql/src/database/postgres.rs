@@ -1,0 +1,151 @@
+//! PostgreSQL, with the parameters of its JDBC driver.
+
+use std::time::Duration;
+
+use connect_model::Type;
+use connect_model::settings::{Config, Problems};
+use connector::{Directories, Fault};
+use postgres_connection::{
+    Connection, Login, Purpose, Reader, Server, TlsOptions, code_of, has_code, literal, malformed,
+};
+
+use super::answers::{CellType, Error, Row, Shape};
+use crate::url::{Url, problem};
+
+const HARMLESS: &str = "stringtype=unspecified reWriteBatchedInserts=true tcpKeepAlive=true prepareThreshold=0 \
+    preferQueryMode=simple gssEncMode=disable targetServerType=any characterEncoding=UTF-8";
+const MODES: [&str; 6] = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
+
+pub(super) struct Options {
+    server: Server,
+    setup: String,
+}
+
+impl Options {
+    pub(super) fn read(mut url: Url, directories: &Directories) -> Result<Self, Problems> {
+        let mut tls = Config::new();
+        let mode = match (url.take("ssl")?, url.take::<String>("sslfactory")?.as_deref()) {
+            (_, Some("org.postgresql.ssl.NonValidatingFactory")) => "require",
+            (_, Some(_)) => return Err(problem("the parameter sslfactory is not supported; use sslmode")),
+            (Some(true), None) => "verify-full",
+            (_, None) => "prefer",
+        };
+        for name in ["sslmode", "sslrootcert", "sslcert", "sslkey", "sslpassword"] {
+            tls.extend(url.take::<String>(name)?.map(|value| (name.to_owned(), value)));
+        }
+        if !MODES.contains(&tls.entry("sslmode".into()).or_insert(mode.into()).as_str()) {
+            return Err(problem(format!("the parameter sslmode must be one of: {}", MODES.join(", "))));
+        }
+        let mut setup = "SET lock_timeout = '5s';".to_owned();
+        for (name, setting) in [("currentSchema", "search_path"), ("ApplicationName", "application_name")] {
+            if let Some(value) = url.take::<String>(name)? {
+                setup += &format!("SELECT set_config('{setting}', {}, false);", literal(&value));
+            }
+        }
+        let user: String =
+            url.take("user")?.ok_or_else(|| problem("needs a user, here or in its own key"))?;
+        let login = Login {
+            address: format!("{}:{}", url.host, url.port),
+            database: url.database.clone(),
+            user,
+            password: url.take("password")?.unwrap_or_else(|| "".into()),
+            // The session has the limits.
+            query_time: Duration::MAX,
+        };
+        url.finish(HARMLESS)?;
+        Ok(Self { server: Server { login, tls: TlsOptions(tls).load(directories).map_err(problem)? }, setup })
+    }
+}
+
+pub(super) struct Link(Connection);
+
+impl Link {
+    pub(super) async fn open(options: &Options) -> Result<Self, Error> {
+        let mut connection = options.server.connect(Purpose::Queries).await?;
+        connection.execute(&options.setup).await?;
+        Ok(Self(connection))
+    }
+
+    /// The statements of one message are a transaction.
+    pub(super) async fn transact(&mut self, statements: &str) -> Result<(), Error> {
+        self.start(statements).await?;
+        match self.next_of(b'Z').await {
+            // Types such as ltree and hstore report bad values as errors of syntax, or as internal errors.
+            Err(Error::Fault(fault)) if has_code(&fault, "42601") => {
+                self.0.next_of(b'Z').await?;
+                Err(Error::of_state("42601", ""))
+            }
+            Err(Error::Fault(fault)) if has_code(&fault, "XX000") => {
+                Err(Fault::lasting("an internal error (SQLSTATE XX000)", "read the log of the server").into())
+            }
+            answer => answer.map(drop),
+        }
+    }
+
+    pub(super) async fn describe(&mut self, query: &str) -> Result<Shape, Error> {
+        self.start(query).await?;
+        let description = self.next_of(b'T').await?.ok_or_else(malformed)?;
+        self.next_of(b'Z').await?;
+        let shape = Reader(&description).list(|field| {
+            let (name, _origin, oid) = (field.name()?, field.bytes(6)?, field.u32()?);
+            let (_size, modifier, _format) = (field.u16()?, field.u32()?, field.u16()?);
+            Some((name.to_owned(), cell_type(oid, modifier.cast_signed())))
+        });
+        Ok(shape.ok_or_else(malformed)?)
+    }
+
+    pub(super) async fn start(&mut self, query: &str) -> Result<(), Error> {
+        Ok(self.0.start(query).await?)
+    }
+
+    pub(super) async fn next_row(&mut self) -> Result<Option<Row>, Error> {
+        let Some(row) = self.next_of(b'D').await? else { return Ok(None) };
+        Ok(Some(Reader(&row).list(|cells| Some(cells.cell()?.map(Vec::from))).ok_or_else(malformed)?))
+    }
+
+    async fn next_of(&mut self, tag: u8) -> Result<Option<bytes::Bytes>, Error> {
+        let answer = self.0.next_of(tag).await.map_err(judge);
+        if let Err(Error::Data(_)) = answer {
+            self.0.next_of(b'Z').await?;
+        }
+        answer
+    }
+}
+
+fn judge(fault: Fault) -> Error {
+    let code = code_of(&fault).unwrap_or_default();
+    let begins = |starts: &[&str]| starts.iter().any(|start| code.starts_with(start));
+    match code {
+        // A former primary takes no writes.
+        "25006" => Fault::temporary(fault.cause).into(),
+        // Constraints, limits, and the name of a system column. These messages show only names.
+        _ if begins(&["21", "23", "44", "54", "42701"]) => Error::Data(fault.cause),
+        _ if begins(&["22", "P0001"]) => Error::of_state(code, ""),
+        _ => fault.into(),
+    }
+}
+
+fn cell_type(oid: u32, modifier: i32) -> CellType {
+    match oid {
+        16 => CellType::Plain(Type::Boolean),
+        1560 if modifier == 1 => CellType::Plain(Type::Boolean),
+        17 => CellType::Hex,
+        21 => CellType::Plain(Type::Int16),
+        23 => CellType::Plain(Type::Int32),
+        20 | 26 => CellType::Plain(Type::Int64),
+        700 => CellType::Plain(Type::Float32),
+        701 => CellType::Plain(Type::Float64),
+        // The types of text, JSON, XML and UUID.
+        18 | 19 | 25 | 1042 | 1043 | 114 | 3802 | 142 | 2950 => CellType::Plain(Type::String),
+        1082 => CellType::Date,
+        1083 => CellType::Time,
+        1266 => CellType::ZonedTime,
+        1114 => CellType::Timestamp,
+        1184 => CellType::Instant,
+        // The scale has 11 bits and a sign.
+        1700 => {
+            CellType::Numeric((modifier >= 4).then(|| ((modifier - 4) >> 16, (modifier - 4) << 21 >> 21)))
+        }
+        _ => CellType::Other,
+    }
+}

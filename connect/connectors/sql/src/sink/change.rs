@@ -1,0 +1,225 @@
+//! What a record does to which table. An error is the reason why the record is bad.
+
+use std::borrow::Cow;
+
+use connect_model::{Data, Schema, Type, Value};
+use connector::SinkRecord;
+
+use super::rules::{KeyMode, Rules, Verb};
+use crate::dialect::Dialect;
+
+const NO_SCHEMA: &str =
+    "use the converter for Avro, Protobuf or JSON Schema, or JSON with schemas.enable=true";
+
+pub(super) struct Change<'a> {
+    pub(super) table: Vec<String>,
+    pub(super) verb: Verb,
+    /// Those of the key come first.
+    pub(super) members: Vec<Member<'a>>,
+    pub(super) key_count: usize,
+}
+
+/// The value for a column.
+pub(super) struct Member<'a> {
+    pub(super) name: &'a str,
+    pub(super) schema: Schema,
+    pub(super) value: Cow<'a, Value>,
+}
+
+/// A struct that is not null.
+#[derive(Clone, Copy)]
+struct Struct<'a>(&'a Schema, &'a [Value]);
+
+impl<'a> Change<'a> {
+    /// `None` if the settings skip the record.
+    pub(super) fn of(sunk: &'a SinkRecord, rules: &'a Rules) -> Result<Option<Self>, String> {
+        let (topic, data) = (sunk.record.topic.as_str(), &sunk.record.value);
+        let whole = Struct::of(data);
+        let envelope = whole.filter(|it| rules.is_debezium && it.is_envelope());
+        let table = || table_of(topic, envelope.and_then(|it| it.part("source")), rules);
+        let (verb, row) = match (envelope, whole) {
+            (Some(envelope), _) => match envelope.text("op") {
+                Some("c" | "r" | "u") => {
+                    (rules.verb, Some(envelope.part("after").ok_or("the change has no struct in after")?))
+                }
+                Some("d") if rules.deletes => (Verb::Delete, envelope.part("before")),
+                Some("t") if rules.truncates => {
+                    return Ok(Some(Self {
+                        table: table()?,
+                        verb: Verb::Delete,
+                        members: Vec::new(),
+                        key_count: 0,
+                    }));
+                }
+                Some("d" | "t" | "m") => return Ok(None),
+                _ => return Err("the envelope has no known op".into()),
+            },
+            (_, Some(row)) if rules.is_debezium && row.is_named("SchemaChangeValue") => return Ok(None),
+            (_, Some(row)) => (rules.verb, Some(row)),
+            _ if !data.value.is_null() => {
+                return Err(format!("the value must be a struct with a schema; {NO_SCHEMA}"));
+            }
+            // The delete before a tombstone has what the tombstone lacks.
+            _ if rules.is_debezium
+                && (!rules.deletes
+                    || rules.key_mode == KeyMode::Value
+                    || rules.table_format.contains("${source.")) =>
+            {
+                return Ok(None);
+            }
+            _ if rules.deletes => (Verb::Delete, None),
+            _ => return Err("a tombstone needs delete.enabled=true".into()),
+        };
+        let mut members = key(sunk, row, rules)?;
+        let key_count = members.len();
+        for member in row.filter(|_| verb != Verb::Delete).into_iter().flat_map(|row| row.members(rules)) {
+            if rules.writes(topic, member.name)
+                && members[..key_count].iter().all(|key| key.name != member.name)
+            {
+                members.push(member);
+            }
+        }
+        if members.is_empty() {
+            return Err("the record has no field to write".into());
+        }
+        Ok(Some(Self { table: table()?, verb, members, key_count }))
+    }
+}
+
+/// It is empty only without a mode, because a delete without a key would remove all rows.
+fn key<'a>(
+    SinkRecord { record, origin }: &'a SinkRecord,
+    row: Option<Struct<'a>>,
+    rules: &'a Rules,
+) -> Result<Vec<Member<'a>>, String> {
+    let names = &rules.key_fields;
+    let named = |name: &'a str, data: &Data| {
+        let schema = data.schema.clone().or(data.value.kind().map(Schema::from))?;
+        Some(Member { name, schema, value: Cow::Owned(data.value.clone()) })
+    };
+    let mut members: Vec<_> = match (rules.key_mode, Struct::of(&record.key), &names[..]) {
+        (KeyMode::None, ..) => return Ok(Vec::new()),
+        (KeyMode::Kafka, ..) => {
+            // A transform can give two topics the same name, and their records would then replace each other.
+            let place = [
+                Value::from(&*origin.partition.topic),
+                origin.partition.partition.0.into(),
+                origin.offset.0.into(),
+            ];
+            names
+                .iter()
+                .zip(place)
+                .filter_map(|(name, value)| named(name, &Data::schemaless(value)))
+                .collect()
+        }
+        (KeyMode::Value, ..) => row.into_iter().flat_map(|row| row.members(rules)).collect(),
+        (KeyMode::Headers, ..) => record.headers.iter().filter_map(|it| named(&it.name, &it.data)).collect(),
+        (KeyMode::Key, Some(key), _) => key.members(rules).collect(),
+        _ if record.key.value.is_null() => return Err("the record has no key".into()),
+        _ if record.key.value.kind() == Some(Type::Map) => {
+            return Err(format!("the key must not be a map; {NO_SCHEMA}"));
+        }
+        (KeyMode::Key, None, [name]) => named(name, &record.key).into_iter().collect(),
+        (KeyMode::Key, None, _) => {
+            return Err("a key that is not a struct needs one name in pk.fields or primary.key.fields".into());
+        }
+    };
+    if !names.is_empty() {
+        let take = |name: &String| {
+            let at = members.iter().rposition(|it| it.name == name);
+            at.map(|at| members.remove(at))
+                .ok_or_else(|| format!("the field {name} of the primary key is missing"))
+        };
+        members = names.iter().map(take).collect::<Result<_, _>>()?;
+    } else if rules.is_debezium {
+        let count = members.len();
+        members.retain(|it| rules.writes(&record.topic, it.name));
+        if members.len() < count && rules.key_mode == KeyMode::Key {
+            // A shorter key would merge rows, and delete too many.
+            return Err(
+                "the lists of fields leave out a part of the key; name the key in primary.key.fields".into(),
+            );
+        }
+    }
+    match members.iter().find(|it| it.value.is_null()) {
+        Some(null) => Err(format!("the field {:.200} of the primary key is null", null.name)),
+        None if members.is_empty() => Err("the primary key has no field".into()),
+        None => Ok(members),
+    }
+}
+
+fn table_of(topic: &str, source: Option<Struct<'_>>, rules: &Rules) -> Result<Vec<String>, String> {
+    // It divides the parts, so that a dot in the content of a record stays text. No name can contain it.
+    const DIVIDER: &str = "\0";
+    let (dialect, mapped) = (rules.url.dialect, rules.tables_by_topic.get(topic));
+    let dot = dialect.pick([DIVIDER, DIVIDER, "."]);
+    let (mut name, mut rest) = (String::new(), mapped.unwrap_or(&rules.table_format).as_str());
+    let fixed = |text: &str| text.replace(['"', '`'], "").replace('.', dot);
+    while let Some((before, (variable, after))) =
+        rest.split_once("${").and_then(|(before, it)| Some((before, it.split_once('}')?)))
+    {
+        name += &fixed(before);
+        match variable.strip_prefix("source.") {
+            Some(field) => {
+                let text =
+                    source.and_then(|source| source.text(field)).filter(|text| !text.contains(DIVIDER));
+                name +=
+                    text.ok_or_else(|| format!("the record is not a change with a name in {variable}"))?;
+            }
+            None => {
+                name += &topic.replace(DIVIDER, "_").replace('.', if rules.is_debezium { "_" } else { dot })
+            }
+        }
+        rest = after;
+    }
+    name += &fixed(rest);
+    if rules.normalizes_names && mapped.is_none() {
+        name = name.replace(|letter: char| !letter.is_ascii_alphanumeric(), "_");
+    }
+    if !rules.keeps_case && dialect == Dialect::Postgres {
+        name.make_ascii_lowercase();
+    }
+    let path = Vec::from_iter(name.split(DIVIDER).map(String::from));
+    let offsets = rules.offsets_table.as_ref().and_then(|path| path.last());
+    let is_reserved =
+        offsets.zip(path.last()).is_some_and(|(offsets, own)| offsets.eq_ignore_ascii_case(own));
+    if is_reserved || path.len() > dialect.pick([3, 2, 1]) || !path.iter().all(|part| dialect.allows(part)) {
+        return Err(format!("a table cannot have the name {:.300}", dialect.path(&path)));
+    }
+    Ok(path)
+}
+
+impl<'a> Struct<'a> {
+    fn of(data: &'a Data) -> Option<Self> {
+        Self::new(data.schema.as_ref()?, &data.value)
+    }
+
+    fn new(schema: &'a Schema, value: &'a Value) -> Option<Self> {
+        if let Value::Struct(values) = value { Some(Self(schema, values)) } else { None }
+    }
+
+    fn is_named(self, end: &str) -> bool {
+        self.0.name().is_some_and(|name| name.ends_with(end))
+    }
+
+    fn is_envelope(self) -> bool {
+        self.is_named(".Envelope") || self.0.field("op").is_some() && self.part("source").is_some()
+    }
+
+    fn part(self, name: &str) -> Option<Self> {
+        let (at, schema) = self.0.field(name)?;
+        Self::new(schema, self.1.get(at)?)
+    }
+
+    fn text(self, name: &str) -> Option<&'a str> {
+        self.1.get(self.0.field(name)?.0)?.as_str()
+    }
+
+    fn members(self, rules: &'a Rules) -> impl Iterator<Item = Member<'a>> {
+        self.0.fields().iter().zip(self.1).map(|(field, value)| Member {
+            name: field.name(),
+            schema: field.schema().clone(),
+            value: Cow::Borrowed(rules.nulls.resolve(field.schema(), value)),
+        })
+    }
+}

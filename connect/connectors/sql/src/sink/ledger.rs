@@ -1,0 +1,222 @@
+//! Offsets in the target, for exactly once.
+//!
+//! A transaction moves the offset of a partition only from the value that its task knows, and otherwise fails as a whole. So a
+//! transaction that is repeated, or that comes from a former owner, writes nothing twice. A user's change of offsets raises the
+//! generation, which stops all earlier tasks. A topic that is created again has another id, and so other rows.
+
+use std::collections::BTreeMap;
+
+use connector::{Alterations, Fault, Feedback, Positions};
+use types::{Offset, TopicPartition, Uuid};
+
+use super::rules::Rules;
+use crate::database::{Error, Session};
+use crate::dialect::Dialect;
+
+const KEY: &str = "connector, topic, topic_id, topic_partition";
+/// The offset of a partition that begins where its group is.
+const UNKNOWN: i64 = -1;
+
+pub(super) struct Ledger {
+    dialect: Dialect,
+    path: Vec<String>,
+    /// Quoted.
+    table: String,
+    /// As a literal.
+    connector: String,
+    entries: BTreeMap<TopicPartition, Entry>,
+}
+
+#[derive(Clone, Copy)]
+struct Entry {
+    topic_id: Uuid,
+    generation: i64,
+    offset: i64,
+}
+
+impl Ledger {
+    /// `None` without exactly once.
+    pub(super) fn new(rules: &Rules, connector: &str) -> Option<Self> {
+        let (dialect, path) = (rules.url.dialect, rules.offsets_table.clone()?);
+        Some(Self {
+            dialect,
+            table: dialect.path(&path),
+            path,
+            connector: dialect.text(connector),
+            entries: BTreeMap::new(),
+        })
+    }
+
+    /// Gives each partition a row, and seeks to its offset.
+    pub(super) async fn assign(
+        &mut self,
+        session: &mut Session,
+        partitions: &[TopicPartition],
+        feedback: &mut Feedback,
+    ) -> Result<(), Error> {
+        self.create(session).await?;
+        let (mut statements, unchanged) = (String::new(), format!("{}.next_offset", self.table));
+        for partition in partitions {
+            let topic_id = feedback.topic_ids.get(&partition.topic).copied();
+            let topic_id = topic_id.ok_or_else(|| {
+                Fault::temporary(format!("the id of the topic {} is not known", partition.topic))
+            })?;
+            let entry = Entry { topic_id, generation: 0, offset: UNKNOWN };
+            statements += &self.upsert(partition, entry, &unchanged);
+            self.entries.insert(partition.clone(), entry);
+        }
+        session.transact(&statements).await?;
+        for (partition, entry) in
+            self.read(session).await?.into_iter().filter(|it| partitions.contains(&it.0))
+        {
+            feedback
+                .seeks
+                .extend((entry.offset != UNKNOWN).then(|| (partition.clone(), Offset(entry.offset))));
+            self.entries.insert(partition, entry);
+        }
+        Ok(())
+    }
+
+    pub(super) fn remove(&mut self, partitions: &[TopicPartition]) {
+        self.entries.retain(|partition, _| !partitions.contains(partition));
+    }
+
+    /// Runs `statements`, and stores `positions` with them. Returns false if the table had other offsets: then nothing is written,
+    /// and `feedback` has the seeks.
+    pub(super) async fn commit(
+        &mut self,
+        session: &mut Session,
+        statements: &str,
+        positions: &Positions,
+        feedback: &mut Feedback,
+    ) -> Result<bool, Error> {
+        let (table, mut script, mut moved) = (&self.table, String::new(), Vec::new());
+        for (partition, &Offset(next)) in positions {
+            let Some(&entry) =
+                self.entries.get(partition).filter(|it| it.offset < next || !statements.is_empty())
+            else {
+                continue;
+            };
+            let Entry { generation, offset, .. } = entry;
+            // Any other row gives null, which the column refuses.
+            let checked = format!(
+                "CASE WHEN {table}.generation = {generation} AND {table}.next_offset = {offset} THEN {next} END"
+            );
+            let entry = Entry { offset: next, ..entry };
+            script += &self.upsert(partition, entry, &checked);
+            moved.push((partition.clone(), entry));
+        }
+        script += statements;
+        let outcome = if script.is_empty() { Ok(()) } else { session.transact(&script).await };
+        if matches!(outcome, Err(Error::Data(_))) && self.catch_up(session, feedback).await? {
+            return Ok(false);
+        }
+        outcome?;
+        self.entries.extend(moved);
+        Ok(true)
+    }
+
+    /// Applies a user's change; `None` removes all offsets.
+    pub(super) async fn alter(
+        &self,
+        session: &mut Session,
+        changes: Option<&Alterations>,
+    ) -> Result<(), Error> {
+        let Self { table, connector, .. } = self;
+        let all = |offset: i64| {
+            format!(
+                "UPDATE {table} SET generation = generation + 1, next_offset = {offset} WHERE connector = {connector}"
+            )
+        };
+        let one = |(TopicPartition { topic, partition }, offset): (&TopicPartition, &Option<i64>)| {
+            let topic = self.dialect.text(topic);
+            format!(
+                "{} AND topic = {topic} AND topic_partition = {partition};",
+                all(offset.unwrap_or(UNKNOWN))
+            )
+        };
+        let statements =
+            changes.map_or_else(|| all(UNKNOWN) + ";", |changes| changes.iter().map(one).collect());
+        self.create(session).await?;
+        session.transact(&statements).await
+    }
+
+    /// Seeks to the offsets that differ from the known ones, and tells whether there are any.
+    async fn catch_up(&mut self, session: &mut Session, feedback: &mut Feedback) -> Result<bool, Fault> {
+        let mut differs = false;
+        for (partition, stored) in self.read(session).await? {
+            let known = self.entries[&partition];
+            if stored.generation != known.generation || stored.offset == UNKNOWN && known.offset != UNKNOWN {
+                // A former owner is about to lose its partitions, and must not report a failure for its successor.
+                return Err(Fault::temporary(format!(
+                    "the offsets in {} were reset; restart the task if it goes on waiting",
+                    self.table
+                )));
+            }
+            if stored.offset != known.offset {
+                feedback.seeks.insert(partition.clone(), Offset(stored.offset));
+                self.entries.insert(partition, stored);
+                differs = true;
+            }
+        }
+        Ok(differs)
+    }
+
+    /// The rows of the assigned partitions.
+    async fn read(&self, session: &mut Session) -> Result<Vec<(TopicPartition, Entry)>, Error> {
+        let Self { table, connector, .. } = self;
+        let query =
+            format!("SELECT {KEY}, generation, next_offset FROM {table} WHERE connector = {connector}");
+        let entry = |[_, topic, id, index, generation, offset]: [String; 6]| {
+            let partition = TopicPartition::new(topic.as_str(), index.parse::<i32>().ok()?);
+            let topic_id =
+                Some(self.entries.get(&partition)?.topic_id).filter(|own| own.to_string() == id)?;
+            Some((
+                partition,
+                Entry { topic_id, generation: generation.parse().ok()?, offset: offset.parse().ok()? },
+            ))
+        };
+        Ok(session.query(&query).await?.into_iter().filter_map(entry).collect())
+    }
+
+    /// A row that exists gets the offset `expression`.
+    fn upsert(
+        &self,
+        TopicPartition { topic, partition }: &TopicPartition,
+        entry: Entry,
+        expression: &str,
+    ) -> String {
+        let (Self { dialect, table, connector, .. }, Entry { topic_id, generation, offset }) = (self, entry);
+        format!(
+            "INSERT INTO {table} ({KEY}, generation, next_offset) \
+             VALUES ({connector}, {}, '{topic_id}', {partition}, {generation}, {offset}) {} next_offset = {expression};",
+            dialect.text(topic),
+            dialect.on_conflict(KEY)
+        )
+    }
+
+    /// A table that exists needs no right to create one.
+    async fn create(&self, session: &mut Session) -> Result<(), Error> {
+        let (text, engine) =
+            self.dialect.pick([("text", ""), ("varbinary(255)", " ENGINE InnoDB"), ("text", "")]);
+        let statement = format!(
+            "CREATE TABLE {} (connector {text}, topic {text}, topic_id {text}, topic_partition integer, \
+             generation bigint NOT NULL, next_offset bigint NOT NULL, PRIMARY KEY ({KEY})){engine};",
+            self.table
+        );
+        let mut columns = session.columns(&self.path).await?;
+        if columns.is_empty() {
+            let outcome = session.transact(&statement).await;
+            columns = session.columns(&self.path).await?;
+            // An error does not count if another task was faster.
+            if columns.is_empty() {
+                outcome?;
+            }
+        }
+        if !columns.iter().any(|column| column.name == "next_offset" && column.is_required) {
+            let cause = format!("the table {} lacks the column next_offset with NOT NULL", self.table);
+            return Err(Fault::lasting(cause, "name a new table in milena.offsets.table").into());
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,236 @@
+//! A value as a literal for the type of its column. The database converts the literal, and refuses one that does not fit.
+
+use std::borrow::Cow;
+
+use connect_model::converters::JsonFormat;
+use connect_model::java::float_text;
+use connect_model::{Decimal, Map, Schema, Value};
+
+use super::column_types::{Slot, meaning};
+use super::geometry;
+use crate::dialect::{Dialect, hex, join};
+use crate::times::{DAY, Micros, date_text, moment_text, read_moment, time_text};
+use crate::url::Url;
+
+/// Debezium's values for infinity begin here, as a number of any unit of timestamps, and as a moment.
+const ENDLESS_COUNT: u64 = 9_223_372_036_825_200_000;
+const ENDLESS: Micros = 2_146_033_979 * DAY;
+
+const UNAVAILABLE: &str = "__debezium_unavailable_value";
+/// The placeholder as an `hstore` in JSON, and as a UUID.
+const DERIVED: [&str; 2] = [
+    r#"{"__debezium_unavailable_value":"__debezium_unavailable_value"}"#,
+    "b68a35a7-17ad-35b3-af2a-ae46edb4545a",
+];
+
+/// Whether this is Debezium's placeholder for a large value that an update has not changed.
+pub(super) fn is_unavailable(value: &Value) -> bool {
+    match value {
+        Value::String(text) => text == UNAVAILABLE || DERIVED.contains(&text.as_str()),
+        Value::Bytes(bytes) => bytes == UNAVAILABLE.as_bytes(),
+        Value::Map(map) => map.len() == 1 && map.get(UNAVAILABLE).is_some(),
+        Value::Array(items) if items.len() == 1 => is_unavailable(&items[0]),
+        Value::Array(items) => {
+            let number = |item: &Value| match *item {
+                Value::Float32(number) => Some(number.into()),
+                Value::Float64(number) => Some(number),
+                _ => item.as_i64().map(|number| number as f64),
+            };
+            items.iter().map(number).eq(UNAVAILABLE.bytes().map(|byte| Some(f64::from(byte))))
+        }
+        _ => false,
+    }
+}
+
+/// `None` if the column cannot hold the value.
+pub(super) fn literal(schema: &Schema, value: &Value, slot: &Slot, url: &Url) -> Option<String> {
+    let dialect = url.dialect;
+    match (value, meaning(schema), slot) {
+        (Value::Null, ..) => return Some("NULL".into()),
+        (Value::Bytes(bytes), "Bits", Slot::Number) if dialect == Dialect::MySql => {
+            return Some(format!("b'{}'", bits(bytes, 1)));
+        }
+        (Value::Bytes(bytes), meaning, _) if meaning != "Bits" || *slot == Slot::Binary => {
+            return Some(dialect.bytes(bytes));
+        }
+        (Value::String(text), _, Slot::Binary) => return Some(dialect.bytes(text.as_bytes())),
+        (Value::Struct(fields), "Point" | "Geometry" | "Geography", Slot::Other(name))
+            if dialect == Dialect::MySql && name != "json" =>
+        {
+            return geometry::for_mysql(fields);
+        }
+        _ => {}
+    }
+    let text = text(Some(schema), value, slot, url)?;
+    match (dialect, slot, &*text) {
+        (Dialect::Sqlite, Slot::Number, "Infinity" | "-Infinity") => Some(text.replace("Infinity", "9e999")),
+        // MySQL would compare any other text as 0, and so delete the wrong row.
+        (Dialect::MySql | Dialect::Sqlite, Slot::Number, _) => {
+            Decimal::parse(&text).map(|_| text.into_owned())
+        }
+        (_, Slot::Integer, _) if text.contains('.') => {
+            Some(Decimal::parse(&text)?.with_scale(0)?.to_string())
+        }
+        // A column without a type keeps a text, which is never equal to a number.
+        (Dialect::Sqlite, Slot::Other(_), _)
+            if value.as_str().is_none() && Decimal::parse(&text).is_some() =>
+        {
+            Some(text.into())
+        }
+        _ => Some(dialect.text(&text)),
+    }
+}
+
+fn text<'a>(schema: Option<&Schema>, value: &'a Value, slot: &Slot, url: &Url) -> Option<Cow<'a, str>> {
+    let (meaning, items) = (schema.map_or("", meaning), schema.and_then(Schema::items));
+    if let Some(text) = temporal(meaning, value, slot, url) {
+        return Some(text.into());
+    }
+    Some(Cow::Owned(match (value, slot) {
+        (Value::String(json), _) if meaning == "Json" && slot.is("hstore") => {
+            let Value::Map(map) = JsonFormat::default().read(None, json.as_bytes()).ok()? else {
+                return None;
+            };
+            hstore(&map, None, url)?
+        }
+        (Value::String(text), _) => return Some(text.as_str().into()),
+        (Value::Boolean(is_set), _) if *slot == Slot::Text || slot.is("json") || slot.is("jsonb") => {
+            is_set.to_string()
+        }
+        (Value::Boolean(is_set), _) => u8::from(*is_set).to_string(),
+        (Value::Int8(_) | Value::Int16(_) | Value::Int32(_) | Value::Int64(_), _) => {
+            value.as_i64()?.to_string()
+        }
+        // MySQL reads a double first, and the shortest text of the largest float is then out of range.
+        (Value::Float32(number), _) if number.abs() == f32::MAX => float_text(f64::from(*number)).into(),
+        (Value::Float32(number), _) => float_text(*number).into(),
+        (Value::Float64(number), _) => float_text(*number).into(),
+        (Value::Decimal(number), _) => plain(number),
+        (Value::Date(_) | Value::Time(_) | Value::Timestamp(_), _) => value.as_time_ms()?.to_string(),
+        (Value::Bytes(bytes), _) if meaning == "Bits" => {
+            let length = schema?.parameter("length").and_then(|length| length.parse().ok());
+            bits(bytes, length.filter(|_| !slot.is("varbit")).unwrap_or(1))
+        }
+        (Value::Bytes(bytes), _) => format!("\\x{}", hex(bytes)),
+        (Value::Array(values), Slot::Array(slot)) => {
+            let values: Option<Vec<_>> = values.iter().map(|value| item(items, value, slot, url)).collect();
+            format!("{{{}}}", values?.join(if slot.is("box") { ";" } else { "," }))
+        }
+        (Value::Map(map), _) if slot.is("hstore") => hstore(map, items, url)?,
+        (Value::Struct(fields), _) if meaning == "VariableScaleDecimal" => {
+            let [Value::Int32(scale), Value::Bytes(bytes)] = &fields[..] else { return None };
+            plain(&Decimal::from_bytes(bytes, *scale)?)
+        }
+        (Value::Struct(fields), Slot::Other(name)) if !meaning.is_empty() && !name.starts_with("json") => {
+            geometry::for_postgres(name, fields)?
+        }
+        (Value::Null | Value::Array(_) | Value::Map(_) | Value::Struct(_), _) => {
+            let mut json = Vec::new();
+            JsonFormat::default().write(schema, value, &mut json).ok()?;
+            String::from_utf8(json).ok()?
+        }
+    }))
+}
+
+/// `None` for other values, and for a column that takes the number or the string of the record as it is.
+fn temporal(meaning: &str, value: &Value, slot: &Slot, url: &Url) -> Option<String> {
+    let count = || {
+        let count = value.as_i64().or(value.as_time_ms())?;
+        Some(match Micros::from(count) {
+            wide if count.unsigned_abs() >= ENDLESS_COUNT => wide.signum() * ENDLESS,
+            wide if meaning.starts_with("Nano") => wide.div_euclid(1000),
+            wide if meaning.starts_with("Micro") => wide,
+            wide => wide * if meaning == "Date" { DAY } else { 1000 },
+        })
+    };
+    let of_instant = |instant: Micros| {
+        if *slot == Slot::Instant || instant.abs() >= ENDLESS { instant } else { url.zone.local(instant) }
+    };
+    let of_local = |local: Micros| {
+        if *slot == Slot::Instant && local.abs() < ENDLESS { url.zone.instant(local) } else { local }
+    };
+    let moment = match (value, meaning, slot) {
+        (_, _, Slot::Number | Slot::Integer) | (Value::String(_), _, Slot::Text) => return None,
+        (Value::String(text), "ZonedTime" | "IsoTime", _) => return Some(text.trim_end_matches('Z').into()),
+        (Value::String(text), "ZonedTimestamp", _) => of_instant(read_moment(text)?),
+        (Value::String(text), "IsoDate" | "IsoTimestamp", _) => of_local(read_moment(text)?),
+        (Value::Time(_), ..)
+        | (_, "Time" | "MicroTime" | "NanoTime" | "MicroDuration" | "NanoDuration", _) => {
+            return count().map(time_text);
+        }
+        (Value::Timestamp(_), ..) => of_instant(count()?),
+        (Value::Date(_), ..) | (_, "Date" | "Timestamp" | "MicroTimestamp" | "NanoTimestamp", _) => {
+            of_local(count()?)
+        }
+        _ => return None,
+    };
+    Some(match slot {
+        _ if moment.abs() >= ENDLESS => if moment < 0 { "-infinity" } else { "infinity" }.into(),
+        Slot::Date => date_text(moment),
+        Slot::Text if meaning == "Date" || matches!(value, Value::Date(_)) => date_text(moment),
+        _ => moment_text(moment),
+    })
+}
+
+/// Without an exponent, which would make MySQL round the number to a double.
+fn plain(number: &Decimal) -> String {
+    let text = number.with_scale(number.scale().max(0)).as_ref().unwrap_or(number).to_string();
+    match (text.split_once("E-"), u8::try_from(number.scale())) {
+        (Some((digits, _)), Ok(scale)) => {
+            let sign = if digits.starts_with('-') { "-" } else { "" };
+            format!("{sign}0.{:0>1$}", digits.replace(['-', '.'], ""), usize::from(scale))
+        }
+        _ => text,
+    }
+}
+
+/// At least `length` binary digits of a number whose lowest byte comes first.
+fn bits(bytes: &[u8], length: u16) -> String {
+    let digits = join(bytes.iter().rev().map(|byte| format!("{byte:08b}")), "");
+    format!("{:0>1$}", digits.trim_start_matches('0'), usize::from(length))
+}
+
+fn hstore(map: &Map, values: Option<&Schema>, url: &Url) -> Option<String> {
+    let entry = |(key, value): &(Value, Value)| {
+        Some(item(None, key, &Slot::Text, url)? + "=>" + &item(values, value, &Slot::Text, url)?)
+    };
+    Some(map.iter().map(entry).collect::<Option<Vec<_>>>()?.join(","))
+}
+
+/// A part of an array or of an `hstore`.
+fn item(schema: Option<&Schema>, value: &Value, slot: &Slot, url: &Url) -> Option<String> {
+    if value.is_null() {
+        return Some("NULL".into());
+    }
+    Some(format!("\"{}\"", text(schema, value, slot, url)?.replace('\\', r"\\").replace('"', "\\\"")))
+}
+
+#[cfg(test)]
+mod tests {
+    use connect_model::Type;
+    use connect_model::settings::FromSetting;
+
+    use super::*;
+    use crate::times::Zone;
+
+    #[test]
+    fn the_column_decides_the_literal() {
+        let url =
+            Url::parse("jdbc:mysql://db", Default::default(), Zone::from_setting("+02:00").unwrap()).unwrap();
+        for (meaning, value, column, expected) in [
+            ("", Value::Timestamp(1), "datetime", Some("'1970-01-01 02:00:00.001'")),
+            ("", Value::Timestamp(1), "timestamp", Some("'1970-01-01 00:00:00.001'")),
+            ("MicroTimestamp", Value::Int64(-1), "datetime", Some("'1969-12-31 23:59:59.999999'")),
+            ("MicroTimestamp", Value::Int64(-1), "bigint", Some("-1")),
+            ("Date", Value::Int64(i64::MIN / 2), "date", Some("'-infinity'")),
+            ("", Decimal::new(-15, 9).into(), "decimal", Some("-0.000000015")),
+            ("", Decimal::new(15, -2).into(), "decimal", Some("1500")),
+            ("", Value::Int32(0), "varchar", Some("'0'")),
+            ("", "1 OR 1".into(), "int", None),
+            ("", f64::NAN.into(), "double", None),
+        ] {
+            let schema = Schema::from(Type::Int64).named(format!("io.debezium.{meaning}"));
+            assert_eq!(literal(&schema, &value, &Slot::of(column, url.dialect), &url).as_deref(), expected);
+        }
+    }
+}

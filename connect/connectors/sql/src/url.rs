@@ -1,0 +1,158 @@
+//! The URLs of JDBC. They can contain passwords, so no message repeats a value.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+
+use connect_model::settings::{FromSetting, Key, Problems, Settings};
+use percent_encoding::percent_decode_str;
+
+use crate::dialect::Dialect;
+use crate::times::Zone;
+
+pub(crate) const URL: Key = Key::string(
+    "connection.url",
+    "`jdbc:postgresql://HOST/DATABASE`, `jdbc:mysql://HOST/DATABASE`, `jdbc:mariadb://HOST/DATABASE` or `jdbc:sqlite:FILE`.",
+)
+.required();
+pub(crate) const PASSWORD: Key =
+    Key::password("connection.password", "The password, unless the URL has one.");
+
+#[derive(Clone)]
+pub(crate) struct Url {
+    pub(crate) dialect: Dialect,
+    pub(crate) is_mariadb: bool,
+    /// An address of IPv6 has brackets.
+    pub(crate) host: String,
+    pub(crate) port: u16,
+    /// The file, for SQLite. It can be empty.
+    pub(crate) database: String,
+    pub(crate) zone: Zone,
+    /// Those that no driver has taken yet.
+    parameters: BTreeMap<String, String>,
+}
+
+pub(crate) fn problem(message: impl Display) -> Problems {
+    Problems::of(URL.name, message)
+}
+
+impl Url {
+    /// Reads the keys of Confluent and Aiven.
+    pub(crate) fn read(settings: &Settings) -> Result<Self, Problems> {
+        let mut parameters = settings.family("connection.");
+        parameters.retain(|name, _| !["url", "attempts", "backoff.ms"].contains(&name.as_str()));
+        let url =
+            Self::parse(&settings.filled::<String>(URL.name)?, parameters, settings.get("db.timezone")?)?;
+        let dialect = url.dialect.pick(["PostgreSql", "MySql", "Sqlite"]).to_owned() + "DatabaseDialect";
+        match settings.optional::<String>("dialect.name")? {
+            Some(name) if !name.to_lowercase().ends_with(&dialect.to_lowercase()) => {
+                Err(Problems::of("dialect.name", format!("must be {dialect} with this URL")))
+            }
+            _ => Ok(url),
+        }
+    }
+
+    /// The parameters in `text` replace the given ones.
+    pub(crate) fn parse(
+        text: &str,
+        mut parameters: BTreeMap<String, String>,
+        zone: Zone,
+    ) -> Result<Self, Problems> {
+        let decode =
+            |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned();
+        let (text, query) = text.split_once('?').unwrap_or((text, ""));
+        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
+            let pair = pair.split_once('=').or((pair == "ssl").then_some((pair, "true")));
+            let (name, value) = pair.ok_or_else(|| problem("a parameter has no value; write %26 for &"))?;
+            parameters.insert(name.into(), decode(value));
+        }
+        parameters.retain(|_, value| !value.is_empty());
+        let (scheme, rest) = text.strip_prefix("jdbc:").and_then(|it| it.split_once(':')).unwrap_or_default();
+        let (dialect, port) = match scheme {
+            "postgresql" => (Dialect::Postgres, "5432"),
+            "mysql" | "mariadb" if rest.starts_with("//") => (Dialect::MySql, "3306"),
+            "sqlite" => (Dialect::Sqlite, "0"),
+            _ => {
+                return Err(problem(
+                    "must begin with jdbc:postgresql:, jdbc:mysql://, jdbc:mariadb:// or jdbc:sqlite:",
+                ));
+            }
+        };
+        let (server, database) = match rest.strip_prefix("//").filter(|_| dialect != Dialect::Sqlite) {
+            Some(rest) => rest.split_once('/').unwrap_or((rest, "")),
+            None => ("", rest),
+        };
+        let (host, port) =
+            server.rsplit_once(':').filter(|_| !server.ends_with(']')).unwrap_or((server, port));
+        let is_host = host.chars().all(|letter| letter.is_ascii_alphanumeric() || ".-_[:]".contains(letter));
+        let port = port.parse().ok().filter(|_| is_host && !database.contains(['=', '@']));
+        Ok(Self {
+            dialect,
+            is_mariadb: scheme == "mariadb",
+            host: if host.is_empty() { "localhost" } else { host }.into(),
+            port: port
+                .ok_or_else(|| problem("must have one HOST or HOST:PORT, and parameters only after ?"))?,
+            database: if dialect == Dialect::Sqlite { database.into() } else { decode(database) },
+            zone,
+            parameters,
+        })
+    }
+
+    /// Removes a parameter, which has any of the names between the spaces of `names`, in any case.
+    pub(crate) fn take<T: FromSetting>(&mut self, names: &str) -> Result<Option<T>, Problems> {
+        let is_meant = |name: &&String| names.split(' ').any(|it| it.eq_ignore_ascii_case(name));
+        let Some(name) = self.parameters.keys().find(is_meant).cloned() else { return Ok(None) };
+        let value = self.parameters.remove(&name).map(|text| T::from_setting(&text));
+        value.transpose().map_err(|why| problem(format!("the parameter {name} {why}")))
+    }
+
+    /// Refuses the parameters that are left, except those among `harmless`, which describe what happens anyway.
+    pub(crate) fn finish(&self, harmless: &str) -> Result<(), Problems> {
+        let mut problems = Problems::default();
+        for (name, value) in &self.parameters {
+            if !harmless.split_whitespace().any(|pair| pair.eq_ignore_ascii_case(&format!("{name}={value}")))
+            {
+                problems.add(
+                    URL.name,
+                    format!("the parameter {name:.60} is not supported with this value; remove it"),
+                );
+            }
+        }
+        problems.or(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(text: &str) -> Result<Url, Problems> {
+        Url::parse(text, BTreeMap::new(), Zone::UTC)
+    }
+
+    #[test]
+    fn the_forms_of_the_drivers_are_read() {
+        for (text, expected) in [
+            ("jdbc:postgresql:shop", "localhost 5432 shop"),
+            ("jdbc:postgresql://[::1]/a%20b?ssl", "[::1] 5432 a b"),
+            ("jdbc:mariadb://db:3307", "db 3307 "),
+            ("jdbc:sqlite:/data/a+b.db", "localhost 0 /data/a+b.db"),
+        ] {
+            let Url { host, port, database, .. } = parse(text).unwrap();
+            assert_eq!(format!("{host} {port} {database}"), expected);
+        }
+    }
+
+    #[test]
+    fn a_refusal_shows_no_password() {
+        for text in [
+            "jdbc:mysql://ann:secret@db/shop",
+            "jdbc:mysql://db/shop;password=secret",
+            "jdbc:mysql://db/shop?password=a&secret",
+            "jdbc:mysql://db/shop?pasword=secret",
+            "jdbc:oracle:thin:ann/secret@db",
+        ] {
+            let refusal = parse(text).and_then(|url| url.finish("")).unwrap_err();
+            assert!(!refusal.to_string().contains("secret"), "{text}");
+        }
+    }
+}
