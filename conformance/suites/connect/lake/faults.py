@@ -58,6 +58,15 @@ def of_store(site: Site, worker: workers.Worker) -> None:
             site.rest.call("POST", path_of(name, "tasks/0/restart"))
             site.await_end(name, name)
 
+        with case("the broker stops while files are written, and returns"):
+            with proxy.holding("/shaky"):
+                grow(site, name)
+                site.rest.wait_until(name, proxy.holds.is_set, "a write")
+                site.node.stop()
+            site.node.start()
+            grow(site, name)
+            site.await_end(name, name)
+
         with case("each record is in one file, and no upload was begun"):
             has_each_once(site, name, json_rows(site.objects(name)))
             equal(list(proxy.counts), ["GET", "PUT"], "the methods")
