@@ -129,7 +129,11 @@ SUITES = [
     "connect_postgres",
     "connect_redis",
     "connect_search",
+    "connect_sql",
+    "connect_mqtt",
+    "connect_plug_ins",
     "connect_lake",
+    "connect_iceberg",
 ]
 # What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it
 # depends on how fast the machine is.

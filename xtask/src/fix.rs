@@ -1,6 +1,6 @@
 //! `cargo xtask fix`: applies automatic fixes.
 
-use crate::command::{CONNECT, cargo};
+use crate::command::{CONNECT, WITHOUT_ICEBERG, cargo};
 
 /// Applies clippy's suggestions, then formats.
 ///
@@ -8,7 +8,16 @@ use crate::command::{CONNECT, cargo};
 /// When the code does not compile.
 pub fn run() -> anyhow::Result<()> {
     cargo(["clippy", "--workspace", "--all-targets", "--fix", "--allow-dirty", "--allow-staged"])?;
-    cargo(["clippy", CONNECT, "--workspace", "--all-targets", "--fix", "--allow-dirty", "--allow-staged"])?;
+    cargo([
+        "clippy",
+        CONNECT,
+        "--workspace",
+        WITHOUT_ICEBERG,
+        "--all-targets",
+        "--fix",
+        "--allow-dirty",
+        "--allow-staged",
+    ])?;
     cargo(["fmt", CONNECT, "--all"])?;
     cargo(["fmt", "--all"])
 }

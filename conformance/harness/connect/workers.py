@@ -13,6 +13,16 @@ from harness.connect.rest import Rest
 from harness.nodes import brokers, kafka
 
 JVM = [*kafka.TOOL_JVM, "-Xmx768M"]
+BUILD = [
+    "cargo",
+    "build",
+    "--release",
+    "--manifest-path",
+    brokers.ROOT / "connect/Cargo.toml",
+    "--workspace",
+    "--features",
+    "iceberg",
+]
 
 
 class Worker(brokers.Node):
@@ -68,15 +78,14 @@ def binary() -> str:
     if given := os.environ.get("MILENA_CONNECT_BINARY"):
         return os.path.abspath(given)
     workspace = brokers.ROOT / "connect"
-    processes.run(["cargo", "build", "--release", "--manifest-path", workspace / "Cargo.toml"], seconds=3600)
+    processes.run(BUILD, seconds=3600)
     return str(pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or workspace / "target").resolve() / "release/milena-connect")
 
 
 def example(name: str) -> pathlib.Path:
     """An example of the workspace, in the directory `examples` beside the worker."""
     if not os.environ.get("MILENA_CONNECT_BINARY"):
-        manifest = brokers.ROOT / "connect/Cargo.toml"
-        processes.run(["cargo", "build", "--release", "--manifest-path", manifest, "--example", name], seconds=3600)
+        processes.run([*BUILD, "--example", name], seconds=3600)
     return pathlib.Path(binary()).parent / "examples" / name
 
 

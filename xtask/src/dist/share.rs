@@ -13,15 +13,19 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 37] = [
+const PAGES: [&str; 41] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
+    "connect-iceberg.md",
     "connect-java.md",
     "connect-lake.md",
+    "connect-mqtt.md",
+    "connect-plug-ins.md",
     "connect-postgres.md",
     "connect-redis.md",
     "connect-search.md",
+    "connect-sql.md",
     "connect-transforms.md",
     "connect.md",
     "connector-commands.md",

@@ -9,7 +9,7 @@ use std::process::Command;
 use anyhow::{Context, ensure};
 use clap::Args;
 
-use crate::command::{CONNECT, cargo, cargo_program, root};
+use crate::command::{CONNECT, WITHOUT_ICEBERG, cargo, cargo_program, root};
 use transcript::Transcript;
 
 /// Which tests run.
@@ -29,7 +29,7 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
     if options.failed_in.is_some() {
         return Ok(());
     }
-    cargo(["test", CONNECT, "--workspace", "--no-fail-fast"])
+    cargo(["test", CONNECT, "--workspace", WITHOUT_ICEBERG, "--no-fail-fast"])
 }
 
 fn of_root(options: &Options) -> anyhow::Result<()> {

@@ -1,0 +1,90 @@
+"""The offsets in a table, when the group, the table or the topic changes."""
+
+import json
+
+from harness import processes
+from harness.checks import case, equal, search
+from harness.connect.rest import path_of
+from harness.services.iceberg_catalog import Gate
+from suites.connect.iceberg.house import URI, House
+from suites.connect.parts import plain
+
+NAME = "moved"
+PROPERTY = f"milena.offsets.{NAME}"
+
+
+def run(house: House) -> None:
+    def continues_with(expected: list[int]) -> None:
+        house.rest.change(NAME, "resume")
+        house.await_end(NAME, NAME)
+        house.rest.change(NAME, "stop")
+        equal(house.ids(NAME), sorted(expected), "the rows")
+
+    def set_offset(offset: int) -> None:
+        entry = {"partition": {"kafka_topic": NAME, "kafka_partition": 0}, "offset": {"kafka_offset": offset}}
+        house.rest.call("PATCH", path_of(NAME, "offsets"), {"offsets": [entry]})
+
+    lose_group = lambda: plain.milena(house.node, "group", "delete", f"connect-{NAME}")
+    house.create(NAME, {"id": "long"})
+    house.grow(NAME, 2)
+    consumer = ["kcat", "-b", house.node.bootstrap, "-G", f"connect-{NAME}", "-X", "auto.offset.reset=earliest", "-e", NAME]
+    processes.run(consumer)
+    house.grow(NAME, 2)
+    with Gate(house.catalog) as gate, house.connector(NAME, NAME, house.sink(NAME) | {URI: gate.url}):
+        with case("a table without offsets continues where another program has left the group"):
+            continues_with([2, 3])
+
+        with case("the offsets outlive a rewrite by another writer, the expiry of their snapshots, and the group"):
+            table = house.table(NAME)
+            equal(table.current_snapshot().summary[PROPERTY], table.properties[PROPERTY], "the offsets in the snapshot")
+            own = [it.snapshot_id for it in table.snapshots()]
+            table.overwrite(table.scan().to_arrow())
+            table.maintenance.expire_snapshots().by_ids(own).commit()
+            lose_group()
+            house.grow(NAME, 1)
+            continues_with([2, 3, 4])
+
+        with case("a commit that another writer overtakes is built again"):
+            house.rest.change(NAME, "resume")
+            with gate.holding("before commit", NAME) as hold:
+                house.grow(NAME, 1)
+                house.rest.wait_until(NAME, lambda: hold.sender, "a commit")
+                house.table(NAME).delete("id = 2")
+            continues_with([3, 4, 5])
+            equal(hold.status, 409, "the answer of the catalog")
+
+        with case("offsets that are set or reset by REST repeat records"):
+            set_offset(5)
+            continues_with([3, 4, 5, 5])
+            lose_group()
+            house.rest.call("DELETE", path_of(NAME, "offsets"))
+            continues_with([3, 4, 5, 5, *range(6)])
+
+        with case("a table that is created again during a commit gets the records of that commit"):
+            house.rest.change(NAME, "resume")
+            with gate.holding("before commit", NAME) as hold:
+                house.grow(NAME, 1)
+                house.rest.wait_until(NAME, lambda: hold.sender, "a commit")
+                house.reader.drop_table(f"db.{NAME}")
+                house.create(NAME, {"other": "string", "id": "long"})
+            continues_with([6])
+
+        with case("a table that is ahead of its topic fails the task, and skips nothing"):
+            table = house.table(NAME)
+            ahead = {topic: {"0": 99} for topic in json.loads(table.properties[PROPERTY])}
+            table.transaction().set_properties({PROPERTY: json.dumps(ahead)}).commit_transaction()
+            house.grow(NAME, 1)
+            house.rest.call("PUT", path_of(NAME, "resume"))
+            search("(?s)gone back from offset 99.*set its offsets", house.rest.await_trace(NAME, "FAILED"))
+            house.rest.stop_failed(NAME)
+            set_offset(7)
+            continues_with([6, 7])
+
+        with case("a topic that is created again is read from its start"):
+            house.rest.change(NAME, "resume")
+            house.grow(NAME, 1)
+            house.await_end(NAME, NAME)
+            plain.milena(house.node, "topic", "delete", NAME, "--yes")
+            del house.counts[NAME]
+            house.grow(NAME, 2)
+            continues_with([0, 1, 6, 7, 8])

@@ -1,0 +1,186 @@
+//! The client of a REST catalog. Each request can arrive twice.
+
+mod listing;
+mod login;
+
+use bytes::Bytes;
+use connect_model::settings::{Config, Problems, Settings};
+use connector::Fault;
+use http_service::{KeyNames, Service, escaped};
+use io::Blocking;
+use serde_json::{Value as Json, json};
+use tokio::sync::OnceCell;
+use web::client::header::{HeaderMap, HeaderName};
+use web::client::{HttpAddress, Method, StatusCode};
+
+use self::login::Login;
+use crate::name::Name;
+use crate::table::{Table, strings};
+
+const HEADERS: &str = "iceberg.catalog.header.";
+const KEY_NAMES: KeyNames = KeyNames {
+    url: "iceberg.catalog.uri",
+    tls_prefix: "iceberg.catalog.",
+    connect_timeout_ms: "iceberg.catalog.rest.client.connection-timeout-ms",
+    answer_timeout_ms: "iceberg.control.commit.timeout-ms",
+    login: "iceberg.catalog.token or iceberg.catalog.credential, or their rights in the catalog",
+};
+
+pub(crate) struct Catalog {
+    /// For messages.
+    title: String,
+    service: Service,
+    login: Login,
+    /// The path up to `/v1`.
+    root: String,
+    /// `iceberg.catalog.*`.
+    own: Config,
+    /// Those settings between the defaults and the overrides of the catalog.
+    config: OnceCell<Config>,
+}
+
+type Answer = (StatusCode, Json);
+
+impl Catalog {
+    /// Connects to nothing yet. The call blocks.
+    pub(crate) fn new(settings: &Settings) -> Result<Self, Problems> {
+        let mut root = HttpAddress::parse(&settings.filled::<String>(KEY_NAMES.url)?)
+            .map_err(|error| Problems::of(KEY_NAMES.url, error))?;
+        root.path = format!("{}/v1", root.path.trim_end_matches('/'));
+        let mut headers = HeaderMap::new();
+        for (name, value) in settings.family(HEADERS) {
+            let header = name.parse::<HeaderName>().ok().zip(value.parse().ok());
+            let (name, value) =
+                header.ok_or_else(|| Problems::of(&name, "cannot be a header").prefixed(HEADERS))?;
+            headers.insert(name, value);
+        }
+        Ok(Self {
+            title: format!("the catalog {}", settings.get::<String>("iceberg.catalog")?),
+            login: Login::read(settings, &root, &headers)?,
+            root: root.path.clone(),
+            service: Service::new(root, headers, settings, KEY_NAMES)?,
+            own: settings.family("iceberg.catalog."),
+            config: OnceCell::new(),
+        })
+    }
+
+    pub(crate) async fn config(&self) -> Result<&Config, Fault> {
+        let fetching = || async {
+            let query =
+                self.own.get("warehouse").map(|it| format!("?warehouse={}", escaped(it))).unwrap_or_default();
+            let answer = self.accepted(self.send(&format!("{}/config{query}", self.root), None).await?)?;
+            Ok([strings(&answer["defaults"]), self.own.clone(), strings(&answer["overrides"])]
+                .into_iter()
+                .flatten()
+                .collect())
+        };
+        self.config.get_or_try_init(fetching).await
+    }
+
+    /// The present state of a table, with the offsets in `property`; `None` if it is missing.
+    pub(crate) async fn load(&self, name: &Name, property: &str) -> Result<Option<Table>, Fault> {
+        let answer = self.describe(name).await?;
+        if answer.0 == StatusCode::NOT_FOUND {
+            return Ok(None);
+        }
+        let (answer, config) = (self.accepted(answer)?, self.config().await?.clone());
+        let (name, property) = (name.clone(), property.to_owned());
+        Blocking::Threads.run(move || Table::parse(name, answer, config, &property).map(Some)).await
+    }
+
+    /// Creates a table and its namespace, unless they exist.
+    pub(crate) async fn create(&self, name: &Name, request: &Json) -> Result<(), Fault> {
+        let namespace = name.namespace();
+        for depth in 1..=namespace.len() {
+            let request = json!({ "namespace": namespace[..depth], "properties": {} });
+            let answer = self.send(&self.namespaces().await?, Some(&request)).await?;
+            // An existing namespace needs no right to create one.
+            if !matches!(answer.0, StatusCode::CONFLICT | StatusCode::FORBIDDEN) {
+                self.accepted(answer)?;
+            }
+        }
+        match self.send(&self.tables(namespace).await?, Some(request)).await? {
+            (StatusCode::CONFLICT, _) => Ok(()),
+            answer => self.accepted(answer).map(drop),
+        }
+    }
+
+    /// Applies all updates or none, if the table is the same one and meets the requirements. After a fault, the outcome is unknown.
+    pub(crate) async fn update(
+        &self,
+        table: &Table,
+        requirements: &[Json],
+        updates: &[Json],
+    ) -> Result<(), Fault> {
+        let same = json!({ "type": "assert-table-uuid", "uuid": table.metadata.uuid().to_string() });
+        let requirements = [&[same], requirements].concat();
+        let request = json!({ "requirements": requirements, "updates": updates });
+        self.accepted(self.send(&self.path_of(&table.name).await?, Some(&request)).await?).map(drop)
+    }
+
+    async fn describe(&self, name: &Name) -> Result<Answer, Fault> {
+        self.send(&format!("{}?snapshots=refs", self.path_of(name).await?), None).await
+    }
+
+    async fn path_of(&self, name: &Name) -> Result<String, Fault> {
+        Ok(format!("{}/{}", self.tables(name.namespace()).await?, escaped(name.table())))
+    }
+
+    async fn tables(&self, namespace: &[String]) -> Result<String, Fault> {
+        Ok(format!("{}/{}/tables", self.namespaces().await?, self.joined(namespace).await?))
+    }
+
+    async fn namespaces(&self) -> Result<String, Fault> {
+        let prefix = self.config().await?.get("prefix").filter(|it| !it.is_empty());
+        Ok(format!("{}{}/namespaces", self.root, prefix.map(|it| format!("/{it}")).unwrap_or_default()))
+    }
+
+    async fn joined(&self, namespace: &[String]) -> Result<String, Fault> {
+        let separator = self.config().await?.get("namespace-separator").map_or("%1F", String::as_str);
+        Ok(Vec::from_iter(namespace.iter().map(|level| escaped(level))).join(separator))
+    }
+
+    /// A GET, or a POST of `body`.
+    async fn send(&self, path: &str, body: Option<&Json>) -> Result<Answer, Fault> {
+        let (method, body) =
+            body.map_or((Method::GET, Bytes::new()), |body| (Method::POST, body.to_string().into()));
+        let attempt = || async {
+            let login = self.login.header().await?;
+            let mut headers = vec![("content-type", "application/json"), ("accept", "application/json")];
+            headers.extend(login.as_deref().map(|login| ("authorization", login)));
+            self.service
+                .send(&method, path, &headers, body.clone())
+                .await
+                .map_err(|fault| fault.about(&self.title))
+        };
+        let mut answer = attempt().await?;
+        if matches!(answer.status().as_u16(), 401 | 419) && self.login.forget() {
+            answer = attempt().await?;
+        }
+        let status = answer.status();
+        let body: Json =
+            Blocking::Threads.run(move || serde_json::from_slice(answer.body()).unwrap_or_default()).await;
+        // A proxy can answer so while the catalog is away, which must not look like a missing table.
+        if status == StatusCode::NOT_FOUND && !body["error"].is_object() && self.config.initialized() {
+            return Err(Fault { remedy: None, ..self.service.refusal(status).about(&self.title) });
+        }
+        Ok((status, body))
+    }
+
+    fn accepted(&self, (status, body): Answer) -> Result<Json, Fault> {
+        if status.is_success() && body.is_object() {
+            return Ok(body);
+        }
+        let mut fault = self.service.refusal(status).about(&self.title);
+        // The message about a login can repeat the token.
+        if let Some(message) =
+            body["error"]["message"].as_str().filter(|_| !matches!(status.as_u16(), 401 | 403 | 419))
+        {
+            fault.cause += &format!(": {:.300}", message.replace(char::is_control, " "));
+            fault.remedy = fault.remedy.and(Some(
+                "correct the table or the setting that the catalog names, then restart the task".into(),
+            ));
+        }
+        Err(fault)
+    }
+}

@@ -1,0 +1,36 @@
+//! The sink for tables of Apache Iceberg.
+//!
+//! | module | content |
+//! |---|---|
+//! | `settings`, `name` | Java's keys, and the tables of a record |
+//! | `rows` | records as rows, their partitions, and the schemas that they need; no IO |
+//! | `offsets` | the offsets in a table, and whether a commit fits them; no IO |
+//! | `catalog`, `table`, `stores` | the REST catalog, its answers, and the files at its locations |
+//! | `shape`, `data_file`, `draft` | what a task holds for a table until the next commit |
+//! | `commit` | manifests and snapshots |
+//! | `sink`, `class` | the task, and the connector |
+//!
+//! *Invariant:* one request adds files to a table and sets the offsets behind their records. It takes effect only if the table still has
+//! the offsets that it had when the first of those records was taken.
+//!
+//! *Invariant:* the group's offset never passes a row that is not committed. A table skips the records before its own offset.
+//!
+//! The library `iceberg` encodes Parquet and manifests in memory, and sends no request. Its transactions are not used: they repeat
+//! themselves without a look at the offsets, know only the branch `main`, and never merge manifests.
+
+mod catalog;
+mod class;
+mod commit;
+mod data_file;
+mod draft;
+mod library;
+mod name;
+mod offsets;
+mod rows;
+mod settings;
+mod shape;
+mod sink;
+mod stores;
+mod table;
+
+pub use class::CLASSES;

@@ -1,0 +1,103 @@
+//! Converts the value of a record into a row.
+
+use connect_model::{Data, DataError, Value};
+use iceberg::spec::{Literal, Map, NestedField, PrimitiveLiteral, Schema, Struct, StructType, Type};
+
+use super::scalars::scalar;
+use super::{Matching, Part};
+
+/// A small record can stand for many nulls.
+const ROW_BYTES_MAX: usize = 256 << 20;
+const CELL_BYTES: usize = size_of::<Option<Literal>>();
+
+pub(crate) struct Row {
+    pub(crate) cells: Struct,
+    /// About how much memory it holds.
+    pub(crate) size_bytes: usize,
+    /// Whether each value of the record has found a column.
+    pub(crate) is_whole: bool,
+}
+
+struct Conversion<'a> {
+    matching: &'a Matching,
+    size_bytes: usize,
+    is_whole: bool,
+}
+
+impl Row {
+    pub(crate) fn of(data: &Data, schema: &Schema, matching: &Matching) -> Result<Self, DataError> {
+        let mut conversion = Conversion { matching, size_bytes: CELL_BYTES, is_whole: true };
+        let cells = conversion.structure(Part::of(data), schema.as_struct())?;
+        Ok(Self { cells, size_bytes: conversion.size_bytes, is_whole: conversion.is_whole })
+    }
+}
+
+impl Conversion<'_> {
+    fn structure(&mut self, part: Part<'_>, kind: &StructType) -> Result<Struct, DataError> {
+        let columns = kind.fields();
+        let (mut found, mut likely) = (vec![None; columns.len()], 0);
+        for (name, member) in part.members().ok_or_else(|| part.misfit("struct"))? {
+            let Some(at) = self.matching.find(columns, name, likely) else {
+                self.is_whole &= member.value.is_null();
+                continue;
+            };
+            if found[at].replace(member.resolved(self.matching.nulls)).is_some() {
+                return Err(DataError::new("two fields belong to this column").in_field(&columns[at].name));
+            }
+            likely = at + 1;
+        }
+        columns.iter().zip(found).map(|(column, part)| self.cell(part, column)).collect()
+    }
+
+    /// `part` is `None` if the record lacks the field.
+    fn cell(&mut self, part: Option<Part<'_>>, column: &NestedField) -> Result<Option<Literal>, DataError> {
+        let cell = match part {
+            None => column.write_default.clone(),
+            Some(part) if part.value.is_null() => None,
+            Some(part) => {
+                Some(self.literal(part, &column.field_type).map_err(|error| error.in_field(&column.name))?)
+            }
+        };
+        self.size_bytes += CELL_BYTES
+            + match &cell {
+                Some(Literal::Primitive(PrimitiveLiteral::String(text))) => text.len(),
+                Some(Literal::Primitive(PrimitiveLiteral::Binary(bytes))) => bytes.len(),
+                Some(_) => 0,
+                None if column.required => {
+                    return Err(DataError::new("the column needs a value").in_field(&column.name));
+                }
+                None => CELL_BYTES * inner_columns(&column.field_type),
+            };
+        if self.size_bytes > ROW_BYTES_MAX {
+            return Err(DataError::new("the row needs more than 256 MiB"));
+        }
+        Ok(cell)
+    }
+
+    fn literal(&mut self, part: Part<'_>, kind: &Type) -> Result<Literal, DataError> {
+        match (kind, part.value) {
+            (Type::Primitive(kind), _) => scalar(part, kind).ok_or_else(|| part.misfit(kind)),
+            (Type::Struct(kind), _) => self.structure(part, kind).map(Literal::Struct),
+            (Type::List(kind), Value::Array(values)) => {
+                let cells = values.iter().map(|value| self.cell(Some(part.item(value)), &kind.element_field));
+                cells.collect::<Result<_, _>>().map(Literal::List)
+            }
+            (Type::Map(kind), Value::Map(entries)) => {
+                let mut map = Map::new();
+                for (key, value) in entries.iter() {
+                    let key =
+                        self.cell(Some(part.key(key)), &kind.key_field)?.ok_or_else(|| part.misfit("map"))?;
+                    map.insert(key, self.cell(Some(part.item(value)), &kind.value_field)?);
+                }
+                Ok(Literal::Map(map))
+            }
+            _ => Err(part.misfit(kind)),
+        }
+    }
+}
+
+/// In Arrow, a struct that is null has a null in each of its columns.
+fn inner_columns(kind: &Type) -> usize {
+    let Type::Struct(kind) = kind else { return 0 };
+    kind.fields().iter().map(|field| 1 + inner_columns(&field.field_type)).sum()
+}

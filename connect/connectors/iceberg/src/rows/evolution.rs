@@ -1,0 +1,188 @@
+//! The schema that a table needs for a record. A new table is the evolution of no schema.
+
+use std::sync::Arc;
+
+use connect_model::{Data, DataError, Logical, Type as Kind, Value};
+use iceberg::spec::{
+    ListType, MapType, NestedField, NestedFieldRef, PrimitiveType, Schema, StructType, Type,
+};
+
+use super::{Matching, Part, is_same_in_lower_case};
+
+/// Objects whose keys are data would add columns without end.
+const COLUMNS_MAX: usize = 2000;
+/// Readers limit the depth of the table's JSON.
+const DEPTH_MAX: usize = 16;
+const PRECISION_MAX: u32 = 38;
+
+/// `None` if nothing changes, or if a value such as null or `[]` tells no type.
+type Change<T> = Result<Option<T>, DataError>;
+
+struct Evolution<'a> {
+    matching: &'a Matching,
+    identifiers: Vec<i32>,
+    /// Columns with higher ids are not in the table yet.
+    last_stored_id: i32,
+    last_id: i32,
+    columns: usize,
+    depth: usize,
+}
+
+/// New columns get ids above `last_id`.
+pub(crate) fn widened(
+    old: Option<&Schema>,
+    last_id: i32,
+    data: &Data,
+    matching: &Matching,
+) -> Change<Schema> {
+    let mut evolution = Evolution {
+        matching,
+        identifiers: old.iter().flat_map(|old| old.identifier_field_ids()).collect(),
+        last_stored_id: last_id,
+        last_id,
+        columns: old.map_or(0, |old| old.field_id_to_fields().len()),
+        depth: 0,
+    };
+    let Some(fields) = evolution.fields(old.map(Schema::as_struct), Part::of(data))? else { return Ok(None) };
+    let schema =
+        Schema::builder().with_fields(fields).with_identifier_field_ids(evolution.identifiers).build();
+    schema
+        .map(Some)
+        .map_err(|error| DataError::new(format!("the columns would be invalid: {:.300}", error.message())))
+}
+
+impl Evolution<'_> {
+    fn fields(&mut self, old: Option<&StructType>, part: Part<'_>) -> Change<Vec<NestedFieldRef>> {
+        let (mut fields, mut is_changed) = (old.map_or(Vec::new(), |old| old.fields().to_vec()), false);
+        let mut is_absent = vec![part.schema.is_some_and(|it| it.kind() == Kind::Struct); fields.len()];
+        for (name, member) in part.members().into_iter().flatten() {
+            let at = self.matching.find(&fields, name, 0);
+            if let Some(is_absent) = at.and_then(|at| is_absent.get_mut(at)) {
+                *is_absent = false;
+            }
+            let Some(field) = self.field(at.map(|at| &*fields[at]), name, member)? else { continue };
+            match at {
+                Some(at) => fields[at] = field.into(),
+                // Query engines cannot tell such columns apart.
+                None if fields.iter().any(|it| is_same_in_lower_case(&it.name, name)) => {
+                    let reason =
+                        "a column has this name in another case; see iceberg.tables.schema-case-insensitive";
+                    return Err(DataError::new(reason).in_field(name));
+                }
+                // Older rows have no value for it.
+                None => {
+                    fields.push(NestedField { required: field.required && old.is_none(), ..field }.into())
+                }
+            }
+            is_changed = true;
+        }
+        for (field, is_absent) in fields.iter_mut().zip(is_absent) {
+            if is_absent
+                && field.required
+                && field.write_default.is_none()
+                && !self.identifiers.contains(&field.id)
+            {
+                (Arc::make_mut(field).required, is_changed) = (false, true);
+            }
+        }
+        Ok(is_changed.then_some(fields))
+    }
+
+    fn field(&mut self, old: Option<&NestedField>, name: &str, part: Part<'_>) -> Change<NestedField> {
+        self.depth += 1;
+        let kind = self.kind(old, part)?;
+        self.depth -= 1;
+        let is_optional = part.schema.map(connect_model::Schema::is_optional);
+        if let Some(old) = old {
+            let required = old.required && (is_optional != Some(true) || self.identifiers.contains(&old.id));
+            return Ok((kind.is_some() || required != old.required).then(|| NestedField {
+                required,
+                field_type: kind.map_or_else(|| old.field_type.clone(), Box::new),
+                ..old.clone()
+            }));
+        }
+        let Some(kind) = kind else { return Ok(None) };
+        (self.last_id, self.columns) = (self.last_id + 1, self.columns + 1);
+        if self.columns > COLUMNS_MAX || self.depth >= DEPTH_MAX || !(1..=255).contains(&name.len()) {
+            return Err(DataError::new(format!(
+                "a table gets at most {COLUMNS_MAX} columns in {DEPTH_MAX} levels, with names of 1 to 255 bytes"
+            )));
+        }
+        Ok(Some(NestedField::new(
+            self.last_id,
+            name,
+            kind,
+            is_optional == Some(false) && !self.matching.forces_optional,
+        )))
+    }
+
+    fn kind(&mut self, old: Option<&NestedField>, part: Part<'_>) -> Change<Type> {
+        use PrimitiveType::{Double, Float, Int, Long};
+        let Some(kind) = part.schema.map(connect_model::Schema::kind).or(part.value.kind()) else {
+            return Ok(None);
+        };
+        let (is_typed, is_new) = (part.schema.is_some(), old.is_some_and(|old| old.id > self.last_stored_id));
+        let structure = |fields| Type::Struct(StructType::new(fields));
+        let list = |element| Type::List(ListType::new(element));
+        Ok(match (old.map(|old| &*old.field_type), kind) {
+            (None, Kind::Map) if is_typed => {
+                let key = self
+                    .field(None, "key", part.key(&Value::Null))?
+                    .map(|key| NestedField { required: true, ..key });
+                key.zip(self.items(None, "value", part)?)
+                    .map(|(key, value)| Type::Map(MapType::new(key.into(), value)))
+            }
+            (None, Kind::Struct | Kind::Map) => self.fields(None, part)?.map(structure),
+            (None, Kind::Array) => self.items(None, "element", part)?.map(list),
+            (None, _) => Some(primitive(part, kind).into()),
+            (Some(Type::Struct(old)), _) => self.fields(Some(old), part)?.map(structure),
+            (Some(Type::List(old)), Kind::Array) => {
+                self.items(Some(&old.element_field), "element", part)?.map(list)
+            }
+            (Some(Type::Map(old)), Kind::Map) => self
+                .items(Some(&old.value_field), "value", part)?
+                .map(|value| Type::Map(MapType::new(old.key_field.clone(), value))),
+            (Some(Type::Primitive(Int)), Kind::Int64) if is_typed => Some(Long.into()),
+            (Some(Type::Primitive(Float)), Kind::Float64) if is_typed => Some(Double.into()),
+            // An array such as [1, 2.5].
+            (Some(Type::Primitive(Long)), Kind::Float64) if is_new => Some(Double.into()),
+            _ => None,
+        })
+    }
+
+    /// The field for all elements of an array, or for all values of a map.
+    fn items(&mut self, old: Option<&NestedFieldRef>, name: &str, part: Part<'_>) -> Change<NestedFieldRef> {
+        let values = match part.value {
+            Value::Array(values) if !values.is_empty() => Vec::from_iter(values),
+            Value::Map(map) if !map.is_empty() => map.iter().map(|entry| &entry.1).collect(),
+            _ => vec![&Value::Null],
+        };
+        let mut changed = None;
+        for value in values {
+            changed =
+                self.field(changed.as_ref().or(old.map(|old| &**old)), name, part.item(value))?.or(changed);
+        }
+        Ok(changed.map(Into::into))
+    }
+}
+
+fn primitive(part: Part<'_>, kind: Kind) -> PrimitiveType {
+    let decimal = |scale: i32| match scale.max(0).unsigned_abs() {
+        scale @ ..=PRECISION_MAX => PrimitiveType::Decimal { precision: PRECISION_MAX, scale },
+        _ => PrimitiveType::String,
+    };
+    match (part.schema.and_then(connect_model::Schema::logical), part.value, kind) {
+        (Some(Logical::Decimal { scale }), ..) => decimal(scale),
+        (_, Value::Decimal(number), _) => decimal(number.scale()),
+        (Some(Logical::Date), ..) | (_, Value::Date(_), _) => PrimitiveType::Date,
+        (Some(Logical::Time), ..) | (_, Value::Time(_), _) => PrimitiveType::Time,
+        (Some(Logical::Timestamp), ..) | (_, Value::Timestamp(_), _) => PrimitiveType::Timestamptz,
+        (.., Kind::Int8 | Kind::Int16 | Kind::Int32) if part.schema.is_some() => PrimitiveType::Int,
+        (.., Kind::Int8 | Kind::Int16 | Kind::Int32 | Kind::Int64) => PrimitiveType::Long,
+        (.., Kind::Float32) if part.schema.is_some() => PrimitiveType::Float,
+        (.., Kind::Float32 | Kind::Float64) => PrimitiveType::Double,
+        (.., Kind::Boolean) => PrimitiveType::Boolean,
+        (.., Kind::Bytes) => PrimitiveType::Binary,
+        (.., Kind::String | Kind::Array | Kind::Map | Kind::Struct) => PrimitiveType::String,
+    }
+}

@@ -1,0 +1,116 @@
+//! Plain JSON as rows, schemas and partitions.
+
+use connect_model::converters::JsonFormat;
+use connect_model::{Data, Nulls};
+use iceberg::spec::{Literal, NestedField, PartitionSpec, Schema, Struct, Transform};
+
+use super::{Matching, Partitioner, Row, widened};
+
+fn matching() -> Matching {
+    Matching {
+        ignores_case: true,
+        forces_optional: false,
+        nulls: Nulls::Keep,
+        aliases: [(1, vec!["former".into()])].into(),
+    }
+}
+
+fn data(json: &str) -> Data {
+    Data::schemaless(JsonFormat::default().read(None, json.as_bytes()).unwrap())
+}
+
+/// One required column, `a`.
+fn schema(kind: &str) -> Schema {
+    let column = NestedField::required(1, "a", serde_json::from_value(kind.into()).unwrap());
+    Schema::builder().with_fields([column.into()]).build().unwrap()
+}
+
+fn row(kind: &str, json: &str) -> Option<Struct> {
+    Row::of(&data(json), &schema(kind), &matching()).ok().map(|row| row.cells)
+}
+
+#[test]
+fn a_value_is_converted_unless_it_loses_digits() {
+    for (kind, value, expected) in [
+        ("int", r#""12""#, Some(Literal::int(12))),
+        ("int", "2.0", Some(Literal::int(2))),
+        ("int", "2.5", None),
+        ("int", "2147483648", None),
+        ("int", "null", None),
+        ("float", "1e300", None),
+        ("boolean", r#""yes""#, None),
+        ("decimal(3,2)", "-1.5", Some(Literal::decimal(-150))),
+        ("decimal(3,2)", "10", None),
+        ("decimal(3,2)", "0.001", None),
+        ("date", "3", Some(Literal::date(3))),
+        ("date", r#""1969-12-31""#, Some(Literal::date(-1))),
+        ("time", r#""00:01""#, Some(Literal::long(60_000_000))),
+        ("time", "86400000", None),
+        ("timestamp", r#""1970-01-01 00:00:01+01:00""#, Some(Literal::long(1_000_000))),
+        ("timestamptz", r#""1970-01-01T01:00:01+0100""#, Some(Literal::long(1_000_000))),
+        ("timestamptz", "1800000000000000", None),
+        ("decimal(38,18)", "1.123456789012345678", None),
+        ("timestamp_ns", "2", Some(Literal::long(2_000_000))),
+        ("string", r#"{"b":[1]}"#, Some(Literal::string(r#"{"b":[1]}"#))),
+        ("fixed[2]", r#""AQ==""#, None),
+    ] {
+        let expected = expected.map(|cell| Struct::from_iter([Some(cell)]));
+        assert_eq!(row(kind, &format!(r#"{{"a":{value}}}"#)), expected, "{value} as {kind}");
+    }
+}
+
+#[test]
+fn debezium_names_the_unit_of_a_time() {
+    let micros =
+        connect_model::Schema::from(connect_model::Type::Int64).named("io.debezium.time.MicroTimestamp");
+    let cell = super::scalars::scalar(
+        super::Part::of(&Data::new(micros, 7_i64)),
+        &iceberg::spec::PrimitiveType::Timestamp,
+    );
+    assert_eq!(cell, Some(Literal::long(7)));
+}
+
+#[test]
+fn a_column_takes_one_field_by_any_of_its_names() {
+    let found = [r#"{"A":1}"#, r#"{"x":1,"former":1}"#, r#"{"a":1,"A":1}"#, "{}", "1"]
+        .map(|json| row("int", json).is_some());
+    assert_eq!(found, [true, true, false, false, false]);
+}
+
+#[test]
+fn only_values_with_a_type_add_columns() {
+    let record = data(r#"{"A":1,"none":[null,{}],"list":[{"x":1},{"x":1.5,"y":""}]}"#);
+    let wider = widened(Some(&schema("int")), 7, &record, &matching()).unwrap().unwrap();
+    let kind = |name| {
+        wider
+            .field_by_name(name)
+            .map(|it| format!("{} {} {}", it.id, it.field_type, it.required))
+            .unwrap_or_default()
+    };
+    assert_eq!(
+        ["a", "A", "none", "list.x", "list.y"].map(kind),
+        ["1 int true", "", "", "8 double false", "10 string false"]
+    );
+    assert_eq!(widened(Some(&wider), 11, &record, &matching()), Ok(None));
+}
+
+#[test]
+fn a_record_cannot_make_a_table_unusable() {
+    let deep = format!("{}1{}", r#"{"a":"#.repeat(100), "}".repeat(100));
+    let wide = Vec::from_iter((0..1001).map(|at| format!(r#""{at}":[1]"#))).join(",");
+    for json in [&deep, &format!("{{{wide}}}"), r#"{"":1}"#, r#"{"a.b":1,"a":{"b":1}}"#] {
+        assert!(widened(None, 1, &data(json), &matching()).is_err(), "{json:.40}");
+    }
+    let exact = Matching { ignores_case: false, ..matching() };
+    assert!(widened(Some(&schema("int")), 1, &data(r#"{"A":1}"#), &exact).is_err());
+}
+
+#[test]
+fn days_before_1970_end_at_midnight_and_endless_times_have_no_partition() {
+    let spec =
+        PartitionSpec::builder(schema("timestamp")).add_partition_field("a", "day", Transform::Day).unwrap();
+    let partitioner = Partitioner::new(&schema("timestamp"), &spec.build().unwrap()).unwrap();
+    let day = |time: i64| partitioner.of(&Struct::from_iter([Some(Literal::long(time))])).ok();
+    assert_eq!(day(-86_400_500_000), Some(Struct::from_iter([Some(Literal::date(-2))])));
+    assert_eq!(day(i64::MAX), None);
+}

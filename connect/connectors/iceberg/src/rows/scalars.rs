@@ -1,0 +1,124 @@
+//! Values for columns of primitive types. An integer or a decimal that would lose digits does not fit.
+
+use std::ops::Range;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use connect_model::{Decimal, Value};
+use iceberg::spec::{Literal, PrimitiveLiteral, PrimitiveType};
+use jiff::civil::{DateTime, Time, date};
+use jiff::fmt::temporal::Pieces;
+
+use super::Part;
+
+const MILLI_NS: i128 = 1_000_000;
+const DAY_NS: i128 = 86_400_000 * MILLI_NS;
+const YEARS_1_TO_9999: Range<i128> = -719_162 * DAY_NS..2_932_897 * DAY_NS;
+const EPOCH: DateTime = date(1970, 1, 1).at(0, 0, 0, 0);
+
+/// `None` if the value does not fit.
+pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType) -> Option<Literal> {
+    use PrimitiveType as To;
+    let long = |number: i128| i64::try_from(number).ok().map(Literal::long);
+    let int = |number: i128| i32::try_from(number).ok().map(Literal::int);
+    match (kind, part.value) {
+        (To::Boolean, Value::Boolean(truth)) => Some(Literal::bool(*truth)),
+        (To::Boolean, value) => value.as_str()?.to_ascii_lowercase().parse::<bool>().ok().map(Literal::bool),
+        (To::Int, _) => int(digits(part, 0)?),
+        (To::Long, _) => long(digits(part, 0)?),
+        (To::Float, _) => {
+            let number = float(part).filter(|wide| wide.is_finite() == (*wide as f32).is_finite())?;
+            Some(Literal::float(number as f32))
+        }
+        (To::Double, _) => float(part).map(Literal::double),
+        (To::Decimal { precision, scale }, _) => {
+            let limit = 10_u128.checked_pow(*precision)?;
+            digits(part, *scale as i32).filter(|it| it.unsigned_abs() < limit).map(Literal::decimal)
+        }
+        (To::Date, _) => int(nanoseconds(part, kind)?.div_euclid(DAY_NS)),
+        (To::Time, _) => long(nanoseconds(part, kind).filter(|ns| (0..DAY_NS).contains(ns))? / 1000),
+        (To::Timestamp | To::Timestamptz, _) => long(nanoseconds(part, kind)?.div_euclid(1000)),
+        (To::TimestampNs | To::TimestamptzNs, _) => long(nanoseconds(part, kind)?),
+        (To::String, _) => part.text().map(|text| Literal::Primitive(PrimitiveLiteral::String(text))),
+        (To::Uuid, value) => value.as_str()?.parse().ok().map(Literal::uuid),
+        (To::Fixed(length), value) => {
+            bytes(value).filter(|it| it.len() as u64 == *length).map(Literal::fixed)
+        }
+        (To::Binary, value) => bytes(value).map(Literal::binary),
+    }
+}
+
+/// The number times 10 to the power of `scale`.
+fn digits(part: Part<'_>, scale: i32) -> Option<i128> {
+    match part.value.as_i64() {
+        Some(number) if scale == 0 => Some(number.into()),
+        _ => decimal(part)?.with_scale(scale)?.unscaled(),
+    }
+}
+
+fn decimal(part: Part<'_>) -> Option<Decimal> {
+    match (part.value, debezium_type(part)) {
+        (Value::Decimal(number), _) => Some(number.clone()),
+        (Value::Struct(fields), "data.VariableScaleDecimal") => {
+            let [Value::Int32(scale), Value::Bytes(digits)] = &fields[..] else { return None };
+            Decimal::from_bytes(digits, *scale)
+        }
+        // The converter may have rounded a longer number of plain JSON.
+        (Value::Float64(number), _)
+            if part.schema.is_none() && format!("{number:.14e}").parse() != Ok(*number) =>
+        {
+            None
+        }
+        _ => Decimal::parse(&part.text()?),
+    }
+}
+
+fn float(part: Part<'_>) -> Option<f64> {
+    match part.value {
+        Value::Float32(number) => Some((*number).into()),
+        Value::Float64(number) => Some(*number),
+        Value::String(text) => text.parse().ok(),
+        value => {
+            value.as_i64().map(|number| number as f64).or_else(|| decimal(part)?.to_string().parse().ok())
+        }
+    }
+}
+
+fn bytes(value: &Value) -> Option<Vec<u8>> {
+    if let Value::Bytes(bytes) = value {
+        Some(bytes.to_vec())
+    } else {
+        BASE64_STANDARD.decode(value.as_str()?).ok()
+    }
+}
+
+/// Since 1970, or since midnight.
+fn nanoseconds(part: Part<'_>, kind: &PrimitiveType) -> Option<i128> {
+    if let Some(number) = part.value.as_i64() {
+        let unit_ns = match (debezium_type(part), kind) {
+            ("time.NanoTime" | "time.NanoTimestamp", _) => 1,
+            ("time.MicroTime" | "time.MicroTimestamp", _) => 1000,
+            ("time.Date", _) | ("", PrimitiveType::Date) => DAY_NS,
+            _ => MILLI_NS,
+        };
+        // A bare number outside of these years has another unit.
+        return Some(i128::from(number) * unit_ns)
+            .filter(|ns| !debezium_type(part).is_empty() || YEARS_1_TO_9999.contains(ns));
+    }
+    let Some(text) = part.value.as_str() else {
+        return Some(i128::from(part.value.as_time_ms()?) * MILLI_NS);
+    };
+    if *kind == PrimitiveType::Time {
+        return Some(text.parse::<Time>().ok()?.duration_since(Time::MIN).as_nanos());
+    }
+    let pieces = Pieces::parse(text).ok()?;
+    // As in Java, a column without a zone gets the time as it is written.
+    let offset = pieces
+        .to_numeric_offset()
+        .filter(|_| matches!(kind, PrimitiveType::Timestamptz | PrimitiveType::TimestamptzNs));
+    let local = pieces.date().to_datetime(pieces.time().unwrap_or(Time::MIN)).duration_since(EPOCH);
+    Some(local.as_nanos() - i128::from(offset.map_or(0, |it| it.seconds())) * 1000 * MILLI_NS)
+}
+
+fn debezium_type(part: Part<'_>) -> &str {
+    part.schema.and_then(|schema| schema.name()?.strip_prefix("io.debezium.")).unwrap_or_default()
+}

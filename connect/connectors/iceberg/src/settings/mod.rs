@@ -1,0 +1,98 @@
+//! The settings for tables and commits. The catalog reads its own.
+
+mod creation;
+mod keys;
+mod routing;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use connect_model::settings::{Config, FromSetting, Problems, Settings};
+
+use self::creation::Creation;
+pub(crate) use self::keys::KEYS;
+pub(crate) use self::routing::Routing;
+use crate::name::Name;
+use crate::rows::Matching;
+
+const OF_TABLE: &str = "iceberg.table.";
+
+pub(crate) struct Rules {
+    /// The property of tables that has the offsets of this connector.
+    pub(crate) offsets_property: String,
+    pub(crate) routing: Routing,
+    pub(crate) matching: Matching,
+    pub(crate) creates: bool,
+    pub(crate) evolves: bool,
+    /// They replace the properties of a table for its data files.
+    pub(crate) write_properties: Config,
+    pub(crate) commit_interval: Duration,
+    pub(crate) bytes_max: usize,
+    pub(crate) files_max: usize,
+    tables: BTreeMap<Name, TableRules>,
+    other_tables: TableRules,
+}
+
+pub(crate) struct TableRules {
+    pub(crate) branch: String,
+    pub(crate) creation: Creation,
+}
+
+impl Rules {
+    pub(crate) fn read(settings: &Settings) -> Result<Self, Problems> {
+        let (routing, mut tables) = (Routing::read(settings)?, BTreeMap::new());
+        for key in settings.family(OF_TABLE).keys() {
+            let wrong = |reason: &str| Problems::of(key, reason).prefixed(OF_TABLE);
+            let name = match (key.rsplit_once('.'), &routing) {
+                (Some((name, "commit-branch" | "partition-by" | "id-columns")), _)
+                | (Some((name, "route-regex")), Routing::Patterns(..)) => name,
+                (Some((_, "route-regex")), _) => {
+                    return Err(wrong("needs iceberg.tables and iceberg.tables.route-field"));
+                }
+                _ => return Err(wrong("this key is not supported")),
+            };
+            let name = Name::from_setting(name).map_err(|reason| wrong(&format!("the table {reason}")))?;
+            if routing.listed().is_some_and(|listed| !listed.contains(&name)) {
+                return Err(wrong("this table is not in iceberg.tables"));
+            }
+            tables.insert(name.clone(), TableRules::read(settings, Some(&name))?);
+        }
+        Ok(Self {
+            offsets_property: format!("milena.offsets.{}", settings.filled::<String>("name")?),
+            routing,
+            matching: Matching {
+                ignores_case: settings.get("iceberg.tables.schema-case-insensitive")?,
+                forces_optional: settings.get("iceberg.tables.schema-force-optional")?,
+                nulls: settings.get("iceberg.tables.replace-null-with-default")?,
+                aliases: BTreeMap::new(),
+            },
+            creates: settings.get("iceberg.tables.auto-create-enabled")?,
+            evolves: settings.get("iceberg.tables.evolve-schema-enabled")?,
+            write_properties: settings.family("iceberg.tables.write-props."),
+            commit_interval: Duration::from_millis(settings.get("iceberg.control.commit.interval-ms")?),
+            bytes_max: settings.get("milena.buffer.bytes")?,
+            files_max: settings.get("milena.open.files")?,
+            tables,
+            other_tables: TableRules::read(settings, None)?,
+        })
+    }
+
+    pub(crate) fn of(&self, table: &Name) -> &TableRules {
+        self.tables.get(table).unwrap_or(&self.other_tables)
+    }
+}
+
+impl TableRules {
+    fn read(settings: &Settings, table: Option<&Name>) -> Result<Self, Problems> {
+        let key = |end: &str| {
+            let own = table.map(|table| format!("{OF_TABLE}{table}.{end}"));
+            own.filter(|key| settings.text(key).is_some()).unwrap_or(format!("iceberg.tables.default-{end}"))
+        };
+        let creation = Creation {
+            partitions: settings.optional(&key("partition-by"))?.unwrap_or_default(),
+            identifiers: settings.optional(&key("id-columns"))?.unwrap_or_default(),
+            properties: settings.family("iceberg.tables.auto-create-props."),
+        };
+        Ok(Self { branch: settings.filled(&key("commit-branch"))?, creation })
+    }
+}

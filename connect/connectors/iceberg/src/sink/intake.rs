@@ -1,0 +1,116 @@
+//! Takes records into drafts. A record goes into all of its tables, or into none.
+
+use std::collections::VecDeque;
+
+use connector::{Fault, Feedback, Origin, SinkRecord};
+use tokio::time::Instant;
+use types::Offset;
+
+use super::tables::Refusal;
+use super::{CALL_TIME, IcebergSink, Stage};
+use crate::offsets::Input;
+
+/// The limits are checked after so many records, because the check visits all tables.
+const RECORDS_PER_CHECK: usize = 16;
+
+impl IcebergSink {
+    pub(super) async fn take(
+        &mut self,
+        records: &mut VecDeque<SinkRecord>,
+        feedback: &mut Feedback,
+    ) -> Result<(), Fault> {
+        let start = Instant::now();
+        while matches!(self.stage, Stage::Filling(_)) && start.elapsed() < CALL_TIME {
+            if self.is_full() {
+                self.stage = Stage::Storing;
+                break;
+            }
+            for _ in 0..RECORDS_PER_CHECK {
+                let Some(record) = records.front() else { return Ok(()) };
+                let (origin, input) = (record.origin.clone(), self.input_of(&record.origin)?);
+                match self.add(record, &input, feedback).await {
+                    Ok(()) => drop(records.pop_front()),
+                    Err(Refusal::Fault(fault)) => return Err(fault),
+                    Err(Refusal::Bad(error)) => {
+                        // The task may fail at this record, and then no later one may be in a draft.
+                        feedback.rejected.extend(records.pop_front().map(|_| (origin, error)));
+                        return Ok(());
+                    }
+                }
+                if let Some(base) = self.common_base(&input).filter(|base| origin.offset < *base) {
+                    self.lanes.entry(origin.partition.clone()).and_modify(|lane| lane.floor = base);
+                    feedback.seeks.insert(origin.partition.clone(), base);
+                    return Ok(());
+                }
+            }
+            tokio::task::coop::consume_budget().await;
+        }
+        Ok(())
+    }
+
+    fn is_full(&self) -> bool {
+        let (rules, drafts) = (&self.warehouse.rules, self.drafts.values());
+        drafts.clone().map(|it| it.size_bytes).sum::<usize>() > rules.bytes_max
+            || drafts.map(|it| it.unstored_files().max(1)).sum::<usize>() > rules.files_max
+    }
+
+    fn input_of(&self, Origin { partition, offset, .. }: &Origin) -> Result<Input, Fault> {
+        let lane = self
+            .lanes
+            .get(partition)
+            .ok_or_else(|| Fault::temporary(format!("{partition} is not assigned")))?;
+        if *offset < lane.floor {
+            return Err(Fault::lasting(
+                format!(
+                    "{partition} has gone back from offset {} to {offset}, so tables would skip new records",
+                    lane.floor
+                ),
+                "stop the connector, set its offsets to the first new record, and resume it",
+            ));
+        }
+        Ok(lane.input.clone())
+    }
+
+    /// The offset before which no table needs a record, if all tables are known.
+    fn common_base(&self, input: &Input) -> Option<Offset> {
+        let mut tables = self.warehouse.rules.routing.listed()?.iter();
+        tables.try_fold(Offset(i64::MAX), |least, name| {
+            Some(least.min(self.drafts.get(name).filter(|it| !it.is_stale)?.base(input)?))
+        })
+    }
+
+    async fn add(
+        &mut self,
+        SinkRecord { record, origin }: &SinkRecord,
+        input: &Input,
+        feedback: &mut Feedback,
+    ) -> Result<(), Refusal> {
+        let (warehouse, rules, mut rows) = (&self.warehouse, &self.warehouse.rules, Vec::new());
+        let names = rules.routing.tables_of(&record.value, rules.matching.nulls)?;
+        for name in &names {
+            let about = |refusal: Refusal| refusal.about(name);
+            if self.missing.contains(name) {
+                return Err(about(warehouse.missing()));
+            }
+            let draft = warehouse.draft(&mut self.drafts, name, &record.value).await;
+            if !rules.creates && matches!(draft, Err(Refusal::Bad(_))) {
+                self.missing.insert(name.clone());
+            }
+            let draft = draft.map_err(about)?;
+            if draft.base(input).is_none_or(|base| base <= origin.offset) {
+                let row = warehouse.row(draft, &record.value).await.map_err(about)?;
+                rows.push((name, draft.shape.partitioner.of(&row.cells)?, row));
+            }
+        }
+        // An earlier task may have rejected this record, so dedupe must not count its id as delivered.
+        feedback.dropped.extend((rows.is_empty() && !names.is_empty()).then(|| origin.clone()));
+        for (name, partition, row) in rows {
+            let draft = self.drafts.get_mut(name).expect("the draft has made the row");
+            draft.push(input, origin.offset, partition, row)?;
+            if self.stage == Stage::Filling(None) {
+                self.stage = Stage::Filling(Some(Instant::now() + rules.commit_interval));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,99 @@
+//! A table as the catalog has described it.
+
+use std::str::FromStr;
+
+use connect_model::settings::Config;
+use connector::Fault;
+use iceberg::spec::{MAIN_BRANCH, SnapshotRef, TableMetadata};
+use serde_json::{Value as Json, json};
+
+use crate::library::unsupported;
+use crate::name::Name;
+use crate::offsets::TableOffsets;
+
+pub(crate) struct Table {
+    pub(crate) name: Name,
+    pub(crate) metadata: TableMetadata,
+    pub(crate) offsets: TableOffsets,
+    /// It differs after each change of the table.
+    pub(crate) version: Json,
+    /// The branches and tags, whose retention the library does not tell.
+    references: Json,
+    /// The settings for stores.
+    config: Config,
+    /// Further settings for the locations with a prefix.
+    credentials: Vec<(String, Config)>,
+}
+
+impl Table {
+    /// `config` is that of the catalog, and `property` has the offsets.
+    pub(crate) fn parse(name: Name, answer: Json, mut config: Config, property: &str) -> Result<Self, Fault> {
+        let members = answer["metadata"].as_object().into_iter().flatten();
+        // These two grow with each commit, and are not needed.
+        let members = members.filter(|(name, _)| !matches!(name.as_str(), "snapshot-log" | "metadata-log"));
+        let metadata: TableMetadata =
+            serde_json::from_value(members.map(|(name, value)| (name.clone(), value.clone())).collect())
+                .map_err(|error| unsupported(format!("its metadata is not supported: {error}")))?;
+        config.extend(strings(&answer["config"]));
+        let credentials = answer["storage-credentials"].as_array().into_iter().flatten();
+        Ok(Self {
+            name,
+            offsets: TableOffsets::parse(property, metadata.properties().get(property).map(String::as_str))?,
+            version: json!([answer["metadata-location"], metadata.last_updated_ms()]),
+            references: answer["metadata"]["refs"].clone(),
+            metadata,
+            config,
+            credentials: credentials
+                .filter_map(|it| Some((it["prefix"].as_str()?.to_owned(), strings(&it["config"]))))
+                .collect(),
+        })
+    }
+
+    /// `None` also for a value that is not a `T`.
+    pub(crate) fn property<T: FromStr>(&self, name: &str) -> Option<T> {
+        self.metadata.properties().get(name)?.to_ascii_lowercase().parse().ok()
+    }
+
+    /// The settings for the store of a location.
+    pub(crate) fn config_at(&self, location: &str) -> Config {
+        let matching = self.credentials.iter().filter(|(prefix, _)| location.starts_with(prefix));
+        let nearest = matching.max_by_key(|(prefix, _)| prefix.len()).map(|(_, config)| config.clone());
+        self.config.clone().into_iter().chain(nearest.unwrap_or_default()).collect()
+    }
+
+    /// The parent of the next snapshot in a branch. A new branch begins at `main`.
+    pub(crate) fn parent(&self, branch: &str) -> Result<Option<&SnapshotRef>, Fault> {
+        let Some(id) = self.head(branch) else { return Ok(self.metadata.current_snapshot()) };
+        let snapshot = self.metadata.snapshot_by_id(id).filter(|_| self.references[branch]["type"] != "tag");
+        snapshot.map(Some).ok_or_else(|| unsupported(format!("{branch} is not a branch with a snapshot")))
+    }
+
+    /// The requirement that nothing was committed to a branch since the table was loaded.
+    pub(crate) fn unmoved(&self, branch: &str) -> Json {
+        json!({ "type": "assert-ref-snapshot-id", "ref": branch, "snapshot-id": self.head(branch) })
+    }
+
+    /// The update that moves a branch, and keeps its retention.
+    pub(crate) fn moved(&self, branch: &str, snapshot_id: i64) -> Json {
+        let mut update = json!({ "action": "set-snapshot-ref", "ref-name": branch, "type": "branch" });
+        for (name, value) in self.references[branch].as_object().into_iter().flatten() {
+            update[name] = value.clone();
+        }
+        update["snapshot-id"] = snapshot_id.into();
+        update
+    }
+
+    fn head(&self, branch: &str) -> Option<i64> {
+        if branch == MAIN_BRANCH {
+            self.metadata.current_snapshot_id()
+        } else {
+            self.references[branch]["snapshot-id"].as_i64()
+        }
+    }
+}
+
+/// The members of an object that are strings.
+pub(crate) fn strings(object: &Json) -> Config {
+    let members = object.as_object().into_iter().flatten();
+    members.filter_map(|(name, value)| Some((name.clone(), value.as_str()?.to_owned()))).collect()
+}
