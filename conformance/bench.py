@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Milena beside Apache Kafka on one machine in one run, and prints a table in Markdown.
 
-    bench.py [--megabytes N] [--schemas N] [--only milena|oracle] [MEASUREMENT ...]
+    bench.py [--megabytes N] [--schemas N] [--rows N] [--only milena|oracle] [MEASUREMENT ...]
 
 A figure of CPU time for some work is that of the cheapest round. Rounds end after three in a row that are not 10 % cheaper than
 those before, because a JVM compiles its bytecode for a long time. Both brokers are measured in this way. If 20 rounds are not
@@ -73,6 +73,14 @@ validation  CPU-seconds for a gigabyte that kcat produces to topics with and wit
             of 100 B and 1 KB, plain and with lz4, in alternating rounds of N/10 megabytes (harness/costs/validation_costs.py)
 clients     Milena's client library beside librdkafka: CPU-seconds (user and system) of a program that produces or consumes,
             for a gigabyte, and megabytes per second; in a table per broker (harness/costs/client_load.py)
+connect     the next five, in a table of their own: milena-connect beside Java's worker, each with a node of Milena
+            (harness/costs/connect). --rows N is their amount, by default 10 million
+connect-start     exec to a healthy worker
+connect-idle      memory and CPU with 100 running connectors for files
+connect-changes   PostgreSQL beside a warm Debezium: the worker's CPU time for an insert, in rounds of N/10 and at most 100,000;
+                  the 99th percentile of the time from an insert to its append in the broker, at 500 transactions a second
+connect-snapshot  time, CPU time and memory for a snapshot of N rows, beside a warm Debezium
+connect-lake      the rate at which one task and two tasks write N/5 records as Parquet
 """
 
 import argparse
@@ -84,7 +92,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from harness import checks, processes
 from harness.clients import kcat, wire
@@ -110,6 +118,7 @@ from harness.costs import (
     tls_floor,
     validation_costs,
 )
+from harness.costs.connect import lake_costs, postgres_costs, stage, worker_costs
 from harness.nodes import brokers, kafka
 
 MEASUREMENTS = [
@@ -128,10 +137,18 @@ MEASUREMENTS = [
         "services",
         "validation",
         "clients",
+        "connect",
     ),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
 SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb in throughput.VERBS for kind in throughput.KINDS}
+CONNECT: dict[str, Callable[[stage.Stage, int], Iterator[throughput.Figure]]] = {
+    "connect-start": worker_costs.start,
+    "connect-idle": worker_costs.idle,
+    "connect-changes": postgres_costs.changes,
+    "connect-snapshot": postgres_costs.snapshot,
+    "connect-lake": lake_costs.parallel,
+}
 PARTITIONS = 1000
 GROUPS = 10_000
 # A node that may open 20,000 files accepts about 3,700 connections of clients.
@@ -489,6 +506,21 @@ def registry(kinds: Iterable[str], schemas: int) -> None:
     table(rows, [*chosen])
 
 
+def connect(kinds: Sequence[str], parts: Iterable[str], amount: int) -> None:
+    """Each part has new workers, one after the other."""
+    chosen = {name: worker for kind, name, worker in stage.KINDS if kind in kinds}
+    rows: dict[str, tuple[str, dict[str, float]]] = {}
+    for part in parts:
+        for name, worker in chosen.items():
+            if part == "connect-lake" and worker is stage.Java:
+                continue
+            with stage.started(worker) as started:
+                for title, figure, unit in CONNECT[part](started, amount):
+                    print(f"{name}: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
+                    rows.setdefault(title, (unit, {}))[1][name] = figure
+    table(rows, [*chosen])
+
+
 def table(rows, names):
     """Measured figures side by side, with the ratio of the first to the second."""
     print(f"\n| measured | {' | '.join(names)} |{' ratio |' if len(names) == 2 else ''}")
@@ -516,10 +548,13 @@ def main():
     parser.add_argument("--megabytes", type=int, default=1000)
     parser.add_argument("--kills", type=int, default=failovers.kills)
     parser.add_argument("--schemas", type=int, default=registry_costs.SCHEMAS)
+    parser.add_argument("--rows", type=int, default=postgres_costs.ROWS)
     parser.add_argument("--only", choices=sorted(brokers.KINDS))
-    parser.add_argument("measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join([*MEASUREMENTS, *SINGLE])}")
+    parser.add_argument(
+        "measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join([*MEASUREMENTS, *SINGLE, *CONNECT])}"
+    )
     options = parser.parse_args()
-    if unknown := set(options.measurements) - {*MEASUREMENTS, *SINGLE}:
+    if unknown := set(options.measurements) - {*MEASUREMENTS, *SINGLE, *CONNECT}:
         parser.error(f"no such measurement: {', '.join(unknown)}")
     failovers.kills = options.kills
     names = [options.only] if options.only else ["milena", "oracle"]
@@ -527,6 +562,9 @@ def main():
     brokers.Oracle.jvm = ["-Xmx1G", "-Xms1G", "-XX:+UseG1GC"]
     rows: dict[str, tuple[str, dict[str, float]]] = {}
     for measurement in options.measurements or MEASUREMENTS:
+        if measurement == "connect" or measurement in CONNECT:
+            connect(names, CONNECT if measurement == "connect" else [measurement], options.rows)
+            continue
         if measurement == "registry":
             registry(names, options.schemas)
             continue

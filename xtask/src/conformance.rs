@@ -56,6 +56,9 @@ pub struct BenchOptions {
     /// Megabytes to produce and to consume in each round.
     #[arg(long, default_value_t = 1000)]
     megabytes: u32,
+    /// The amount for the measurements of Connect: the rows of the snapshot.
+    #[arg(long, default_value_t = 10_000_000)]
+    rows: u32,
     /// The broker to measure alone (default: both, and their ratios).
     #[arg(long, value_enum)]
     only: Option<Target>,
@@ -99,12 +102,14 @@ pub fn bench(options: &BenchOptions) -> anyhow::Result<()> {
         Some(_) if !options.shipped => None,
         _ => build(options.shipped)?,
     };
-    let megabytes = options.megabytes.to_string();
+    let (megabytes, rows) = (options.megabytes.to_string(), options.rows.to_string());
     let fixed = environment.as_deref().into_iter().chain([
         "python3",
         "conformance/bench.py",
         "--megabytes",
         &megabytes,
+        "--rows",
+        &rows,
     ]);
     let only = options.only.into_iter().flat_map(|target| ["--only", target.name()]);
     run_command("env", fixed.chain(only).chain(options.measurements.iter().map(String::as_str)))

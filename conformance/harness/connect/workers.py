@@ -95,6 +95,7 @@ class JavaWorker(Worker):
     name = "Java worker"
     # Each question takes CPU time from the start.
     ready_pause_seconds = 0.2
+    jvm: Sequence[str] = JVM
 
     def prepare(self) -> None:
         super().prepare()
@@ -102,7 +103,7 @@ class JavaWorker(Worker):
             (self.directory / "plugins").symlink_to(plug_ins.directory())
 
     def command(self) -> list[str]:
-        return kafka.java("org.apache.kafka.connect.cli.ConnectDistributed", self.properties_file, jvm=JVM)
+        return kafka.java("org.apache.kafka.connect.cli.ConnectDistributed", self.properties_file, jvm=self.jvm)
 
 
 class MirrorMaker(Worker):

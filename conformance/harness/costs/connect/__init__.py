@@ -1,0 +1,1 @@
+"""What Connect costs: `milena-connect` beside the worker of Java."""
