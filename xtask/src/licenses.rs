@@ -1,5 +1,5 @@
-//! `cargo xtask licenses`: writes `packaging/licenses.txt`, the licences of the libraries that are linked into the program.
-//! `milena licenses`, the Debian package and the images contain it.
+//! `cargo xtask licenses`: writes `packaging/licenses.txt`, the licences of the libraries that are linked into `milena`.
+//! `milena licenses`, the Debian package and the images contain it. `packaging/licenses-connect.txt` has those of `milena-connect`.
 //!
 //! A library that can be used under the Apache License 2.0 is only named, because the text is that of Milena's own licence.
 
@@ -12,8 +12,7 @@ use anyhow::{Context, ensure};
 use serde_json::Value;
 
 use crate::command::root;
-
-const FILE: &str = "packaging/licenses.txt";
+use crate::program::Program;
 
 /// The C library of the static program is not a package of cargo.
 const MUSL: &str = "\
@@ -51,16 +50,23 @@ const OTHERS_UNDER_APACHE: [&str; 3] =
 /// Texts that belong to parts of a library, whatever its own licence is.
 const BESIDE_APACHE: [&str; 3] = ["NOTICE", "LICENSE-THIRD-PARTY", "LICENSE-UNICODE"];
 
-/// Writes the file.
+/// Packages that are published without the text of their licence. Each is a standard licence, whose terms other libraries bring.
+const WITHOUT_TEXT: [&str; 3] = ["alloc-stdlib", "keyed_priority_queue", "quad-rand"];
+
+/// Writes the files.
 ///
 /// # Errors
 /// When cargo does not know the dependencies, or a library has no text of its licence.
 pub fn run() -> anyhow::Result<()> {
+    Program::ALL.into_iter().try_for_each(write)
+}
+
+fn write(program: Program) -> anyhow::Result<()> {
     let mut under_apache = BTreeSet::from(OTHERS_UNDER_APACHE.map(str::to_owned));
     let mut texts = BTreeMap::from(
         OTHER_TEXTS.map(|(name, text)| (text.trim_end().to_owned(), BTreeSet::from([name.to_owned()]))),
     );
-    for package in linked()? {
+    for package in linked(program)? {
         let name = package["name"].as_str().unwrap_or_default().to_owned();
         let manifest = package["manifest_path"].as_str().context("a package has a manifest")?;
         let mut files = Vec::new();
@@ -69,6 +75,12 @@ pub fn run() -> anyhow::Result<()> {
         if offers_apache {
             under_apache.insert(name.clone());
             files.retain(|(file, _)| BESIDE_APACHE.iter().any(|begin| file.starts_with(begin)));
+        }
+        if files.is_empty() && WITHOUT_TEXT.contains(&name.as_str()) {
+            let authors = package["authors"].as_array().into_iter().flatten().filter_map(Value::as_str);
+            let (authors, licence) = (Vec::from_iter(authors).join("; "), &package["license"]);
+            let text = format!("Authors: {authors}\nLicence: {licence}. The package has no text of its own.");
+            files.push((name.clone(), text));
         }
         ensure!(offers_apache || !files.is_empty(), "{name} has no text of its licence");
         for (_, text) in files {
@@ -82,7 +94,7 @@ pub fn run() -> anyhow::Result<()> {
     for (names, text) in texts {
         page.push_str(&format!("\n{}\n{names}\n\n{text}\n", "-".repeat(80)));
     }
-    fs::write(root().join(FILE), page).context(FILE)
+    fs::write(root().join("packaging").join(program.licences()), page).context(program.licences())
 }
 
 /// Whether the licence leaves the choice of the Apache License 2.0, without any other beside it.
@@ -92,10 +104,11 @@ fn offers_apache(expression: &str) -> bool {
 }
 
 /// Other people's packages in the program, without those that only its build needs.
-fn linked() -> anyhow::Result<Vec<Value>> {
+fn linked(program: Program) -> anyhow::Result<Vec<Value>> {
     let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
     let asked = Command::new(cargo)
         .args(["metadata", "--format-version=1", "--locked", "--filter-platform=x86_64-unknown-linux-gnu"])
+        .args(program.cargo_options())
         .current_dir(root())
         .output()?;
     ensure!(asked.status.success(), "{}", String::from_utf8_lossy(&asked.stderr));
@@ -105,7 +118,7 @@ fn linked() -> anyhow::Result<Vec<Value>> {
         items.map(|item| (item["id"].as_str().unwrap_or_default().to_owned(), item.clone())).collect()
     };
     let (packages, nodes) = (by_id(&metadata["packages"]), by_id(&metadata["resolve"]["nodes"]));
-    let is_program = |package: &Value| package["source"].is_null() && package["name"] == "milena";
+    let is_program = |package: &Value| package["source"].is_null() && package["name"] == program.name();
     let mut next: Vec<&str> =
         packages.iter().filter(|(_, package)| is_program(package)).map(|(id, _)| id.as_str()).collect();
     let mut found = BTreeSet::new();
@@ -154,13 +167,16 @@ fn is_licence(name: &str) -> bool {
 }
 
 #[test]
-fn every_linked_library_is_in_the_file() {
-    let page = fs::read_to_string(root().join(FILE)).expect(FILE);
-    let names: BTreeSet<&str> = page.lines().flat_map(|line| line.split(", ")).collect();
-    let packages = linked().expect("cargo knows them");
-    assert!(packages.len() > 50, "{}", packages.len());
-    let of_packages = packages.iter().map(|package| package["name"].as_str().expect("it has one"));
-    for name in of_packages.chain(OTHERS_UNDER_APACHE).chain(OTHER_TEXTS.map(|(name, _)| name)) {
-        assert!(names.contains(name), "{name} is not in {FILE}: run cargo xtask licenses");
+fn every_linked_library_is_in_the_file_of_its_program() {
+    for program in Program::ALL {
+        let file = program.licences();
+        let page = fs::read_to_string(root().join("packaging").join(file)).expect(file);
+        let names: BTreeSet<&str> = page.lines().flat_map(|line| line.split(", ")).collect();
+        let packages = linked(program).expect("cargo knows them");
+        assert!(packages.len() > 50, "{}", packages.len());
+        let of_packages = packages.iter().map(|package| package["name"].as_str().expect("it has one"));
+        for name in of_packages.chain(OTHERS_UNDER_APACHE).chain(OTHER_TEXTS.map(|(name, _)| name)) {
+            assert!(names.contains(name), "{name} is not in {file}: run cargo xtask licenses");
+        }
     }
 }

@@ -8,6 +8,7 @@ mod fix;
 mod golden;
 mod instructions;
 mod licenses;
+mod program;
 mod sim;
 mod test;
 mod weight;
@@ -42,9 +43,9 @@ enum Task {
     Instructions(instructions::Options),
     /// Runs the simulated node with a seed: `SEED`, or `--seeds N`; `--long` for long runs, `--log` to show its log.
     Sim(sim::Options),
-    /// Builds the static program, its archive, the Debian package and the OCI images (needs musl-gcc).
+    /// Builds the static programs, their archive, the Debian package and the OCI images (needs musl-gcc).
     Dist(dist::Options),
-    /// Writes the licences of all libraries in the program to `packaging/licenses.txt`.
+    /// Writes the licences of all libraries in the two programs to `packaging/licenses*.txt`.
     Licenses,
     /// Creates the golden bytes again with Apache Kafka's own classes.
     Golden(golden::Options),
