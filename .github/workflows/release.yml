@@ -19,18 +19,22 @@ jobs:
     runs-on: ${{ matrix.runner }}
     # The image with a shell contains Debian's BusyBox, and says where its source is.
     container: rust:1-bookworm
-    timeout-minutes: 90
+    timeout-minutes: 150
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends busybox-static musl-tools
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - name: the tag is the version of the program
-        run: grep --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - name: the tag is the version of both programs
+        run: |
+          grep --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+          grep --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" connect/Cargo.toml
       - run: |
           # The files belong to the user of the runner, which is not that of the container.
           git config --global --add safe.directory "$PWD"
           cargo xtask dist --architecture ${{ matrix.architecture }} --out dist
+      - name: the worker runs on this processor
+        run: dist/milena-connect --version
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.architecture }}

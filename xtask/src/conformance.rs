@@ -7,6 +7,7 @@ use clap::{Args, ValueEnum};
 
 use crate::command::{cargo, run as run_command};
 use crate::dist;
+use crate::program::Program;
 
 /// Which broker the suites run against.
 #[derive(Clone, Copy, ValueEnum)]
@@ -39,7 +40,7 @@ pub struct Options {
     /// What CI runs: records written and read with librdkafka and Java's client.
     #[arg(long)]
     ci: bool,
-    /// Test the released files: `cargo xtask dist` first, and its static program in all suites (the suite dist needs
+    /// Test the released files: `cargo xtask dist` first, and its static programs in all suites (the suite dist needs
     /// it).
     #[arg(long)]
     shipped: bool,
@@ -62,7 +63,7 @@ pub struct BenchOptions {
     /// The broker to measure alone (default: both, and their ratios).
     #[arg(long, value_enum)]
     only: Option<Target>,
-    /// Measure the static program of `cargo xtask dist`.
+    /// Measure the static programs of `cargo xtask dist`.
     #[arg(long)]
     shipped: bool,
     /// Measures only these, such as cpu, lz4, tls, or one figure of them: produce-tls. `conformance/bench.py --help` explains all.
@@ -84,11 +85,11 @@ pub struct OracleOptions {
 pub fn run(options: &Options) -> anyhow::Result<()> {
     let target = options.target.name();
     let is_built = options.shipped || matches!(options.target, Target::Milena);
-    let environment = if is_built { build(options.shipped)? } else { None };
+    let environment = if is_built { build(options.shipped)? } else { Vec::new() };
     let amount = options.quick.then_some("--quick").into_iter().chain(options.ci.then_some("--ci"));
     let jobs = options.jobs.to_string();
     let fixed = ["conformance/run.py", "--target", target, "--jobs", &jobs].into_iter().chain(amount);
-    let program = environment.as_deref().into_iter().chain(["python3"]);
+    let program = environment.iter().map(String::as_str).chain(["python3"]);
     run_command("env", program.chain(fixed).chain(options.suites.iter().map(String::as_str)))
 }
 
@@ -99,11 +100,11 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
 /// When the build or a measurement fails.
 pub fn bench(options: &BenchOptions) -> anyhow::Result<()> {
     let environment = match std::env::var_os("MILENA_BINARY") {
-        Some(_) if !options.shipped => None,
+        Some(_) if !options.shipped => Vec::new(),
         _ => build(options.shipped)?,
     };
     let (megabytes, rows) = (options.megabytes.to_string(), options.rows.to_string());
-    let fixed = environment.as_deref().into_iter().chain([
+    let fixed = environment.iter().map(String::as_str).chain([
         "python3",
         "conformance/bench.py",
         "--megabytes",
@@ -124,10 +125,15 @@ pub fn oracle(options: &OracleOptions) -> anyhow::Result<()> {
     run_command("python3", ["conformance/oracle.py"].into_iter().chain(arguments))
 }
 
-/// Builds the static program or the release binary. Returns the variable that selects the program, if the Python programs need one.
-fn build(is_shipped: bool) -> anyhow::Result<Option<String>> {
+/// Builds the static programs or the release binary. Returns the variables that select them, if the Python programs need any.
+fn build(is_shipped: bool) -> anyhow::Result<Vec<String>> {
     if is_shipped {
-        return Ok(Some(format!("MILENA_BINARY={}", dist::run(&dist::Options::default())?.display())));
+        let directory = dist::run(&dist::Options::default())?;
+        let [milena, worker] = Program::ALL.map(|program| directory.join(program.name()));
+        return Ok(vec![
+            format!("MILENA_BINARY={}", milena.display()),
+            format!("MILENA_CONNECT_BINARY={}", worker.display()),
+        ]);
     }
-    cargo(["build", "--release", "--package", "milena"]).map(|()| None)
+    cargo(["build", "--release", "--package", "milena"]).map(|()| Vec::new())
 }

@@ -13,16 +13,7 @@ from harness.connect.rest import Rest
 from harness.nodes import brokers, kafka
 
 JVM = [*kafka.TOOL_JVM, "-Xmx768M"]
-BUILD = [
-    "cargo",
-    "build",
-    "--release",
-    "--manifest-path",
-    brokers.ROOT / "connect/Cargo.toml",
-    "--workspace",
-    "--features",
-    "iceberg",
-]
+RELEASE = ["--release", "--features", "iceberg"]
 
 
 class Worker(brokers.Node):
@@ -77,16 +68,22 @@ def binary() -> str:
     """MILENA_CONNECT_BINARY, or else the release build, which is brought up to date."""
     if given := os.environ.get("MILENA_CONNECT_BINARY"):
         return os.path.abspath(given)
-    workspace = brokers.ROOT / "connect"
-    processes.run(BUILD, seconds=3600)
-    return str(pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or workspace / "target").resolve() / "release/milena-connect")
+    return str(built(*RELEASE) / "release/milena-connect")
 
 
 def example(name: str) -> pathlib.Path:
-    """An example of the workspace, in the directory `examples` beside the worker."""
+    """An example of the workspace, in `examples` beside the worker. For a shipped worker, which has none, a debug build."""
     if not os.environ.get("MILENA_CONNECT_BINARY"):
-        processes.run([*BUILD, "--example", name], seconds=3600)
-    return pathlib.Path(binary()).parent / "examples" / name
+        built(*RELEASE, "--example", name)
+    beside = pathlib.Path(binary()).parent / "examples" / name
+    return beside if beside.exists() else built("--example", name) / "debug/examples" / name
+
+
+def built(*options: str) -> pathlib.Path:
+    """Builds a part of the workspace, and returns its target directory."""
+    workspace = brokers.ROOT / "connect"
+    processes.run(["cargo", "build", "--manifest-path", workspace / "Cargo.toml", *options], seconds=3600)
+    return pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or workspace / "target").resolve()
 
 
 class JavaWorker(Worker):

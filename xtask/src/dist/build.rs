@@ -1,4 +1,7 @@
-//! The static program.
+//! The static programs.
+//!
+//! Both are built in one directory, with the same flags and equal profiles. The worker then reuses each library of `milena` that has
+//! the same features, which includes those in C. Cargo does not share the crates of this repository between two workspaces.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -7,12 +10,13 @@ use anyhow::{Context, ensure};
 
 use super::architecture::Architecture;
 use crate::command::{cargo_program, root, run, target_directory};
+use crate::program::Program;
 
-/// Builds the program and says where it is.
+/// Builds a program and says where it is.
 ///
 /// # Errors
 /// When the target or its C compiler is not there, or the build fails.
-pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathBuf> {
+pub fn binary(program: Program, architecture: Architecture, profile: &str) -> anyhow::Result<PathBuf> {
     let target = architecture.target();
     let is_native = architecture.emulator().is_none();
     if is_native {
@@ -24,7 +28,7 @@ pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathB
     if has("rustup") {
         run("rustup", ["target", "add", target])?;
     }
-    let cargo = cargo_program();
+    let cargo = if is_native { cargo_program() } else { "cargo-zigbuild".to_owned() };
     // With paths of this machine in panic messages, the program would differ between machines.
     let cargo_home = std::env::var("CARGO_HOME")
         .or_else(|_| std::env::var("HOME").map(|home| format!("{home}/.cargo")))?;
@@ -51,11 +55,21 @@ pub fn binary(architecture: Architecture, profile: &str) -> anyhow::Result<PathB
     ];
     // Cargo splits the flags of a variable at spaces, which paths may contain. It does not split those of a list.
     let flags = format!("--config=target.{target}.rustflags={}", serde_json::to_string(&flags)?);
-    let build = if is_native { "build" } else { "zigbuild" };
-    let arguments = ["--locked", "--package", "milena", "--target", target, "--profile", profile];
+    let mut arguments =
+        vec!["--locked", "--package", program.name(), "--target", target, "--profile", profile];
+    arguments.extend(program.cargo_options());
+    let build = if program == Program::Worker && profile == "dist" {
+        // Thin LTO uses all cores. With another `lto` in the profile, cargo would compile every library again.
+        arguments.extend(["--bin", program.name(), "--", "-Clto=thin"]);
+        "rustc"
+    } else if is_native {
+        "build"
+    } else {
+        "zigbuild"
+    };
     run("env", variables.iter().map(String::as_str).chain([&cargo, build, &flags]).chain(arguments))?;
     let directory = if profile == "dev" { "debug" } else { profile };
-    Ok(built.join(target).join(directory).join("milena"))
+    Ok(built.join(target).join(directory).join(program.name()))
 }
 
 /// Flags for the linker that comes with Rust: it packs relocations, and keeps one of several functions with identical code.

@@ -19,8 +19,8 @@ pub const COMMANDS: &str = "milena-kafka-commands";
 const OWNERS_OF_COMMANDS: &str = "confluent-kafka, confluent-kafka-2.11, confluent-kafka-2.12, confluent-kafka-2.13, confluent-server, \
      kafkacat, kcat";
 
-/// Configuration files: an upgrade keeps the administrator's changes.
-const CONFFILES: &str = "/etc/default/milena\n/etc/milena/server.properties\n";
+/// The files below it are configuration files: an upgrade keeps the administrator's changes.
+const CONFIGURATION: &str = "./etc/";
 
 /// The package.
 ///
@@ -40,15 +40,23 @@ pub fn package(release: &Release) -> anyhow::Result<Vec<u8>> {
     ];
     let shared = packed(&release.share);
     let shared = shared.iter().map(|(path, content)| (path.as_str(), 0o644, content.as_ref()));
-    let files: Vec<(&str, u32, &[u8])> = own.into_iter().chain(shared).collect();
+    let of_worker = release.worker.iter().flat_map(|worker| {
+        [
+            ("./etc/default/milena-connect", 0o600, worker.variables.as_slice()),
+            ("./etc/milena-connect/worker.properties", 0o644, &worker.settings),
+            ("./usr/bin/milena-connect", 0o755, &worker.program),
+            ("./usr/lib/systemd/system/milena-connect.service", 0o644, &worker.unit),
+        ]
+    });
+    let files: Vec<(&str, u32, &[u8])> = own.into_iter().chain(of_worker).chain(shared).collect();
     let bytes: usize = files.iter().map(|(_, _, content)| content.len()).sum();
     let control = control(release, bytes.div_ceil(1024));
     let scripts = ["postinst", "prerm", "postrm"].map(|name| release.packaging(&format!("debian/{name}")));
     let [postinst, prerm, postrm] = scripts;
     let (postinst, prerm, postrm) = (postinst?, prerm?, postrm?);
-    let digests = digests(&files);
+    let (conffiles, digests) = (conffiles(&files), digests(&files));
     let control_files: [(&str, u32, &[u8]); 6] = [
-        ("./conffiles", 0o644, CONFFILES.as_bytes()),
+        ("./conffiles", 0o644, conffiles.as_bytes()),
         ("./control", 0o644, control.as_bytes()),
         ("./md5sums", 0o644, digests.as_bytes()),
         ("./postinst", 0o755, &postinst),
@@ -101,9 +109,14 @@ fn packaged(control_files: &[(&str, u32, &[u8])], data: &[u8], epoch: u64) -> Ve
     )
 }
 
+fn conffiles(files: &[(&str, u32, &[u8])]) -> String {
+    let listed = files.iter().filter(|(path, _, _)| path.starts_with(CONFIGURATION));
+    listed.map(|(path, _, _)| format!("{}\n", &path[1..])).collect()
+}
+
 /// With these, `dpkg --verify` and debsums find damaged files. Configuration files may change.
 fn digests(files: &[(&str, u32, &[u8])]) -> String {
-    let checked = files.iter().filter(|(path, _, _)| !CONFFILES.lines().any(|file| &path[1..] == file));
+    let checked = files.iter().filter(|(path, _, _)| !path.starts_with(CONFIGURATION));
     checked.map(|(path, _, content)| format!("{}  {}\n", md5(content), &path[2..])).collect()
 }
 
@@ -170,6 +183,7 @@ mod tests {
             version,
             architecture: Architecture::Arm64,
             binary,
+            worker: None,
             share,
             kafka_commands: Vec::new(),
             epoch: 1,
@@ -193,17 +207,10 @@ mod tests {
     }
 
     #[test]
-    fn files_that_do_not_change_have_digests() {
+    fn a_file_has_a_digest_or_is_a_conffile() {
         let files: [(&str, u32, &[u8]); 2] =
             [("./etc/default/milena", 0o644, b"a"), ("./usr/bin/milena", 0o755, b"")];
         assert_eq!(digests(&files), "d41d8cd98f00b204e9800998ecf8427e  usr/bin/milena\n");
-    }
-
-    #[test]
-    fn every_conffile_is_in_the_package() {
-        let source = include_str!("deb.rs");
-        for path in CONFFILES.lines() {
-            assert!(source.contains(&format!("\"./{}\"", &path[1..])), "{path}");
-        }
+        assert_eq!(conffiles(&files), "/etc/default/milena\n");
     }
 }

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `/etc/kafka/docker/run` | Testcontainers for Java; compose files for `apache/kafka` |
 //! | `/etc/confluent/docker/` | Testcontainers for Go, Python and Node.js, which change its files before they call them |
+//! | `/opt/kafka/kafka_connect_run.sh` | the pods of Strimzi's `KafkaConnect`, whose `plugin.path` is `/opt/kafka/plugins` |
 
 use super::Release;
 use super::busybox::Busybox;
@@ -26,8 +27,9 @@ struct Script {
     paths: &'static [&'static str],
 }
 
-const SCRIPTS: [Script; 3] = [
+const SCRIPTS: [Script; 4] = [
     Script { source: "bash", paths: &["bin/bash"] },
+    Script { source: "kafka_connect_run.sh", paths: &["opt/kafka/kafka_connect_run.sh"] },
     Script {
         source: "run",
         paths: &["etc/kafka/docker/run", "etc/confluent/docker/run", "etc/confluent/docker/launch"],
@@ -72,8 +74,14 @@ impl KafkaImage {
 
     /// The entries of the image's layer. `user` runs the node: the scripts of Testcontainers replace files as this user.
     pub fn entries(&self, user: u32) -> impl Iterator<Item = Entry<'_>> {
-        const DIRECTORIES: [&str; 5] =
-            ["bin/", "etc/confluent/", "etc/kafka/", "etc/kafka/docker/", "usr/share/doc/busybox/"];
+        const DIRECTORIES: [&str; 6] = [
+            "bin/",
+            "etc/confluent/",
+            "etc/kafka/",
+            "etc/kafka/docker/",
+            "opt/kafka/plugins/",
+            "usr/share/doc/busybox/",
+        ];
         let directories = DIRECTORIES.map(Entry::directory).into_iter();
         // Testcontainers for Go copies its script to /usr/sbin.
         let changed = Entry { owner: user, ..Entry::directory("etc/confluent/docker/") };

@@ -1,10 +1,11 @@
-//! `cargo xtask dist`: the files of a release, in `target/dist`: a static program, a Debian package and images for containers.
+//! `cargo xtask dist`: the files of a release, in `target/dist`: two static programs, a Debian package and images for containers.
 //!
 //! | file | content |
 //! |---|---|
 //! | `milena` | the program, linked with musl: it runs on any Linux with its processor |
+//! | `milena-connect` | the worker of Connect, linked in the same way |
 //! | `share/` | documentation, man pages and completions for shells, in the layout of `/usr/share` |
-//! | `milena-VERSION-linux-x86_64.tar.gz` | both of these, settings and a unit for systemd, in one folder |
+//! | `milena-VERSION-linux-x86_64.tar.gz` | all of these, settings and units for systemd, in one folder |
 //! | `milena_VERSION_amd64.deb` | for Debian and distributions based on it: the same, installed as a service |
 //! | `milena-kafka-commands_VERSION_amd64.deb` | links with the names of Kafka's commands and of kcat in `/usr/bin` |
 //! | `SHA256SUMS` | the digests of the archive and the packages, for `sha256sum --check` |
@@ -15,7 +16,8 @@
 //! With `--architecture arm64`, the files are in `target/dist-arm64`.
 //!
 //! The same sources give the same bytes: the files contain no path or name of this machine, and no time except
-//! `SOURCE_DATE_EPOCH` (if it is not set, the time of the last commit).
+//! `SOURCE_DATE_EPOCH` (if it is not set, the time of the last commit). The worker also needs the same path of the sources, because cargo
+//! hashes the absolute paths of crates outside a workspace.
 //!
 //! The build needs a C compiler for two libraries, zstd and mimalloc: `musl-gcc` (Debian's `musl-tools`), and `cargo-zigbuild` for
 //! another processor than this machine's. The image with a shell also needs Debian's `busybox-static`.
@@ -33,6 +35,7 @@ mod oci;
 mod portable;
 mod share;
 mod tar;
+mod worker;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -43,7 +46,9 @@ use clap::Args;
 
 use self::architecture::Architecture;
 use self::kafka_image::KafkaImage;
+use self::worker::Worker;
 use crate::command::{root, target_directory};
+use crate::program::Program;
 use crate::weight::Limits;
 
 /// What to build.
@@ -58,6 +63,9 @@ pub struct Options {
     /// Package this program instead of building one.
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
+    /// Package this milena-connect instead of building one [default with --binary: the one beside that file, if it exists].
+    #[arg(long, value_name = "FILE")]
+    connect_binary: Option<PathBuf>,
     /// A static BusyBox for the image with a shell [default: the one of Debian's package busybox-static].
     #[arg(long, value_name = "FILE")]
     busybox: Option<PathBuf>,
@@ -74,6 +82,8 @@ pub struct Release {
     pub architecture: Architecture,
     /// The program.
     pub binary: Vec<u8>,
+    /// The worker of Connect; `None` if only `milena` was given.
+    pub worker: Option<Worker>,
     /// The files in `/usr/share`, by their paths from the root, which begin with a dot.
     pub share: BTreeMap<String, Vec<u8>>,
     /// The names of Kafka's commands, which are links to the program.
@@ -95,11 +105,18 @@ impl Release {
 impl Default for Options {
     fn default() -> Self {
         let architecture = Architecture::default();
-        Self { architecture, profile: "dist".to_owned(), binary: None, busybox: None, out: None }
+        Self {
+            architecture,
+            profile: "dist".to_owned(),
+            binary: None,
+            connect_binary: None,
+            busybox: None,
+            out: None,
+        }
     }
 }
 
-/// Builds the program, packages it and prints the path of the program.
+/// Builds the programs, packages them, prints the paths of the files, and returns their directory.
 ///
 /// # Errors
 /// When the build fails, the program is over its limit in `weight.toml`, or a file cannot be read or written.
@@ -112,12 +129,13 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
     let out = options.out.clone().unwrap_or_else(|| target_directory().join(directory));
     let binary = match &options.binary {
         Some(path) => path.clone(),
-        None => build::binary(architecture, &options.profile)?,
+        None => build::binary(Program::Milena, architecture, &options.profile)?,
     };
     let mut release = Release {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         architecture,
         binary: read(&binary)?,
+        worker: None,
         share: BTreeMap::new(),
         kafka_commands: kafka_commands::names(&binary, architecture.emulator())?,
         epoch: build::epoch()?,
@@ -125,12 +143,26 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
     if options.profile == "dist" && options.binary.is_none() && matches!(architecture, Architecture::Amd64) {
         Limits::read()?.check_program(release.binary.len() as u64)?;
     }
+    release.worker = worker::program(options)?.as_deref().map(Worker::read).transpose()?;
     if out.exists() {
         fs::remove_dir_all(&out).with_context(|| out.display().to_string())?;
     }
     fs::create_dir_all(&out).with_context(|| out.display().to_string())?;
     let program = out.join("milena");
     fs::copy(&binary, &program).with_context(|| program.display().to_string())?;
+    let mut files = vec![program.clone()];
+    if let Some(worker) = &release.worker {
+        let path = out.join(Program::Worker.name());
+        share::write(&path, &worker.program)?;
+        fs::set_permissions(&path, fs::metadata(&program)?.permissions())?;
+        share::write(&out.join("share/doc/milena").join(Program::Worker.licences()), &worker.licences)?;
+        files.push(path);
+    } else {
+        eprintln!(
+            "no worker of Connect: none is beside {} (--connect-binary FILE names one)",
+            binary.display()
+        );
+    }
     release.share = share::make(&out.join("share"), &program, architecture.emulator())?;
     let downloads = [
         (format!("{}.tar.gz", portable::name(&release)), portable::archive(&release)?),
@@ -141,7 +173,6 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
         ),
     ];
     let sums = ("SHA256SUMS".to_owned(), archive::sums(&downloads).into_bytes());
-    let mut files = vec![program.clone()];
     for (name, content) in downloads.into_iter().chain([sums]) {
         let path = out.join(name);
         fs::write(&path, content).with_context(|| path.display().to_string())?;
@@ -172,7 +203,7 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
     for path in &files {
         println!("{} ({} bytes)", path.display(), fs::metadata(path)?.len());
     }
-    Ok(program)
+    Ok(out)
 }
 
 fn read(path: &Path) -> anyhow::Result<Vec<u8>> {

@@ -1,4 +1,4 @@
-//! The images: one layer with the program, Kafka's commands as links to it, the user that runs it and the directories that it needs (OCI image specification 1.1).
+//! The images: one layer with both programs, Kafka's commands as links, the user that runs them and their directories (OCI image specification 1.1).
 //! The image `milena:VERSION` contains nothing else; `milena:VERSION-shell` also has what [`super::kafka_image`] lists.
 //!
 //! Both work as Kafka's official image does: `KAFKA_…` variables are keys, port 9092, data in `/var/lib/kafka/data`, a
@@ -61,9 +61,15 @@ pub fn image(release: &Release, shell: Option<&KafkaImage>) -> anyhow::Result<BT
         Entry { owner: USER, ..Entry::directory("var/lib/kafka/data/") },
     ];
     let commands = kafka_commands::paths("opt/kafka/bin/", &release.kafka_commands);
+    let of_worker = release.worker.iter().flat_map(|worker| {
+        [
+            Entry::file("usr/bin/milena-connect", 0o755, &worker.program),
+            Entry::file("usr/share/doc/milena/licenses-connect.txt", 0o644, &worker.licences),
+        ]
+    });
     let additional = shell.into_iter().flat_map(|shell| shell.entries(USER));
     let layer = tar::archive(
-        common.into_iter().chain(kafka_commands::links(&commands)).chain(additional),
+        common.into_iter().chain(of_worker).chain(kafka_commands::links(&commands)).chain(additional),
         release.epoch,
     );
     let (tag, path, licences) = match shell {
@@ -155,6 +161,7 @@ mod tests {
             version,
             architecture,
             binary,
+            worker: None,
             share,
             kafka_commands: vec!["kafka-topics".to_owned()],
             epoch: 1_795_288_881,

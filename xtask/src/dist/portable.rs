@@ -2,9 +2,10 @@
 //!
 //! | path | content |
 //! |---|---|
-//! | `LICENSE` | Milena's licence; those of the libraries are in `share/doc/milena/licenses.txt` |
+//! | `LICENSE` | Milena's licence; those of the libraries are in `share/doc/milena/licenses*.txt` |
 //! | `milena` | the static program |
 //! | `milena.service`, `server.properties` | the unit for systemd, and its settings |
+//! | `milena-connect`, `milena-connect.service`, `worker.properties` | the worker of Connect, its unit and its settings |
 //! | `share/` | man pages, completions and documents, in the layout of `/usr/local/share` |
 
 use super::Release;
@@ -29,12 +30,20 @@ pub fn archive(release: &Release) -> anyhow::Result<Vec<u8>> {
         ("milena.service", 0o644, &unit),
         ("server.properties", 0o644, &settings),
     ];
+    let of_worker = release.worker.iter().flat_map(|worker| {
+        [
+            ("milena-connect", 0o755, worker.program.as_slice()),
+            ("milena-connect.service", 0o644, &worker.unit),
+            ("worker.properties", 0o644, &worker.settings),
+        ]
+    });
     let shared = release.share.iter().map(|(path, content)| {
         (path.strip_prefix("./usr/").expect("all of them are in /usr/share"), 0o644, content.as_slice())
     });
     let folder = name(release);
     let files: Vec<(String, u32, &[u8])> = own
         .into_iter()
+        .chain(of_worker)
         .chain(shared)
         .map(|(path, mode, content)| (format!("{folder}/{path}"), mode, content))
         .collect();
@@ -58,6 +67,7 @@ mod tests {
             version,
             architecture: Architecture::Arm64,
             binary,
+            worker: None,
             share,
             kafka_commands: Vec::new(),
             epoch: 1,

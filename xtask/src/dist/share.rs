@@ -125,7 +125,8 @@ fn output_of(program: &Path, arguments: &[&OsStr]) -> anyhow::Result<Vec<u8>> {
     Ok(told.stdout)
 }
 
-fn write(path: &Path, content: &[u8]) -> anyhow::Result<()> {
+/// Writes a file, and creates its directory.
+pub(super) fn write(path: &Path, content: &[u8]) -> anyhow::Result<()> {
     fs::create_dir_all(path.parent().expect("it is in a directory"))?;
     fs::write(path, content).with_context(|| path.display().to_string())
 }
@@ -155,9 +156,13 @@ fn pages_lead_to_pages_that_are_installed() {
 }
 
 #[test]
-fn the_unit_leads_to_a_page_that_is_installed() {
-    let unit = include_str!("../../../packaging/milena.service");
-    let (_, page) = unit.split_once("file:/usr/share/doc/milena/").expect("it names a page");
-    let page = page.split_whitespace().next().unwrap_or_default();
-    assert!(PAGES.contains(&page), "{page}");
+fn each_unit_leads_to_a_page_that_is_installed() {
+    for unit in [
+        include_str!("../../../packaging/milena.service"),
+        include_str!("../../../packaging/connect/milena-connect.service"),
+    ] {
+        let (_, page) = unit.split_once("file:/usr/share/doc/milena/").expect("it names a page");
+        let page = page.split_whitespace().next().unwrap_or_default();
+        assert!(PAGES.contains(&page), "{page}");
+    }
 }

@@ -1,6 +1,8 @@
 //! The workspace `connect` cannot inherit from the root. It repeats the root's package fields, lints and versions, and each of its
 //! files has a header.
 
+use std::collections::BTreeMap;
+
 use crate::tree;
 
 #[test]
@@ -20,6 +22,28 @@ fn connect_has_the_lints_and_versions_of_the_root() {
             );
         }
     }
+}
+
+/// With another profile or level, `cargo xtask dist` would compile a library twice.
+#[test]
+fn connect_ships_libraries_with_the_profile_of_the_root() {
+    let [root, connect, lock] =
+        ["Cargo.toml", "connect/Cargo.toml", "connect/Cargo.lock"].map(|path| tree::text(path).expect(path));
+    for name in ["[profile.release]", "[profile.dist]"] {
+        assert_eq!(table(&connect, name), table(&root, name), "{name}");
+    }
+    let [mut differing, of_connect] = [&root, &connect].map(|manifest| {
+        BTreeMap::from_iter(
+            [table(manifest, "[profile.release.package]"), table(manifest, "[profile.dist.package]")]
+                .concat(),
+        )
+    });
+    let is_library = |name: &str| {
+        lock.split("[[package]]\n")
+            .any(|it| it.starts_with(&format!("name = \"{name}\"")) && it.contains("\nsource = "))
+    };
+    differing.retain(|name, level| is_library(name) && of_connect.get(name) != Some(level));
+    assert!(differing.is_empty(), "[profile.dist.package] of connect needs {differing:?}");
 }
 
 #[test]
