@@ -13,7 +13,7 @@ from harness.connect.rest import Rest
 from harness.nodes import brokers, kafka
 
 JVM = [*kafka.TOOL_JVM, "-Xmx768M"]
-RELEASE = ["--release", "--features", "iceberg"]
+RELEASE = ["--release", "--workspace", "--features", "iceberg"]
 
 
 class Worker(brokers.Node):
@@ -76,7 +76,7 @@ def example(name: str) -> pathlib.Path:
     if not os.environ.get("MILENA_CONNECT_BINARY"):
         built(*RELEASE, "--example", name)
     beside = pathlib.Path(binary()).parent / "examples" / name
-    return beside if beside.exists() else built("--example", name) / "debug/examples" / name
+    return beside if beside.exists() else built("--package", "*-connectors", "--example", name) / "debug/examples" / name
 
 
 def built(*options: str) -> pathlib.Path:

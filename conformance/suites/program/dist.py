@@ -22,6 +22,7 @@ from harness import processes
 from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.nodes import brokers, kafka
+from suites.program import dist_connect
 
 MILENA_ONLY = "tests Milena's packages"
 UNIT = "/usr/lib/systemd/system/milena.service"
@@ -34,7 +35,11 @@ PT_INTERP = 3
 
 def run(world):
     dist = directory()
-    static(dist)
+    for name in ("milena", "milena-connect"):
+        static(dist, name)
+    with Program(dist / "milena") as node:
+        serves(node, "the static program")
+    dist_connect.of_archive(next(dist.glob("milena-*.tar.gz")))
     again(dist)
     debian(dist)
     if pathlib.Path(SYSTEMD).exists():
@@ -60,20 +65,18 @@ def foreign(dist):
         equal(kcat.consume(node, "t"), [b"x"], "records")
 
 
-def static(dist):
-    with case("the program is static: it needs no loader"):
-        program = (dist / "milena").read_bytes()
+def static(dist, name):
+    with case(f"{name} is static: it needs no loader"):
+        program = (dist / name).read_bytes()
         equal(program[:4], b"\x7fELF", "its first bytes")
         (offset,) = struct.unpack_from("<Q", program, 32)
         size, count = struct.unpack_from("<HH", program, 54)
         kinds = [struct.unpack_from("<I", program, offset + at * size)[0] for at in range(count)]
         true(PT_INTERP not in kinds, "no program header names an interpreter")
-    with case("it holds no path of the machine that built it"):
+    with case(f"{name} holds no path of the machine that built it"):
         home = str(pathlib.Path.home() / ".cargo")
         for path in (str(brokers.ROOT), home, str(dist.parent)):
             true(path.encode() + b"/" not in program, f"{path} is not in it")
-    with Program(dist / "milena") as node:
-        serves(node, "the static program")
 
 
 def again(dist):
@@ -83,7 +86,7 @@ def again(dist):
             # The time of all files is in the header of the first member of the package.
             epoch = package(dist).read_bytes()[24:36].decode().strip()
             command = ["cargo", "run", "--quiet", "--package", "xtask", "--", "dist", *options]
-            processes.run(command, seconds=300, environment={**os.environ, "SOURCE_DATE_EPOCH": epoch})
+            processes.run(command, seconds=1200, environment={**os.environ, "SOURCE_DATE_EPOCH": epoch})
             for name in ("milena-oci.tar", "milena-shell-oci.tar", package(dist).name, "SHA256SUMS"):
                 first, second = (
                     hashlib.sha256((at / name).read_bytes()).hexdigest() for at in (dist, pathlib.Path(other) / "dist")
@@ -109,9 +112,10 @@ def debian(dist):
             for path in ("doc/milena/operating.md", "man/man1/milena-topic-create.1.gz", "bash-completion/completions/milena"):
                 true(f"./usr/share/{path}" in brought, path)
         if shutil.which("systemd-analyze"):
-            with case("systemd finds nothing wrong with the unit, and it well protected"):
-                equal(root.run("systemd-analyze", "verify", "--man=no", UNIT), "", "what it has to say")
-                root.run("systemd-analyze", "security", "--offline=true", f"--threshold={EXPOSURE_MAX}", UNIT)
+            with case("systemd finds nothing wrong with the units, and finds them well protected"):
+                for path in (UNIT, f"/usr/lib/systemd/system/{dist_connect.UNIT}"):
+                    equal(root.run("systemd-analyze", "verify", "--man=no", path), "", "what it has to say")
+                    root.run("systemd-analyze", "security", "--offline=true", f"--threshold={EXPOSURE_MAX}", path)
         with Installed(root) as node:
             serves(node, "the installed program, as the unit's user")
         with case("a second package puts Kafka's commands into the PATH, and takes them away again"):
@@ -153,6 +157,7 @@ def booted(dist):
             machine.run("systemctl", "stop", "milena.service")
             equal(machine.run("systemctl", "show", "milena.service", "--property=Result"), "Result=success\n", "how it ended")
             reinstalled(machine)
+            dist_connect.of_package(machine.command)
 
 
 def reinstalled(machine):
@@ -202,6 +207,7 @@ def image(dist):
             listed = node.inside("/opt/kafka/bin/kafka-topics.sh", "--bootstrap-server", node.bootstrap, "--list", "--topic", "t")
             equal(listed, b"t\n", "topics")
             true(b'topic "t" with' in node.inside("/opt/kafka/bin/kcat", "-b", node.bootstrap, "-L"), "kcat lists the topic")
+        dist_connect.of_image(node, node.root, node.contained(*node.config["Entrypoint"]))
         with case("the container's variables are settings, and a stop is clean"):
             kcat.produce(node, "of-five", [b"x"])
             listed = processes.run([dist / "milena", "topic", "list", "-b", node.bootstrap, "-o", "template={name} {partitions}"])
@@ -308,9 +314,10 @@ class Machine:
     def __enter__(self):
         self.root.run("dpkg", "--install", "/milena.deb")
         # Of control groups it gets the hierarchy that systemd has here. What is read-only in /sys tells udev to stay away.
+        # After each stop, RemoveIPC= searches /dev/shm. That of this machine contains the view of its whole root.
         script = (
             f"printf '{self.TARGET}' >etc/systemd/system/only.target; umount --lazy proc; mount -t proc proc proc; "
-            "mount -t sysfs -o ro sysfs sys; mount -t tmpfs tmpfs run; "
+            "mount -t sysfs -o ro sysfs sys; mount -t tmpfs tmpfs run; mount -t tmpfs tmpfs dev/shm; "
             "if [ -d /sys/fs/cgroup/systemd ]; then mount -t tmpfs tmpfs sys/fs/cgroup; mkdir sys/fs/cgroup/systemd; "
             "mount -t cgroup -o none,name=systemd cgroup sys/fs/cgroup/systemd; else mount -t cgroup2 cgroup2 sys/fs/cgroup; fi; "
             "mkdir old; pivot_root . old; "
@@ -392,6 +399,10 @@ class Contained(brokers.Milena):
         return self.config["Cmd"]
 
     def command(self):
+        return self.contained(*(self.config["Entrypoint"] or []), *self.arguments())
+
+    def contained(self, *program: str) -> list[str]:
+        """What starts a program as the process of a container."""
         # /dev and /proc are what every runtime has to mount (OCI runtime specification, Linux: default file systems).
         script = (
             f"mkdir -p {self.root}/dev {self.root}/proc; "
@@ -400,7 +411,6 @@ class Contained(brokers.Milena):
         )
         chroot = ["/usr/sbin/chroot", f"--userspec={self.config['User']}", str(self.root)]
         isolated = [*as_root(), "unshare", "--mount", "sh", "-ec", script, "sh"]
-        program = [*(self.config["Entrypoint"] or []), *self.arguments()]
         return [*isolated, *self.config["Env"], *self.variables(), *chroot, *program]
 
     def started(self):

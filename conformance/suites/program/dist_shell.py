@@ -4,6 +4,7 @@ No Docker is needed: the image's layer is the root of the process, as in the sui
 container; here the ports in the settings are free ones of this machine.
 """
 
+import contextlib
 import dataclasses
 import gzip
 import json
@@ -12,7 +13,7 @@ import tarfile
 
 from harness import processes
 from harness.checks import case, equal, true
-from suites.program import dist
+from suites.program import dist, dist_connect, dist_strimzi
 
 MILENA_ONLY = "tests Milena's image"
 
@@ -135,6 +136,9 @@ def run(world):
                 node.inside("/opt/kafka/bin/kafka-topics.sh", *create, *server)
             equal(node.inside("/opt/kafka/bin/kafka-topics.sh", "--list", *server).split(), [b"made", b"t"], "topics")
             true(b"Produce(0): " in node.inside("/opt/kafka/bin/kafka-broker-api-versions.sh", *server), "the broker")
+        dist_connect.of_image(node, node.root, node.contained("milena"))
+    with contextlib.closing(dist.Contained(config["config"], layer)) as image:
+        dist_strimzi.play(world, image)
 
 
 def unpacked(archive):
