@@ -27,7 +27,8 @@ public final class RecordingProducer {
         settings.put("bootstrap.servers", arguments[0]);
         settings.put("acks", "all");
         settings.put("enable.idempotence", arguments[3]);
-        settings.put("delivery.timeout.ms", "120000");
+        // Longer than the restart of a Java broker on a busy machine: some partitions need all their replicas.
+        settings.put("delivery.timeout.ms", "300000");
         settings.put("request.timeout.ms", "5000");
         settings.put("reconnect.backoff.max.ms", "100");
         settings.put("retry.backoff.max.ms", "100");

@@ -6,6 +6,7 @@ committed offset falls back.
 """
 
 import collections
+import contextlib
 from collections.abc import Sequence
 
 from harness import processes
@@ -126,9 +127,10 @@ class Load:
 
     def finish(self, seconds: float = SECONDS_TO_RECOVER) -> None:
         """The producers end, the others have so long to read to the end; each step is a case."""
-        with case("the producers end well: all that they sent was acknowledged"):
-            for producer in (self.recorder, self.mover, self.feeder, self.keyed):
-                producer.finish()
+        with case("the producers end well: all that they sent was acknowledged"), contextlib.ExitStack() as ending:
+            # All must end even if one fails: the checks that follow need topics that no longer grow.
+            for producer in (self.keyed, self.feeder, self.mover, self.recorder):
+                ending.callback(producer.finish)
         with case("the members of groups read and commit all there is"):
             for reader in self.readers:
                 reader.finish(self.ends(RECORDED), seconds)
