@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs conformance suites against a node: other people's clients and tools, and Apache Kafka on the same directories.
 
-    run.py [--target milena|oracle] [--quick | --ci] [--jobs N] [SUITE...]
+    run.py [--target milena|oracle] [--quick | --ci] [--jobs N] [--resume] [SUITE...]
 
 A suite with a case that failed runs once more, alone and after all others; the case counts as failed when it fails again. Ends
 with 0 only when no case did.
@@ -21,7 +21,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 import suites
-from harness import checks, processes, results
+from harness import checks, processes, progress, results
 from harness.nodes import brokers
 
 SUITES = [
@@ -207,6 +207,7 @@ def run_beside(names: list[str], world: World, jobs: int) -> dict[str, Outcome]:
                 for name in has_ended():
                     processes.forget(running.pop(name))
                     outcomes[name] = outcome_apart(name, pathlib.Path(scratch, name))
+                    keep(name, world, outcomes[name])
         finally:
             # So that they end the nodes that they have started.
             for process in running.values():
@@ -239,7 +240,16 @@ def run_again(name: str, world: World, first: Outcome) -> Outcome:
     lucky = [title for title in first.failed if title in second.passed]
     for title in lucky:
         print(f"FAILED ONCE, passed when it ran again: {title}", flush=True)
-    return Outcome(first.passed + lucky, failed, first.seconds + second.seconds)
+    # A failure can keep the first run from reaching later cases.
+    reached = {*first.passed, *first.failed}
+    new = lambda titles: [title for title in titles if title not in reached]
+    return Outcome(first.passed + lucky + new(second.passed), failed + new(second.failed), first.seconds + second.seconds)
+
+
+def keep(name: str, world: World, outcome: Outcome) -> None:
+    """Writes down how a suite ended, for report.py and for `--resume`."""
+    counts = {"passed": len(outcome.passed), "failed": len(outcome.failed), "seconds": round(outcome.seconds)}
+    results.save(world.target, {name: {**counts, "quick": world.quick, "tested": progress.tested(name, world.target)}})
 
 
 def main() -> int:
@@ -249,6 +259,7 @@ def main() -> int:
     short = f"what CI runs: {', '.join(CI_SUITES)} with small inputs and the clients {' and '.join(CI_CLIENTS)}"
     parser.add_argument("--ci", action="store_true", help=short)
     parser.add_argument("--jobs", type=int, default=1, metavar="N", help="suites that run at the same time (default: 1)")
+    parser.add_argument("--resume", action="store_true", help="leave out the suites that have passed with the same programs")
     parser.add_argument("--outcome", type=pathlib.Path, help=argparse.SUPPRESS)
     parser.add_argument("suites", nargs="*", metavar="SUITE", help=f"of: {', '.join(SUITES)} (default: all)")
     options = parser.parse_args()
@@ -262,31 +273,33 @@ def main() -> int:
         os.environ.setdefault("MILENA_CLIENTS", ",".join(CI_CLIENTS))
         os.environ.setdefault("MILENA_SCENARIOS", ",".join(CI_SCENARIOS))
     world = World(options.target, options.quick or options.ci)
+    earlier = progress.passed_before(names, world.target, world.quick) if options.resume else {}
+    names = [name for name in names if name not in earlier]
     outcomes = run_beside(names, world, options.jobs) if options.jobs > 1 else {}
     for name in [name for name in names if name not in outcomes]:
         print(f"== {name} against {options.target}", flush=True)
         outcomes[name] = run_suite(name, world)
-    if options.outcome:
-        options.outcome.write_text(json.dumps([outcomes[names[0]], results.cells, sorted(results.partial)]))
-        return 0
+        if options.outcome:
+            options.outcome.write_text(json.dumps([outcomes[name], results.cells, sorted(results.partial)]))
+            return 0
+        keep(name, world, outcomes[name])
     for name, outcome in outcomes.items():
         if outcome.failed:
             print(f"== {name} again, for {len(outcome.failed)} failed cases", flush=True)
             outcomes[name] = run_again(name, world, outcome)
-    return report(options.target, world.quick, outcomes)
+            keep(name, world, outcomes[name])
+    return report(outcomes, earlier)
 
 
-def report(target: str, quick: bool, outcomes: dict[str, Outcome]) -> int:
-    """Keeps and prints how the suites ended; the process's exit code."""
-    figures = {
-        name: {"passed": len(each.passed), "failed": len(each.failed), "seconds": round(each.seconds), "quick": quick}
-        for name, each in outcomes.items()
-    }
-    results.save(target, figures)
+def report(outcomes: dict[str, Outcome], earlier: dict[str, dict]) -> int:
+    """Prints how the suites ended; the process's exit code."""
+    if earlier:
+        print(f"not run again: {len(earlier)} suites, in which {sum(each['passed'] for each in earlier.values())} cases passed")
     for each in outcomes.values():
         for title in each.failed:
             print(f"FAILED {title}")
-    passed, failed = (sum(figure[word] for figure in figures.values()) for word in ("passed", "failed"))
+    passed = sum(len(each.passed) for each in outcomes.values())
+    failed = sum(len(each.failed) for each in outcomes.values())
     print(f"{passed} passed, {failed} failed")
     return 1 if failed else 0
 

@@ -29,14 +29,21 @@ def add(other_cells: dict[str, dict], other_partial: list[str]) -> None:
         cells.setdefault(name, {**client, "scenarios": {}})["scenarios"].update(client["scenarios"])
 
 
-def save(target, suites):
-    """Writes what this run found into the file of its target; `suites` is passed, failed, seconds and quick by name."""
-    DIRECTORY.mkdir(parents=True, exist_ok=True)
+def load(target: str) -> dict[str, dict]:
+    """What earlier runs found."""
     file = DIRECTORY / f"{target}.json"
-    found = json.loads(file.read_text()) if file.exists() else {"suites": {}, "clients": {}}
+    return json.loads(file.read_text()) if file.exists() else {"suites": {}, "clients": {}}
+
+
+def save(target, suites):
+    """Writes what this run found into the file of its target; `suites` has their figures by name."""
+    DIRECTORY.mkdir(parents=True, exist_ok=True)
+    found = load(target)
     found["suites"].update({name: figures for name, figures in suites.items() if name not in partial})
     for name, client in cells.items():
         kept = found["clients"].setdefault(name, {"scenarios": {}})
         kept["version"] = client["version"]
         kept["scenarios"].update(client["scenarios"])
-    file.write_text(json.dumps(found, indent=1, sort_keys=True) + "\n")
+    whole = DIRECTORY / f"{target}.{os.getpid()}"
+    whole.write_text(json.dumps(found, indent=1, sort_keys=True) + "\n")
+    whole.replace(DIRECTORY / f"{target}.json")

@@ -1,12 +1,14 @@
-"""What counts as failed when a case runs a second time, and which suites run against Kafka."""
+"""What counts as failed when a case runs a second time, and which suites run."""
 
+import pathlib
+import tempfile
 import types
 import unittest
 from unittest import mock
 
 import run
 import suites
-from harness import checks
+from harness import checks, progress
 
 
 def suite(*rounds):
@@ -42,9 +44,43 @@ class RunAgain(unittest.TestCase):
         self.assertEqual(outcome.failed, [])
         self.assertIn("later", checks.passed)
 
+    def test_cases_that_only_the_second_run_reaches_count(self):
+        outcome = self.outcome(suite(None, {"begun": True, "later": True, "broken": False}))
+        self.assertEqual(outcome.failed, ["broken"])
+        self.assertIn("later", outcome.passed)
+
     def test_a_case_that_is_not_reached_again_has_failed(self):
         fake = suite({"broken": False}, None)
         self.assertEqual(self.outcome(fake).failed, ["broken"])
+
+
+class Resume(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.enterContext(mock.patch("harness.results.DIRECTORY", self.directory))
+        self.use("harness.nodes.brokers.Milena.binary", "node")
+        self.use("harness.connect.workers.binary", "worker")
+        for name, failed in {"kcat": [], "wire": ["broken"], "dist": [], "connect_lake": []}.items():
+            run.keep(name, run.World("milena", quick=True), run.Outcome(["well"], failed, 1))
+
+    def use(self, function, content):
+        (self.directory / content).write_text(content)
+        self.enterContext(mock.patch(function, return_value=str(self.directory / content)))
+
+    def left_out(self, quick=True):
+        return sorted(progress.passed_before(run.SUITES, "milena", quick))
+
+    def test_suites_that_passed_are_left_out_unless_they_test_packages(self):
+        self.assertEqual(self.left_out(), ["connect_lake", "kcat"])
+
+    def test_a_quick_run_does_not_replace_a_full_one(self):
+        self.assertEqual(self.left_out(quick=False), [])
+
+    def test_a_new_program_is_tested_again(self):
+        self.use("harness.connect.workers.binary", "new worker")
+        self.assertEqual(self.left_out(), ["kcat"])
+        self.use("harness.nodes.brokers.Milena.binary", "new node")
+        self.assertEqual(self.left_out(), [])
 
 
 class AgainstKafka(unittest.TestCase):

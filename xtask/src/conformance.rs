@@ -47,6 +47,9 @@ pub struct Options {
     /// Suites that run at the same time. A case that fails runs again alone.
     #[arg(long, default_value_t = 1, value_name = "N")]
     jobs: u8,
+    /// Leave out the suites that have passed with the same programs.
+    #[arg(long)]
+    resume: bool,
     /// Suites to run, by their names in docs/conformance.md (default: all).
     suites: Vec<String>,
 }
@@ -86,9 +89,10 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
     let target = options.target.name();
     let is_built = options.shipped || matches!(options.target, Target::Milena);
     let environment = if is_built { build(options.shipped)? } else { Vec::new() };
-    let amount = options.quick.then_some("--quick").into_iter().chain(options.ci.then_some("--ci"));
+    let flags = [("--quick", options.quick), ("--ci", options.ci), ("--resume", options.resume)];
+    let flags = flags.into_iter().filter_map(|(flag, is_set)| is_set.then_some(flag));
     let jobs = options.jobs.to_string();
-    let fixed = ["conformance/run.py", "--target", target, "--jobs", &jobs].into_iter().chain(amount);
+    let fixed = ["conformance/run.py", "--target", target, "--jobs", &jobs].into_iter().chain(flags);
     let program = environment.iter().map(String::as_str).chain(["python3"]);
     run_command("env", program.chain(fixed).chain(options.suites.iter().map(String::as_str)))
 }

@@ -1,0 +1,40 @@
+"""Which suites have passed with the programs under test, so that an interrupted run can continue."""
+
+import functools
+import hashlib
+
+from harness import results
+from harness.connect import workers
+from harness.nodes import brokers, kafka
+
+# They test packages, which can change while the programs stay the same.
+OF_PACKAGES = ["dist", "dist_shell", "compose"]
+ONLY_JAVA_WORKERS = ["connect_java", "connect_commands"]
+
+
+def tested(suite: str, target: str) -> list[str]:
+    """What a suite tests: Kafka's version, and the digests of Milena's programs."""
+    programs = [brokers.Milena.binary()] if target == "milena" else []
+    if suite.startswith("connect_") and suite not in ONLY_JAVA_WORKERS:
+        programs.append(workers.binary())
+    return [kafka.VERSION, *map(digest, programs)]
+
+
+def passed_before(suites: list[str], target: str, quick: bool) -> dict[str, dict]:
+    """The figures of those suites whose last run passed with the same programs, and with at least as much input."""
+    return {
+        suite: figures
+        for suite, figures in results.load(target)["suites"].items()
+        if suite in suites and suite not in OF_PACKAGES
+        if not figures["failed"] and (quick or not figures["quick"]) and figures.get("tested") == tested(suite, target)
+    }
+
+
+@functools.cache
+def digest(program: str) -> str:
+    try:
+        with open(program, "rb") as file:
+            return hashlib.file_digest(file, "sha256").hexdigest()
+    except FileNotFoundError:
+        # The suites report a missing program.
+        return "missing"
