@@ -16,6 +16,12 @@ cells: dict[str, dict] = {}
 partial: set[str] = set()
 
 
+def note_selection(suite: str, *variables: str) -> None:
+    """Marks a run of a suite as partial if one of the variables that select its cases is set."""
+    if any(map(os.environ.get, variables)):
+        partial.add(suite)
+
+
 def cell(client, scenario, outcome, reason=""):
     """Remembers how a client fared in a scenario, and what was left out or stood in its way."""
     of_client = cells.setdefault(client.name, {"version": client.version, "scenarios": {}})

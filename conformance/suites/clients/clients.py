@@ -26,8 +26,7 @@ SETTINGS = {
 
 
 def run(world):
-    if os.environ.get("MILENA_CLIENTS") or os.environ.get("MILENA_SCENARIOS"):
-        results.partial.add("clients")
+    results.note_selection("clients", "MILENA_CLIENTS", "MILENA_SCENARIOS")
     chosen = [client for client in CLIENTS if asked_for("MILENA_CLIENTS", client.name)]
     for client in chosen:
         with case(f"{client.name} {client.version}: the program is built"):

@@ -15,7 +15,7 @@ import tempfile
 from collections.abc import Callable
 from typing import NamedTuple
 
-from harness import processes
+from harness import processes, results
 from harness.checks import Mismatch, case, equal, titled, true
 from harness.clients import streams
 from harness.commands import command_table, sample_files
@@ -44,6 +44,7 @@ class Side(NamedTuple):
 
 
 def run(world) -> None:
+    results.note_selection("kafka_commands", "MILENA_COMMANDS")
     named = os.environ.get("MILENA_COMMANDS")
     tables = named.split(",") if named else sorted(file.stem for file in command_table.TABLES.glob("*.txt"))
     for kind in dict.fromkeys((world.target, "oracle")):
@@ -157,7 +158,7 @@ class Pair:
         return self.of_kafka_apart if "apart" in marks else self.of_kafka, self.of_milena
 
     def difference(self, line: Line) -> str | None:
-        results = []
+        both = []
         for side, call in zip((self.kafka, self.milena), self.calls(line.marks)):
             try:
                 output, errors, code = call(self.words(line, side), line.input)
@@ -165,11 +166,11 @@ class Pair:
                 raise Mismatch(f"{line.text}: {overdue}") from None
             if "@" in line.text or "$D" in line.text:
                 output, errors = output.replace(side.prefix, "@"), errors.replace(side.prefix, "@")
-            results.append(Result(output, errors, code))
-        self.last_id = next(iter(command_table.ID.findall(results[1].output)), self.last_id)
+            both.append(Result(output, errors, code))
+        self.last_id = next(iter(command_table.ID.findall(both[1].output)), self.last_id)
         if "help" in line.marks:
-            return difference_of_help(line, *results)
-        expected, found = (command_table.comparable(result, line.marks) for result in results)
+            return difference_of_help(line, *both)
+        expected, found = (command_table.comparable(result, line.marks) for result in both)
         if found == expected:
             return None
         shown = (

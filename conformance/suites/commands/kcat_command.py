@@ -24,7 +24,7 @@ import socket
 import subprocess
 from collections.abc import Iterator
 
-from harness import processes
+from harness import processes, results
 from harness.checks import case, equal, titled, true
 from harness.commands.command_table import LOG_LINE, Result
 from harness.nodes import brokers, kafka
@@ -60,6 +60,7 @@ class ClusterWithGuest(SecuredCluster):
 
 
 def run(world) -> None:
+    results.note_selection("kcat_command", "MILENA_KCAT_CALLS", "MILENA_KCAT_CLUSTERS")
     named = os.environ.get("MILENA_KCAT_CALLS")
     tables = named.split(",") if named else sorted(file.stem for file in TABLES.glob("*.txt"))
     plain = [table for table in tables if table != SECURED]

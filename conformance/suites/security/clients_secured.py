@@ -40,8 +40,7 @@ ALWAYS = PROTECTIONS["PLAIN"]
 
 def run(world):
     chosen = [client for client in CLIENTS if asked_for("MILENA_CLIENTS", client.name)]
-    if len(chosen) < len(CLIENTS):
-        results.partial.add("clients_secured")
+    results.note_selection("clients_secured", "MILENA_CLIENTS", "MILENA_SCENARIOS")
     for client in chosen:
         with case(f"{client.name} {client.version}: the program is built"):
             client.build()
