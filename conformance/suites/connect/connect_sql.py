@@ -1,0 +1,21 @@
+"""The SQL sink and source with PostgreSQL, MariaDB and SQLite: types, bad rows, logins, faults, and Debezium's sink as oracle."""
+
+from typing import Any
+
+from harness.checks import titled
+from suites.connect.sinks.pipe import NODE
+from suites.connect.sql import changes, faults, logins, oracle, sink, site, source, values
+
+
+def run(world: Any) -> None:
+    with world.Node(overrides=NODE) as node, site.running(node) as here:
+        with here.worker:
+            for database in here.databases:
+                with titled(database.name):
+                    for part in (values, sink, source):
+                        part.play(here, database)
+            changes.play(here, transactions=world.amount(200, 10))
+            oracle.play(here)
+            logins.play(here)
+            here.worker.stop()
+        faults.play(here, kills=world.amount(100, 3), pauses=world.amount(10, 1))
