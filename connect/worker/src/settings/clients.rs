@@ -13,6 +13,8 @@ use connector::clients::{pairs, problem};
 const SERVERS: &str = "bootstrap.servers";
 /// The keys that say which servers get a login.
 const LOGIN_SERVERS: [&str; 2] = [SERVERS, "sasl.oauthbearer.token.endpoint.url"];
+/// Larger than a producer's default, so that a busy source sends fewer requests. A batch that a topic refuses as too large is divided.
+const BATCH_BYTES: &str = "262144";
 /// Another value would break the guarantees of delivery.
 const MANAGED: [(&str, &str); 2] = [("transactional.id", ""), ("enable.auto.commit", "false")];
 
@@ -61,8 +63,8 @@ impl ClientSettings {
         transaction_time: Duration,
     ) -> Result<Clients, Problems> {
         let timeout_ms = (transaction_time.as_millis() + 60_000).to_string();
-        let (prefix, keys) =
-            self.layered(ClientKind::Producer, name, config, &[("transaction.timeout.ms", &timeout_ms)])?;
+        let defaults = [("transaction.timeout.ms", &*timeout_ms), ("batch.size", BATCH_BYTES)];
+        let (prefix, keys) = self.layered(ClientKind::Producer, name, config, &defaults)?;
         let producer =
             ProducerConfig::from_settings(pairs(&keys)).map_err(|error| problem(&prefix, error))?;
 
