@@ -1,5 +1,8 @@
 //! The program `milena-connect`: a worker with all connectors.
 
+#[cfg(any(wraps_copies, test))]
+#[allow(unsafe_code, reason = "functions of the C library")]
+mod copies;
 #[cfg(test)]
 mod reference_test;
 
