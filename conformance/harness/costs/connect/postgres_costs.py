@@ -99,7 +99,7 @@ def round_rows(rows: int) -> int:
 
 
 def short_polls(stage: Stage) -> dict[str, str]:
-    """Milena's connector does not poll."""
+    """Milena's connector keeps its default."""
     return {"poll.interval.ms": str(SHORT_POLL_MS)} if isinstance(stage.worker, Java) else {}
 
 
