@@ -8,6 +8,8 @@ mod fix;
 mod golden;
 mod instructions;
 mod licenses;
+#[cfg(test)]
+mod links;
 mod program;
 mod sim;
 mod test;

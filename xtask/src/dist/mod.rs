@@ -119,7 +119,7 @@ impl Default for Options {
 /// Builds the programs, packages them, prints the paths of the files, and returns their directory.
 ///
 /// # Errors
-/// When the build fails, the program is over its limit in `weight.toml`, or a file cannot be read or written.
+/// When the build fails, a program is over its limit in `weight.toml`, or a file cannot be read or written.
 pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
     let architecture = options.architecture;
     let directory = match architecture {
@@ -140,10 +140,15 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
         kafka_commands: kafka_commands::names(&binary, architecture.emulator())?,
         epoch: build::epoch()?,
     };
-    if options.profile == "dist" && options.binary.is_none() && matches!(architecture, Architecture::Amd64) {
-        Limits::read()?.check_program(release.binary.len() as u64)?;
+    let has_limits =
+        options.profile == "dist" && options.binary.is_none() && matches!(architecture, Architecture::Amd64);
+    if has_limits {
+        Limits::read()?.check_program(Program::Milena, release.binary.len() as u64)?;
     }
     release.worker = worker::program(options)?.as_deref().map(Worker::read).transpose()?;
+    if let Some(worker) = release.worker.as_ref().filter(|_| has_limits && options.connect_binary.is_none()) {
+        Limits::read()?.check_program(Program::Worker, worker.program.len() as u64)?;
+    }
     if out.exists() {
         fs::remove_dir_all(&out).with_context(|| out.display().to_string())?;
     }

@@ -149,8 +149,8 @@ fn collect(directory: &Path, installed: &str, files: &mut BTreeMap<String, Vec<u
 fn pages_lead_to_pages_that_are_installed() {
     for page in PAGES {
         let text = fs::read_to_string(root().join("docs").join(page)).expect("a page");
-        let links = text.split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
-        let mut files = links.filter(|link| !link.is_empty() && !link.contains("://"));
+        let links = crate::links::links(&text).filter_map(|link| link.split('#').next());
+        let mut files = links.filter(|link| !link.is_empty());
         assert_eq!(files.find(|link| !PAGES.contains(link)), None, "{page}");
     }
 }

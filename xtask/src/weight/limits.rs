@@ -5,12 +5,15 @@ use std::collections::BTreeMap;
 use anyhow::{Context, ensure};
 
 use crate::command::root;
+use crate::program::Program;
 
 /// All limits on weight.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Limits {
     /// The size of the program that is shipped.
     program_bytes: u64,
+    /// The size of the worker of Connect.
+    worker_bytes: u64,
     /// Generated code by crate.
     pub(super) crate_kilobytes: BTreeMap<String, u64>,
     /// Copies in the program by generic function.
@@ -31,9 +34,12 @@ impl Limits {
     ///
     /// # Errors
     /// When the program is over its limit.
-    pub fn check_program(&self, bytes: u64) -> anyhow::Result<()> {
-        let limit = self.program_bytes;
-        ensure!(bytes <= limit, "the program has {bytes} bytes, its limit in weight.toml is {limit}");
+    pub fn check_program(&self, program: Program, bytes: u64) -> anyhow::Result<()> {
+        let limit = match program {
+            Program::Milena => self.program_bytes,
+            Program::Worker => self.worker_bytes,
+        };
+        ensure!(bytes <= limit, "{} has {bytes} bytes, its limit in weight.toml is {limit}", program.name());
         Ok(())
     }
 
@@ -52,6 +58,7 @@ impl Limits {
         let mut take = |name| sections.remove(name).with_context(|| format!("no section {name}"));
         Ok(Self {
             program_bytes: take("[program]")?.remove("bytes").context("no bytes in [program]")?,
+            worker_bytes: take("[worker]")?.remove("bytes").context("no bytes in [worker]")?,
             crate_kilobytes: take("[crates]")?,
             copies: take("[copies]")?,
         })
@@ -64,10 +71,13 @@ mod tests {
 
     #[test]
     fn a_program_may_be_as_large_as_its_limit() {
-        let text = "# Why.\n[program]\nbytes = 1_000\n\n[crates]\nio = 7\n[copies]\n\"a::b\" = 2\n";
+        let text = "# Why.\n[program]\nbytes = 1_000\n\n[worker]\nbytes = 9\n[crates]\nio = 7\n[copies]\n\"a::b\" = 2\n";
         let limits = Limits::parse(text).expect("valid");
         assert_eq!((limits.crate_kilobytes["io"], limits.copies["a::b"]), (7, 2));
-        assert!(limits.check_program(1000).is_ok() && limits.check_program(1001).is_err());
+        for (program, limit) in [(Program::Milena, 1000), (Program::Worker, 9)] {
+            assert!(limits.check_program(program, limit).is_ok());
+            assert!(limits.check_program(program, limit + 1).is_err());
+        }
         assert!(Limits::parse(&text.replace('7', "seven")).is_err());
     }
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use crate::links::links;
 use crate::tree;
 
 #[test]
@@ -39,17 +40,10 @@ fn a_heading_is_linked_to_as_it_is_shown() {
     let page = "# Results of a run\n### <a id=\"topic-a.b\"></a>`a.b`\n";
     assert!(has_anchor(page, "results-of-a-run") && has_anchor(page, "topic-a.b"));
     assert!(!has_anchor(page, "results"));
-    assert_eq!(links("[a](b.md#c), [d](https://e) and f(g)").collect::<Vec<_>>(), ["b.md#c"]);
 }
 
 fn pages() -> impl Iterator<Item = String> {
     tree::files().into_iter().filter(|path| path.ends_with(".md"))
-}
-
-/// Targets within the repository.
-fn links(text: &str) -> impl Iterator<Item = &str> {
-    let targets = text.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
-    targets.filter(|target| !target.contains("://") && !target.contains(char::is_whitespace))
 }
 
 fn leads_on(page: &str, link: &str) -> bool {

@@ -12,6 +12,8 @@ mod documents;
 mod edges;
 mod folders;
 mod foreign_crates;
+#[path = "../../src/links.rs"]
+mod links;
 mod lock_files;
 mod log_codes;
 mod machine_paths;
