@@ -1,30 +1,20 @@
 //! Faster copies for musl on x86-64, whose `memcpy` is slow for a few bytes. A record in JSON consists of many such copies: without
-//! this file they take a fifth of the CPU time of a source. TLS also moves each record to where it already is.
+//! this file they take a fifth of the CPU time of a source.
 //!
-//! `build.rs` has the linker call the wrappers (`--wrap`).
+//! `build.rs` has the linker call the wrapper (`--wrap`). That of `memmove` is a file of the program `milena`.
 
 use std::mem::MaybeUninit;
 
 #[cfg(wraps_copies)]
-mod wrappers {
+mod wrapper {
     unsafe extern "C" {
         fn __real_memcpy(to: *mut u8, from: *const u8, length: usize) -> *mut u8;
-        fn __real_memmove(to: *mut u8, from: *const u8, length: usize) -> *mut u8;
     }
 
     #[unsafe(no_mangle)]
     unsafe extern "C" fn __wrap_memcpy(to: *mut u8, from: *const u8, length: usize) -> *mut u8 {
         // SAFETY: the caller keeps the rules of `memcpy`.
         unsafe { if super::copy_if_short(to, from, length) { to } else { __real_memcpy(to, from, length) } }
-    }
-
-    #[unsafe(no_mangle)]
-    unsafe extern "C" fn __wrap_memmove(to: *mut u8, from: *const u8, length: usize) -> *mut u8 {
-        // SAFETY: the caller keeps the rules of `memmove`.
-        unsafe {
-            let is_done = to.cast_const() == from || super::copy_if_short(to, from, length);
-            if is_done { to } else { __real_memmove(to, from, length) }
-        }
     }
 }
 

@@ -3,6 +3,10 @@
 #[cfg(any(wraps_copies, test))]
 #[allow(unsafe_code, reason = "functions of the C library")]
 mod copies;
+#[cfg(wraps_copies)]
+#[allow(unsafe_code, reason = "a function of the C library")]
+#[path = "../../../crates/apps/milena/src/memmove.rs"]
+mod memmove;
 #[cfg(test)]
 mod reference_test;
 
