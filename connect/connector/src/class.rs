@@ -1,6 +1,7 @@
 //! Classes of connectors, and how a connector divides its work into tasks.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use client::{ClientConfig, TopicPartition};
@@ -9,6 +10,7 @@ use connect_model::settings::{Config, Plugin, Problems};
 
 use crate::directories::Directories;
 use crate::fault::{Step, done};
+use crate::lookup::Lookup;
 use crate::offsets::Offsets;
 use crate::sink::Sink;
 use crate::source::Source;
@@ -118,6 +120,10 @@ pub struct Context {
     pub destination: ClientConfig,
     /// The worker's three topics, into which no connector may write.
     pub worker_topics: [String; 3],
+    /// The values that providers have given to the settings. The worker hides them in faults, but not in a connector's own log.
+    pub secrets: Vec<String>,
+    /// The records in the topics of a sink.
+    pub lookup: Arc<dyn Lookup>,
 }
 
 /// What a task knows at its start.

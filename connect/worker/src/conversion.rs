@@ -87,7 +87,13 @@ impl Conversion {
         })
     }
 
-    pub(crate) async fn read(&mut self, origin: &Origin) -> Result<Record, Unconverted> {
+    /// Converts and transforms; `None` for a record that is filtered out.
+    pub(crate) async fn for_sink(&mut self, origin: &Origin) -> Result<Option<Record>, Unconverted> {
+        let mut record = self.read(origin).await?;
+        Ok(self.transform(&mut record).map_err(Unconverted::Bad)?.then_some(record))
+    }
+
+    async fn read(&mut self, origin: &Origin) -> Result<Record, Unconverted> {
         let (key, value) = (
             self.key.read(origin, origin.key.as_ref()).await?,
             self.value.read(origin, origin.value.as_ref()).await?,

@@ -8,6 +8,7 @@ mod group;
 mod handle;
 mod jobs;
 mod loggers;
+mod lookup;
 mod rest;
 mod run;
 mod settings;

@@ -4,14 +4,14 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use connector::Fault;
+use connector::{Fault, Origin};
 use iceberg::spec::Struct;
 use io::TaskSet;
 use types::Offset;
 use uuid::Uuid;
 
 use crate::data_file::{Entry, OpenFile};
-use crate::offsets::{Input, Span, Spans, Verdict};
+use crate::offsets::{Input, Span, Spans, Verdict, fingerprint};
 use crate::rows::Row;
 use crate::settings::Rules;
 use crate::shape::Shape;
@@ -85,12 +85,13 @@ impl Draft {
     pub(crate) fn push(
         &mut self,
         input: &Input,
-        offset: Offset,
+        origin: &Origin,
         partition: Struct,
         row: Row,
     ) -> Result<(), Fault> {
-        let (base, end) = (self.base(input), Offset(offset.0 + 1));
-        self.spans.entry(input.clone()).or_insert(Span { base, first: offset, end }).end = end;
+        let first = self.spans.get(input).map_or(origin.offset, |span| span.first);
+        let (base, end) = (self.base(input), Offset(origin.offset.0 + 1));
+        self.spans.insert(input.clone(), Span { base, first, end, fingerprint: fingerprint(origin) });
         let file = self
             .open
             .entry(partition.clone())

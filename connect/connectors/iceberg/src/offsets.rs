@@ -1,9 +1,10 @@
-//! The offsets of a connector in a table, such as `{"orders@TOPIC-ID":{"0":17}}`. They are a property of the table, so that neither
-//! the snapshots of other writers nor their expiry can lose them.
+//! The offsets of a connector in a table, such as `{"orders@TOPIC-ID":{"0":[17,FINGERPRINT]}}`. They are a property of the table, so
+//! that neither the snapshots of other writers nor their expiry can lose them.
 
 use std::collections::BTreeMap;
 
-use connector::Fault;
+use connector::{Fault, Origin};
+use serde::{Deserialize, Serialize};
 use types::{Offset, TopicPartition, Uuid};
 
 /// A partition whose topic has its id in its name. A topic that is created again therefore has no offsets.
@@ -12,7 +13,16 @@ pub(crate) struct Input(TopicPartition);
 
 /// For each input, the offset behind the last record that the table has.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct TableOffsets(BTreeMap<String, BTreeMap<i32, i64>>);
+pub(crate) struct TableOffsets(BTreeMap<String, BTreeMap<i32, Mark>>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Mark {
+    /// With the [`fingerprint`] of the record before the offset.
+    Committed(i64, u32),
+    /// By a user.
+    Set(i64),
+}
 
 /// The records of an input that a task holds for a table.
 #[derive(Clone, Copy)]
@@ -22,6 +32,8 @@ pub(crate) struct Span {
     pub(crate) first: Offset,
     /// Exclusive.
     pub(crate) end: Offset,
+    /// Of the last record.
+    pub(crate) fingerprint: u32,
 }
 
 pub(crate) type Spans = BTreeMap<Input, Span>;
@@ -35,6 +47,12 @@ pub(crate) enum Verdict {
     Committed,
     /// Another task or a person has changed the table, and the records have to be read again.
     Outdated,
+}
+
+/// Tells a record from another one that Kafka has given the same offset. Tables store it, so it must never change.
+pub(crate) fn fingerprint(origin: &Origin) -> u32 {
+    let time = crc32c::crc32c(&origin.timestamp_ms.unwrap_or(-1).to_be_bytes());
+    origin.key.iter().chain(&origin.value).fold(time, |sum, bytes| crc32c::crc32c_append(sum, bytes))
 }
 
 impl Input {
@@ -57,8 +75,20 @@ impl TableOffsets {
         serde_json::json!(self.0).to_string()
     }
 
-    pub(crate) fn get(&self, Input(input): &Input) -> Option<Offset> {
-        self.0.get(&*input.topic)?.get(&input.partition.0).copied().map(Offset)
+    pub(crate) fn get(&self, input: &Input) -> Option<Offset> {
+        self.mark(input).map(|(Mark::Committed(end, _) | Mark::Set(end))| Offset(end))
+    }
+
+    /// The offset and the fingerprint of the last record; `None` after a user has set the offset.
+    pub(crate) fn last_record(&self, input: &Input) -> Option<(Offset, u32)> {
+        match self.mark(input)? {
+            Mark::Committed(end, fingerprint) => Some((Offset(end.saturating_sub(1)), fingerprint)),
+            Mark::Set(_) => None,
+        }
+    }
+
+    fn mark(&self, Input(input): &Input) -> Option<Mark> {
+        self.0.get(&*input.topic)?.get(&input.partition.0).copied()
     }
 
     pub(crate) fn judge(&self, spans: &Spans) -> Verdict {
@@ -75,7 +105,8 @@ impl TableOffsets {
     pub(crate) fn behind(&self, spans: &Spans) -> Self {
         let mut offsets = self.clone();
         for (Input(input), span) in spans {
-            offsets.0.entry(input.topic.to_string()).or_default().insert(input.partition.0, span.end.0);
+            let mark = Mark::Committed(span.end.0, span.fingerprint);
+            offsets.0.entry(input.topic.to_string()).or_default().insert(input.partition.0, mark);
         }
         offsets
     }
@@ -84,7 +115,7 @@ impl TableOffsets {
     pub(crate) fn alter(&mut self, topic: &str, partition: i32, offset: Option<i64>) {
         self.0.retain(|name, partitions| {
             if name.split('@').next() == Some(topic) && partitions.remove(&partition).is_some() {
-                partitions.extend(offset.map(|offset| (partition, offset)));
+                partitions.extend(offset.map(|offset| (partition, Mark::Set(offset))));
             }
             !partitions.is_empty()
         });
@@ -96,7 +127,12 @@ mod tests {
     use super::*;
 
     fn spans(partition: i32, base: Option<i64>, end: i64) -> Spans {
-        let span = Span { base: base.map(Offset), first: Offset(base.unwrap_or(0)), end: Offset(end) };
+        let span = Span {
+            base: base.map(Offset),
+            first: Offset(base.unwrap_or(0)),
+            end: Offset(end),
+            fingerprint: 7,
+        };
         [(Input::new(&TopicPartition::new("orders", partition), Uuid::ZERO), span)].into()
     }
 

@@ -57,6 +57,12 @@ pub(crate) static SOURCE: Class = Class {
             .one_of(&["copy", "skip"])
             .default("copy"),
             Key::int(
+                "mqtt.server.queue.size",
+                "How many messages the server keeps for a session. Retained ones may fill half of that."
+            )
+            .range(1, i32::MAX as i64)
+            .default("1000"),
+            Key::int(
                 "records.buffer.queue.size",
                 "The most messages that wait for Kafka. They are also limited to 16 MiB."
             )

@@ -79,7 +79,7 @@ impl Connector for PlugIn {
             }
             let config = &self.config(context).await?;
             let request = Request::Tasks { name: &context.name, config, tasks_max };
-            let (_, Planned { shares, again_ms }) = self.program.start(&request).await?;
+            let (_, Planned { shares, again_ms }) = self.program(context).start(&request).await?;
             if shares.len() > tasks_max as usize {
                 return Err(breach("it has more shares than tasks.max"));
             }
@@ -103,10 +103,11 @@ impl Connector for PlugIn {
                 share: task.share.get(SHARE).map(|text| parse(text.as_bytes())).transpose()?,
                 offsets: positions(&task.offsets),
             };
-            let (process, Done {}) = self.program.start(&Request::Open(&opening)).await?;
+            let program = self.program(task.connector);
+            let (process, Done {}) = program.start(&Request::Open(&opening)).await?;
             Ok(match self.spec.kind {
                 Kind::Source => Task::Source(Box::new(PlugInSource::new(process, self.spec))),
-                Kind::Sink => Task::Sink(Box::new(PlugInSink::new(self.program.clone(), opening, process))),
+                Kind::Sink => Task::Sink(Box::new(PlugInSink::new(program, opening, process))),
             })
         })
     }
@@ -117,6 +118,10 @@ impl Connector for PlugIn {
 }
 
 impl PlugIn {
+    fn program(&self, context: &Context) -> Program {
+        Program { passwords: self.program.passwords.with(&context.secrets), ..self.program.clone() }
+    }
+
     async fn config(&self, context: &Context) -> Result<Json, Problems> {
         let (spec, settings, directories) = (self.spec, self.settings.clone(), context.directories.clone());
         io::Blocking::Threads.run(move || spec.config(&settings, &directories)).await

@@ -26,6 +26,10 @@ impl Passwords {
         Self(lines)
     }
 
+    pub(crate) fn with(&self, further: &[String]) -> Self {
+        Self::new(self.0.iter().chain(further).map(String::as_str))
+    }
+
     /// The first 1,000 characters of a plug-in's text, without passwords and control characters.
     pub(crate) fn shown(&self, mut text: &str) -> String {
         let mut shown = String::new();

@@ -28,8 +28,10 @@ pub(crate) struct Action {
 pub(crate) enum Conflict {
     /// A record with this position was written before.
     Repeated,
-    /// Another record with this id has precedence.
+    /// The document has a higher version than the header.
     Outdated,
+    /// The document has a higher version than the offset.
+    Behind,
     /// The data stream has an event with this key.
     Occupied,
     /// Another client has changed the document at the same moment.
@@ -88,7 +90,8 @@ impl Action {
         let conflict = match source {
             _ if rules.upserts => Conflict::Race,
             Id::Key if rules.stream.is_some() => Conflict::Occupied,
-            Id::Key => Conflict::Outdated,
+            Id::Key if rules.version_header.is_some() => Conflict::Outdated,
+            Id::Key => Conflict::Behind,
             Id::Position | Id::Generated => Conflict::Repeated,
         };
         let schema = record

@@ -11,6 +11,7 @@ mod outcome;
 mod provenance;
 mod rules;
 mod sink;
+mod successors;
 mod treatment;
 
 /// The classes of this crate.

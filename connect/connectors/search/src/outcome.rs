@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use connect_model::DataError;
 use connector::Fault;
 use serde::Deserialize;
+use types::Offset;
 
 use crate::action::{Action, Conflict};
 
@@ -36,6 +37,8 @@ pub(crate) enum Outcome {
     Occupied {
         index: Option<String>,
     },
+    /// The document has this higher offset as its version.
+    Behind(Option<Offset>),
     Outdated(DataError),
     Malformed(DataError),
     /// The record has to be sent again.
@@ -120,6 +123,7 @@ impl Item {
             (409, Conflict::Outdated) => Outcome::Outdated(DataError::new(
                 "version conflict: the stored document with this id has precedence",
             )),
+            (409, Conflict::Behind) => Outcome::Behind(stored_version(reason)),
             (409, Conflict::Occupied) => {
                 Outcome::Occupied { index: self.error.as_ref().and_then(|error| error.index.clone()) }
             }
@@ -131,6 +135,11 @@ impl Item {
             )),
         }
     }
+}
+
+/// The reason begins with the id, which can be any text.
+fn stored_version(reason: &str) -> Option<Offset> {
+    reason.rsplit_once("current version [")?.1.split_once(']')?.0.parse().ok().map(Offset)
 }
 
 #[cfg(test)]
@@ -153,6 +162,12 @@ mod tests {
     fn outcome(status: u16, kind: &str, reason: &str) -> Outcome {
         Item { status, error: Some(Error { kind: kind.into(), reason: Some(reason.into()), index: None }) }
             .outcome(&upsert("a"))
+    }
+
+    #[test]
+    fn the_stored_version_is_not_taken_from_the_id() {
+        let reason = "[current version [9]]: version conflict, current version [5] is higher than the one provided [3]";
+        assert_eq!([reason, "conflict"].map(stored_version), [Some(Offset(5)), None]);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::time::Duration;
 use connect_model::DataError;
 use connect_model::settings::{Problems, Settings};
 use connector::{
-    Connector, Fault, Feedback, Flush, Origin, Positions, Sink, SinkRecord, Step, Task, TaskContext,
+    Connector, Fault, Feedback, Flush, Lookup, Origin, Positions, Sink, SinkRecord, Step, Task, TaskContext,
 };
 use http_service::retry_after;
 use tokio::time::timeout;
@@ -21,6 +21,7 @@ use crate::occupants;
 use crate::outcome::{Answer, BULK, Outcome};
 use crate::provenance::{self, Provenance};
 use crate::rules::Rules;
+use crate::successors;
 use crate::treatment::Treatment;
 
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
@@ -28,6 +29,8 @@ const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 const REQUEST_BYTES_MAX: usize = 100 << 20;
 const ON_CONFLICT: &str = "behavior.on.version.conflict";
 const OCCUPIED: &str = "the data stream has another event with this key; set key.ignore=true to keep all";
+const MOVED: &str = "its document has a higher version, which is not the offset of a record with its key in this partition; if \
+                     keys have moved, write to a new index, or give versions with external.version.header";
 
 #[derive(Clone)]
 pub(crate) struct SearchSink {
@@ -35,6 +38,8 @@ pub(crate) struct SearchSink {
     rules: Arc<Rules>,
     indexes: Indexes,
     provenance: Option<Provenance>,
+    /// `None` until a task is opened.
+    lookup: Option<Arc<dyn Lookup>>,
     records_max: usize,
     bytes_max: usize,
     /// The limit of the next request. It is halved when a whole request fails, and then grows again.
@@ -47,7 +52,7 @@ pub(crate) struct SearchSink {
     on_invalid: Treatment,
     on_malformed: Treatment,
     on_outdated: Treatment,
-    on_occupied: Treatment,
+    on_conflict: Treatment,
     /// The records so far whose positions were in use as ids.
     repeated: u64,
 }
@@ -69,6 +74,7 @@ impl SearchSink {
             rules: rules.into(),
             indexes: Indexes::default(),
             provenance: settings.get::<bool>(provenance::KEY)?.then(Provenance::default),
+            lookup: None,
             records_max: usize::min(settings.get("batch.size")?, settings.get("max.buffered.records")?),
             bytes_max,
             window_bytes: bytes_max,
@@ -79,7 +85,7 @@ impl SearchSink {
             on_invalid: of_bad("drop.invalid.message"),
             on_malformed: of_bad("behavior.on.malformed.documents"),
             on_outdated: settings.text(ON_CONFLICT).map_or(Treatment::Warn(0), |_| treatment(ON_CONFLICT)),
-            on_occupied: treatment(ON_CONFLICT),
+            on_conflict: treatment(ON_CONFLICT),
             repeated: 0,
         })
     }
@@ -154,7 +160,8 @@ impl SearchSink {
         let late =
             Fault::temporary("a batch takes longer than flush.timeout.ms").about(self.cluster.node().name());
         let mut outcomes = timeout(self.write_time, self.send(&actions, feedback)).await.or(Err(late))??;
-        if matches!(self.on_occupied, Treatment::Reject) {
+        if let (Treatment::Reject, Some(lookup)) = (self.on_conflict, &self.lookup) {
+            successors::recognise(&**lookup, &self.rules, records, &actions, &mut outcomes).await?;
             occupants::recognise(&self.cluster, &actions, &mut outcomes).await?;
         }
         let (mut outcomes, mut first_fault) = (outcomes.into_iter(), None);
@@ -168,8 +175,9 @@ impl SearchSink {
                 Some(Outcome::Written) => {}
                 Some(Outcome::Malformed(error)) => self.on_malformed.apply_to_bad(record, error, feedback),
                 Some(Outcome::Outdated(error)) => self.on_outdated.apply(record, error, feedback),
+                Some(Outcome::Behind(_)) => self.on_conflict.apply(record, DataError::new(MOVED), feedback),
                 Some(Outcome::Occupied { .. }) => {
-                    self.on_occupied.apply_to_bad(record, DataError::new(OCCUPIED), feedback)
+                    self.on_conflict.apply_to_bad(record, DataError::new(OCCUPIED), feedback)
                 }
                 Some(Outcome::Repeated) => self.warn_of_repetition(&record.origin),
             }
@@ -189,7 +197,7 @@ impl SearchSink {
 
 impl Connector for SearchSink {
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
-        let mut sink = self.clone();
+        let mut sink = Self { lookup: Some(task.connector.lookup.clone()), ..self.clone() };
         sink.cluster.advance(task.number as usize);
         Box::pin(async { Ok(Task::Sink(Box::new(sink))) })
     }

@@ -4,6 +4,7 @@ pub(crate) mod keys;
 mod sink;
 mod source;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use connect_model::settings::{Config, Form, Key, Plugin, Problems, Settings, names_class};
@@ -11,6 +12,7 @@ use connect_model::transforms::Chain;
 use connector::{Catalog, Class, Connector, Context, Directories, Kind};
 
 use crate::conversion::Conversion;
+use crate::lookup::Reader;
 use crate::settings::{Clients, Secrets, WorkerSettings};
 pub(crate) use sink::{SinkSettings, Subscription};
 pub(crate) use source::{Boundary, SourceSettings};
@@ -117,6 +119,11 @@ impl Definition {
             destination: clients.producer.0.clone(),
             worker_topics: [&worker.config_topic, &worker.offset_topic, &worker.status_topic]
                 .map(|topic| topic.name.clone()),
+            secrets: secrets.values(),
+            lookup: Arc::new(Reader {
+                client: clients.consumer.0.clone(),
+                conversion: (config, worker.converters.clone()),
+            }),
         };
         connector.check(&context)?;
         let errors = ErrorSettings {

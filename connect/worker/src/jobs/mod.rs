@@ -7,6 +7,7 @@ mod planner;
 mod running;
 mod sending;
 mod sink;
+mod size_limits;
 mod source;
 
 use std::future::pending;

@@ -10,6 +10,7 @@ use connector::Fault;
 use connector::clients::{create_missing, is_about_record};
 
 use super::running::{Attempts, Running};
+use super::size_limits::SizeLimits;
 use crate::conversion::{BadRecord, Conversion, Outgoing, Unconverted};
 use crate::definition::SourceSettings;
 use crate::handle::Counter;
@@ -21,13 +22,17 @@ pub(super) struct Sender<'a> {
     conversion: Conversion,
     /// The topics that are checked, and need no creation any more.
     topics: BTreeSet<Text>,
+    /// For a task that has transactions and skips bad records.
+    limits: Option<SizeLimits<'a>>,
     /// Oldest first.
     unacknowledged: VecDeque<Delivery>,
 }
 
 impl<'a> Sender<'a> {
     pub(super) fn new(task: Running<'a>, settings: &'a SourceSettings, conversion: Conversion) -> Self {
-        Self { task, settings, conversion, topics: BTreeSet::new(), unacknowledged: VecDeque::new() }
+        let limits = (task.worker.settings.is_exactly_once && task.definition.errors.tolerates)
+            .then(|| SizeLimits::new(&task.definition.clients));
+        Self { task, settings, conversion, limits, topics: BTreeSet::new(), unacknowledged: VecDeque::new() }
     }
 
     /// The records that are neither filtered out nor skipped.
@@ -77,15 +82,25 @@ impl<'a> Sender<'a> {
                     .iter()
                     .map(|(name, value)| HeaderRef { key: name.as_bytes(), value: value.as_deref() }),
             );
-            let sent = unit.send(ProducerRecord {
+            let record = ProducerRecord {
                 topic: &record.topic,
                 partition: record.partition.map(PartitionIndex),
                 timestamp: record.timestamp_ms,
                 key: record.key.as_deref(),
                 value: record.value.as_deref(),
                 headers: &headers,
-            });
-            match (sent.await, unit) {
+            };
+            if let Some(limits) = &mut self.limits
+                && let Some(cause) = limits.excess(&record).await?
+            {
+                self.task.tolerate(
+                    &unsendable(cause),
+                    format!("a record for {}", record.topic),
+                    String::new,
+                )?;
+                continue;
+            }
+            match (unit.send(record).await, unit) {
                 (Ok(delivery), Unit::Plain(_)) => self.unacknowledged.push_back(delivery),
                 (Err(TransactionError::Abortable(error)), Unit::Plain(_)) => self.refused(error)?,
                 // A transaction fails as a whole, at its commit at the latest.

@@ -105,6 +105,10 @@ impl Providers {
 }
 
 impl Secrets {
+    pub(crate) fn values(&self) -> Vec<String> {
+        self.0.iter().cloned().collect()
+    }
+
     /// The first 8 KiB of a message, without the secrets.
     pub(crate) fn hide_in(&self, mut message: &str) -> String {
         let mut shown = String::new();

@@ -54,20 +54,13 @@ impl IcebergSink {
             || drafts.map(|it| it.unstored_files().max(1)).sum::<usize>() > rules.files_max
     }
 
-    fn input_of(&self, Origin { partition, offset, .. }: &Origin) -> Result<Input, Fault> {
+    fn input_of(&self, origin: &Origin) -> Result<Input, Fault> {
+        let partition = &origin.partition;
         let lane = self
             .lanes
             .get(partition)
             .ok_or_else(|| Fault::temporary(format!("{partition} is not assigned")))?;
-        if *offset < lane.floor {
-            return Err(Fault::lasting(
-                format!(
-                    "{partition} has gone back from offset {} to {offset}, so tables would skip new records",
-                    lane.floor
-                ),
-                "stop the connector, set its offsets to the first new record, and resume it",
-            ));
-        }
+        lane.check_record(origin)?;
         Ok(lane.input.clone())
     }
 
@@ -87,6 +80,7 @@ impl IcebergSink {
     ) -> Result<(), Refusal> {
         let (warehouse, rules, mut rows) = (&self.warehouse, &self.warehouse.rules, Vec::new());
         let names = rules.routing.tables_of(&record.value, rules.matching.nulls)?;
+        let lane = self.lanes.get_mut(&origin.partition).expect("the input is that of a lane");
         for name in &names {
             let about = |refusal: Refusal| refusal.about(name);
             if self.missing.contains(name) {
@@ -97,6 +91,7 @@ impl IcebergSink {
                 self.missing.insert(name.clone());
             }
             let draft = draft.map_err(about)?;
+            lane.check_table(&draft.table, &origin.partition, &*self.lookup).await?;
             if draft.base(input).is_none_or(|base| base <= origin.offset) {
                 let row = warehouse.row(draft, &record.value).await.map_err(about)?;
                 rows.push((name, draft.shape.partitioner.of(&row.cells)?, row));
@@ -106,7 +101,7 @@ impl IcebergSink {
         feedback.dropped.extend((rows.is_empty() && !names.is_empty()).then(|| origin.clone()));
         for (name, partition, row) in rows {
             let draft = self.drafts.get_mut(name).expect("the draft has made the row");
-            draft.push(input, origin.offset, partition, row)?;
+            draft.push(input, origin, partition, row)?;
             if self.stage == Stage::Filling(None) {
                 self.stage = Stage::Filling(Some(Instant::now() + rules.commit_interval));
             }

@@ -1,15 +1,18 @@
 //! The task. It fills drafts, stores their files, lets the group confirm that it still has its partitions, and commits.
 
 mod intake;
+mod lane;
 mod tables;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
-use connector::{Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step};
+use connector::{Fault, Feedback, Flush, Lookup, Positions, Sink, SinkRecord, Step};
 use tokio::time::Instant;
-use types::{Offset, TopicPartition};
+use types::TopicPartition;
 
+use self::lane::Lane;
 use crate::commit::Warehouse;
 use crate::draft::Draft;
 use crate::name::Name;
@@ -22,18 +25,12 @@ const ASKING_PAUSE: Duration = Duration::from_millis(500);
 
 pub(crate) struct IcebergSink {
     warehouse: Warehouse,
+    lookup: Arc<dyn Lookup>,
     lanes: BTreeMap<TopicPartition, Lane>,
     drafts: BTreeMap<Name, Draft>,
     /// Tables that were missing after the waiting records were read. Later records ask the catalog again.
     missing: BTreeSet<Name>,
     stage: Stage,
-}
-
-/// A partition of the task.
-struct Lane {
-    input: Input,
-    /// A record before this offset shows that Kafka has lost records, and uses their offsets again.
-    floor: Offset,
 }
 
 #[derive(PartialEq)]
@@ -47,9 +44,10 @@ enum Stage {
 }
 
 impl IcebergSink {
-    pub(crate) fn new(warehouse: Warehouse) -> Self {
+    pub(crate) fn new(warehouse: Warehouse, lookup: Arc<dyn Lookup>) -> Self {
         Self {
             warehouse,
+            lookup,
             lanes: BTreeMap::new(),
             drafts: BTreeMap::new(),
             missing: BTreeSet::new(),
@@ -120,8 +118,7 @@ impl Sink for IcebergSink {
                 let id = feedback.topic_ids.get(&partition.topic);
                 let id =
                     id.ok_or_else(|| Fault::temporary(format!("the topic of {partition} is unknown")))?;
-                self.lanes
-                    .insert(partition.clone(), Lane { input: Input::new(partition, *id), floor: Offset(0) });
+                self.lanes.insert(partition.clone(), Lane::new(Input::new(partition, *id)));
             }
             self.drafts.values_mut().for_each(|draft| draft.is_stale = true);
             Ok(())

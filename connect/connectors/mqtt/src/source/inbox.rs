@@ -42,6 +42,10 @@ impl Inbox {
         self.waiting.len() < messages_max && self.waiting_bytes < WAITING_BYTES_MAX
     }
 
+    pub(super) fn unacknowledged(&self) -> usize {
+        self.open_ids.len()
+    }
+
     pub(super) fn has_batch(&self) -> bool {
         !self.waiting.is_empty() || self.offsets.iter().next().is_some()
     }

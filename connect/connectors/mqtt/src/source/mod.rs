@@ -1,5 +1,6 @@
 //! The task of the source. While Kafka is slow or the connector is paused, it stops reading and goes on with its pings.
 
+mod backlog;
 mod inbox;
 mod options;
 mod subscriptions;
@@ -17,6 +18,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::connection::Connection;
 use crate::decoder::Received;
 use crate::server::Server;
+use backlog::Backlog;
 use inbox::Inbox;
 pub(crate) use options::SourceOptions;
 use subscriptions::Subscriptions;
@@ -28,6 +30,10 @@ pub(crate) struct MqttSource {
     connection: Connection,
     ping_interval: Duration,
     inbox: Inbox,
+    /// `None` as soon as the task has subscribed.
+    backlog: Option<Backlog>,
+    /// The retained messages that the server has queued since then.
+    retained: usize,
     /// The number of subscriptions that the server has not granted yet.
     unanswered: usize,
     /// The filters to drop after that, so that a topic that an old and a new filter match has no gap.
@@ -76,27 +82,39 @@ impl MqttSource {
         options: SourceOptions,
         stored: &Offsets,
     ) -> Result<Self, Fault> {
-        let (mut connection, client_id) = (Connection::open(server).await?, &server.greeting.client_id);
+        let (connection, client_id) = (Connection::open(server).await?, &server.greeting.client_id);
         let Subscriptions { are_known, additions, outdated, removals } =
             Subscriptions::compare(client_id, &options.filters, stored);
         if are_known && !connection.has_session && !server.greeting.clean_session {
             tracing::warn!(client_id, "the MQTT server has lost the session, so messages can be missing");
         }
-        // A session that exists can still lack filters: its first task may have died at this point.
-        for (pkid, filter) in (1..).zip(&options.filters) {
-            connection.queue(|out| Subscribe { pkid, ..Subscribe::new(filter, options.qos) }.write(out));
-        }
-        connection.flush().await?;
+        // A new filter must not wait, because the server keeps nothing for it.
+        let can_wait = connection.has_session && additions.iter().next().is_none();
+        let backlog = Some(Backlog::new(if can_wait { options.server_queue } else { 0 }));
         let (ping_interval, unanswered) = (server.ping_interval(), options.filters.len());
-        Ok(Self {
+        let mut source = Self {
             options,
             connection,
             ping_interval,
             inbox: Inbox::new(additions),
+            backlog,
+            retained: 0,
             unanswered,
             outdated,
             removals,
-        })
+        };
+        source.subscribe_if_due();
+        source.connection.flush().await?;
+        Ok(source)
+    }
+
+    fn subscribe_if_due(&mut self) {
+        if self.backlog.take_if(|backlog| backlog.is_over()).is_some() {
+            for (pkid, filter) in (1..).zip(&self.options.filters) {
+                self.connection
+                    .queue(|out| Subscribe { pkid, ..Subscribe::new(filter, self.options.qos) }.write(out));
+            }
+        }
     }
 
     /// Returns only with a fault.
@@ -107,6 +125,9 @@ impl MqttSource {
                 biased;
                 () = sleep_until(next_ping) => {
                     self.connection.queue(|out| PingReq.write(out));
+                    if let Some(backlog) = &mut self.backlog {
+                        backlog.handle_ping(self.inbox.unacknowledged());
+                    }
                     next_ping = Instant::now() + self.ping_interval;
                 }
                 Ok(()) = durable.changed() => self.acknowledge(durable.borrow_and_update().batch),
@@ -120,11 +141,40 @@ impl MqttSource {
                     }
                 }
             }
+            self.subscribe_if_due();
+            if self.backlog.as_ref().is_some_and(|backlog| backlog.wants_ping(self.inbox.unacknowledged())) {
+                next_ping = next_ping.min(Instant::now());
+            }
             self.connection.flush().await?;
         }
     }
 
+    /// Follows the server's queue, which drops messages without a sign when it is full.
+    fn watch_queue(&mut self, received: &Received) -> Result<(), Fault> {
+        match (received, &mut self.backlog) {
+            (Received::Packet(Packet::Publish(message)) | Received::Oversized(message, _), backlog)
+                if message.qos != QoS::AtMostOnce =>
+            {
+                match backlog {
+                    Some(backlog) => backlog.handle_message(),
+                    None => self.retained += usize::from(message.retain),
+                }
+            }
+            (Received::Packet(Packet::PubRel(_)), Some(backlog)) => backlog.handle_release(),
+            (Received::Packet(Packet::PingResp), Some(backlog)) => backlog.handle_answer(),
+            _ => {}
+        }
+        if self.retained > self.options.server_queue / 2 {
+            return Err(self.connection.named(Fault::lasting(
+"retained messages fill more than half of its queue, so it may drop messages",
+"raise the server's limit (max_queued_messages in Mosquitto), and set mqtt.server.queue.size to it",
+)));
+        }
+        Ok(())
+    }
+
     fn handle(&mut self, received: Received) -> Result<(), Fault> {
+        self.watch_queue(&received)?;
         let packet = match received {
             Received::Packet(packet) => packet,
             Received::Oversized(message, size_bytes) => return self.pass_over(&message, size_bytes),

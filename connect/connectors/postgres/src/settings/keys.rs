@@ -103,7 +103,7 @@ pub(crate) const KEYS: &[Key] = &[
     Key::int("slot.max.retries", NO_RETRY).refused_unless(&["6"]),
     Key::long("slot.retry.delay.ms", "`retriable.restart.connector.wait.ms` sets all pauses.").refused_unless(&["10000"]),
     Key::string("database.server.id", "It is a key of the connector for MySQL.").refused_unless(&[]),
-    Key::boolean("include.schema.changes", "PostgreSQL reports no DDL. As in Debezium, only the schemas of records change."),
+    Key::boolean("include.schema.changes", "PostgreSQL reports no DDL, so no topic has the changes of schemas.").refused_unless(&["false"]),
     Key::string("database.history.", NO_HISTORY).refused_unless(&[]),
     Key::string("schema.history.internal.", NO_HISTORY).refused_unless(&[]),
 ];

@@ -222,6 +222,7 @@ pub(crate) mod tests {
             ("database.hostname", "one:5432,two"),
             ("plugin.name", "wal2json"),
             ("snapshot.max.threads", "4"),
+            ("include.schema.changes", "true"),
             ("database.server.name", "other"),
             ("schema.history.internal.kafka.topic", "a"),
             ("table.whitelist", "a"),

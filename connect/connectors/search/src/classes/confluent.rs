@@ -44,10 +44,8 @@ pub(crate) static CLASS: Class = Class {
                 .one_of(&["PLAINTEXT", "SSL"])
                 .default("PLAINTEXT"),
             Key::string("elastic.https.ssl.", TLS),
-            Key::boolean(
-                "flush.synchronously",
-                "With either value, a commit follows the answers for its records."
-            ),
+            Key::boolean("flush.synchronously", "A commit always waits for the answers to its records.")
+                .refused_unless(&["true"]),
             Key::int("max.connection.idle.time.ms", "A connection is not used after 15 idle seconds.")
                 .refused_unless(&["15000", "60000"]),
         ],

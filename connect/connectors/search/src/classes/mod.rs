@@ -27,8 +27,8 @@ macro_rules! with_shared_keys {
             Key::int("connection.timeout.ms", "The time for a connection.").default("10000").range(1, 3_600_000),
             Key::int("read.timeout.ms", "The time for a whole answer.").default("30000").range(1, 3_600_000),
             Key::string("type.name", "The servers no longer have types.").refused_unless(&["_doc", ""]),
-            Key::int("max.in.flight.requests", "The most requests at a time. A task sends only one.").range(1, 1000),
-            Key::long("linger.ms", "The longest wait for further records. A task sends each poll at once.").range(0, 604_800_000),
+            Key::int("max.in.flight.requests", "A task sends one request at a time.").refused_unless(&["1", "5"]),
+            Key::long("linger.ms", "A task sends the records of each poll at once.").refused_unless(&["0", "1"]),
             Key::int("max.buffered.records", "The most records that await an answer.").default("20000").range(1, i32::MAX as i64),
             Key::long("flush.timeout.ms", "The time for all requests of a batch, which is then sent again.").range(1, 86_400_000),
             Key::int("max.retries", "The attempts after the first, before the task fails. Without a value, it waits without end.")
@@ -45,8 +45,8 @@ mod requests_test;
 
 use connect_model::settings::Key;
 
-const CONFLICT: &str = "With `fail` and `report`, a record is bad if the stored document has precedence. The default is `warn` in an \
-                        index, and `fail` in a data stream.";
+const CONFLICT: &str = "With `fail` and `report`, a record is bad if the stored document has precedence. The default is `fail`, or \
+                        `warn` for versions from a header.";
 const TLS: &str = "Kafka's settings `ssl.*`. Without a trust store, the authorities of the machine count.";
 const METHOD: &str = "Whether a record replaces its document, or only the fields that it has.";
 const EXISTING: &str = "Whether the targets exist already, and their kind. The task then creates none.";

@@ -1,16 +1,13 @@
 //! Converts and transforms the records of a sink. While a registry is down they wait in a queue, so that the task goes on polling.
 
-use std::ops::ControlFlow;
-
-use bytes::Bytes;
 use client::consumer::PartitionRecords;
-use connect_model::Record;
-use connector::{Fault, Origin, SinkRecord};
+use connector::{Fault, SinkRecord};
 use tokio::time::Instant;
 
 use super::Delivery;
 use crate::conversion::Unconverted;
 use crate::handle::Counter;
+use crate::lookup::origins;
 
 impl Delivery<'_> {
     /// Queues the records of a poll.
@@ -36,7 +33,7 @@ impl Delivery<'_> {
     pub(super) async fn convert(&mut self) {
         while let Some(origin) = self.progress.unconverted.pop_front() {
             let mut attempts = self.registry_retry.take().map(|(_, attempts)| attempts).unwrap_or_default();
-            let converted = match self.record_of(&origin).await {
+            let converted = match self.conversion.for_sink(&origin).await {
                 Ok(record) => Ok(record),
                 Err(Unconverted::Bad(bad)) => self.dead_letters.report(&origin, &bad).await.map(|()| None),
                 Err(Unconverted::Registry(fault)) => match self.task.registry_delay(fault, &mut attempts) {
@@ -57,26 +54,4 @@ impl Delivery<'_> {
             tokio::task::coop::consume_budget().await;
         }
     }
-
-    /// `None` for a record that is filtered out.
-    async fn record_of(&mut self, origin: &Origin) -> Result<Option<Record>, Unconverted> {
-        let mut record = self.conversion.read(origin).await?;
-        Ok(self.conversion.transform(&mut record).map_err(Unconverted::Bad)?.then_some(record))
-    }
-}
-
-fn origins(polled: &PartitionRecords) -> Result<Vec<Origin>, Fault> {
-    let (mut origins, copy) = (Vec::new(), Bytes::copy_from_slice);
-    let _ = polled.for_each(|view| {
-        origins.push(Origin {
-            partition: polled.partition.clone(),
-            offset: view.offset,
-            timestamp_ms: Some(view.timestamp).filter(|ms| *ms >= 0),
-            key: view.key.map(copy),
-            value: view.value.map(copy),
-            headers: view.headers.iter().map(|header| (copy(header.key), header.value.map(copy))).collect(),
-        });
-        ControlFlow::<()>::Continue(())
-    })?;
-    Ok(origins)
 }
