@@ -1,4 +1,4 @@
-"""DuckDB, pyarrow and fastavro, which read what the sinks for object stores write. The first use installs them."""
+"""DuckDB, pyarrow, fastavro and Hadoop, which read what the sinks for object stores write. The first use installs them."""
 
 import importlib
 import io
@@ -6,7 +6,8 @@ import pathlib
 import types
 from typing import Any
 
-from harness.clients import browser_packages
+from harness import processes
+from harness.clients import browser_packages, maven
 
 
 def library(name: str) -> types.ModuleType:
@@ -24,6 +25,14 @@ def query(sql: str) -> list[tuple[Any, ...]]:
 def parquet(content: bytes) -> list[Any]:
     """The rows of a file, by pyarrow."""
     return library("pyarrow.parquet").ParquetFile(io.BytesIO(content)).read().to_pylist()
+
+
+def hadoop(file: pathlib.Path) -> str:
+    """The rows of a file of Parquet as lines `COLUMN: VALUE`, without nulls."""
+    project = maven.Project("kafka/connect-iceberg")
+    project.build()
+    command = project.java(str(project.sources / "PrintParquet.java"), file)
+    return processes.run(command, seconds=300).decode(errors="replace")
 
 
 def avro(content: bytes) -> list[Any]:

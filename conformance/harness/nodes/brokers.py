@@ -4,12 +4,14 @@ A node keeps its ports over restarts, so that clients find it again.
 """
 
 import base64
+import contextlib
 import functools
 import os
 import pathlib
 import shutil
 import tempfile
 import uuid
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from harness import processes
@@ -125,6 +127,15 @@ class Node:
     def stop(self):
         """A clean stop."""
         processes.stop(self.process, self.stop_seconds)
+
+    @contextlib.contextmanager
+    def away(self, end: Callable[[], None] | None = None) -> Iterator[None]:
+        """A clean stop or another `end`, such as `kill`, and afterwards a start."""
+        (end or self.stop)()
+        try:
+            yield
+        finally:
+            self.start()
 
     def said(self, words):
         """The lines of the node's log with these words in them."""

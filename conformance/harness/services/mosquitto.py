@@ -39,15 +39,6 @@ class Mosquitto(brokers.Node):
         return processes.answers(self.port)
 
     @contextlib.contextmanager
-    def away(self) -> Iterator[None]:
-        """A stop, and at the end a start."""
-        self.stop()
-        try:
-            yield
-        finally:
-            self.start()
-
-    @contextlib.contextmanager
     def logging(self, words: str, count: int = 1) -> Iterator[None]:
         """Waits at the end until the log has got `count` further lines with these words."""
         goal = len(self.said(words)) + count

@@ -1,12 +1,10 @@
 """Redis on loopback, with a random password. The programs are those of the machine, or else conda-forge's."""
 
-import contextlib
 import functools
 import json
 import pathlib
 import secrets
 import shutil
-from collections.abc import Iterator
 from typing import Any
 
 from harness import processes
@@ -33,15 +31,6 @@ class Redis(brokers.Node):
 
     def is_ready(self) -> bool:
         return processes.answers(self.port) and b"PONG" in self.printed("PING")
-
-    @contextlib.contextmanager
-    def away(self) -> Iterator[None]:
-        """A kill, and at the end a start."""
-        self.kill()
-        try:
-            yield
-        finally:
-            self.start()
 
     def call(self, *words: object, database: int = 0) -> Any:
         """The reply to a command, which must succeed."""

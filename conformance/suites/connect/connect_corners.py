@@ -4,6 +4,7 @@ import os
 import secrets
 from typing import Any
 
+from harness import processes
 from harness.checks import case, equal, search, true
 from harness.clients import kcat, wire
 from harness.connect import workers
@@ -11,7 +12,7 @@ from harness.connect.rest import Rest, path_of
 from harness.nodes import brokers
 from harness.nodes.brokers import Node
 from harness.nodes.registries import Registry
-from suites.connect.parts import files, plain, two_clusters
+from suites.connect.parts import files, plain, sizes, two_clusters
 
 SETTINGS = {
     "exactly.once.source.support": "enabled",
@@ -47,6 +48,20 @@ def run(world: Any) -> None:
             without_registry(node, worker.rest)
             commands(node, worker)
             two_clusters.play(node, other, worker)
+    with world.Node(overrides=quick) as node:
+        takeover(node)
+    sizes.play(world)
+
+
+def takeover(node: Node) -> None:
+    """The session takes 10 seconds. Java's workers wait five more minutes."""
+    group = [plain.worker(node) for _ in range(2)]
+    with case("with the default settings, the task of a killed worker goes on within 30 seconds"), workers.running(group):
+        group[0].rest.create(plain.connector("taken", "FileStreamSource", {"file": "taken", "topic": "taken"}))
+        owner = group[0].rest.statuses("taken")[-1]["worker_id"]
+        next(worker for worker in group if worker.id == owner).kill()
+        files.append(node.scratch / "taken", ["1"])
+        processes.wait_until(lambda: node.end_offsets("taken", 1) == [1], 30, "the record", pause=0.1)
 
 
 def out_of_reach(node: Node, rest: Rest) -> None:

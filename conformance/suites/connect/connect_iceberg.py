@@ -6,7 +6,7 @@ from unittest import mock
 
 from harness.services.iceberg_catalog import Catalog
 from harness.services.seaweed import BUCKET, Seaweed
-from suites.connect.iceberg import access, columns, faults, offsets, tables
+from suites.connect.iceberg import access, columns, dedupe, faults, offsets, oracle, tables
 from suites.connect.iceberg.house import House
 
 
@@ -26,8 +26,10 @@ def run(world: Any) -> None:
         house = House(node, server, catalog)
         with house.worker({}) as worker:
             house.rest = worker.rest
-            for part in (columns, tables, offsets):
+            for part in (columns, tables, offsets, oracle):
                 part.run(house)
+            offsets.reused(house)
+            dedupe.run(house, worker)
             access.run(house, worker)
             faults.of_servers(house, worker)
         faults.of_workers(house, kills=world.amount(100, 3), pauses=world.amount(12, 3))

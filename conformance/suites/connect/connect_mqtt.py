@@ -22,6 +22,9 @@ def run(world: Any) -> None:
             with titled("sink"):
                 mqtt_sink.play(Bench(node, worker))
             worker.stop()
+        with plain.worker(node, {"exactly.once.source.support": "enabled"}) as worker:
+            mqtt_source.in_transactions(Bench(node, worker))
+            worker.stop()
         faults(world, node)
 
 

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import secrets
 import shutil
 import sqlite3
 import sys
@@ -30,7 +31,7 @@ def run(world: Any) -> None:
     with world.Node(overrides=NODE) as node:
         install(node.scratch / "plugins")
         settings = {"plugin.path": "plugins, missing,", "offset.flush.interval.ms": 300, "session.timeout.ms": 6000}
-        with plain.worker(node, settings, **VARIABLES) as worker:
+        with plain.worker(node, settings | children.PROVIDER, CONNECT_TOKEN=secrets.token_hex(16), **VARIABLES) as worker:
             classes(Bench(node, worker))
             examples(Bench(node, worker))
             children.play(Bench(node, worker))

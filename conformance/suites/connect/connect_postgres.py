@@ -5,7 +5,7 @@ from typing import Any
 from harness.checks import case
 from harness.connect import workers
 from harness.services.postgres import Postgres
-from suites.connect.postgres import corners, faults, logins, moves, operating, oracle, slots
+from suites.connect.postgres import corners, faults, full_disk, logins, moves, operating, oracle, slots
 from suites.connect.postgres.stage import Stage
 
 BROKER = {"group.min.session.timeout.ms": 2000, "group.initial.rebalance.delay.ms": 0}
@@ -19,6 +19,8 @@ def run(world: Any) -> None:
         title = f"{play.__name__.replace('_', ' ')}: everything starts, and all was tried"
         with case(title), world.Node(overrides=BROKER) as node, Postgres(**SERVER) as database:
             play(world, Stage(node, database))
+    with world.Node(overrides=BROKER) as node:
+        full_disk.play(node)
 
 
 def beside_debezium(world: Any, stage: Stage) -> None:
@@ -26,11 +28,12 @@ def beside_debezium(world: Any, stage: Stage) -> None:
     with workers.running([stage.worker, java]):
         oracle.play(stage, java.rest, transactions=world.amount(200, 5))
         moves.play(stage, java)
+        moves.by_topics(stage, java)
 
 
 def alone(world: Any, stage: Stage) -> None:
     with stage.worker:
-        operating.play(stage, large_megabytes=world.amount(1000, 150))
+        operating.play(stage, large_megabytes=world.amount(5000, 150))
         corners.play(stage)
         slots.play(stage)
         logins.play(stage)

@@ -56,7 +56,7 @@ def faults(world: Any, node: Node, redis: Redis) -> None:
 
         with case("the tasks outlive a kill of Redis"):
             load.grow()
-            with redis.away():
+            with redis.away(redis.kill):
                 load.grow()
             load.await_end()
 

@@ -77,7 +77,8 @@ class Recorder:
         return [tuple(map(int, line)) for line in lines]
 
     def finish(self):
-        output, _ = self.process.communicate(timeout=150)
+        # Longer than the producer's delivery.timeout.ms of 300 s.
+        output, _ = self.process.communicate(timeout=330)
         self.sent = int(output)
         equal(len(self.lines()), self.sent, f"acknowledgements of the {self.topic} producer")
 

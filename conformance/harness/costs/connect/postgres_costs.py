@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from harness import checks, processes
 from harness.clients import kcat, wire
 from harness.costs import rounds
-from harness.costs.connect.stage import SECONDS, Cost, Java, Stage
+from harness.costs.connect.stage import SECONDS, Cost, Stage
 from harness.costs.throughput import Figure
 from harness.nodes import brokers
 from harness.services.postgres import DATABASE, USER, Postgres
@@ -19,8 +19,9 @@ ROUND_ROWS_MAX = 100_000
 TRANSACTION_ROWS = 100
 # The load for delays: transactions of one row.
 RATE, PACED_ROWS_MAX = 500, 3_000
-# Debezium's default of 500 ms decides its delay.
+# The defaults decide the delay: 500 ms in Debezium, and 20 ms in Milena.
 SHORT_POLL_MS = 5
+SHORT_POLLS = {"poll.interval.ms": str(SHORT_POLL_MS)}
 
 COLUMNS = "id bigint primary key, customer int, item text, price numeric(10, 2), paid boolean, written timestamp(3)"
 VALUES = (
@@ -98,11 +99,6 @@ def round_rows(rows: int) -> int:
     return max(TRANSACTION_ROWS, min(ROUND_ROWS_MAX, rows // 10))
 
 
-def short_polls(stage: Stage) -> dict[str, str]:
-    """Milena's connector keeps its default."""
-    return {"poll.interval.ms": str(SHORT_POLL_MS)} if isinstance(stage.worker, Java) else {}
-
-
 def changes(stage: Stage, rows: int) -> Iterator[Figure]:
     """The CPU time of a change, and then the delays of the warm worker."""
     transactions, paced = round_rows(rows) // TRANSACTION_ROWS, min(PACED_ROWS_MAX, round_rows(rows))
@@ -122,17 +118,17 @@ def changes(stage: Stage, rows: int) -> Iterator[Figure]:
         yield "delay of a change, p99", table.delay_ms(paced), "ms"
         table.finish()
         table = Table(stage, database, 1)
-        table.snapshot(short_polls(stage))
-        yield f"delay of a change, p99, if Debezium polls every {SHORT_POLL_MS} ms", table.delay_ms(paced), "ms"
+        table.snapshot(SHORT_POLLS)
+        yield f"delay of a change, p99, if both poll every {SHORT_POLL_MS} ms", table.delay_ms(paced), "ms"
         table.finish()
 
 
 def snapshot(stage: Stage, rows: int) -> Iterator[Figure]:
-    """One snapshot, after smaller ones of other tables. Debezium has short polls, so that it does not sleep beside rows."""
+    """One snapshot, after smaller ones of other tables. Polls are short, so that Debezium does not sleep beside rows."""
 
     def taken(count: int) -> Cost:
         table = Table(stage, database, count)
-        cost = table.snapshot(short_polls(stage))
+        cost = table.snapshot(SHORT_POLLS)
         table.finish()
         return cost
 

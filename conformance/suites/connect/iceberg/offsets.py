@@ -1,6 +1,7 @@
 """The offsets in a table, when the group, the table or the topic changes."""
 
 import json
+import shutil
 
 from harness import processes
 from harness.checks import case, equal, search
@@ -19,10 +20,6 @@ def run(house: House) -> None:
         house.await_end(NAME, NAME)
         house.rest.change(NAME, "stop")
         equal(house.ids(NAME), sorted(expected), "the rows")
-
-    def set_offset(offset: int) -> None:
-        entry = {"partition": {"kafka_topic": NAME, "kafka_partition": 0}, "offset": {"kafka_offset": offset}}
-        house.rest.call("PATCH", path_of(NAME, "offsets"), {"offsets": [entry]})
 
     lose_group = lambda: plain.milena(house.node, "group", "delete", f"connect-{NAME}")
     house.create(NAME, {"id": "long"})
@@ -54,7 +51,7 @@ def run(house: House) -> None:
             equal(hold.status, 409, "the answer of the catalog")
 
         with case("offsets that are set or reset by REST repeat records"):
-            set_offset(5)
+            set_offset(house, NAME, 5)
             continues_with([3, 4, 5, 5])
             lose_group()
             house.rest.call("DELETE", path_of(NAME, "offsets"))
@@ -77,7 +74,7 @@ def run(house: House) -> None:
             house.rest.call("PUT", path_of(NAME, "resume"))
             search("(?s)gone back from offset 99.*set its offsets", house.rest.await_trace(NAME, "FAILED"))
             house.rest.stop_failed(NAME)
-            set_offset(7)
+            set_offset(house, NAME, 7)
             continues_with([6, 7])
 
         with case("a topic that is created again is read from its start"):
@@ -88,3 +85,43 @@ def run(house: House) -> None:
             del house.counts[NAME]
             house.grow(NAME, 2)
             continues_with([0, 1, 6, 7, 8])
+
+
+def set_offset(house: House, name: str, offset: int) -> None:
+    entry = {"partition": {"kafka_topic": name, "kafka_partition": 0}, "offset": {"kafka_offset": offset}}
+    house.rest.call("PATCH", path_of(name, "offsets"), {"offsets": [entry]})
+
+
+def reused(house: House) -> None:
+    """The broker gets an older copy of a partition."""
+    name, node = "reused", house.node
+    log, backup = node.data / f"{name}-0", node.scratch / "backup"
+    house.grow(name, 2)
+    with node.away():
+        shutil.copytree(log, backup)
+    house.grow(name, 3)
+    house.copy(name, name, house.sink(name))
+    with node.away():
+        shutil.rmtree(log)
+        backup.rename(log)
+    for length in ("shorter", "longer"):
+        with case(f"a new task fails if Kafka uses offsets again, in a log that is {length} than before"):
+            house.grow(name, 2)
+            house.fails(name, name, house.sink(name), "has lost the record that .* from offset 4.*set its offsets")
+
+    with house.connector(name, name, house.sink(name)):
+        with case("with the offset of the first new record, the table gets all records"):
+            house.rest.stop_failed(name)
+            set_offset(house, name, 2)
+            house.rest.change(name, "resume")
+            house.counts[name] = 6
+            house.await_end(name, name)
+            equal(house.ids(name), list(range(9)), "the rows")
+
+        with case("a last record that was deleted from Kafka is no sign of a loss"):
+            house.rest.change(name, "stop")
+            plain.milena(node, "topic", "empty", name)
+            house.produce(name, [{"id": 9}])
+            house.rest.change(name, "resume")
+            house.await_end(name, name)
+            equal(house.ids(name), list(range(10)), "the rows")

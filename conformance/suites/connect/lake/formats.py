@@ -4,6 +4,7 @@ import base64
 import datetime
 import gzip
 import random
+import re
 from decimal import Decimal
 from typing import Any
 
@@ -91,6 +92,13 @@ def types(site: Site) -> None:
     with case("DuckDB sees the logical types"):
         found = read.query(f"describe select * exclude partition from '{site.node.scratch}/Parquet/**/*.parquet'")
         equal([column[1] for column in found], [column[3] for column in COMMON + OF_PARQUET], "the types")
+
+    with case("Hadoop's reader finds a value in each column, and the same integers"):
+        (file,) = (site.node.scratch / "Parquet").rglob("*.parquet")
+        values = dict(re.findall(r"(?m)^(c\d+):? ?(.*)", read.hadoop(file)))
+        equal(list(values), list(expected), "the columns")
+        integers = {name: value for name, value in expected.items() if type(value) is int}
+        equal({name: int(values[name]) for name in integers}, integers, "the integers")
 
 
 def random_value(schema: dict[str, Any], chance: random.Random) -> object:

@@ -21,6 +21,14 @@ def properties(node: Node, settings: Mapping[str, object] | None) -> str:
     return "".join(f"{key}={value}\n" for key, value in {**own, **(settings or {})}.items())
 
 
+def topics(group: str) -> dict[str, object]:
+    """The settings for the three topics of a further group of workers, on a single broker."""
+    settings: dict[str, object] = {"offset.storage.partitions": 1, "status.storage.partitions": 1}
+    for kind in ("config", "offset", "status"):
+        settings |= {f"{kind}.storage.topic": f"{group}-{kind}", f"{kind}.storage.replication.factor": 1}
+    return settings
+
+
 def connector(name: str, class_name: str, config: Mapping[str, str]) -> dict[str, Any]:
     """The body of a request that creates a connector."""
     return {"name": name, "config": {"connector.class": class_name, **config}}

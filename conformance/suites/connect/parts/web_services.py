@@ -12,6 +12,7 @@ from harness.connect.rest import Rest, path_of
 from harness.nodes import listeners
 from harness.nodes.brokers import Node
 from suites.connect.parts import operating, plain
+from suites.connect.sinks.pipe import Bench
 
 
 class Service(http.server.ThreadingHTTPServer):
@@ -23,6 +24,7 @@ class Service(http.server.ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.url, self.status = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}", 200
         self.taken: list[tuple[str, str, str]] = []
+        self.posts = 0
         self.items = [{"id": number} for number in range(1, 4)]
 
     def __enter__(self) -> Self:
@@ -39,6 +41,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        self.server.posts += 1
         status = 422 if "bad" in body else self.server.status
         if status == 200:
             self.server.taken.append((self.path, self.headers["Idempotency-Key"], body))
@@ -64,6 +67,7 @@ def play(world: Any) -> None:
         with Service() as service:
             sink(node, worker.rest, service)
             source(node, worker.rest, service)
+        long_outage(Bench(node, worker))
         over_tls(node, worker.rest)
 
 
@@ -106,6 +110,27 @@ def sink(node: Node, rest: Rest, service: Service) -> None:
         service.status = 200
         rest.call("POST", path_of("hook", "restart?includeTasks=true"))
         rest.wait_until("hook", lambda: "e" in bodies(), "the record")
+
+
+def long_outage(bench: Bench) -> None:
+    """An hour is twelve times the default of max.poll.interval.ms. Here 100 attempts are more than twelve times its value."""
+    member = lambda: search(
+        r"consumer-patient-[-\w]+", plain.milena(bench.node, "group", "describe", "connect-patient", "-o", "json")
+    )[0]
+    config = {"connector.class": "HttpSink", "consumer.override.max.poll.interval.ms": "2000"}
+    with (
+        case("a target is down for many times max.poll.interval.ms: the member stays, and `milena why` names the target"),
+        Service() as service,
+        bench.pipe("patient", config | {"http.api.url": service.url}) as pipe,
+    ):
+        pipe.deliver(("", "before"))
+        first, service.status = member(), 503
+        pipe.send(("", "during"))
+        pipe.rest.wait_until("patient", lambda: service.posts > 100, "100 attempts")
+        pipe.waits_for(service.url)
+        service.status = 200
+        pipe.deliver()
+        equal((member(), [body for _, _, body in service.taken]), (first, ["before", "during"]), "the member and the records")
 
 
 def source(node: Node, rest: Rest, service: Service) -> None:

@@ -5,7 +5,7 @@ import json
 from harness import processes
 from harness.checks import case, equal, search, true
 from harness.connect import rest
-from harness.connect.workers import Worker
+from harness.connect.workers import MilenaWorker, Worker
 from harness.nodes import brokers
 from suites.connect.postgres.stage import SCHEMAS, Stage
 
@@ -72,3 +72,17 @@ def play(stage: Stage, java: Worker) -> None:
             key, value, headers = stage.read(f"{name}.beat", "-c", "1", form="%k\\t%s\\t%h\\n")[0].split(b"\t")
             found.append((key, json.loads(value)["schema"], headers))
         equal(found[1], found[0], "the key, the schema and the headers")
+
+
+def by_topics(stage: Stage, java: Worker) -> None:
+    with case("our worker takes Debezium over by the topics of Java's, and gives it back, without a snapshot"):
+        stage.sql("create table handed (id int primary key); insert into handed values (1)")
+        java.rest.create(stage.connector("handed"))
+        stage.story("handed", 1)
+        with java.away():
+            stage.sql("insert into handed values (2)")
+            with MilenaWorker(java.properties, java.directory) as ours:
+                stage.await_text(ours.rest, "handed", "handed.public.handed", '"id":2')
+                ours.stop()
+            stage.sql("insert into handed values (3)")
+        equal(stage.story("handed", 3), "r1 c2 c3", "the events")

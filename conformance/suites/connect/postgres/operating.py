@@ -113,6 +113,8 @@ def large(stage: Stage, megabytes: int) -> None:
     with case(f"a table and a transaction of {megabytes} MB each need little memory"), stage.following("big", settings):
         stage.await_text(stage.rest, "big", "big.public.big", '"r"')
         stage.sql(fill.format(rows + 1, 2 * rows) + "; delete from big where id = 1")
+        has_all = lambda: stage.node.end_offsets("big.public.big", 1)[0] >= 2 * rows
+        processes.wait_until(has_all, 120 + megabytes // 5, "the rows", pause=0.5)
         stage.await_text(stage.rest, "big", "big.public.big", '"d"')
         equal("".join(each["op"] for each in stage.events("big")), "r" * rows + "c" * rows + "d", "the events")
         growth = processes.resident_megabytes(stage.worker.pid, "VmHWM") - before

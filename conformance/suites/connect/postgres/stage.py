@@ -28,9 +28,7 @@ class Stage:
         settings: dict[str, object] = {"group.id": group, "exactly.once.source.support": "enabled", **(more or {})}
         for side in ("key", "value"):
             settings |= {f"{side}.converter": JSON, f"{side}.converter.schemas.enable": "false"}
-        for kind in ("config", "offset", "status"):
-            settings |= {f"{kind}.storage.topic": f"{group}-{kind}", f"{kind}.storage.replication.factor": 1}
-        settings |= {"offset.storage.partitions": 1, "status.storage.partitions": 1}
+        settings |= plain.topics(group)
         if group != "java":
             return plain.worker(self.node, settings)
         settings |= {"plugin.path": "plugins", "plugin.discovery": "service_load"}

@@ -11,6 +11,11 @@ from suites.connect.sinks.pipe import Bench, Pipe
 
 # The password of the plug-ins, which is also a variable of the worker.
 PHRASE = secrets.token_hex(16)
+PROVIDER = {
+    "config.providers": "env",
+    "config.providers.env.class": "org.apache.kafka.common.config.provider.EnvVarConfigProvider",
+    "config.providers.env.param.allowlist.pattern": "CONNECT_TOKEN",
+}
 RARE_COMMITS = {"transaction.boundary": "interval", "transaction.boundary.interval.ms": "600000"}
 # What the log says about each order.
 RESTARTS = {
@@ -30,7 +35,7 @@ class Child:
     def __init__(self, bench: Bench, kind: str):
         self.kind, self.pipe, self.directory, self.sent = kind, Pipe(bench, kind), bench.node.scratch / kind, []
         self.config = {"connector.class": f"Unruly{kind}", "directory": kind, "phrase": PHRASE}
-        self.config |= {"plugin.timeout.ms": "4000", "plugin.memory.max.mib": "100"}
+        self.config |= {"plugin.timeout.ms": "4000", "plugin.memory.max.mib": "100", "url": "db://app:${env:CONNECT_TOKEN}@"}
         self.directory.mkdir()
         (self.directory / "in").touch()
 
@@ -70,11 +75,11 @@ class Child:
 def play(bench: Bench) -> None:
     both = giver, taker = Child(bench, "Source"), Child(bench, "Sink")
     with source(bench, "Source", giver.config | RARE_COMMITS), bench.pipe("Sink", taker.config):
-        with case("what a plug-in prints is in the log"):
+        with case("what a plug-in prints is in the log, without passwords and the values of providers"):
             for child in both:
                 child.order("prints")
                 child.has_delivered()
-                await_line(bench.worker, f"the {child.kind} says [hidden]")
+                await_line(bench.worker, f"the {child.kind} says [hidden] to db://app:[hidden]@")
         for child, other in (both, both[::-1]):
             with titled(child.kind.lower()):
                 misbehave(child, other)

@@ -12,7 +12,7 @@ from harness.services import mosquitto
 from harness.services.mosquitto import Mosquitto
 from suites.connect.parts import plain
 from suites.connect.relays.relay import await_line, source
-from suites.connect.sinks.pipe import TOLERANT, Bench, Pipe, of_page
+from suites.connect.sinks.pipe import JSON, TOLERANT, Bench, Pipe, of_page
 
 LIVELY = {"mqtt.keepalive.interval.seconds": "3"}
 
@@ -46,6 +46,7 @@ def play(bench: Bench) -> None:
         sessions(bench, server)
         pressure(bench, server)
     limited_server(bench)
+    short_queue(bench)
 
 
 def messages(bench: Bench, server: Mosquitto) -> None:
@@ -162,3 +163,41 @@ def limited_server(bench: Bench) -> None:
         with case("a refused login fails the task, and no password is shown"), source(bench, "login", wrong) as pipe:
             search("refuses the login", trace := pipe.rest.await_trace("login", "FAILED"))
             true(server.password not in trace and not pipe.worker.said(server.password), "the password is shown")
+
+
+def short_queue(bench: Bench) -> None:
+    kept, key = ["kept"] * 20, "mqtt.server.queue.size"
+    with Mosquitto({"max_queued_messages": 50, "max_inflight_messages": 2}) as server:
+        for number in range(len(kept)):
+            server.publish(f"queue/{number}", b"kept", "-r")
+        with subscribed(bench, server, "queue", {"mqtt.topics": "queue/#", key: "50"}) as pipe:
+            with case("retained messages come after those that wait, so the server's queue does not overflow"):
+                has(pipe, *kept)
+                pipe.rest.change("queue", "stop")
+                server.publish_lines("queue/live", range(45))
+                pipe.restart()
+                has(pipe, *kept, *range(45), *kept)
+                equal(server.said("being dropped"), [], "the complaints of the server")
+
+            with case("retained messages that could fill that queue fail the task, also if they are skipped"):
+                pipe.restart({key: "30", "mqtt.retained.messages": "skip"})
+                search("half of its queue.*\nhelp: raise", pipe.rest.await_trace("queue", "FAILED"))
+                server.publish("queue/live", b"meanwhile")
+                pipe.restart({key: "50"})
+                has(pipe, *kept, *range(45), *kept, "meanwhile")
+
+
+def in_transactions(bench: Bench) -> None:
+    """For a worker with exactly once. Base64 makes the message larger than the producer's limit."""
+    with (
+        case("with exactly once, a message that is too large for Kafka fails the task, or is skipped"),
+        Mosquitto() as server,
+        subscribed(bench, server, "vast", JSON) as pipe,
+    ):
+        server.publish("vast", bytes(900_000))
+        search("help: raise producer.override.max.request.size", pipe.rest.await_trace("vast", "FAILED"))
+        with server.logging("PUBACK from vast", 2):
+            server.publish("vast", b"end")
+            pipe.restart(TOLERANT)
+        has(pipe, '"ZW5k"')
+        await_line(pipe.worker, "exceed the producer's max.request.size")

@@ -14,7 +14,8 @@ import sys
 from protocol import Fault, Json, serve
 
 KIND = sys.argv[0].rsplit("-", 1)[1]
-KEYS = [{"name": "directory", "type": "path", "doc": ""}, {"name": "phrase", "type": "password", "doc": ""}]
+TYPES = {"directory": "path", "phrase": "password", "url": "string"}
+KEYS = [{"name": name, "type": kind, "doc": ""} for name, kind in TYPES.items()]
 
 
 class Unruly:
@@ -27,6 +28,7 @@ class Unruly:
     def open(self, request: Json) -> None:
         os.chdir(request["config"]["directory"])
         self.name, self.phrase = request["name"], request["config"]["phrase"]
+        self.url = request["config"]["url"]
         self.count = sum(each["offset"]["lines"] for each in request["offsets"])
         self.counts: dict[int, int] = {}
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
@@ -56,7 +58,7 @@ class Unruly:
         pathlib.Path("order").write_text("")
         match order:
             case "prints":
-                print(f"the {KIND} says {self.phrase}")
+                print(f"the {KIND} says {self.phrase} to {self.url}")
             case "crashes":
                 os.kill(os.getpid(), signal.SIGKILL)
             case "hangs":

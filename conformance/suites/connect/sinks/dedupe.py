@@ -51,7 +51,7 @@ def around_a_file(bench: Bench, redis: Redis) -> None:
             equal(pipe.lines()[4:], ["d"], "the new lines")
 
         with case("the task waits while Redis is away"):
-            with redis.away():
+            with redis.away(redis.kill):
                 pipe.send(("", "d"), header="id=8")
                 pipe.send(("", "e"), header="id=9")
                 pipe.waits_for(redis.bootstrap)
@@ -140,7 +140,7 @@ def around_a_lake(bench: Bench, redis: Redis, base: dict[str, str]) -> None:
             pipe.send(("b", {"kind": 2}), ("b", {"kind": 3}))
             await_claim("b")
             bench.worker.kill()
-            with redis.away():
+            with redis.away(redis.kill):
                 bench.worker.start()
                 pipe.waits(redis.bootstrap)
                 pipe.rest.change("open", "stop")
@@ -171,7 +171,7 @@ def consumer(node: brokers.Node, redis: Redis) -> None:
         try:
             pay("abac")
             await_text(printed, "c")
-            with redis.away():
+            with redis.away(redis.kill):
                 pay("bcd")
                 await_text(said, redis.bootstrap)
             await_text(printed, "d")

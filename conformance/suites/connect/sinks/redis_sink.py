@@ -98,7 +98,7 @@ def refusals(bench: Bench, redis: Redis, base: dict[str, str]) -> None:
             has_all()
 
         with case("the task waits while Redis is away"):
-            with redis.away():
+            with redis.away(redis.kill):
                 pipe.send(("", {"n": 3}))
                 pipe.waits_for(redis.bootstrap)
             has_all()

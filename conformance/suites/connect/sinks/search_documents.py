@@ -64,6 +64,7 @@ def routed(topic: str) -> dict[str, str]:
 
 def play(bench: Bench, server: OpenSearch) -> None:
     ids(bench, server, confluent(server))
+    moved_keys(bench, server, confluent(server))
     mappings(bench, server, confluent(server))
     streams(bench, server, confluent(server) | APPENDING)
     recreated(bench, server, confluent(server) | NO_CREATION | TOLERANT)
@@ -116,6 +117,25 @@ def ids(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:
     with case("Aiven's keys: generated ids, and routing by a field"), bench.pipe("sharded", config) as pipe:
         pipe.deliver(("k", {"a": {"b": 7}}), ("k", {"a": {"b": 7}}))
         equal([(hit["_routing"], "+" in hit["_id"]) for hit in server.hits("sharded")], [("7", False)] * 2, "the documents")
+
+
+def moved_keys(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:
+    of_value = {"transforms": "key,id", "transforms.key.type": "ValueToKey", "transforms.key.fields": "id"}
+    of_value |= {"transforms.id.type": "ExtractField$Key", "transforms.id.field": "id"}
+    with (
+        case("a key that moves to lower offsets is a bad record, but a replay has none"),
+        bench.pipe("moving", base | of_value, 2) as pipe,
+    ):
+        pipe.deliver(*((n, {"id": n % 600, "n": n}) for n in range(1200)))
+        pipe.replay()
+        pipe.send(("moved", {"id": 0, "n": -1}), partition=1)
+        pipe.fails("offset 0 .*if keys have moved, write to a new index")
+        # Now this partition has the version of the document as an offset, too.
+        pipe.send(*(("other", {"id": 600, "n": n}) for n in range(700)), partition=1)
+        pipe.restart(TOLERANT | {"errors.deadletterqueue.topic.name": "moving-dead"})
+        pipe.deliver()
+        found = server.documents("moving")
+        equal((pipe.dead_keys(), found["0"]["n"], found["600"]["n"]), (["moved"], 600, 699), "dead letters and documents")
 
 
 def mappings(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:

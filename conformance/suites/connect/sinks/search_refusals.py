@@ -18,6 +18,7 @@ def play(bench: Bench, server: OpenSearch) -> None:
     bench.refuses(base, {"kerberos.keytab.path": "keytab", "data.stream.type": "logs", "connection.url": "no-scheme"})
     bench.refuses(base | AIVEN, {"aws.region": "eu-west-1", "connection.ssl.misspelt": "1"})
     bench.refuses(base, {"max.connection.idle.time.ms": "1000", "type.name": "order"})
+    bench.refuses(base, {"linger.ms": "1000", "max.in.flight.requests": "2", "flush.synchronously": "false"})
     documents(bench, server, base)
     logins(bench, server, base)
 

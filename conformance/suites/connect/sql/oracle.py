@@ -81,12 +81,5 @@ def java_worker(site: Site) -> workers.JavaWorker:
     project.build()
     (site.node.scratch / "plugins").symlink_to(project.built / "plug-ins")
     settings: dict[str, object] = {"group.id": "java", "plugin.path": "plugins", "plugin.discovery": "service_load"}
-    settings |= {
-        "offset.flush.interval.ms": 1000,
-        "offset.storage.partitions": 1,
-        "status.storage.partitions": 1,
-        **changes.SCHEMAS,
-    }
-    for kind in ("config", "offset", "status"):
-        settings |= {f"{kind}.storage.topic": f"java-{kind}", f"{kind}.storage.replication.factor": 1}
+    settings |= {"offset.flush.interval.ms": 1000, **changes.SCHEMAS, **plain.topics("java")}
     return workers.JavaWorker(plain.properties(site.node, settings), site.node.scratch, {"TZ": "UTC"})
