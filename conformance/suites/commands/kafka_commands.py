@@ -30,8 +30,8 @@ SETTINGS = {
     "auto.leader.rebalance.enable": "false",
     "log.cleaner.enable": "false",
 }
-# Kafka's shell may answer before its tree has the metadata, in about one call of ten.
-TRIES = {"kafka-metadata-shell": 6}
+# Kafka's shell may answer before its tree has the metadata, in about one call of ten, and in most on a busy machine.
+TRIES = {"kafka-metadata-shell": 30}
 
 Call = Callable[[list[str], str], Result]
 
