@@ -18,6 +18,7 @@ def play(world: Any) -> None:
         for mode in ("disabled", "enabled"):
             with titled(f"exactly once {mode}"), plain.worker(node, {"exactly.once.source.support": mode}) as worker:
                 narrow(Bench(node, worker), f"narrow-{mode}")
+                created(Bench(node, worker), f"created-{mode}")
                 wide(Bench(node, worker), f"wide-{mode}")
                 worker.stop()
 
@@ -41,6 +42,17 @@ def narrow(bench: Bench, name: str) -> None:
         files.append(node.scratch / name, [largest, "end"])
         Pipe(bench, name).restart(TOLERANT)
         equal(plain.values(node, name, len(lines) + 2), [*lines, largest, "end"], "the records")
+    rest.delete(name)
+
+
+def created(bench: Bench, name: str) -> None:
+    node, rest = bench.node, bench.worker.rest
+    config = {"file": name, "topic": name, "producer.override.max.request.size": "2000000"}
+    with case("a record is also skipped if it is too large for a topic that the first record has created"):
+        # The default limit of a topic is 1,048,588 bytes.
+        files.append(node.scratch / name, ["first", "x" * 1_048_550, "end"])
+        rest.create(plain.connector(name, "FileStreamSource", config | TOLERANT))
+        equal(plain.values(node, name, 2), ["first", "end"], "the records")
     rest.delete(name)
 
 

@@ -2,6 +2,7 @@
 
 from harness.checks import case, equal, search, true
 from harness.services.opensearch import OpenSearch
+from suites.connect.parts import plain
 from suites.connect.sinks.pipe import NO_CREATION, TOLERANT, Bench, of_page
 
 AIVEN = {"connector.class": "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector"}
@@ -136,6 +137,20 @@ def moved_keys(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:
         pipe.deliver()
         found = server.documents("moving")
         equal((pipe.dead_keys(), found["0"]["n"], found["600"]["n"]), (["moved"], 600, 699), "dead letters and documents")
+
+    with (
+        case("a repeated record is not bad if Kafka deletes it and its successor while it waits"),
+        bench.pipe("aged", base) as pipe,
+    ):
+        block = lambda value: server.rest.call("PUT", "/aged/_settings", {"index.blocks.read_only_allow_delete": value})
+        pipe.deliver(("a", {"n": 1}), ("a", {"n": 2}))
+        block(True)
+        pipe.restart({"consumer.override.group.id": "aged-again"})
+        pipe.waits("429")
+        plain.milena(bench.node, "topic", "empty", "aged")
+        block(None)
+        pipe.deliver()
+        equal(server.documents("aged"), {"a": {"n": 2}}, "the documents")
 
 
 def mappings(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:

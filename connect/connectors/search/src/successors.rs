@@ -11,7 +11,7 @@ use crate::action::Action;
 use crate::outcome::Outcome;
 use crate::rules::Rules;
 
-/// Changes [`Outcome::Behind`] to [`Outcome::Written`] where a later record replaces the refused one.
+/// Changes [`Outcome::Behind`] to [`Outcome::Written`] where a later record replaces the refused one, or Kafka has deleted it.
 pub(crate) async fn recognise(
     lookup: &dyn Lookup,
     rules: &Rules,
@@ -36,7 +36,19 @@ pub(crate) async fn recognise(
                 }
             }
         };
-        lookup.read(partition, versions.keys().copied().collect(), &mut compare).await?;
+        let end = lookup.read(partition, versions.keys().copied().collect(), &mut compare).await?;
+        // While a record waited in the task, compaction or retention may have deleted both it and its successor.
+        let mut deleted: BTreeMap<_, _> = versions
+            .range(..end)
+            .flat_map(|(_, earlier)| earlier)
+            .filter(|at| matches!(outcomes[**at], Outcome::Behind(_)))
+            .map(|&at| (records[at].origin.offset, at))
+            .collect();
+        if !deleted.is_empty() {
+            let offsets = deleted.keys().copied().collect();
+            lookup.read(partition, offsets, &mut |kept, _| _ = deleted.remove(&kept.offset)).await?;
+            deleted.into_values().for_each(|at| outcomes[at] = Outcome::Written);
+        }
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ const TOPIC_LIMIT: &str = "max.message.bytes";
 
 pub(super) struct SizeLimits<'a> {
     clients: &'a Clients,
-    /// The last known limit of each topic.
+    /// The last known limit of each topic, or else the size of its largest record.
     topics: BTreeMap<String, usize>,
 }
 
@@ -40,8 +40,8 @@ impl<'a> SizeLimits<'a> {
         {
             return Ok(None);
         }
-        // A known limit may have been raised.
-        let limit = self.of_topic(topic).await?.unwrap_or(usize::MAX);
+        // A known limit may have been raised, and the first record may have created the topic.
+        let limit = self.of_topic(topic).await?.unwrap_or(alone);
         self.topics.insert(topic.into(), limit);
         Ok((alone > limit).then(|| format!("its {alone} bytes exceed {TOPIC_LIMIT} of the topic")))
     }

@@ -166,9 +166,9 @@ impl MqttSource {
         }
         if self.retained > self.options.server_queue / 2 {
             return Err(self.connection.named(Fault::lasting(
-"retained messages fill more than half of its queue, so it may drop messages",
-"raise the server's limit (max_queued_messages in Mosquitto), and set mqtt.server.queue.size to it",
-)));
+                "retained messages fill more than half of its queue, so it may drop messages",
+                "raise the server's limit (max_queued_messages in Mosquitto), and set mqtt.server.queue.size to it",
+            )));
         }
         Ok(())
     }
