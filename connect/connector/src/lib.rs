@@ -12,6 +12,7 @@ mod directories;
 mod fault;
 mod lookup;
 mod offsets;
+pub mod reuse;
 mod sink;
 mod source;
 

@@ -1,7 +1,6 @@
 """The offsets in a table, when the group, the table or the topic changes."""
 
 import json
-import shutil
 
 from harness import processes
 from harness.checks import case, equal, search
@@ -95,15 +94,10 @@ def set_offset(house: House, name: str, offset: int) -> None:
 def reused(house: House) -> None:
     """The broker gets an older copy of a partition."""
     name, node = "reused", house.node
-    log, backup = node.data / f"{name}-0", node.scratch / "backup"
     house.grow(name, 2)
-    with node.away():
-        shutil.copytree(log, backup)
-    house.grow(name, 3)
-    house.copy(name, name, house.sink(name))
-    with node.away():
-        shutil.rmtree(log)
-        backup.rename(log)
+    with plain.losing_records(node, name):
+        house.grow(name, 3)
+        house.copy(name, name, house.sink(name))
     for length in ("shorter", "longer"):
         with case(f"a new task fails if Kafka uses offsets again, in a log that is {length} than before"):
             house.grow(name, 2)

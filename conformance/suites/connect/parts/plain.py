@@ -1,7 +1,9 @@
 """Workers and connectors for records of plain text."""
 
+import contextlib
 import pathlib
-from collections.abc import Mapping
+import shutil
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from harness import processes
@@ -27,6 +29,18 @@ def topics(group: str) -> dict[str, object]:
     for kind in ("config", "offset", "status"):
         settings |= {f"{kind}.storage.topic": f"{group}-{kind}", f"{kind}.storage.replication.factor": 1}
     return settings
+
+
+@contextlib.contextmanager
+def losing_records(node: Node, topic: str) -> Iterator[None]:
+    """At the end, the broker gets the first partition back as it was at the start, and so uses offsets again."""
+    log, backup = node.data / f"{topic}-0", node.scratch / "backup"
+    with node.away():
+        shutil.copytree(log, backup)
+    yield
+    with node.away():
+        shutil.rmtree(log)
+        backup.rename(log)
 
 
 def connector(name: str, class_name: str, config: Mapping[str, str]) -> dict[str, Any]:

@@ -1,15 +1,17 @@
 """The modes of the sink, bad rows, and offsets in the database."""
 
-from harness.checks import case, equal, true
+from harness.checks import case, equal, search, true
+from harness.clients import kcat
 from harness.connect.rest import path_of
-from suites.connect.sinks.pipe import NO_CREATION, TOLERANT
+from suites.connect.parts import plain
+from suites.connect.sinks.pipe import NO_CREATION, TOLERANT, line
 from suites.connect.sql.site import CREATE, EXACT, Database, Site, row, struct
 
 BY_KEY = {"pk.mode": "record_key", "pk.fields": "id"}
 
 
 def play(site: Site, database: Database) -> None:
-    for part in (modes, bad_rows, offsets, corners):
+    for part in (modes, bad_rows, offsets, reused, corners):
         part(site, database)
 
 
@@ -111,6 +113,42 @@ def offsets(site: Site, database: Database) -> None:
             database.sql(f"delete from once where id > 6; update kafka_offsets set next_offset = 3 where topic = '{pipe.name}'")
             pipe.deliver(row(9))
             equal(ids(), "456789", "the rows")
+
+
+def reused(site: Site, database: Database) -> None:
+    ids = lambda: [int(each) for each in database.sql("select id from reused order by id")]
+    with site.sink(database, "reused", CREATE | EXACT | TOLERANT) as pipe:
+        pipe.deliver(row(0), row(1))
+        with plain.losing_records(site.node, pipe.name):
+            pipe.deliver(row(2), row(3), row(4))
+            site.rest.change(pipe.name, "stop")
+        pipe.count = 2
+        for length, first in (("shorter", 5), ("longer", 7)):
+            with case(f"even a tolerant task fails if Kafka uses offsets again, in a log that is {length} than before"):
+                pipe.send(row(first), row(first + 1))
+                pipe.restart()
+                search("(?s)has lost the record .* from offset 4.*set its offsets", site.rest.await_trace(pipe.name, "FAILED"))
+                equal(ids(), list(range(5)), "the rows")
+
+        with case("with the offset of the first new record, the table gets all records"):
+            site.rest.stop_failed(pipe.name)
+            pipe.resume_at(2)
+            equal(ids(), list(range(9)), "the rows")
+
+        with case("a dead letter and the marker of a transaction behind the last row are no sign of a loss"):
+            kcat.produce(site.node, pipe.name, [line(*row(9))], "-K|", "-X", f"transactional.id={pipe.name}")
+            pipe.count += 2
+            site.rest.wait_until(pipe.name, lambda: site.node.end_offsets(pipe.name, 1)[0] == pipe.count, "the marker")
+            pipe.deliver((0, "bad"))
+            pipe.restart()
+            pipe.deliver(row(10))
+            equal(ids(), list(range(11)), "the rows")
+
+        with case("a last record that was deleted from Kafka is no sign of a loss"):
+            plain.milena(site.node, "topic", "empty", pipe.name)
+            pipe.restart()
+            pipe.deliver(row(11))
+            equal(ids(), list(range(12)), "the rows")
 
 
 def corners(site: Site, database: Database) -> None:

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use connector::reuse::fingerprint;
 use connector::{Fault, Origin};
 use iceberg::spec::Struct;
 use io::TaskSet;
@@ -11,7 +12,7 @@ use types::Offset;
 use uuid::Uuid;
 
 use crate::data_file::{Entry, OpenFile};
-use crate::offsets::{Input, Span, Spans, Verdict, fingerprint};
+use crate::offsets::{Input, Span, Spans, Verdict};
 use crate::rows::Row;
 use crate::settings::Rules;
 use crate::shape::Shape;

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use connector::{Fault, Origin};
+use connector::Fault;
+use connector::reuse::LastRecord;
 use serde::{Deserialize, Serialize};
 use types::{Offset, TopicPartition, Uuid};
 
@@ -18,7 +19,7 @@ pub(crate) struct TableOffsets(BTreeMap<String, BTreeMap<i32, Mark>>);
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 enum Mark {
-    /// With the [`fingerprint`] of the record before the offset.
+    /// With the fingerprint of the record before the offset.
     Committed(i64, u32),
     /// By a user.
     Set(i64),
@@ -49,12 +50,6 @@ pub(crate) enum Verdict {
     Outdated,
 }
 
-/// Tells a record from another one that Kafka has given the same offset. Tables store it, so it must never change.
-pub(crate) fn fingerprint(origin: &Origin) -> u32 {
-    let time = crc32c::crc32c(&origin.timestamp_ms.unwrap_or(-1).to_be_bytes());
-    origin.key.iter().chain(&origin.value).fold(time, |sum, bytes| crc32c::crc32c_append(sum, bytes))
-}
-
 impl Input {
     pub(crate) fn new(partition: &TopicPartition, topic_id: Uuid) -> Self {
         Self(TopicPartition::new(format!("{}@{topic_id}", partition.topic), partition.partition))
@@ -79,10 +74,12 @@ impl TableOffsets {
         self.mark(input).map(|(Mark::Committed(end, _) | Mark::Set(end))| Offset(end))
     }
 
-    /// The offset and the fingerprint of the last record; `None` after a user has set the offset.
-    pub(crate) fn last_record(&self, input: &Input) -> Option<(Offset, u32)> {
+    /// `None` after a user has set the offset.
+    pub(crate) fn last_record(&self, input: &Input) -> Option<LastRecord> {
         match self.mark(input)? {
-            Mark::Committed(end, fingerprint) => Some((Offset(end.saturating_sub(1)), fingerprint)),
+            Mark::Committed(end, fingerprint) => {
+                Some(LastRecord { offset: Offset(end.saturating_sub(1)), fingerprint })
+            }
             Mark::Set(_) => None,
         }
     }

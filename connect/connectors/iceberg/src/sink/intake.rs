@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use connector::reuse::check_order;
 use connector::{Fault, Feedback, Origin, SinkRecord};
 use tokio::time::Instant;
 use types::Offset;
@@ -60,7 +61,7 @@ impl IcebergSink {
             .lanes
             .get(partition)
             .ok_or_else(|| Fault::temporary(format!("{partition} is not assigned")))?;
-        lane.check_record(origin)?;
+        check_order(origin, lane.floor)?;
         Ok(lane.input.clone())
     }
 

@@ -1,12 +1,12 @@
-//! A partition of the task, and the signs that Kafka has lost some of its records and uses their offsets again.
+//! A partition of the task, and what the task knows for the checks of [`connector::reuse`].
 
 use std::collections::BTreeSet;
 
-use connector::{Fault, Lookup, Origin};
+use connector::{Fault, Lookup};
 use types::{Offset, TopicPartition};
 
 use crate::name::Name;
-use crate::offsets::{Input, fingerprint};
+use crate::offsets::Input;
 use crate::table::Table;
 
 pub(super) struct Lane {
@@ -22,15 +22,7 @@ impl Lane {
         Self { input, floor: Offset(0), checked: BTreeSet::new() }
     }
 
-    /// Notices a loss while the task runs.
-    pub(super) fn check_record(&self, Origin { partition, offset, .. }: &Origin) -> Result<(), Fault> {
-        if *offset < self.floor {
-            return Err(reused(format!("{partition} has gone back from offset {} to {offset}", self.floor)));
-        }
-        Ok(())
-    }
-
-    /// Notices a loss from before the task had the partition. A record that retention or compaction has deleted is no sign of one.
+    /// Asks Kafka only once for each table.
     pub(super) async fn check_table(
         &mut self,
         table: &Table,
@@ -40,24 +32,10 @@ impl Lane {
         if self.checked.contains(&table.name) {
             return Ok(());
         }
-        if let Some((last, expected)) = table.offsets.last_record(&self.input) {
-            let mut differs = false;
-            let mut compare = |found, _| differs = fingerprint(&found) != expected;
-            if lookup.read(partition, [last].into(), &mut compare).await? <= last || differs {
-                let name = &table.name;
-                return Err(reused(format!(
-                    "{partition} has lost the record that {name} has from offset {last}"
-                )));
-            }
+        if let Some(last) = table.offsets.last_record(&self.input) {
+            last.check(partition, &table.name.to_string(), lookup).await?;
         }
         self.checked.insert(table.name.clone());
         Ok(())
     }
-}
-
-fn reused(sign: String) -> Fault {
-    Fault::lasting(
-        sign + ", so tables would skip new records",
-        "stop the connector, set its offsets to the first new record, and resume it",
-    )
 }

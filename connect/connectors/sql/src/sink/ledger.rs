@@ -3,10 +3,12 @@
 //! A transaction moves the offset of a partition only from the value that its task knows, and otherwise fails as a whole. So a
 //! transaction that is repeated, or that comes from a former owner, writes nothing twice. A user's change of offsets raises the
 //! generation, which stops all earlier tasks. A topic that is created again has another id, and so other rows.
+//! A row also describes the last written record, for the checks of [`connector::reuse`].
 
 use std::collections::BTreeMap;
 
-use connector::{Alterations, Fault, Feedback, Positions};
+use connector::reuse::{LastRecord, check_order, fingerprint};
+use connector::{Alterations, Fault, Feedback, Lookup, Origin};
 use types::{Offset, TopicPartition, Uuid};
 
 use super::rules::Rules;
@@ -16,6 +18,9 @@ use crate::dialect::Dialect;
 const KEY: &str = "connector, topic, topic_id, topic_partition";
 /// The offset of a partition that begins where its group is.
 const UNKNOWN: i64 = -1;
+
+/// For each partition, its next offset, and its last record if the transaction has one.
+pub(super) type Ends<'a> = BTreeMap<&'a TopicPartition, (Offset, Option<&'a Origin>)>;
 
 pub(super) struct Ledger {
     dialect: Dialect,
@@ -32,6 +37,8 @@ struct Entry {
     topic_id: Uuid,
     generation: i64,
     offset: i64,
+    /// From the table, until it is compared with Kafka.
+    unchecked: Option<LastRecord>,
 }
 
 impl Ledger {
@@ -55,13 +62,14 @@ impl Ledger {
         feedback: &mut Feedback,
     ) -> Result<(), Error> {
         self.create(session).await?;
-        let (mut statements, unchanged) = (String::new(), format!("{}.next_offset", self.table));
+        let (mut statements, unchanged) =
+            (String::new(), format!("next_offset = {}.next_offset", self.table));
         for partition in partitions {
             let topic_id = feedback.topic_ids.get(&partition.topic).copied();
             let topic_id = topic_id.ok_or_else(|| {
                 Fault::temporary(format!("the id of the topic {} is not known", partition.topic))
             })?;
-            let entry = Entry { topic_id, generation: 0, offset: UNKNOWN };
+            let entry = Entry { topic_id, generation: 0, offset: UNKNOWN, unchecked: None };
             statements += &self.upsert(partition, entry, &unchanged);
             self.entries.insert(partition.clone(), entry);
         }
@@ -81,17 +89,27 @@ impl Ledger {
         self.entries.retain(|partition, _| !partitions.contains(partition));
     }
 
-    /// Runs `statements`, and stores `positions` with them. Returns false if the table had other offsets: then nothing is written,
+    /// Fails if Kafka uses offsets again. It asks Kafka at the first record of a partition, so that a rebalance does not wait.
+    pub(super) async fn check(&mut self, origin: &Origin, lookup: &dyn Lookup) -> Result<(), Fault> {
+        let Some(entry) = self.entries.get_mut(&origin.partition) else { return Ok(()) };
+        if let Some(last) = entry.unchecked {
+            last.check(&origin.partition, &self.table, lookup).await?;
+            entry.unchecked = None;
+        }
+        check_order(origin, Offset(entry.offset))
+    }
+
+    /// Runs `statements`, and stores `ends` with them. Returns false if the table had other offsets: then nothing is written,
     /// and `feedback` has the seeks.
     pub(super) async fn commit(
         &mut self,
         session: &mut Session,
         statements: &str,
-        positions: &Positions,
+        ends: &Ends<'_>,
         feedback: &mut Feedback,
     ) -> Result<bool, Error> {
         let (table, mut script, mut moved) = (&self.table, String::new(), Vec::new());
-        for (partition, &Offset(next)) in positions {
+        for (&partition, &(Offset(next), last)) in ends {
             let Some(&entry) =
                 self.entries.get(partition).filter(|it| it.offset < next || !statements.is_empty())
             else {
@@ -99,11 +117,14 @@ impl Ledger {
             };
             let Entry { generation, offset, .. } = entry;
             // Any other row gives null, which the column refuses.
-            let checked = format!(
-                "CASE WHEN {table}.generation = {generation} AND {table}.next_offset = {offset} THEN {next} END"
+            let mut changes = format!(
+                "next_offset = CASE WHEN {table}.generation = {generation} AND {table}.next_offset = {offset} THEN {next} END"
+            );
+            changes.extend(
+                last.map(|it| format!(", last_offset = {}, last_checksum = {}", it.offset, fingerprint(it))),
             );
             let entry = Entry { offset: next, ..entry };
-            script += &self.upsert(partition, entry, &checked);
+            script += &self.upsert(partition, entry, &changes);
             moved.push((partition.clone(), entry));
         }
         script += statements;
@@ -125,7 +146,8 @@ impl Ledger {
         let Self { table, connector, .. } = self;
         let all = |offset: i64| {
             format!(
-                "UPDATE {table} SET generation = generation + 1, next_offset = {offset} WHERE connector = {connector}"
+                "UPDATE {table} SET generation = generation + 1, next_offset = {offset}, \
+                 last_offset = NULL, last_checksum = NULL WHERE connector = {connector}"
             )
         };
         let one = |(TopicPartition { topic, partition }, offset): (&TopicPartition, &Option<i64>)| {
@@ -165,31 +187,33 @@ impl Ledger {
     /// The rows of the assigned partitions.
     async fn read(&self, session: &mut Session) -> Result<Vec<(TopicPartition, Entry)>, Error> {
         let Self { table, connector, .. } = self;
-        let query =
-            format!("SELECT {KEY}, generation, next_offset FROM {table} WHERE connector = {connector}");
-        let entry = |[_, topic, id, index, generation, offset]: [String; 6]| {
+        let query = format!(
+            "SELECT {KEY}, generation, next_offset, last_offset, last_checksum FROM {table} WHERE connector = {connector}"
+        );
+        let entry = |[_, topic, id, index, generation, offset, last, checksum]: [String; 8]| {
             let partition = TopicPartition::new(topic.as_str(), index.parse::<i32>().ok()?);
             let topic_id =
                 Some(self.entries.get(&partition)?.topic_id).filter(|own| own.to_string() == id)?;
-            Some((
-                partition,
-                Entry { topic_id, generation: generation.parse().ok()?, offset: offset.parse().ok()? },
-            ))
+            let last = last.parse().ok().map(Offset).zip(checksum.parse().ok());
+            let unchecked = last.map(|(offset, fingerprint)| LastRecord { offset, fingerprint });
+            let (generation, offset) = (generation.parse().ok()?, offset.parse().ok()?);
+            Some((partition, Entry { topic_id, generation, offset, unchecked }))
         };
         Ok(session.query(&query).await?.into_iter().filter_map(entry).collect())
     }
 
-    /// A row that exists gets the offset `expression`.
+    /// A row that exists gets the `changes`.
     fn upsert(
         &self,
         TopicPartition { topic, partition }: &TopicPartition,
         entry: Entry,
-        expression: &str,
+        changes: &str,
     ) -> String {
-        let (Self { dialect, table, connector, .. }, Entry { topic_id, generation, offset }) = (self, entry);
+        let (Self { dialect, table, connector, .. }, Entry { topic_id, generation, offset, .. }) =
+            (self, entry);
         format!(
             "INSERT INTO {table} ({KEY}, generation, next_offset) \
-             VALUES ({connector}, {}, '{topic_id}', {partition}, {generation}, {offset}) {} next_offset = {expression};",
+             VALUES ({connector}, {}, '{topic_id}', {partition}, {generation}, {offset}) {} {changes};",
             dialect.text(topic),
             dialect.on_conflict(KEY)
         )
@@ -201,7 +225,8 @@ impl Ledger {
             self.dialect.pick([("text", ""), ("varbinary(255)", " ENGINE InnoDB"), ("text", "")]);
         let statement = format!(
             "CREATE TABLE {} (connector {text}, topic {text}, topic_id {text}, topic_partition integer, \
-             generation bigint NOT NULL, next_offset bigint NOT NULL, PRIMARY KEY ({KEY})){engine};",
+             generation bigint NOT NULL, next_offset bigint NOT NULL, last_offset bigint, last_checksum bigint, \
+             PRIMARY KEY ({KEY})){engine};",
             self.table
         );
         let mut columns = session.columns(&self.path).await?;

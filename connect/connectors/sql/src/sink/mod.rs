@@ -77,7 +77,8 @@ impl Connector for SqlSink {
         Box::pin(async {
             let access = if self.0.verb == Verb::Upsert { Access::Upsert } else { Access::Write };
             let session = Session::open(&self.0.url, access, &task.connector.directories).await?;
-            Ok(Task::Sink(Box::new(Writer::new(self.0.clone(), &task.connector.name, session))))
+            let Context { name, lookup, .. } = task.connector;
+            Ok(Task::Sink(Box::new(Writer::new(self.0.clone(), name, session, lookup.clone()))))
         })
     }
 

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use connect_model::DataError;
-use connector::{Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step};
+use connector::{Fault, Feedback, Flush, Lookup, Positions, Sink, SinkRecord, Step};
 use tokio::time::Instant;
-use types::{Offset, TopicPartition};
+use types::TopicPartition;
 
 use super::change::Change;
-use super::ledger::Ledger;
+use super::ledger::{Ends, Ledger};
 use super::rules::Rules;
 use super::script::Script;
 use super::table::Table;
@@ -27,18 +27,20 @@ pub(super) struct Writer {
     session: Session,
     tables: BTreeMap<Vec<String>, Table>,
     ledger: Option<Ledger>,
+    lookup: Arc<dyn Lookup>,
     /// The most records in the next transaction. It is halved after an error, until a bad record is alone.
     limit: usize,
 }
 
 impl Writer {
-    pub(super) fn new(rules: Arc<Rules>, connector: &str, session: Session) -> Self {
+    pub(super) fn new(rules: Arc<Rules>, connector: &str, session: Session, lookup: Arc<dyn Lookup>) -> Self {
         Self {
             ledger: Ledger::new(&rules, connector),
             limit: rules.batch_records,
             tables: BTreeMap::new(),
             rules,
             session,
+            lookup,
         }
     }
 
@@ -47,16 +49,19 @@ impl Writer {
         records: &mut VecDeque<SinkRecord>,
         feedback: &mut Feedback,
     ) -> Result<(), Fault> {
+        if let Some(ledger) = &mut self.ledger {
+            for record in &*records {
+                ledger.check(&record.origin, &*self.lookup).await?;
+            }
+        }
         let mut has_fresh_tables = self.tables.is_empty();
         while let Some(first) = records.front() {
             let began = Instant::now();
             let (count, outcome) = match self.compose(records).await {
                 Ok((count, statements)) => {
-                    let ends = records
-                        .range(..count)
-                        .map(|it| (it.origin.partition.clone(), Offset(it.origin.offset.0 + 1)));
-                    let positions = ends.collect();
-                    (count, self.commit(&statements, &positions, feedback).await)
+                    let origins = records.range(..count).map(|it| &*it.origin);
+                    let ends = origins.map(|it| (&it.partition, (it.offset.plus(1), Some(it)))).collect();
+                    (count, self.commit(&statements, &ends, feedback).await)
                 }
                 Err(error) => (1, Err(error)),
             };
@@ -115,11 +120,11 @@ impl Writer {
     async fn commit(
         &mut self,
         statements: &str,
-        positions: &Positions,
+        ends: &Ends<'_>,
         feedback: &mut Feedback,
     ) -> Result<bool, Error> {
         match &mut self.ledger {
-            Some(ledger) => ledger.commit(&mut self.session, statements, positions, feedback).await,
+            Some(ledger) => ledger.commit(&mut self.session, statements, ends, feedback).await,
             None if statements.is_empty() => Ok(true),
             None => self.session.transact(statements).await.map(|()| true),
         }
@@ -145,7 +150,8 @@ impl Sink for Writer {
         positions: &'a mut Positions,
         feedback: &'a mut Feedback,
     ) -> Step<'a> {
-        Box::pin(async { Ok(self.commit("", positions, feedback).await.map(drop)?) })
+        let ends = positions.iter().map(|(partition, next)| (partition, (*next, None))).collect();
+        Box::pin(async move { Ok(self.commit("", &ends, feedback).await.map(drop)?) })
     }
 
     fn removed<'a>(&'a mut self, partitions: &'a [TopicPartition]) -> Step<'a> {

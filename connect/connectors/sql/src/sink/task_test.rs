@@ -1,11 +1,11 @@
 //! Tasks on a file of SQLite, in orders of events that the suite `connect-sql` reaches only by chance.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::sync::Arc;
 
 use connect_model::{Data, Field, Record, Schema, Type, Value};
-use connector::{Directories, Fault, Feedback, Origin, Sink, SinkRecord};
+use connector::{Directories, Fault, Feedback, Lookup, Origin, Sink, SinkRecord, Step, Visit};
 use tempfile::TempDir;
 use types::{Offset, TopicPartition, Uuid};
 
@@ -13,6 +13,15 @@ use super::ledger::Ledger;
 use super::rules::Rules;
 use super::task::Writer;
 use crate::database::{Access, Session};
+
+/// A partition whose nine records retention has deleted.
+struct Emptied;
+
+impl Lookup for Emptied {
+    fn read<'a>(&'a self, _: &'a TopicPartition, _: BTreeSet<Offset>, _: Visit<'a>) -> Step<'a, Offset> {
+        Box::pin(async { Ok(Offset(9)) })
+    }
+}
 
 struct Site(TempDir, Arc<Rules>);
 
@@ -33,8 +42,10 @@ impl Site {
 
     /// A task, and the offset to which it seeks.
     async fn task(&self) -> (Writer, Option<i64>) {
-        let (mut task, partition) =
-            (Writer::new(self.1.clone(), "sink", self.session()), TopicPartition::new("t", 0));
+        let (mut task, partition) = (
+            Writer::new(self.1.clone(), "sink", self.session(), Arc::new(Emptied)),
+            TopicPartition::new("t", 0),
+        );
         let mut feedback =
             Feedback { topic_ids: [(partition.topic.clone(), Uuid::ZERO)].into(), ..Feedback::default() };
         task.assigned(&[partition], &mut feedback).await.unwrap();
@@ -89,6 +100,15 @@ async fn a_task_from_before_a_reset_writes_nothing() {
     Ledger::new(&site.1, "sink").unwrap().alter(&mut site.session(), None).await.unwrap();
     assert!(put(&mut former, 7..9).await.unwrap_err().cause.contains("were reset"));
     assert_eq!((site.ids().await.as_str(), site.task().await.1), ("", None));
+}
+
+#[tokio::test]
+async fn a_running_task_fails_when_its_partition_goes_back() {
+    let site = Site::new("true").await;
+    let mut task = site.task().await.0;
+    put(&mut task, 0..3).await.unwrap();
+    assert!(put(&mut task, 2..5).await.unwrap_err().cause.contains("gone back from offset 3 to 2"));
+    assert_eq!(site.ids().await, "0 1 2");
 }
 
 #[tokio::test]
