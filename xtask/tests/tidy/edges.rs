@@ -35,6 +35,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("registry", 2, &["types", "config", "schemas"]),
     ("telemetry", 2, &["types", "config", "security"]),
     ("tiering", 2, &["types", "protocol", "config", "replication"]),
+    ("topology", 2, &["types"]),
     ("boxed", 3, &[]),
     ("crc-fast", 3, &[]),
     ("io", 3, &["types", "boxed"]),

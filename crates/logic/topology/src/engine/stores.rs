@@ -1,0 +1,146 @@
+//! The path of a write, for all kinds of stores: the layout, then the cache or the changelog.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use super::Context;
+use super::cache::Cache;
+use super::recency::Recency;
+use crate::error::{Flow, StateError};
+use crate::graph::{Graph, StoreId};
+use crate::record::{RawRecord, Timestamped};
+use crate::state::{Keyspace, Local};
+
+/// Gets the changelog key, the new value and the old value of each update that leaves a cache.
+type Listener = Rc<dyn Fn(&mut Context<'_>, &[u8], Option<&[u8]>, Option<&[u8]>) -> Flow>;
+
+/// A store in a task.
+pub(crate) struct OpenStore {
+    pub id: StoreId,
+    pub local: Local,
+    pub listener: Option<Listener>,
+    cache: Cache,
+    recency: Option<Recency>,
+}
+
+impl OpenStore {
+    /// The order of use in an LRU store, which is loaded at the first call.
+    pub fn recency(&mut self) -> Result<&mut Recency, StateError> {
+        match &mut self.recency {
+            Some(recency) => Ok(recency),
+            empty => Ok(empty.insert(Recency::load(&mut self.local)?)),
+        }
+    }
+}
+
+/// The stores of a task.
+#[derive(Default)]
+pub(crate) struct Stores {
+    /// In topological order.
+    pub open: Vec<OpenStore>,
+    /// The index in `open` for each store of the topology.
+    places: Vec<Option<usize>>,
+}
+
+impl Stores {
+    pub fn new(graph: &Graph, ids: &[StoreId], keyspace: &Arc<dyn Keyspace>) -> Self {
+        let open = |id: &StoreId| {
+            let local = Local::new(&graph.stores[id.0].description.name, keyspace.clone());
+            OpenStore { id: *id, local, listener: None, cache: Cache::default(), recency: None }
+        };
+        let places = (0..graph.stores.len()).map(|store| ids.iter().position(|id| id.0 == store)).collect();
+        Self { open: ids.iter().map(open).collect(), places }
+    }
+
+    pub fn contains(&self, id: StoreId) -> bool {
+        matches!(self.places.get(id.0), Some(Some(_)))
+    }
+
+    #[inline]
+    pub fn get(&mut self, id: StoreId) -> &mut OpenStore {
+        &mut self.open[self.places[id.0].expect("a node is connected to its stores")]
+    }
+
+    pub fn cache_bytes(&self) -> usize {
+        self.open.iter().map(|store| store.cache.bytes).sum()
+    }
+}
+
+impl Context<'_> {
+    /// Works with the local bytes of a store. Writes in `work` are not logged, which suits expiry.
+    pub(crate) fn local<T>(
+        &mut self,
+        id: StoreId,
+        work: impl FnOnce(&mut Local) -> Result<T, StateError>,
+    ) -> Flow<T> {
+        let result = work(&mut self.task.stores.get(id).local);
+        self.check(result)
+    }
+
+    /// Appends the value of a changelog key to `out`, and returns its time.
+    pub(crate) fn read(&mut self, id: StoreId, key: &[u8], out: &mut Vec<u8>) -> Flow<Option<i64>> {
+        let layout = &self.graph.stores[id.0].description.layout;
+        self.local(id, |local| {
+            let Some(Timestamped { value, timestamp }) = layout.get(local, key)? else { return Ok(None) };
+            out.extend_from_slice(value);
+            Ok(Some(timestamp))
+        })
+    }
+
+    /// Applies a changelog record to a store, and logs it now or when it leaves the cache. A cache keeps no headers of it.
+    pub(crate) fn write(&mut self, id: StoreId, record: &RawRecord<'_>) -> Flow {
+        let key = record.key.expect("operators write no null keys to stores");
+        let node = &self.graph.stores[id.0];
+        self.task.needs_commit = true;
+        let store = self.task.stores.get(id);
+        if node.is_cached && !store.cache.update(key, &self.task.current) {
+            let mut old = Vec::new();
+            let has_old = store.listener.is_some() && self.read(id, key, &mut old)?.is_some();
+            self.task.stores.get(id).cache.insert(key, has_old.then_some(old), &self.task.current);
+        }
+        self.local(id, |local| node.description.layout.apply(local, key, record))?;
+        match (node.is_cached, self.task.settings.cache_bytes_max) {
+            (false, _) => self.log(id, record),
+            (true, 0) => self.flush_cache(id),
+            (true, _) => Ok(()),
+        }
+    }
+
+    /// Sends a record to the changelog of a store, if it has one.
+    pub(crate) fn log(&mut self, id: StoreId, record: &RawRecord<'_>) -> Flow {
+        let store = &self.graph.stores[id.0];
+        if store.description.changelog.is_none() {
+            return Ok(());
+        }
+        let sent = self.output.send(&store.topic, Some(self.task.id.partition), record);
+        self.require_sent(sent)
+    }
+
+    /// Empties all caches. A flush can fill other caches, through a shared store even earlier ones.
+    pub(crate) fn flush_caches(&mut self) -> Flow {
+        while let Some(store) = self.task.stores.open.iter().find(|store| store.cache.bytes > 0) {
+            self.flush_cache(store.id)?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn flush_cache(&mut self, id: StoreId) -> Flow {
+        let store = self.task.stores.get(id);
+        let (listener, mut bytes) = (store.listener.clone(), Vec::new());
+        for (key, mut dirty) in store.cache.take() {
+            bytes.clear();
+            let time = self.read(id, &key, &mut bytes)?;
+            let (new, old) = (time.map(|_| &bytes[..]), dirty.old.as_deref());
+            // Nobody has seen a row that came and went between two flushes.
+            if listener.is_some() && new.is_none() && old.is_none() {
+                continue;
+            }
+            dirty.current.timestamp = time.unwrap_or(dirty.current.timestamp);
+            self.with(dirty.current, |cx| {
+                cx.log(id, &RawRecord::new(Some(&key), new, cx.timestamp()))?;
+                listener.as_ref().map_or(Ok(()), |listener| listener(cx, &key, new, old))
+            })?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,119 @@
+//! A topology as data without types: nodes, stores and topics.
+
+mod description;
+mod names;
+mod subtopologies;
+mod tables;
+
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+pub use description::{
+    Description, Destination, InternalTopic, NodeDescription, OffsetReset, SourceTopic, StoreDescription,
+    Subtopology,
+};
+pub(crate) use tables::Lineage;
+use types::TopicName;
+
+use crate::error::{Line, Mistake, OnError, Stage};
+
+/// The index of a node. Parents have smaller indexes than their children.
+pub(crate) type NodeId = usize;
+
+/// The index of a store among all stores of the topology.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct StoreId(pub(crate) usize);
+
+#[derive(Clone, Default)]
+pub(crate) struct Node {
+    pub name: String,
+    pub parents: Vec<NodeId>,
+    /// In the order in which they were added, which is the order in which they get a record.
+    pub children: Vec<NodeId>,
+    /// The stores that it reads or writes. Nodes that share a store are in one subtopology.
+    pub stores: Vec<StoreId>,
+    pub source: Option<SourceTopic>,
+    pub is_sink: bool,
+    pub sink_topic: Option<TopicName>,
+    /// Clones the output for several children: a `Fork` of the node's types.
+    pub fork: Option<Arc<dyn Any + Send + Sync>>,
+    pub table: tables::TableFacts,
+    /// Known once the graph is described.
+    pub subtopology: usize,
+}
+
+#[derive(Clone)]
+pub(crate) struct StoreNode {
+    pub description: StoreDescription,
+    /// The changelog. Codecs get its name even if the store has none.
+    pub topic: Destination,
+    pub is_cached: bool,
+    /// The `TypedStore`, which has the codecs.
+    pub typed: Arc<dyn Any + Send + Sync>,
+    pub line: Line,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Graph {
+    pub application: String,
+    pub nodes: Vec<Node>,
+    pub stores: Vec<StoreNode>,
+    /// Nodes whose input topics need equal numbers of partitions.
+    pub copartitioned: Vec<(Vec<NodeId>, Line)>,
+    pub policies: BTreeMap<Stage, OnError>,
+    pub mistakes: Vec<Mistake>,
+    destinations: Vec<TopicName>,
+    /// Where each name was first used, by the kind of thing that it names.
+    names: BTreeMap<(&'static str, String), Line>,
+}
+
+impl Graph {
+    pub fn add(&mut self, kind: &str, parents: &[NodeId]) -> NodeId {
+        let id = self.nodes.len();
+        parents.iter().for_each(|parent| self.nodes[*parent].children.push(id));
+        self.nodes.push(Node { name: format!("{kind}#{id}"), parents: parents.to_vec(), ..Node::default() });
+        id
+    }
+
+    /// Lets a node use a store.
+    pub fn connect(&mut self, node: NodeId, store: StoreId) {
+        if !self.nodes[node].stores.contains(&store) {
+            self.nodes[node].stores.push(store);
+        }
+    }
+
+    /// Demands that equal keys of these nodes are in the same task.
+    #[track_caller]
+    pub fn copartition(&mut self, nodes: &[NodeId]) {
+        self.copartitioned.push((nodes.to_vec(), std::panic::Location::caller()));
+    }
+
+    /// Numbers a topic to which tasks write.
+    pub fn destination(&mut self, topic: &TopicName) -> Destination {
+        if !self.destinations.contains(topic) {
+            self.destinations.push(topic.clone());
+        }
+        Destination { topic: topic.clone(), index: self.destinations.iter().position(|known| known == topic) }
+    }
+
+    /// The stores of some nodes, in the order of their first nodes.
+    pub fn stores_of(&self, nodes: &[NodeId]) -> Vec<StoreId> {
+        distinct(nodes.iter().flat_map(|node| self.nodes[*node].stores.iter().copied()))
+    }
+
+    pub fn nodes_of(&self, subtopology: usize) -> Vec<NodeId> {
+        (0..self.nodes.len()).filter(|node| self.nodes[*node].subtopology == subtopology).collect()
+    }
+}
+
+/// The first occurrence of each item.
+fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
+    let mut found = Vec::new();
+    for item in items {
+        if !found.contains(&item) {
+            found.push(item);
+        }
+    }
+    found
+}

@@ -1,0 +1,50 @@
+//! How a kind of store keeps the records of its changelog.
+
+use std::any::Any;
+use std::fmt::Debug;
+
+use super::local::Local;
+use crate::error::StateError;
+use crate::record::{RawRecord, Timestamped};
+
+/// A kind of store.
+///
+/// A task expresses each write as a changelog record, and applies it with the function that a restore uses. Restored
+/// state therefore equals the original.
+pub(crate) trait Layout: Any + Debug + Send + Sync {
+    /// Turns a changelog record, whose key is `key`, into local writes. The record may be damaged.
+    fn apply(&self, local: &mut Local, key: &[u8], record: &RawRecord<'_>) -> Result<(), StateError>;
+
+    /// The value and the time that were last applied for a changelog key.
+    fn get<'a>(&self, local: &'a mut Local, key: &[u8]) -> Result<Option<Timestamped<&'a [u8]>>, StateError>;
+
+    /// The settings of the changelog.
+    fn topic_configs(&self) -> Vec<(&'static str, String)> {
+        vec![("cleanup.policy", "compact".into())]
+    }
+}
+
+/// The local key is the record's key. The local value is the record's timestamp, followed by its value.
+#[derive(Debug)]
+pub(crate) struct KeyValueLayout;
+
+impl Layout for KeyValueLayout {
+    fn apply(&self, local: &mut Local, key: &[u8], record: &RawRecord<'_>) -> Result<(), StateError> {
+        match record.value {
+            Some(value) => local.put(key, &[&record.timestamp.to_be_bytes(), value]),
+            None => local.delete(key),
+        }
+        Ok(())
+    }
+
+    fn get<'a>(&self, local: &'a mut Local, key: &[u8]) -> Result<Option<Timestamped<&'a [u8]>>, StateError> {
+        local.get(key)?.map(split_timestamp).transpose()
+    }
+}
+
+/// The parts of a local value of [`KeyValueLayout`].
+pub(crate) fn split_timestamp(stored: &[u8]) -> Result<Timestamped<&[u8]>, StateError> {
+    let (time, value) =
+        stored.split_first_chunk().ok_or_else(|| StateError::Corrupt("a value has no timestamp".into()))?;
+    Ok(Timestamped { value, timestamp: i64::from_be_bytes(*time) })
+}

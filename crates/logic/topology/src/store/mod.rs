@@ -1,0 +1,168 @@
+//! Stores with types: how applications declare, use and query them.
+
+mod key_value;
+mod rows;
+mod typed;
+mod view;
+
+use std::collections::BTreeMap;
+use std::panic::Location;
+use std::sync::Arc;
+
+pub use key_value::{AnyStore, KeyValueStore};
+pub use rows::Rows;
+pub(crate) use typed::TypedStore;
+pub use view::KeyValueView;
+
+use crate::builder::Plan;
+use crate::codec::{Choice, Codec, Data, SharedCodec, default_codec};
+use crate::graph::{Graph, StoreDescription, StoreId, StoreNode};
+use crate::state::{Layout, prefix_of};
+
+/// The name and the options of a store: Java's `Materialized` and `StoreBuilder`. A `&str` converts to one.
+///
+/// Its changelog is the topic `<application>-<name>-changelog`.
+///
+/// ```
+/// # use topology::*;
+/// # let app = Builder::new("app");
+/// app.stream::<i32, i32>("in").group_by_key().count(Store::with_codec("counts", Json).without_cache()).to("out");
+/// let mut driver = TestDriver::new(&app.build()?);
+/// driver.send_all("in", [(1, 7)])?;
+/// assert_eq!(driver.read::<i32, String>("app-counts-changelog")?, [(1, "1".into())]);
+/// assert_eq!(driver.read::<i32, i64>("out")?, [(1, 1)]);
+/// # Ok::<(), BoxError>(())
+/// ```
+#[must_use]
+pub struct Store<K, V> {
+    pub(crate) options: StoreOptions,
+    pub(crate) key: Option<SharedCodec<K>>,
+    pub(crate) value: Choice<V>,
+}
+
+impl<K: 'static, V: 'static> Store<K, V> {
+    /// A store with the codecs with which its keys and values were read, or else with the defaults of their types.
+    pub fn new(name: impl Into<String>) -> Self
+    where
+        V: Data,
+    {
+        Self { options: StoreOptions::new(name.into()), key: None, value: Choice::Default(default_codec()) }
+    }
+
+    /// A store with this codec for its values.
+    pub fn with_codec(name: impl Into<String>, value: impl Codec<V>) -> Self {
+        Self { options: StoreOptions::new(name.into()), key: None, value: Choice::Explicit(Arc::new(value)) }
+    }
+
+    /// Sets the codec of the keys.
+    pub fn key_codec(self, key: impl Codec<K>) -> Self {
+        Self { key: Some(Arc::new(key)), ..self }
+    }
+
+    /// Merges the updates of a key until the next commit, or until the cache is full (KIP-63). It is the default for tables.
+    pub fn with_cache(mut self) -> Self {
+        self.options.is_cached = Some(true);
+        self
+    }
+
+    /// Logs and forwards each update at once. It is the default for the stores of processors.
+    pub fn without_cache(mut self) -> Self {
+        self.options.is_cached = Some(false);
+        self
+    }
+
+    /// Writes no changelog. The content is lost when the task moves or loses its local state.
+    pub fn without_changelog(mut self) -> Self {
+        self.options.is_logged = false;
+        self
+    }
+
+    /// Sets a topic setting with which the changelog is created.
+    pub fn changelog_config(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
+        self.options.configs.insert(key.into(), value.into());
+        self
+    }
+
+    /// For `table` and `to_table`: omits the store unless an operator needs it, as Java does for a table without a name.
+    pub fn only_if_needed(mut self) -> Self {
+        self.options.is_on_demand = true;
+        self
+    }
+
+    /// Adds the store to the topology. `key` and `value` are the codecs that it can inherit.
+    #[track_caller]
+    pub(crate) fn declare(
+        self,
+        plan: &Plan,
+        layout: Arc<dyn Layout>,
+        key: SharedCodec<K>,
+        value: Option<SharedCodec<V>>,
+    ) -> Arc<TypedStore<K, V>> {
+        self.options.declare(plan, layout, self.key.unwrap_or(key), self.value.resolve(value))
+    }
+}
+
+impl<K: 'static, V: Data> From<&str> for Store<K, V> {
+    fn from(name: &str) -> Self {
+        Self::new(name)
+    }
+}
+
+/// The part of a [`Store`] that has no types.
+pub(crate) struct StoreOptions {
+    pub name: String,
+    /// A store has a cache unless the application or the operator says otherwise.
+    pub is_cached: Option<bool>,
+    pub is_logged: bool,
+    pub is_on_demand: bool,
+    pub configs: BTreeMap<String, String>,
+}
+
+impl StoreOptions {
+    pub fn new(name: String) -> Self {
+        Self { name, is_cached: None, is_logged: true, is_on_demand: false, configs: BTreeMap::new() }
+    }
+
+    /// Adds a store to the topology. The codecs give the keys and values of its changelog.
+    #[track_caller]
+    pub fn declare<K: 'static, V: 'static>(
+        self,
+        plan: &Plan,
+        layout: Arc<dyn Layout>,
+        key: SharedCodec<K>,
+        value: SharedCodec<V>,
+    ) -> Arc<TypedStore<K, V>> {
+        let mut graph = plan.graph();
+        let typed = Arc::new(TypedStore { id: StoreId(graph.stores.len()), key, value });
+        self.add(&mut graph, layout, typed.clone());
+        typed
+    }
+
+    #[track_caller]
+    fn add(self, graph: &mut Graph, layout: Arc<dyn Layout>, typed: Arc<dyn std::any::Any + Send + Sync>) {
+        let Self { name, is_cached, is_logged, is_on_demand, configs } = self;
+        graph.claim("store", &name);
+        let mut others = graph.stores.iter().map(|store| &store.description.name);
+        if let Some(other) = others.find(|other| **other != name && prefix_of(other) == prefix_of(&name)) {
+            graph.mistake(format!(
+                "the names of the stores {name:?} and {other:?} have the same hash; change one"
+            ));
+        }
+        if is_on_demand {
+            graph.mistake(format!("only_if_needed has no effect: the store {name:?} is always needed"));
+        }
+        if !is_logged && !configs.is_empty() {
+            graph.mistake(format!("changelog_config has no effect: the store {name:?} has no changelog"));
+        }
+        let changelog = graph.internal_topic(&format!("{name}-changelog"), layout.topic_configs(), configs);
+        let topic = graph.destination(&changelog.name);
+        let description = StoreDescription { name, changelog: is_logged.then_some(changelog), layout };
+        graph.stores.push(StoreNode {
+            description,
+            topic,
+            is_cached: is_cached.unwrap_or(true),
+            typed,
+            line: Location::caller(),
+        });
+    }
+}
