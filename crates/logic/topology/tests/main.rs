@@ -1,0 +1,6 @@
+//! Tests through the public API.
+
+mod failures;
+mod programs;
+mod tables;
+mod tasks;
