@@ -44,6 +44,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("web-api", 3, &["types", "io", "net", "web"]),
     ("oauth", 3, &["types", "security", "io", "net", "web"]),
     ("remote-storage", 3, &["types", "protocol", "config", "security", "tiering", "io", "net", "web"]),
+    ("state-store", 3, &["types", "topology"]),
     ("cloud-storage", 3, &["types", "io", "net", "web", "remote-storage"]),
     ("storage", 3, &["types", "record", "config", "replication", "io"]),
     ("quorum", 4, &["types", "record", "protocol", "config", "raft", "metadata", "io", "net", "storage"]),
@@ -120,6 +121,8 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ),
     ("client", 6, &["types", "waits", "record", "protocol", "security", "io", "net", "oauth"]),
     ("milena-client", 6, &["client"]),
+    ("streams", 6, &["types", "record", "metrics", "topology", "io", "state-store", "client"]),
+    ("milena-streams", 6, &["topology", "client", "streams"]),
     ("registry-client", 6, &["types", "schemas", "security", "io", "net", "web", "oauth", "client"]),
     (
         "node",

@@ -57,6 +57,8 @@ use protocol::messages::share_fetch_request::ShareFetchRequest;
 use protocol::messages::share_group_describe_request::ShareGroupDescribeRequest;
 use protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
 use protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
+use protocol::messages::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
+use protocol::messages::streams_group_topology_description_update_request::StreamsGroupTopologyDescriptionUpdateRequest;
 use protocol::messages::sync_group_request::SyncGroupRequest;
 use protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
 use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
@@ -168,7 +170,21 @@ calls! {
     ShareGroupDescribeRequest throttled since 0,
     ShareGroupHeartbeatRequest throttled since 0,
     StreamsGroupDescribeRequest throttled since 0,
+    StreamsGroupHeartbeatRequest by without_early_task_offsets throttled since 0,
+    StreamsGroupTopologyDescriptionUpdateRequest throttled since 0,
     WhyRequest,
+}
+
+/// Version 0 has the fields for task offsets, but brokers that know no later version make no use of them, and
+/// may refuse them.
+fn without_early_task_offsets(
+    mut request: StreamsGroupHeartbeatRequest,
+    version: i16,
+) -> StreamsGroupHeartbeatRequest {
+    if version == 0 {
+        (request.task_offsets, request.task_end_offsets) = (None, None);
+    }
+    request
 }
 
 /// From version 4 on, the request has a list of keys (KIP-699).

@@ -129,6 +129,19 @@ pub enum StateError {
         /// The error of the codec.
         cause: BoxError,
     },
+    /// A key is too long for a store.
+    #[error(
+        "a key needs {bytes} bytes in its store, and the limit is {bytes_max}; shorten or hash such keys"
+    )]
+    KeyTooLong {
+        /// The length of the encoded key, with what the store adds.
+        bytes: usize,
+        /// The limit.
+        bytes_max: usize,
+    },
+    /// A task that a view reads has moved away, is recovering, or has stopped.
+    #[error("a task of this view is closed; take a new view")]
+    Closed,
     /// No store has this name, or it has another kind or other types.
     #[error("there is no store {0} of this kind and with these types")]
     Unknown(String),

@@ -19,42 +19,65 @@
 
 mod aggregate;
 mod builder;
+mod calls;
 mod codec;
 mod engine;
 mod error;
+mod global;
 mod graph;
 mod join;
+mod outline;
 mod processor;
 mod record;
 mod state;
 mod store;
 mod stream;
+mod suppress;
 mod table;
 mod task;
 mod test_driver;
 mod topic;
 mod topology;
+mod window;
+mod windowed_store;
 
 pub use aggregate::{Cogrouped, Grouped, GroupedTable};
 pub use builder::Builder;
+pub use calls::Calls;
 pub use codec::{BigEndian, Codec, CodecError, Data, Item, Json, Nullable, Part, Place, Raw, Text, Void};
 pub use engine::{Context, DropReason, Origin, Schedule, Timer};
 pub use error::{BoxError, BuildError, Halt, Mistake, OnError, Stage, StateError, TaskError};
-pub use graph::{Description, InternalTopic, NodeDescription, OffsetReset, SourceTopic, Subtopology};
+pub use global::GlobalTable;
+pub use graph::{
+    Description, GlobalStoreDescription, InternalTopic, NodeDescription, OffsetReset, SourceTopic,
+    Subtopology,
+};
+pub use join::{ForeignKeyJoin, JoinGrace, JoinWindow, StreamJoin};
+pub use outline::{Diff, Difference, Impact, Outline, OutlineError};
 pub use processor::{FixedKey, Processor, ProcessorContext};
 pub use record::{Header, Headers, Record, Timestamped};
-pub use store::{AnyStore, KeyValueStore, KeyValueView, Rows, Store};
+pub use state::{Validity, Version};
+pub use store::{AnyStore, KeyValueStore, KeyValueView, Rows, Store, VersionedStore, VersionedView};
 pub use stream::{KeyChanged, KeyKept, Partitioned, Rekeyed, Repartition, Stream};
+pub use suppress::Until;
 pub use table::Table;
 pub use test_driver::{TestDriver, TestOptions};
 pub use topic::Topic;
 pub use topology::Topology;
+pub use window::{Hopping, Sessions, Sliding, Tumbling, Unlimited, WindowedCogroup, WindowedGroup, Windows};
+pub use windowed_store::{
+    Session, SessionCodec, SessionStore, WindowCodec, WindowKey, WindowRows, WindowStore, WindowView,
+    Windowed,
+};
 
 /// What runtimes and storage engines need, and applications do not.
 pub mod runtime {
     pub use crate::engine::{Output, SendError, TaskId, TaskSettings, partition_of};
     pub use crate::graph::{Destination, StoreDescription};
     pub use crate::record::{OwnedRecord, RawRecord};
-    pub use crate::state::{Checkpoint, Direction, Keyspace, MemoryKeyspace, Restorer, Visit, Write};
-    pub use crate::task::{Batch, Buffered, InputOffset, Progress, Task, Wait};
+    pub use crate::state::{
+        Checkpoint, Direction, KEY_BYTES_MAX, Keyspace, LAYOUT_VERSION, MemoryKeyspace, Restorer, Visit,
+        Write,
+    };
+    pub use crate::task::{Batch, Buffered, GlobalTask, InputOffset, Progress, Task, Wait, has_open_calls};
 }

@@ -5,6 +5,13 @@ use types::{Offset, TopicPartition};
 use crate::consumer::Consumer;
 
 impl Consumer {
+    /// Same as [`Self::current_lag`], but with `read_committed` only up to the last stable offset, and `None`
+    /// while requests for the partition fail.
+    #[doc(hidden)]
+    pub fn readable_lag(&self, partition: &TopicPartition) -> Option<i64> {
+        self.shared.machine().readable_lag(partition)
+    }
+
     /// Waits until `poll` has returned all records of some assigned partitions, and returns these with their
     /// end offsets. The end is that of the last Fetch response: the high watermark, or with `read_committed`
     /// the last stable offset. Only ends for which `is_new` holds count, so that a caller can leave out those

@@ -142,6 +142,37 @@ impl PartitionRecords {
         Ok(ControlFlow::Continue(()))
     }
 
+    /// Copies the batches, so that they no longer keep their whole Fetch response in memory.
+    #[doc(hidden)]
+    pub fn detach(&mut self) {
+        self.batches = Bytes::copy_from_slice(&self.batches);
+    }
+
+    /// Removes and returns the next batch that is neither aborted nor a marker, for readers that merge
+    /// partitions. It may have records outside `position..next_position`, which the caller has to skip.
+    ///
+    /// # Errors
+    /// If the batch is damaged.
+    #[doc(hidden)]
+    pub fn take_batch(&mut self) -> Result<Option<AnyBatch>, ClientError> {
+        while let Some(batch) = Batches::new(self.batches.clone()).next() {
+            let batch = batch.map_err(|error| self.corrupt(&error))?;
+            self.batches = self.batches.slice(batch.size()..);
+            if self.check_crcs {
+                batch.verify_crc().map_err(|error| self.corrupt(&error))?;
+            }
+            let is_hidden = match (&batch, &mut self.aborted) {
+                (AnyBatch::Batch(batch), Some(aborted)) => aborted.hide(batch, Limits::default()),
+                (AnyBatch::Batch(batch), None) => Ok(batch.header().attributes.is_control()),
+                _ => Ok(false),
+            };
+            if !is_hidden.map_err(|error| self.corrupt(&error))? {
+                return Ok(Some(batch));
+            }
+        }
+        Ok(None)
+    }
+
     /// Calls `visit` with the records of a batch that belong to this part, and saves where the next part
     /// begins.
     fn visit_part<B>(

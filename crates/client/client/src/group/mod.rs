@@ -1,7 +1,9 @@
 //! A member of a classic group whose members are no consumers, such as the nodes of a schema registry. The
-//! application defines the [`Protocol`]; a task joins, sends heartbeats, and joins again.
+//! application defines the [`Protocol`]; a task joins, sends heartbeats, and joins again. The members of streams
+//! groups are in [`streams`].
 
 mod member_driver;
+pub mod streams;
 
 use std::sync::Arc;
 use std::time::Duration;

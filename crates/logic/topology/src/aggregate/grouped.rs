@@ -64,7 +64,7 @@ impl<K: Clone + 'static, V: Item> Grouped<K, V> {
     /// ```
     #[track_caller]
     pub fn count(self, store: impl Into<Store<K, i64>>) -> Table<K, i64> {
-        self.aggregate(store, || 0, |_, _, count| count + 1)
+        self.aggregate(store, || 0, |_, _, count: i64| count.wrapping_add(1))
     }
 
     /// Combines the result so far with each new value. The first value of a key is its first result.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::change_codec::ChangeCodec;
 use crate::codec::{Item, SharedCodec, non_null};
-use crate::engine::handler;
+use crate::engine::{DropReason, handler};
 use crate::graph::Lineage;
 use crate::record::Timestamped;
 use crate::state::KeyValueLayout;
@@ -35,6 +35,9 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
         self.plan().graph().send_old(self.node());
         let selected: Rekeyed<L, Change<W>> =
             self.changes.then("table-group-by", move |cx, key, change, next| {
+                if !change.is_latest {
+                    return cx.drop_record(DropReason::Outdated);
+                }
                 let member =
                     |row: Option<V>| row.map(|row| select(&key, row)).filter(|(_, value)| !value.is_null());
                 match (member(change.new), member(change.old)) {
@@ -68,7 +71,12 @@ impl<K: Clone + 'static, V: Item> GroupedTable<K, V> {
     /// ```
     #[track_caller]
     pub fn count(self, store: impl Into<Store<K, i64>>) -> Table<K, i64> {
-        self.aggregate(store, || 0, |_, _, count| count + 1, |_, _, count| count - 1)
+        self.aggregate(
+            store,
+            || 0,
+            |_, _, count: i64| count.wrapping_add(1),
+            |_, _, count| count.wrapping_sub(1),
+        )
     }
 
     /// Combines the values of each group. The first value of a group is its first result.

@@ -7,5 +7,6 @@ mod grouped;
 mod grouped_table;
 
 pub use cogroup::Cogrouped;
+pub(crate) use fold::{Addend, Fold, Inputs};
 pub use grouped::Grouped;
 pub use grouped_table::GroupedTable;

@@ -37,6 +37,10 @@ impl Cache {
         self.dirty.insert(key.to_vec(), Dirty { old, current: current.clone(), sequence: self.sequence });
     }
 
+    pub fn get(&self, key: &[u8]) -> Option<&Dirty> {
+        self.dirty.get(key)
+    }
+
     /// Removes all keys. As in Java, their order is that of their last updates.
     pub fn take(&mut self) -> Vec<(Vec<u8>, Dirty)> {
         let mut entries: Vec<_> = std::mem::take(self).dirty.into_iter().collect();

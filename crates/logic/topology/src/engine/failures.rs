@@ -6,7 +6,7 @@ use types::TopicPartition;
 
 use super::Context;
 use crate::error::{BoxError, Flow, Halt, Line, OnError, Stage, StateError, TaskError};
-use crate::graph::Destination;
+use crate::graph::{Destination, GLOBAL};
 use crate::record::RawRecord;
 
 /// Why an operator has dropped a record.
@@ -19,6 +19,10 @@ pub enum DropReason {
     NullValue,
     /// The time that was extracted from the record is negative.
     NegativeTime,
+    /// An update of a versioned table is out of order, or an answer in a foreign-key join is for a row that has changed since.
+    Outdated,
+    /// A window of the record has closed, or its time has expired in a store.
+    Late,
     /// The record has failed, and was skipped or became a dead letter.
     Failed(Stage),
 }
@@ -59,6 +63,8 @@ impl Context<'_> {
                 return Err(Halt);
             }
             Some(OnError::Skip) => {}
+            // Each instance reads the topic of a global store, and would write the same letter.
+            Some(OnError::DeadLetter(_)) if self.task.id.subtopology == GLOBAL => {}
             Some(OnError::DeadLetter(topic)) => self.send_dead_letter(topic, &error)?,
         }
         self.output.skipped(&error);

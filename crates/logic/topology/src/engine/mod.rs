@@ -20,7 +20,7 @@ pub use current::Origin;
 pub use failures::DropReason;
 pub use output::{Output, SendError, partition_of};
 pub(crate) use stores::{OpenStore, Stores};
-pub(crate) use timers::{Clock, Timers};
+pub(crate) use timers::{Clock, Timers, millis};
 pub use timers::{Schedule, Timer};
 use types::PartitionIndex;
 pub(crate) use wiring::{Factory, Fork, Handler, Hooks, Next, Source, Times, Wiring, handler};
@@ -64,6 +64,9 @@ impl Default for TaskSettings {
     }
 }
 
+/// Who is woken for the calls of a task. It can change while they run.
+pub(crate) type SharedWaker = std::sync::Arc<types::Mutex<Option<std::task::Waker>>>;
+
 /// The part of a task that its operators share.
 #[derive(Default)]
 pub(crate) struct Shared {
@@ -79,6 +82,13 @@ pub(crate) struct Shared {
     /// Whether anything has happened since the last commit.
     pub needs_commit: bool,
     pub wants_commit: bool,
+    /// The answer of a windowed aggregate to `split_late`: whether no window has taken the last record.
+    pub was_late: bool,
+    /// The number of input records since all caches were flushed.
+    pub unflushed_records: u64,
+    /// Whether reads are within [`Context::as_forwarded`].
+    pub reads_forwarded: bool,
+    pub waker: SharedWaker,
     pub spare_buffers: Vec<Vec<u8>>,
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::Context;
 use super::cache::Cache;
 use super::recency::Recency;
-use crate::error::{Flow, StateError};
+use crate::error::{Flow, Stage, StateError};
 use crate::graph::{Graph, StoreId};
 use crate::record::{RawRecord, Timestamped};
 use crate::state::{Keyspace, Local};
@@ -14,16 +14,24 @@ use crate::state::{Keyspace, Local};
 /// Gets the changelog key, the new value and the old value of each update that leaves a cache.
 type Listener = Rc<dyn Fn(&mut Context<'_>, &[u8], Option<&[u8]>, Option<&[u8]>) -> Flow>;
 
+/// Gets the changelog key and the time of each value that is written.
+type OnPut = Rc<dyn Fn(&mut Context<'_>, &[u8], i64) -> Flow>;
+
 /// A store in a task.
 pub(crate) struct OpenStore {
     pub id: StoreId,
     pub local: Local,
     pub listener: Option<Listener>,
+    pub on_put: Option<OnPut>,
     cache: Cache,
     recency: Option<Recency>,
 }
 
 impl OpenStore {
+    fn new(id: StoreId, local: Local) -> Self {
+        Self { id, local, listener: None, on_put: None, cache: Cache::default(), recency: None }
+    }
+
     /// The order of use in an LRU store, which is loaded at the first call.
     pub fn recency(&mut self) -> Result<&mut Recency, StateError> {
         match &mut self.recency {
@@ -46,10 +54,20 @@ impl Stores {
     pub fn new(graph: &Graph, ids: &[StoreId], keyspace: &Arc<dyn Keyspace>) -> Self {
         let open = |id: &StoreId| {
             let local = Local::new(&graph.stores[id.0].description.name, keyspace.clone());
-            OpenStore { id: *id, local, listener: None, cache: Cache::default(), recency: None }
+            OpenStore::new(*id, local)
         };
         let places = (0..graph.stores.len()).map(|store| ids.iter().position(|id| id.0 == store)).collect();
         Self { open: ids.iter().map(open).collect(), places }
+    }
+
+    /// Opens the global stores for reading.
+    pub fn add_globals(&mut self, graph: &Graph, keyspace: &Arc<dyn Keyspace>) {
+        for id in graph.globals.iter().map(|global| global.store) {
+            let mut local = Local::new(&graph.stores[id.0].description.name, keyspace.clone());
+            local.is_foreign = true;
+            self.places[id.0] = Some(self.open.len());
+            self.open.push(OpenStore::new(id, local));
+        }
     }
 
     pub fn contains(&self, id: StoreId) -> bool {
@@ -73,12 +91,31 @@ impl Context<'_> {
         id: StoreId,
         work: impl FnOnce(&mut Local) -> Result<T, StateError>,
     ) -> Flow<T> {
-        let result = work(&mut self.task.stores.get(id).local);
+        let local = &mut self.task.stores.get(id).local;
+        let result = work(local).and_then(|result| local.check_keys().map(|()| result));
         self.check(result)
+    }
+
+    /// Lets `work` read tables without the updates that are still in their caches. Such rows have the current time.
+    ///
+    /// A join that saw an update before it is forwarded would count it twice, or miss a tombstone. The updates of a single
+    /// input record are seen together, as in Java.
+    pub(crate) fn as_forwarded<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
+        self.task.reads_forwarded = self.task.unflushed_records > 1;
+        let result = work(self);
+        self.task.reads_forwarded = false;
+        result
     }
 
     /// Appends the value of a changelog key to `out`, and returns its time.
     pub(crate) fn read(&mut self, id: StoreId, key: &[u8], out: &mut Vec<u8>) -> Flow<Option<i64>> {
+        if self.task.reads_forwarded
+            && let OpenStore { cache, listener: Some(_), .. } = self.task.stores.get(id)
+            && let Some(dirty) = cache.get(key)
+        {
+            let old = dirty.old.as_ref().inspect(|old| out.extend_from_slice(old));
+            return Ok(old.is_some().then_some(self.task.current.timestamp));
+        }
         let layout = &self.graph.stores[id.0].description.layout;
         self.local(id, |local| {
             let Some(Timestamped { value, timestamp }) = layout.get(local, key)? else { return Ok(None) };
@@ -93,12 +130,19 @@ impl Context<'_> {
         let node = &self.graph.stores[id.0];
         self.task.needs_commit = true;
         let store = self.task.stores.get(id);
+        if store.local.is_foreign {
+            let message = format!("the global store {} can only be read here", node.description.name);
+            return Err(self.halt(Stage::State, message.into()));
+        }
         if node.is_cached && !store.cache.update(key, &self.task.current) {
             let mut old = Vec::new();
             let has_old = store.listener.is_some() && self.read(id, key, &mut old)?.is_some();
             self.task.stores.get(id).cache.insert(key, has_old.then_some(old), &self.task.current);
         }
         self.local(id, |local| node.description.layout.apply(local, key, record))?;
+        if let Some(on_put) = record.value.and(self.task.stores.get(id).on_put.clone()) {
+            on_put(self, key, record.timestamp)?;
+        }
         match (node.is_cached, self.task.settings.cache_bytes_max) {
             (false, _) => self.log(id, record),
             (true, 0) => self.flush_cache(id),
@@ -116,11 +160,20 @@ impl Context<'_> {
         self.require_sent(sent)
     }
 
+    /// Lets all stores delete expired rows.
+    pub(crate) fn sweep_stores(&mut self) -> Flow {
+        let mut stores = self.task.stores.open.iter_mut().filter(|store| !store.local.is_foreign);
+        let swept = stores
+            .try_for_each(|store| self.graph.stores[store.id.0].description.layout.sweep(&mut store.local));
+        self.check(swept)
+    }
+
     /// Empties all caches. A flush can fill other caches, through a shared store even earlier ones.
     pub(crate) fn flush_caches(&mut self) -> Flow {
         while let Some(store) = self.task.stores.open.iter().find(|store| store.cache.bytes > 0) {
             self.flush_cache(store.id)?;
         }
+        self.task.unflushed_records = 0;
         Ok(())
     }
 

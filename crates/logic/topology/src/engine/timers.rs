@@ -69,6 +69,11 @@ impl Timers {
     }
 }
 
+/// Whole milliseconds, at most `i64::MAX`.
+pub(crate) fn millis(duration: Duration) -> i64 {
+    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
+}
+
 /// The first time after `now` that is a whole number of intervals after `start`, unless that overflows.
 fn following(start: i64, interval: i64, now: i64) -> Option<i64> {
     now.checked_add(interval - (now.abs_diff(start) % interval.unsigned_abs()) as i64)
@@ -77,7 +82,7 @@ fn following(start: i64, interval: i64, now: i64) -> Option<i64> {
 impl Context<'_> {
     /// Starts calls of `Hooks::punctuate` of a node.
     pub(crate) fn start_timer(&mut self, node: NodeId, schedule: Schedule) -> Flow<Timer> {
-        let interval = i64::try_from(schedule.interval.as_millis()).unwrap_or(i64::MAX);
+        let interval = millis(schedule.interval);
         if interval == 0 {
             return Err(self.halt(Stage::Processing, "the interval of a schedule is less than 1 ms".into()));
         }

@@ -52,8 +52,13 @@ pub(crate) trait Hooks {
         Ok(())
     }
 
-    /// All inputs are empty and have no lag.
-    fn idle(&self, _cx: &mut Context<'_>) -> Flow {
+    /// The next record will move the stream time to the time of the context.
+    fn before_later_record(&self, _cx: &mut Context<'_>) -> Flow {
+        Ok(())
+    }
+
+    /// The inputs are quiet, and `advance_when_idle` moves the operator's own time to at least the time of the context.
+    fn advance(&self, _cx: &mut Context<'_>) -> Flow {
         Ok(())
     }
 
@@ -65,6 +70,16 @@ pub(crate) trait Hooks {
     /// Whether results from outside are still to come, for which a bounded run waits.
     fn is_pending(&self) -> bool {
         false
+    }
+
+    /// The number of calls that wait for an answer.
+    fn open_calls(&self) -> usize {
+        0
+    }
+
+    /// When `poll` has work even without a wake, by the wall clock.
+    fn deadline_ms(&self) -> Option<i64> {
+        None
     }
 
     /// The caches are flushed, and the operator can write what it has kept in memory.
@@ -103,6 +118,10 @@ impl Times {
     /// The time with this name. It has its committed value, or `NO_TIME`, when the task starts. It must never decrease.
     pub fn cell(&mut self, name: &str) -> Rc<Cell<i64>> {
         self.0.entry(name.to_owned()).or_insert_with(|| Rc::new(Cell::new(NO_TIME))).clone()
+    }
+
+    pub fn contains(&self, name: &str) -> bool {
+        self.0.contains_key(name)
     }
 
     pub fn values(&self) -> Vec<(String, i64)> {

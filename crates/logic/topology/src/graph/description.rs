@@ -16,6 +16,20 @@ pub struct Description {
     pub application: String,
     /// The index is the id. As in Java, the order is that of their first nodes.
     pub subtopologies: Vec<Subtopology>,
+    /// The global tables and stores.
+    pub global_stores: Vec<GlobalStoreDescription>,
+}
+
+/// A store that each instance fills from all partitions of a topic, outside of the group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct GlobalStoreDescription {
+    /// The name of the store.
+    pub name: String,
+    /// The topic.
+    pub topic: TopicName,
+    /// The source, and the node that writes the store.
+    pub nodes: Vec<NodeDescription>,
 }
 
 /// Nodes that are connected by edges or stores. It has a task for each partition of its largest source.
@@ -132,6 +146,8 @@ impl fmt::Display for Description {
                 writeln!(f, "{arrow}{}", node.successors.join(", "))?;
             }
         }
-        Ok(())
+        self.global_stores
+            .iter()
+            .try_for_each(|store| writeln!(f, "global store ({}) [{}]", store.topic, store.name))
     }
 }

@@ -1,6 +1,7 @@
 //! A topology as data without types: nodes, stores and topics.
 
 mod description;
+mod globals;
 mod names;
 mod subtopologies;
 mod tables;
@@ -10,13 +11,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use description::{
-    Description, Destination, InternalTopic, NodeDescription, OffsetReset, SourceTopic, StoreDescription,
-    Subtopology,
+    Description, Destination, GlobalStoreDescription, InternalTopic, NodeDescription, OffsetReset,
+    SourceTopic, StoreDescription, Subtopology,
 };
+pub(crate) use globals::{GLOBAL, Global};
 pub(crate) use tables::Lineage;
 use types::TopicName;
 
 use crate::error::{Line, Mistake, OnError, Stage};
+use crate::state::VersionedLayout;
 
 /// The index of a node. Parents have smaller indexes than their children.
 pub(crate) type NodeId = usize;
@@ -34,6 +37,8 @@ pub(crate) struct Node {
     /// The stores that it reads or writes. Nodes that share a store are in one subtopology.
     pub stores: Vec<StoreId>,
     pub source: Option<SourceTopic>,
+    /// The names of the types of a source's keys and values, for the outline.
+    pub source_types: [&'static str; 2],
     pub is_sink: bool,
     pub sink_topic: Option<TopicName>,
     /// Clones the output for several children: a `Fork` of the node's types.
@@ -51,7 +56,18 @@ pub(crate) struct StoreNode {
     pub is_cached: bool,
     /// The `TypedStore`, which has the codecs.
     pub typed: Arc<dyn Any + Send + Sync>,
+    /// The names of the types of the keys and values, for the outline.
+    pub types: [&'static str; 2],
+    /// The windows of an aggregate, for the outline. It is empty for other stores.
+    pub windows: String,
     pub line: Line,
+}
+
+impl StoreNode {
+    /// The layout, if the store is versioned.
+    pub fn versions(&self) -> Option<VersionedLayout> {
+        <dyn Any>::downcast_ref(&*self.description.layout).copied()
+    }
 }
 
 #[derive(Clone, Default)]
@@ -59,9 +75,12 @@ pub(crate) struct Graph {
     pub application: String,
     pub nodes: Vec<Node>,
     pub stores: Vec<StoreNode>,
+    pub globals: Vec<Global>,
     /// Nodes whose input topics need equal numbers of partitions.
     pub copartitioned: Vec<(Vec<NodeId>, Line)>,
     pub policies: BTreeMap<Stage, OnError>,
+    /// The argument of `advance_when_idle`.
+    pub idle_delay_ms: Option<i64>,
     pub mistakes: Vec<Mistake>,
     destinations: Vec<TopicName>,
     /// Where each name was first used, by the kind of thing that it names.

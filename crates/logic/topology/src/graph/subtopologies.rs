@@ -4,7 +4,7 @@ use types::TopicName;
 
 use super::description::{Description, NodeDescription, SourceTopic, Subtopology};
 use super::tables::Lineage;
-use super::{Graph, Node, NodeId, StoreId, distinct};
+use super::{GLOBAL, Graph, Node, NodeId, StoreId, distinct};
 use crate::error::{BuildError, Mistake, OnError};
 
 impl Graph {
@@ -20,13 +20,15 @@ impl Graph {
                 self.mistake(format!("the topology reads its own dead letters from {topic:?}"));
             }
         }
+        self.disconnect_globals();
         let count = self.number_subtopologies();
         let groups = self.copartition_groups();
         if !self.mistakes.is_empty() {
             return Err(BuildError { mistakes: self.mistakes.clone() });
         }
         let subtopologies = (0..count).map(|id| self.subtopology(id, &groups)).collect();
-        Ok(Description { application: self.application.clone(), subtopologies })
+        let global_stores = self.globals.iter().map(|global| self.describe_global(global)).collect();
+        Ok(Description { application: self.application.clone(), subtopologies, global_stores })
     }
 
     fn number_subtopologies(&mut self) -> usize {
@@ -47,7 +49,8 @@ impl Graph {
             }
             sets.unite(&users);
         }
-        let sets = sets.all();
+        let mut sets = sets.all();
+        sets.retain(|nodes| self.nodes[nodes[0]].subtopology != GLOBAL);
         for (id, nodes) in sets.iter().enumerate() {
             nodes.iter().for_each(|node| self.nodes[*node].subtopology = id);
         }
@@ -71,7 +74,7 @@ impl Graph {
         sets.all().into_iter().filter(|set| set.len() > 1).collect()
     }
 
-    fn sources_above(&self, nodes: &[NodeId]) -> Vec<NodeId> {
+    pub fn sources_above(&self, nodes: &[NodeId]) -> Vec<NodeId> {
         let mut above = nodes.to_vec();
         for (id, node) in self.nodes.iter().enumerate().rev() {
             if above.contains(&id) {
@@ -82,7 +85,7 @@ impl Graph {
         above
     }
 
-    fn source(&self, topic: &str) -> Option<&SourceTopic> {
+    pub fn source(&self, topic: &str) -> Option<&SourceTopic> {
         self.nodes.iter().filter_map(|node| node.source.as_ref()).find(|source| *source.name == *topic)
     }
 
@@ -108,7 +111,7 @@ impl Graph {
         }
     }
 
-    fn describe_node(&self, node: &Node) -> NodeDescription {
+    pub(super) fn describe_node(&self, node: &Node) -> NodeDescription {
         NodeDescription {
             name: node.name.clone(),
             source_topic: node.source.as_ref().map(|source| source.name.clone()),

@@ -1,6 +1,7 @@
 //! Which tables are stored, and which send old values. Both show in the output, so the rules are Java's.
 
 use super::{Graph, NodeId, StoreId};
+use crate::state::VersionedLayout;
 
 /// Where a table without a store gets its rows.
 #[derive(Clone, Default)]
@@ -21,12 +22,26 @@ pub(crate) struct TableFacts {
     pub lineage: Lineage,
     pub store: Option<StoreId>,
     pub sends_old: bool,
+    /// For a windowed aggregate: how far its time is after the end of a window when that closes.
+    pub closes_after_ms: Option<i64>,
+    /// If rows expire: the store of their times, and their lifetime in milliseconds.
+    pub expiry: Option<(StoreId, i64)>,
 }
 
 impl Graph {
     pub fn materialize(&mut self, table: NodeId, store: StoreId) {
         self.nodes[table].table.store = Some(store);
         self.connect(table, store);
+    }
+
+    /// The layout of the versioned store that a table has, or from which it computes its rows (KIP-914).
+    pub fn versions(&self, table: NodeId) -> Option<VersionedLayout> {
+        let facts = &self.nodes[table].table;
+        match (facts.store, &facts.lineage) {
+            (Some(store), _) => self.stores[store.0].versions(),
+            (None, Lineage::Derived(parent)) => self.versions(*parent),
+            (None, _) => None,
+        }
     }
 
     /// Whether a table offers old values to an operator that can also work without them.

@@ -1,4 +1,4 @@
-//! Joins of a stream with the current rows of a table.
+//! Joins of a stream with the rows of a table.
 
 use std::sync::Arc;
 
@@ -11,7 +11,8 @@ use crate::table::Table;
 impl<K: Clone + 'static, V: 'static, P> Stream<K, V, P> {
     /// Combines each record with the row of its key, and omits records without one. Updates of the table emit nothing.
     ///
-    /// Null keys and null values are dropped. The topics of both sides need equal numbers of partitions.
+    /// Null keys and null values are dropped. The topics of both sides need equal numbers of partitions. Of a
+    /// [versioned](crate::Store::versioned) table, a record gets the row that was valid at its time.
     ///
     /// ```
     /// # use topology::*;
@@ -75,7 +76,7 @@ impl<K: Clone + 'static, V: 'static, P> Stream<K, V, P> {
         P: Partitioned,
     {
         self.plan.assert_same(table.plan());
-        let (lookup, keys, join) = (table.lookup(), self.key_codec(), Arc::new(join));
+        let (lookup, keys, join) = (table.lookup_as_of(), self.key_codec(), Arc::new(join));
         let joined = self.operator("join-table", move |wiring, next| {
             let (get, keys, join) = (lookup(wiring), keys.clone(), join.clone());
             handler(move |cx, key: K, value: V| {

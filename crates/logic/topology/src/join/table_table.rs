@@ -3,16 +3,13 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use super::JoinKind;
+use super::{JoinKind, Joiner};
 use crate::codec::{Item, non_null};
-use crate::engine::{NO_TIME, handler};
+use crate::engine::{DropReason, NO_TIME, handler};
 use crate::graph::{Lineage, NodeId};
 use crate::record::Timestamped;
 use crate::stream::Stream;
 use crate::table::{Change, Table};
-
-/// The result for the rows of both sides, if they give one.
-type Joiner<V, W, R> = Arc<dyn Fn(Option<&V>, Option<&W>) -> Option<R> + Send + Sync>;
 
 /// Whether the rows of a side give results without a partner.
 #[derive(Clone, Copy, PartialEq)]
@@ -158,7 +155,11 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
             let sends_old = nodes[nodes[wiring.node].children[0]].table.sends_old;
             let (get, join) = (lookup(wiring), join.clone());
             handler(move |cx, key: K, change: Change<V>| {
-                let (partner, time) = Timestamped::split(get(cx, &key)?, cx.timestamp());
+                if !change.is_latest {
+                    return cx.drop_record(DropReason::Outdated);
+                }
+                let partner = cx.as_forwarded(|cx| get(cx, &key))?;
+                let (partner, time) = Timestamped::split(partner, cx.timestamp());
                 let has_row = change.new.is_some() || change.old.is_some();
                 if partner.is_none() && (unmatched == Unmatched::Omitted || !has_row) {
                     return Ok(());

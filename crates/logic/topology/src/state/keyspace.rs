@@ -7,6 +7,12 @@ use types::RwLock;
 
 use crate::error::StateError;
 
+/// The longest key that is written to a keyspace, with what its store adds. Reads may have longer keys.
+pub const KEY_BYTES_MAX: usize = 65_500;
+
+/// The version of the bytes in a keyspace. It rises with each change of a layout, so that older state is restored again.
+pub const LAYOUT_VERSION: u32 = 1;
+
 /// A key and its new value. `None` deletes the key.
 pub type Write = (Vec<u8>, Option<Vec<u8>>);
 

@@ -7,13 +7,29 @@ use super::local::Local;
 use crate::error::StateError;
 use crate::record::{RawRecord, Timestamped};
 
+/// The default of Java's `windowstore.changelog.additional.retention.ms`.
+pub(crate) const CHANGELOG_MARGIN_MS: i64 = 24 * 60 * 60 * 1000;
+
 /// A kind of store.
 ///
 /// A task expresses each write as a changelog record, and applies it with the function that a restore uses. Restored
 /// state therefore equals the original.
 pub(crate) trait Layout: Any + Debug + Send + Sync {
+    /// The name in outlines, which never changes.
+    fn kind(&self) -> &'static str;
+
     /// Turns a changelog record, whose key is `key`, into local writes. The record may be damaged.
     fn apply(&self, local: &mut Local, key: &[u8], record: &RawRecord<'_>) -> Result<(), StateError>;
+
+    /// As `apply`, in a restore, where no operator tells the store what has expired.
+    fn restore(&self, local: &mut Local, key: &[u8], record: &RawRecord<'_>) -> Result<(), StateError> {
+        self.apply(local, key, record)
+    }
+
+    /// Deletes a bounded number of expired rows. Tasks and restores call it before each commit, when the cache is empty.
+    fn sweep(&self, _local: &mut Local) -> Result<(), StateError> {
+        Ok(())
+    }
 
     /// The value and the time that were last applied for a changelog key.
     fn get<'a>(&self, local: &'a mut Local, key: &[u8]) -> Result<Option<Timestamped<&'a [u8]>>, StateError>;
@@ -29,6 +45,10 @@ pub(crate) trait Layout: Any + Debug + Send + Sync {
 pub(crate) struct KeyValueLayout;
 
 impl Layout for KeyValueLayout {
+    fn kind(&self) -> &'static str {
+        "key-value"
+    }
+
     fn apply(&self, local: &mut Local, key: &[u8], record: &RawRecord<'_>) -> Result<(), StateError> {
         match record.value {
             Some(value) => local.put(key, &[&record.timestamp.to_be_bytes(), value]),

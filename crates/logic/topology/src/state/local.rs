@@ -9,7 +9,7 @@ use std::sync::Arc;
 use types::{ColdCollect, Offset, Uuid, murmur2};
 
 use super::Map;
-use super::keyspace::{Direction, Keyspace, Visit, Write};
+use super::keyspace::{Direction, KEY_BYTES_MAX, Keyspace, Visit, Write};
 use crate::codec::Fields;
 use crate::error::StateError;
 
@@ -43,6 +43,12 @@ pub(crate) struct Local {
     ordered: Option<BTreeSet<Arc<[u8]>>>,
     bytes: usize,
     last: LastRead,
+    /// Whether another thread writes the store, so that no read can be remembered.
+    pub is_foreign: bool,
+    /// A copy of the stored time before which rows have expired, for a layout that needs it at each write.
+    pub floor: Option<i64>,
+    /// The length of a key that `put` has refused.
+    refused_key_bytes: Option<usize>,
 }
 
 /// The last read of the keyspace. An update reads its key twice: for the operator, and for the old value.
@@ -56,7 +62,17 @@ impl Local {
     pub fn new(store: &str, keyspace: Arc<dyn Keyspace>) -> Self {
         let prefix = prefix_of(store);
         let last = LastRead { key: full_key(prefix, DATA, &[]), value: Vec::new(), found: None };
-        Self { keyspace, prefix, writes: Map::default(), ordered: None, bytes: 0, last }
+        Self {
+            keyspace,
+            prefix,
+            writes: Map::default(),
+            ordered: None,
+            is_foreign: false,
+            floor: None,
+            bytes: 0,
+            refused_key_bytes: None,
+            last,
+        }
     }
 
     pub fn get(&mut self, key: &[u8]) -> Result<Option<&[u8]>, StateError> {
@@ -64,7 +80,7 @@ impl Local {
             return Ok(value.as_deref());
         }
         let last = &mut self.last;
-        if last.found.is_none() || last.key[HEAD_BYTES..] != *key {
+        if self.is_foreign || last.found.is_none() || last.key[HEAD_BYTES..] != *key {
             last.found = None;
             last.key.truncate(HEAD_BYTES);
             last.key.extend_from_slice(key);
@@ -89,7 +105,17 @@ impl Local {
         self.insert(key, None);
     }
 
+    /// Fails if a key was too long. It follows all writes, so that such a key never reaches a changelog.
+    pub fn check_keys(&self) -> Result<(), StateError> {
+        self.refused_key_bytes
+            .map_or(Ok(()), |bytes| Err(StateError::KeyTooLong { bytes, bytes_max: KEY_BYTES_MAX }))
+    }
+
     fn insert(&mut self, key: &[u8], value: Option<Vec<u8>>) {
+        if HEAD_BYTES + key.len() > KEY_BYTES_MAX {
+            self.refused_key_bytes = self.refused_key_bytes.or(value.map(|_| HEAD_BYTES + key.len()));
+            return;
+        }
         self.bytes += value.as_ref().map_or(0, Vec::capacity);
         if let Some(old) = self.writes.get_mut(key) {
             self.bytes -= std::mem::replace(old, value).map_or(0, |old| old.capacity());
@@ -178,7 +204,7 @@ impl Local {
                 let value = [&topic_id.as_bytes()[..], &next_offset.0.to_be_bytes()].concat();
                 batch.push((full_key(store.prefix, CHECKPOINT, &[]), Some(value)));
             }
-            (store.ordered, store.bytes, store.last.found) = (None, 0, None);
+            (store.ordered, store.bytes, store.last.found, store.floor) = (None, 0, None, None);
             let writes = std::mem::take(&mut store.writes).into_iter();
             batch.extend(writes.map(|(key, value)| (full_key(store.prefix, DATA, &key), value)));
         }

@@ -1,17 +1,24 @@
 //! State as bytes. Nothing here knows tasks or codecs, so restores and queries can run on any thread.
 
 mod cursor;
+mod history;
+mod joined_key;
 mod keyspace;
 mod layout;
 mod local;
 mod restorer;
+mod versioned;
 
 pub(crate) use cursor::{Cursor, after, after_prefix};
-pub use keyspace::{Direction, Keyspace, MemoryKeyspace, Visit, Write};
-pub(crate) use layout::{KeyValueLayout, Layout, split_timestamp};
+pub(crate) use history::History;
+pub(crate) use joined_key::with_joined;
+pub use keyspace::{Direction, KEY_BYTES_MAX, Keyspace, LAYOUT_VERSION, MemoryKeyspace, Visit, Write};
+pub(crate) use layout::{CHANGELOG_MARGIN_MS, KeyValueLayout, Layout, split_timestamp};
 pub use local::Checkpoint;
 pub(crate) use local::{Local, prefix_of};
 pub use restorer::Restorer;
+pub(crate) use versioned::VersionedLayout;
+pub use versioned::{Validity, Version};
 
 /// A hash map whose order is the same in each run.
 pub(crate) type Map<K, V> = hashbrown::HashMap<K, V, foldhash::fast::FixedState>;

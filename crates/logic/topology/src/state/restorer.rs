@@ -25,7 +25,8 @@ impl Restorer {
     /// Buffers the next record of the changelog. Fails if it does not have the format of the store.
     pub fn apply(&mut self, record: &RawRecord<'_>) -> Result<(), StateError> {
         let key = record.key.ok_or_else(|| StateError::Corrupt("a changelog record has no key".into()))?;
-        self.layout.apply(&mut self.local, key, record)
+        self.layout.restore(&mut self.local, key, record)?;
+        self.local.check_keys()
     }
 
     /// An estimate of the memory that [`Self::commit`] frees.
@@ -35,6 +36,7 @@ impl Restorer {
 
     /// Writes the buffered records and the checkpoint as one sorted batch. After an error, drop the restorer.
     pub fn commit(&mut self, checkpoint: Checkpoint) -> Result<(), StateError> {
+        self.layout.sweep(&mut self.local)?;
         Local::commit(&mut [(&mut self.local, Some(checkpoint))])
     }
 

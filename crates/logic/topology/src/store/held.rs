@@ -87,7 +87,8 @@ impl<'a> HeldContext<'a> {
             partition: PartitionIndex(self.partition),
             offset: Offset(self.offset),
         });
-        let headers = self.headers().map(|(key, value)| Header { key: key.into(), value: value.map(Vec::from) });
+        let headers =
+            self.headers().map(|(key, value)| Header { key: key.into(), value: value.map(Vec::from) });
         Current { origin, headers: headers.collect(), ..Current::at(self.timestamp) }
     }
 

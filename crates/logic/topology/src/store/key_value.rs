@@ -8,7 +8,7 @@ use super::Store;
 use super::rows::{Rows, byte_range};
 use super::typed::TypedStore;
 use crate::builder::{Builder, Plan};
-use crate::codec::{Data, default_codec};
+use crate::codec::{Data, SharedCodec, default_codec};
 use crate::engine::Context;
 use crate::error::{Flow, Halt, Stage};
 use crate::graph::{NodeId, StoreId};
@@ -40,10 +40,7 @@ impl Builder {
     /// Declares a store for processors. [`Processor`](crate::Processor) has an example.
     #[track_caller]
     pub fn key_value_store<K: Data, V: 'static>(&self, store: impl Into<Store<K, V>>) -> KeyValueStore<K, V> {
-        let mut store = store.into();
-        store.options.is_cached.get_or_insert(false);
-        let id = store.declare(&self.plan, Arc::new(KeyValueLayout), default_codec(), None).id;
-        KeyValueStore { id, keys_max: None, types: PhantomData }
+        KeyValueStore::declare(&self.plan, store.into(), default_codec(), None)
     }
 
     /// Declares a store that keeps the `keys_max` keys of each task that were last read with `get` or written. After a
@@ -122,6 +119,25 @@ impl<K: 'static, V: 'static> KeyValueStore<K, V> {
         Ok(Rows::new(self.id, Cursor::new(from, to)))
     }
 
+    /// `key` and `value` are the codecs that the store can inherit.
+    #[track_caller]
+    pub(crate) fn declare(
+        plan: &Plan,
+        mut store: Store<K, V>,
+        key: SharedCodec<K>,
+        value: Option<SharedCodec<V>>,
+    ) -> Self {
+        if store.options.versions.is_some() {
+            plan.graph().mistake(format!(
+                "the store {:?} cannot be versioned; use versioned_store",
+                store.options.name
+            ));
+        }
+        store.options.is_cached.get_or_insert(false);
+        let id = store.declare(plan, Arc::new(KeyValueLayout), key, value).id;
+        Self { id, keys_max: None, types: PhantomData }
+    }
+
     fn typed<'a>(&self, cx: &mut Context<'a>) -> Flow<&'a TypedStore<K, V>> {
         TypedStore::of(cx, self.id)
     }
@@ -130,6 +146,9 @@ impl<K: 'static, V: 'static> KeyValueStore<K, V> {
     fn note_use(&self, cx: &mut Context<'_>, key: &K, value: Option<&V>) -> Flow {
         let Some(keys_max) = self.keys_max else { return Ok(()) };
         let store = self.typed(cx)?;
+        if cx.task.stores.get(self.id).local.is_foreign {
+            return Ok(());
+        }
         cx.with_buffers(|cx, bytes, _| {
             store.encode_key(cx, key, bytes)?;
             let evicted = cx.task.stores.get(self.id).recency().map(|recency| {

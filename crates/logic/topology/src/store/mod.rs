@@ -1,23 +1,32 @@
 //! Stores with types: how applications declare, use and query them.
 
+mod held;
 mod key_value;
 mod rows;
 mod typed;
+mod versioned;
+mod versioned_view;
 mod view;
+mod waiting;
 
+use std::any::type_name;
 use std::collections::BTreeMap;
 use std::panic::Location;
 use std::sync::Arc;
 
+pub(crate) use held::Held;
 pub use key_value::{AnyStore, KeyValueStore};
 pub use rows::Rows;
 pub(crate) use typed::TypedStore;
+pub use versioned::VersionedStore;
+pub use versioned_view::VersionedView;
 pub use view::KeyValueView;
+pub(crate) use waiting::{Waiting, WaitingLayout};
 
 use crate::builder::Plan;
 use crate::codec::{Choice, Codec, Data, SharedCodec, default_codec};
 use crate::graph::{Graph, StoreDescription, StoreId, StoreNode};
-use crate::state::{Layout, prefix_of};
+use crate::state::{KeyValueLayout, Layout, VersionedLayout, prefix_of};
 
 /// The name and the options of a store: Java's `Materialized` and `StoreBuilder`. A `&str` converts to one.
 ///
@@ -71,7 +80,7 @@ impl<K: 'static, V: 'static> Store<K, V> {
         self
     }
 
-    /// Writes no changelog. The content is lost when the task moves or loses its local state.
+    /// Writes no changelog. A task that moves finds what it has last written on that instance, or nothing.
     pub fn without_changelog(mut self) -> Self {
         self.options.is_logged = false;
         self
@@ -115,12 +124,21 @@ pub(crate) struct StoreOptions {
     pub is_cached: Option<bool>,
     pub is_logged: bool,
     pub is_on_demand: bool,
+    /// Replaces the layout of a key-value store.
+    pub versions: Option<VersionedLayout>,
     pub configs: BTreeMap<String, String>,
 }
 
 impl StoreOptions {
     pub fn new(name: String) -> Self {
-        Self { name, is_cached: None, is_logged: true, is_on_demand: false, configs: BTreeMap::new() }
+        Self {
+            name,
+            is_cached: None,
+            is_logged: true,
+            is_on_demand: false,
+            versions: None,
+            configs: BTreeMap::new(),
+        }
     }
 
     /// Adds a store to the topology. The codecs give the keys and values of its changelog.
@@ -134,19 +152,35 @@ impl StoreOptions {
     ) -> Arc<TypedStore<K, V>> {
         let mut graph = plan.graph();
         let typed = Arc::new(TypedStore { id: StoreId(graph.stores.len()), key, value });
-        self.add(&mut graph, layout, typed.clone());
+        self.add(&mut graph, layout, typed.clone(), [type_name::<K>(), type_name::<V>()]);
         typed
     }
 
     #[track_caller]
-    fn add(self, graph: &mut Graph, layout: Arc<dyn Layout>, typed: Arc<dyn std::any::Any + Send + Sync>) {
-        let Self { name, is_cached, is_logged, is_on_demand, configs } = self;
+    fn add(
+        self,
+        graph: &mut Graph,
+        mut layout: Arc<dyn Layout>,
+        typed: Arc<dyn std::any::Any + Send + Sync>,
+        types: [&'static str; 2],
+    ) {
+        let Self { name, versions, mut is_cached, is_logged, is_on_demand, configs } = self;
         graph.claim("store", &name);
         let mut others = graph.stores.iter().map(|store| &store.description.name);
         if let Some(other) = others.find(|other| **other != name && prefix_of(other) == prefix_of(&name)) {
             graph.mistake(format!(
                 "the names of the stores {name:?} and {other:?} have the same hash; change one"
             ));
+        }
+        if let Some(versions) = versions {
+            if is_cached.replace(false) == Some(true) {
+                graph.mistake(format!("with_cache has no effect: the store {name:?} is versioned"));
+            }
+            if !<dyn std::any::Any>::is::<KeyValueLayout>(&*layout) {
+                graph
+                    .mistake(format!("versioned has no effect: the store {name:?} is not a key-value store"));
+            }
+            layout = Arc::new(versions);
         }
         if is_on_demand {
             graph.mistake(format!("only_if_needed has no effect: the store {name:?} is always needed"));
@@ -162,6 +196,8 @@ impl StoreOptions {
             topic,
             is_cached: is_cached.unwrap_or(true),
             typed,
+            types,
+            windows: String::new(),
             line: Location::caller(),
         });
     }

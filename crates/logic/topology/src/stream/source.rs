@@ -1,5 +1,6 @@
 //! `stream`: reads a topic.
 
+use std::any::type_name;
 use std::cell::Cell;
 use std::rc::Rc;
 
@@ -44,6 +45,7 @@ impl Plan {
             Rc::new(Reader { topic: topic.clone(), head: Cell::new(None), next: wiring.next() })
         });
         self.graph().nodes[node].source = Some(source);
+        self.graph().nodes[node].source_types = [type_name::<K>(), type_name::<V>()];
         Stream { key, value, ..Stream::of(self, node) }
     }
 }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use super::{Change, Table};
+use super::{Change, Lookup, Table};
 use crate::codec::{Item, non_null};
 use crate::engine::{Context, NO_TIME, handler};
 use crate::error::Flow;
@@ -36,12 +36,16 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
             &[parent],
             self.changes.key_codec(),
             Lineage::Derived(parent),
-            move |_, writer| {
+            move |wiring, writer| {
+                // Versions that come out of order need the tombstones after them.
+                let omits_tombstones = tombstones == Tombstones::Needed
+                    && writer.sends_old
+                    && wiring.graph.versions(parent).is_none();
                 let compute = for_updates.clone();
                 handler(move |cx, key: K, change: Change<V>| {
                     let new = compute(cx, &key, change.new)?;
                     let old = if writer.needs_old() { compute(cx, &key, change.old)? } else { None };
-                    if tombstones == Tombstones::Needed && writer.sends_old && new.is_none() {
+                    if omits_tombstones && new.is_none() {
                         let existed = match &writer.store {
                             Some(store) => store.get(cx, &key)?.is_some(),
                             None => old.is_some(),
@@ -50,21 +54,28 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
                             return Ok(());
                         }
                     }
-                    writer.write(cx, key, Change::new(new, old), cx.timestamp())
+                    writer.write(cx, key, Change { new, old, is_latest: change.is_latest }, cx.timestamp())
                 })
             },
         );
-        let lookup = self.lookup();
-        table.computed = Some(Arc::new(move |wiring| {
-            let (parent, compute) = (lookup(wiring), compute.clone());
-            Rc::new(move |cx, key| {
-                let (value, time) = parent(cx, key)?.map(|row| (row.value, row.timestamp)).unzip();
-                let value = cx.at(time.unwrap_or(cx.timestamp()), |cx| compute(cx, key, value))?;
-                Ok(value
-                    .and_then(non_null)
-                    .map(|value| Timestamped { value, timestamp: time.unwrap_or(NO_TIME) }))
-            })
-        }));
+        table.computed = Some(computed_from(self.lookup(), compute.clone()));
+        table.computed_as_of = Some(computed_from(self.lookup_as_of(), compute));
         table
     }
+}
+
+fn computed_from<K: 'static, V: 'static, W: Item>(
+    lookup: Lookup<K, V>,
+    compute: Compute<K, V, W>,
+) -> Lookup<K, W> {
+    Arc::new(move |wiring| {
+        let (parent, compute) = (lookup(wiring), compute.clone());
+        Rc::new(move |cx, key| {
+            let (value, time) = parent(cx, key)?.map(|row| (row.value, row.timestamp)).unzip();
+            let value = cx.at(time.unwrap_or(cx.timestamp()), |cx| compute(cx, key, value))?;
+            Ok(value
+                .and_then(non_null)
+                .map(|value| Timestamped { value, timestamp: time.unwrap_or(NO_TIME) }))
+        })
+    })
 }

@@ -1,6 +1,7 @@
 //! Tables: the latest value of each key, as a stream of changes.
 
 mod derive;
+mod expire;
 mod filter;
 mod map_values;
 mod to_stream;
@@ -28,11 +29,13 @@ pub(crate) struct Change<V> {
     pub new: Option<V>,
     /// Always `None` unless an operator has called `Graph::send_old`.
     pub old: Option<V>,
+    /// `false` if a versioned table has a newer version of the row.
+    pub is_latest: bool,
 }
 
 impl<V> Change<V> {
     pub fn new(new: Option<V>, old: Option<V>) -> Self {
-        Self { new, old }
+        Self { new, old, is_latest: true }
     }
 }
 
@@ -53,6 +56,8 @@ pub struct Table<K: 'static, V: 'static> {
     pub(crate) value: Option<SharedCodec<V>>,
     /// Looks up rows if the table has no store.
     pub(crate) computed: Option<Lookup<K, V>>,
+    /// The same at the time of the current record, if the table passes on the versions of its parent.
+    pub(crate) computed_as_of: Option<Lookup<K, V>>,
 }
 
 impl<K: Clone + 'static, V: Item> Table<K, V> {
@@ -93,6 +98,7 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
         make: impl Fn(&mut Wiring<'_>, TableWriter<K, V>) -> E + Send + Sync + 'static,
     ) -> Self {
         let node = plan.add(kind, parents, move |wiring| {
+            expire::wire::<K, V>(wiring);
             let writer = TableWriter::new(wiring);
             make(wiring, writer)
         });
@@ -100,7 +106,7 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
         // The clone allows any number of children.
         let mut changes = Stream::of(plan, node).clone();
         changes.key = Some(key);
-        Self { changes, value: None, computed: None }
+        Self { changes, value: None, computed: None, computed_as_of: None }
     }
 
     /// Keeps the rows in a store of any kind.
@@ -115,6 +121,18 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
         Arc::new(move |wiring| match writer::store_of::<K, V>(wiring.graph, node) {
             Some(store) => Rc::new(move |cx, key| store.get(cx, key)),
             None => computed.as_ref().expect("a table that is looked up is stored or computed")(wiring),
+        })
+    }
+
+    /// As [`Self::lookup`], but a versioned table has the rows that were valid at the time of the current record.
+    pub(crate) fn lookup_as_of(&self) -> Lookup<K, V> {
+        let (node, latest, computed) = (self.node(), self.lookup(), self.computed_as_of.clone());
+        Arc::new(move |wiring| {
+            match (wiring.graph.versions(node), writer::store_of::<K, V>(wiring.graph, node), &computed) {
+                (Some(layout), Some(store), _) => Rc::new(move |cx, key| store.get_version(cx, layout, key)),
+                (Some(_), None, Some(computed)) => computed(wiring),
+                _ => latest(wiring),
+            }
         })
     }
 

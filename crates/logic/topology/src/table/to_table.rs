@@ -70,7 +70,9 @@ impl<K: Clone + 'static, V: 'static, P> Stream<K, V, P> {
     where
         P: Partitioned,
     {
-        let is_on_demand = std::mem::take(&mut store.options.is_on_demand);
+        // Only its store tells a versioned table which updates are out of order.
+        let is_on_demand =
+            store.options.versions.is_none() && std::mem::take(&mut store.options.is_on_demand);
         let store = store.declare(&self.plan, Arc::new(KeyValueLayout), self.key_codec(), codec);
         let keys = store.key.clone();
         let table = Table::add(

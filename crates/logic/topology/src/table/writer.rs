@@ -8,6 +8,7 @@ use crate::codec::{Item, non_null};
 use crate::engine::{Context, Next, Wiring};
 use crate::error::Flow;
 use crate::graph::{Graph, NodeId};
+use crate::state::{Validity, VersionedLayout};
 use crate::store::TypedStore;
 
 /// Stores the updates of a table if it has a store, and forwards them at once or when they leave the cache.
@@ -15,6 +16,7 @@ pub(crate) struct TableWriter<K, V> {
     pub store: Option<Arc<TypedStore<K, V>>>,
     pub sends_old: bool,
     is_cached: bool,
+    versions: Option<VersionedLayout>,
     pub next: Next<K, Change<V>>,
 }
 
@@ -36,7 +38,13 @@ impl<K: 'static, V: Item> TableWriter<K, V> {
                 next.forward(cx, key, Change::new(new, old))
             }));
         }
-        Self { store, sends_old, is_cached, next: wiring.next() }
+        Self {
+            store,
+            sends_old,
+            is_cached,
+            versions: wiring.graph.versions(wiring.node),
+            next: wiring.next(),
+        }
     }
 
     /// Whether the operator has to compute old values. Those of a stored table come from its store.
@@ -52,7 +60,14 @@ impl<K: 'static, V: Item> TableWriter<K, V> {
             if self.sends_old && !self.is_cached {
                 change.old = store.get(cx, &key)?.map(|old| old.value);
             }
-            store.put(cx, &key, change.new.as_ref(), timestamp)?;
+            let validity = match self.versions {
+                Some(layout) => store.put_version(cx, layout, &key, change.new.as_ref(), timestamp)?,
+                None => store.put(cx, &key, change.new.as_ref(), timestamp).map(|()| Validity::Latest)?,
+            };
+            if validity == Validity::Expired {
+                return Ok(());
+            }
+            change.is_latest = validity == Validity::Latest;
         }
         if self.is_cached { Ok(()) } else { cx.at(timestamp, |cx| self.next.forward(cx, key, change)) }
     }

@@ -49,7 +49,10 @@ impl Task {
         input.time = metadata.partition_time;
         self.shared.stream_time = self.shared.stream_time.max(input.time);
         for (name, time) in metadata.times {
-            self.times.cell(&name).update(|known| known.max(time));
+            // The calls of a removed operator would count as open for ever.
+            if self.times.contains(&name) || !name.ends_with(super::LAST_SAVED) {
+                self.times.cell(&name).update(|known| known.max(time));
+            }
         }
         Ok(())
     }
@@ -90,7 +93,8 @@ impl Task {
             operators
                 .hooks
                 .iter()
-                .try_for_each(|(_, hooks)| hooks.before_commit(cx).and_then(|()| cx.flush_caches()))
+                .try_for_each(|(_, hooks)| hooks.before_commit(cx).and_then(|()| cx.flush_caches()))?;
+            cx.sweep_stores()
         })?;
         let offset = |input: &Input| {
             let metadata = Metadata { partition_time: input.time, times: self.times.values() }.encode();

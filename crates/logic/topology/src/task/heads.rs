@@ -19,9 +19,9 @@ impl Heads {
         }
     }
 
-    pub fn pop(&mut self) -> Option<usize> {
+    pub fn pop(&mut self) -> Option<(i64, usize)> {
         let heap = &mut self.0;
-        let (_, input) = (!heap.is_empty()).then(|| heap.swap_remove(0))?;
+        let first = (!heap.is_empty()).then(|| heap.swap_remove(0))?;
         let mut at = 0;
         while let Some(child) = (2 * at + 1..heap.len()).take(2).min_by_key(|child| heap[*child].0)
             && heap[child].0 < heap[at].0
@@ -29,6 +29,6 @@ impl Heads {
             heap.swap(at, child);
             at = child;
         }
-        Some(input)
+        Some(first)
     }
 }

@@ -162,6 +162,7 @@ impl Input {
         cx.task.stream_time = cx.task.stream_time.max(current.timestamp);
         cx.task.current = current;
         cx.task.needs_commit = true;
+        cx.task.unflushed_records += 1;
         self.source.forward(cx)
     }
 

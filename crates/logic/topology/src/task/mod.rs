@@ -1,7 +1,10 @@
 //! A task: the operators and stores of a subtopology for one partition, as a machine without IO.
 
+mod calls;
 mod commit;
+mod global;
 mod heads;
+mod idle;
 mod input;
 mod metadata;
 mod process;
@@ -12,7 +15,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use std::sync::Arc;
 
+pub use calls::has_open_calls;
+pub(crate) use calls::{LAST_FINISHED, LAST_SAVED};
 pub use commit::{Buffered, InputOffset};
+pub use global::GlobalTask;
 use input::Input;
 pub use input::{Batch, Wait};
 pub use process::Progress;
@@ -28,7 +34,8 @@ use crate::topology::Topology;
 
 /// Processes the records of one partition of each source of a subtopology. It stays on the thread that has made it.
 ///
-/// 1. Restore the stores, make the task, and [`resume`](Self::resume) each input that has a committed offset.
+/// 1. Restore the stores, make the task, and [`resume`](Self::resume) each input that has a committed offset. Let it
+///    [`read_globals`](Self::read_globals).
 /// 2. Repeat [`push`](Self::push), [`set_lag`](Self::set_lag), [`process`](Self::process) and [`punctuate`](Self::punctuate).
 /// 3. Call [`prepare_commit`](Self::prepare_commit), commit in Kafka, and call [`committed`](Self::committed).
 ///
@@ -51,6 +58,8 @@ struct Operators {
     unread: Vec<usize>,
     hooks: Vec<(NodeId, Rc<dyn Hooks>)>,
     is_started: bool,
+    /// When the task first had no lag after its last record, by the wall clock.
+    idle_since_ms: Option<i64>,
 }
 
 impl Task {
@@ -89,6 +98,7 @@ impl Task {
             unread: Vec::new(),
             hooks,
             is_started: false,
+            idle_since_ms: None,
         };
         Self { graph, shared, operators, times }
     }
@@ -114,6 +124,8 @@ impl Task {
     /// Tells how many readable offsets follow the pushed batches. At first, the lag is unknown.
     pub fn set_lag(&mut self, input: usize, lag: Option<i64>) {
         self.operators.inputs[input].lag = lag;
+        // An outage is no quiet time: producers have yet to send what they hold.
+        self.operators.idle_since_ms = lag.and(self.operators.idle_since_ms);
     }
 
     /// Tells the consumer's position, which can move without records. It is ignored while the input has records.

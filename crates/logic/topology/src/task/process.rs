@@ -36,14 +36,22 @@ impl Task {
         })
     }
 
-    /// Runs the punctuations by the wall clock that are due.
+    /// Runs the punctuations by the wall clock that are due, unless an operator can take no more records.
     pub fn punctuate(&mut self, output: &mut dyn Output, now_ms: i64) -> Result<(), TaskError> {
-        self.run(output, now_ms, |operators, cx| operators.punctuate(cx, Clock::Wall, now_ms))
+        self.run(output, now_ms, |operators, cx| {
+            if operators.is_full() { Ok(()) } else { operators.punctuate(cx, Clock::Wall, now_ms) }
+        })
     }
 
-    /// When [`Self::punctuate`] has work next, by the wall clock.
+    /// When [`Self::punctuate`] has work next, or [`Self::process`] has a timeout or a retry, by the wall clock.
     pub fn next_punctuation_ms(&self) -> Option<i64> {
-        self.shared.timers.next_due(Clock::Wall)
+        self.shared
+            .timers
+            .next_due(Clock::Wall)
+            .filter(|_| !self.operators.is_full())
+            .into_iter()
+            .chain(self.call_deadline_ms())
+            .min()
     }
 }
 
@@ -53,7 +61,12 @@ impl Operators {
         if let wait @ Some(_) = self.obstacle(cx) {
             return Ok(wait);
         }
-        let Some(input) = self.heads.pop() else { return self.rest(cx).map(Some) };
+        let Some((time, input)) = self.heads.pop() else { return self.rest(cx).map(Some) };
+        self.idle_since_ms = None;
+        if time > cx.task.stream_time {
+            cx.task.current = Current::at(time);
+            self.hooks.iter().try_for_each(|(_, hooks)| hooks.before_later_record(cx))?;
+        }
         self.inputs[input].process_head(cx)?;
         self.punctuate(cx, Clock::Stream, cx.task.stream_time)?;
         if cx.task.stores.cache_bytes() > cx.task.settings.cache_bytes_max {
@@ -67,7 +80,7 @@ impl Operators {
         if let Some(input) = self.unread.first() {
             return Some(Wait::Codec(*input));
         }
-        if self.hooks.iter().any(|(_, hooks)| hooks.is_full()) {
+        if self.is_full() {
             return Some(Wait::Operator);
         }
         if !(1..self.inputs.len()).contains(&self.heads.len()) {
@@ -80,11 +93,14 @@ impl Operators {
             .fold(None, Option::or)
     }
 
+    fn is_full(&self) -> bool {
+        self.hooks.iter().any(|(_, hooks)| hooks.is_full())
+    }
+
     /// All inputs are empty.
-    fn rest(&self, cx: &mut Context<'_>) -> Flow<Wait> {
+    fn rest(&mut self, cx: &mut Context<'_>) -> Flow<Wait> {
         if self.inputs.iter().all(|input| input.lag == Some(0) || input.is_finished()) {
-            cx.task.current = Current::at(cx.task.stream_time.max(0));
-            self.hooks.iter().try_for_each(|(_, hooks)| hooks.idle(cx))?;
+            self.advance_by_clock(cx)?;
         }
         if self.hooks.iter().any(|(_, hooks)| hooks.is_pending()) {
             return Ok(Wait::Operator);

@@ -1,5 +1,7 @@
 //! Runs a topology in a test, without a broker.
 
+mod calls;
+mod globals;
 mod log;
 mod options;
 mod tasks;
@@ -8,6 +10,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use globals::Globals;
 use log::Log;
 pub use options::TestOptions;
 
@@ -16,7 +19,7 @@ use crate::error::{Stage, StateError, TaskError};
 use crate::graph::Destination;
 use crate::record::Record;
 use crate::state::Keyspace;
-use crate::store::KeyValueView;
+use crate::store::{KeyValueView, VersionedView};
 use crate::topic::Topic;
 use crate::topology::Topology;
 
@@ -42,6 +45,7 @@ pub struct TestDriver {
     pub(crate) topology: Topology,
     options: TestOptions,
     tasks: Vec<tasks::Running>,
+    globals: Globals,
     log: Log,
     /// For each topic, how much of the log the test has read.
     read: BTreeMap<types::TopicName, usize>,
@@ -61,6 +65,7 @@ impl TestDriver {
             topology: topology.clone(),
             options,
             tasks: Vec::new(),
+            globals: Globals::new(topology),
             log,
             read: BTreeMap::new(),
             now_ms,
@@ -162,9 +167,23 @@ impl TestDriver {
         KeyValueView::open(&self.topology, name, self.keyspaces())
     }
 
+    /// As [`Self::store`], for a versioned store.
+    pub fn versioned_store<K: 'static, V: 'static>(
+        &self,
+        name: &str,
+    ) -> Result<VersionedView<K, V>, StateError> {
+        VersionedView::open(&self.topology, name, self.keyspaces())
+    }
+
     /// How many records were dropped for this reason since the last crash.
     pub fn dropped(&self, reason: DropReason) -> u64 {
-        self.tasks.iter().filter_map(|running| running.task.drops().get(&reason)).sum()
+        let globals = self.globals.tasks.iter().map(|task| task.drops());
+        self.tasks
+            .iter()
+            .map(|running| running.task.drops())
+            .chain(globals)
+            .filter_map(|drops| drops.get(&reason))
+            .sum()
     }
 
     /// Moves the wall clock, and runs the punctuations that are due.
@@ -192,10 +211,15 @@ impl TestDriver {
     /// Commits, and closes the processors.
     pub fn close(mut self) -> Result<(), TaskError> {
         self.commit()?;
-        self.tasks.into_iter().try_for_each(|running| running.task.close())
+        self.tasks.into_iter().try_for_each(|running| running.task.close())?;
+        self.globals.tasks.into_iter().try_for_each(|task| task.close())
     }
 
     pub(crate) fn keyspaces(&self) -> Vec<Arc<dyn Keyspace>> {
-        self.tasks.iter().map(|running| running.keyspace.clone()).collect()
+        self.tasks
+            .iter()
+            .map(|running| running.keyspace.clone())
+            .chain([self.globals.keyspace.clone()])
+            .collect()
     }
 }

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use types::{Offset, PartitionIndex, TopicPartition, Uuid};
 
 use super::TestDriver;
+use super::globals::Globals;
 use super::log::{Log, Single, Transaction};
 use crate::engine::TaskId;
 use crate::error::{Stage, TaskError};
-use crate::graph::NodeId;
+use crate::graph::{GLOBAL, NodeId};
 use crate::state::{Checkpoint, Keyspace, MemoryKeyspace};
 use crate::task::Task;
 
@@ -48,15 +49,19 @@ impl TestDriver {
             Some(_) => {
                 (0..self.topology.describe().subtopologies.len()).map(|id| graph.nodes_of(id)).collect()
             }
-            None => vec![(0..graph.nodes.len()).collect()],
+            None => {
+                vec![(0..graph.nodes.len()).filter(|node| graph.nodes[*node].subtopology != GLOBAL).collect()]
+            }
         };
         self.tasks.clear();
+        self.globals = Globals::new(&self.topology);
         self.log.delivered = 0;
         for (subtopology, nodes) in parts.iter().enumerate() {
             for partition in (0..self.log.partitions).map(PartitionIndex) {
                 self.tasks.push(self.restore(TaskId { subtopology, partition }, nodes)?);
             }
         }
+        self.globals.catch_up(&self.topology, &self.log, self.now_ms)?;
         self.tasks
             .iter_mut()
             .try_for_each(|running| running.task.process(&mut running.output, self.now_ms, 0).map(drop))
@@ -75,6 +80,7 @@ impl TestDriver {
             restorer.commit(Checkpoint { topic_id: Uuid::ZERO, next_offset })?;
         }
         let mut task = Task::of_nodes(&self.topology, nodes, id, &keyspace, self.options.settings.clone());
+        task.read_globals(&self.globals.keyspace);
         let offsets: Vec<_> = task.inputs().map(|partition| self.log.offsets.get(partition)).collect();
         for (input, committed) in offsets.into_iter().enumerate() {
             task.set_lag(input, Some(0));
@@ -86,7 +92,7 @@ impl TestDriver {
     }
 
     pub(super) fn expect_input(&self, topic: &str) -> Result<(), TaskError> {
-        if self.tasks.iter().flat_map(|running| running.task.inputs()).any(|input| *input.topic == *topic) {
+        if self.topology.graph.source(topic).is_some() {
             return Ok(());
         }
         Err(TaskError::new(Stage::Reading, format!("the topology does not read the topic {topic:?}")))
@@ -96,6 +102,7 @@ impl TestDriver {
     pub(super) fn settle(&mut self) -> Result<(), TaskError> {
         let mut is_busy = true;
         while std::mem::take(&mut is_busy) {
+            self.globals.catch_up(&self.topology, &self.log, self.now_ms)?;
             self.deliver();
             for running in &mut self.tasks {
                 is_busy |= running.task.process(&mut running.output, self.now_ms, 1)?.records > 0;

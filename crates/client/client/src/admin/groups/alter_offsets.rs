@@ -9,6 +9,7 @@ use protocol::messages::offset_commit_response::OffsetCommitResponse;
 use types::{LeaderEpoch, Offset, PartitionIndex, TopicName, TopicPartition};
 
 use crate::admin::{Admin, Outcomes, outcome};
+use crate::consumer::ConsumerGroupMetadata;
 use crate::error::ClientError;
 
 /// The newest version with topic names. Later versions have topic ids only.
@@ -61,6 +62,16 @@ impl Admin {
         group: &str,
         offsets: &BTreeMap<TopicPartition, OffsetToCommit>,
     ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
+        self.commit_offsets_as(&ConsumerGroupMetadata::of_group(group), offsets).await
+    }
+
+    /// Commits offsets with the identity of `member`.
+    pub(crate) async fn commit_offsets_as(
+        &self,
+        member: &ConsumerGroupMetadata,
+        offsets: &BTreeMap<TopicPartition, OffsetToCommit>,
+    ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
+        let group = member.group_id.as_str();
         let mut topics: BTreeMap<&TopicName, Vec<OffsetCommitRequestPartition>> = BTreeMap::new();
         for (partition, commit) in offsets {
             topics.entry(&partition.topic).or_default().push(OffsetCommitRequestPartition {
@@ -78,7 +89,9 @@ impl Admin {
         });
         let request = OffsetCommitRequest {
             group_id: group.to_owned(),
-            generation_id_or_member_epoch: -1,
+            generation_id_or_member_epoch: member.generation_id,
+            member_id: member.member_id.clone(),
+            group_instance_id: member.group_instance_id.clone(),
             retention_time_ms: -1,
             topics: topics.collect(),
             ..OffsetCommitRequest::default()

@@ -2,10 +2,12 @@
 
 use types::{ErrorCode, NodeId};
 
+use crate::admin::ask::Target;
 use crate::admin::coordinator::CoordinatorKey;
 use crate::admin::{Admin, outcome};
 use crate::call::Call;
 use crate::error::ClientError;
+use crate::network_client::AutoCreate;
 
 impl Admin {
     /// The broker that coordinates this group.
@@ -14,13 +16,31 @@ impl Admin {
     }
 
     /// Sends a request to the coordinator of a group.
-    pub(super) async fn ask_coordinator<R: Call>(
+    pub(crate) async fn ask_coordinator<R: Call>(
         &self,
         group: &str,
         request: &R,
         verdict: impl Fn(&R::Response) -> i16 + Sync,
     ) -> Result<R::Response, ClientError> {
         self.ask_coordinator_at(group, request, R::MAX_VERSION, verdict).await
+    }
+
+    /// Sends a request once to the coordinator `known`, which is searched for if it is `None`.
+    pub(crate) async fn ask_coordinator_once<R: Call>(
+        &self,
+        group: &str,
+        known: &mut Option<NodeId>,
+        request: &R,
+    ) -> Result<R::Response, ClientError> {
+        let node = match *known {
+            Some(node) => node,
+            None => {
+                // The coordinator may have a new address.
+                self.client().refresh(&[], AutoCreate::Forbidden).await?;
+                *known.insert(self.group_coordinator(group).await?)
+            }
+        };
+        self.ask_once(Target::Node(node), request, R::MAX_VERSION).await
     }
 
     /// Same as [`Self::ask_coordinator`], with API version `newest` at most.

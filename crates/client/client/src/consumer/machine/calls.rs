@@ -55,6 +55,12 @@ impl ConsumerMachine {
         self.positions.high_watermark(partition)
     }
 
+    /// The number of offsets between the position and the readable end in the last response.
+    pub(crate) fn readable_lag(&self, partition: &TopicPartition) -> Option<i64> {
+        let state = self.positions.state(partition).filter(|state| state.failures == 0)?;
+        Some((state.ends?.readable.0 - state.position?.offset.0).max(0))
+    }
+
     /// The partitions whose position is their end in the last Fetch response, with this offset.
     pub(crate) fn reached_ends(&self) -> Vec<(TopicPartition, Offset)> {
         let reached = self.positions.states().filter_map(|(partition, state)| {

@@ -1,0 +1,52 @@
+//! State comes back from the disk, and else from the changelog.
+
+use milena_streams::*;
+
+use crate::fixture::{Fixture, InTime, Outcome, count, until, word_count};
+
+/// Counts one more `a` with the state directory `instance`. Returns the number of restored records.
+async fn count_to(fixture: &Fixture, instance: &str, expected: i64) -> Outcome<u64> {
+    fixture.send("lines", &["a"]).await?;
+    let instance = fixture.connect(word_count(), instance)?.exactly_once().start().await?;
+    let has_counted =
+        || instance.metrics().tasks().any(|task| task.id.subtopology == 1 && task.processed == 1);
+    until(&instance, || has_counted() && count(&instance, "counts", "a") == Some(expected)).await?;
+    let restored = instance.metrics().tasks().map(|task| task.restored).sum();
+    instance.stop().await?;
+    Ok(restored)
+}
+
+#[tokio::test]
+async fn only_what_the_disk_lacks_is_restored() -> Outcome {
+    let fixture = Fixture::new().await?;
+    assert_eq!(count_to(&fixture, "one", 1).await?, 0);
+    assert_eq!(count_to(&fixture, "one", 2).await?, 0);
+    assert_eq!(count_to(&fixture, "empty", 3).await?, 2);
+    assert_eq!(count_to(&fixture, "one", 4).await?, 1);
+    assert_eq!(fixture.results().await?, "a=4");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_state_of_a_deleted_changelog_is_wiped() -> Outcome {
+    let fixture = Fixture::new().await?;
+    count_to(&fixture, "one", 1).await?;
+    fixture.admin.delete_topics(&["app-counts-changelog".into()]).await?;
+    fixture.create("app-counts-changelog", 2).await?;
+    count_to(&fixture, "one", 1).await?;
+    assert_eq!(fixture.results().await?, "a=1");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_reset_offset_is_committed_so_that_a_restart_skips_nothing() -> Outcome {
+    let fixture = Fixture::new().await?;
+    for line in ["old", "new"] {
+        fixture.send("lines", &[line]).await?;
+        let app = Builder::new("app");
+        app.stream(Topic::<String, String>::new("lines").offset_reset(OffsetReset::Latest)).to("out");
+        fixture.connect(app, "one")?.run_to_end().in_time().await?;
+    }
+    assert_eq!(fixture.results().await?, "new=new");
+    Ok(())
+}

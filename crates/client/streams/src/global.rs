@@ -1,0 +1,145 @@
+//! The thread that fills the global stores. Workers start when it has reached the ends that their topics had.
+
+use std::sync::Arc;
+
+use client::ClientError;
+use client::consumer::{Consumer, IsolationLevel};
+use tokio::time::timeout;
+use topology::TaskError;
+use topology::runtime::{Destination, GlobalTask, Keyspace, Output, RawRecord, SendError};
+use types::{Offset, PartitionIndex, TopicName, TopicPartition};
+
+use crate::cluster;
+use crate::error::StreamsError;
+use crate::fetched::Fetched;
+use crate::rules::bounded::PartitionOffsets;
+use crate::shared::{Phase, Shared, TICK, pause_until};
+use crate::state::Freshness;
+
+struct Globals<'a> {
+    shared: &'a Shared,
+    consumer: Consumer,
+    keyspace: Arc<dyn Keyspace>,
+    freshness: Freshness,
+    /// The topic of each store, the number of its partitions that are read, and its task.
+    stores: Vec<(TopicName, usize, GlobalTask)>,
+    /// The ends that are not yet reached.
+    to_load: PartitionOffsets,
+}
+
+/// Runs until the instance stops. If a position is out of range, it fails, and the next start loads the store anew.
+pub(crate) fn run(shared: &Shared) -> Result<(), StreamsError> {
+    let consumer = shared.settings.clients.consumer("global-consumer", None, IsolationLevel::ReadCommitted);
+    let keyspace = shared.states.database().global_keyspace()?;
+    let freshness = Freshness::of(keyspace.clone())?;
+    let mut globals = Globals {
+        shared,
+        consumer,
+        keyspace,
+        freshness,
+        stores: Vec::new(),
+        to_load: PartitionOffsets::new(),
+    };
+    for (index, store) in shared.topology.describe().global_stores.iter().enumerate() {
+        shared.block_until(Phase::Stopping, globals.open(index, &store.topic)).transpose()?;
+    }
+    while !shared.is_stopping() {
+        globals.step()?;
+    }
+    Ok(globals.stores.into_iter().try_for_each(|(.., task)| task.close())?)
+}
+
+impl Globals<'_> {
+    async fn open(&mut self, index: usize, name: &TopicName) -> Result<(), StreamsError> {
+        let (admin, limit) = (&self.shared.admin, self.shared.settings.task_timeout);
+        let topic = cluster::patiently(limit, || cluster::topic(admin, name)).await?;
+        let has_tombstones = self.freshness.finds_tombstones_in(admin, name).await;
+        let open = || GlobalTask::new(&self.shared.topology, index, topic.id, self.keyspace.clone());
+        let (mut task, mut extents) = (open()?, Vec::new());
+        for known in &topic.partitions {
+            let partition = TopicPartition::new(name.clone(), known.index);
+            let extent = cluster::patiently(limit, || cluster::extent(admin, &partition)).await?;
+            let fits = |position| position == extent.end || (has_tombstones && extent.contains(position));
+            if task.position(known.index)?.is_some_and(|position| !fits(position)) {
+                tracing::warn!(%partition, ?extent, "the global store does not fit its topic, and is rebuilt");
+                task.wipe()?;
+                task = open()?;
+            }
+            extents.push((partition, extent));
+        }
+        for (partition, extent) in extents {
+            let position = task.position(partition.partition)?.unwrap_or(extent.start);
+            read(&self.consumer, &partition, position)?;
+            self.to_load.extend((position < extent.end).then_some((partition, extent.end)));
+        }
+        self.stores.push((name.clone(), topic.partitions.len(), task));
+        Ok(())
+    }
+
+    fn step(&mut self) -> Result<(), StreamsError> {
+        let (shared, now_ms) = (self.shared, io::Clock::System.now_ms());
+        if self.to_load.is_empty() && *shared.phase.borrow() == Phase::Loading {
+            shared.states.serve_global(self.keyspace.clone());
+            shared.enter(Phase::Running);
+        }
+        if self.consumer.assignment().iter().all(|partition| self.consumer.readable_lag(partition) == Some(0))
+        {
+            self.freshness.renew()?;
+        }
+        let due_ms = self.stores.iter().filter_map(|(.., task)| task.next_punctuation_ms()).min();
+        let pause = due_ms.map_or(TICK, |due_ms| pause_until(due_ms, now_ms));
+        let polled = shared.block_until(Phase::Stopping, timeout(pause, self.consumer.poll()));
+        let (mut polled, now_ms) = (polled.and_then(Result::ok).transpose()?, io::Clock::System.now_ms());
+        for (topic, partitions, task) in &mut self.stores {
+            if let Some(records) = polled.take_if(|records| records.partition.topic == *topic) {
+                self.to_load
+                    .retain(|partition, end| *partition != records.partition || records.next_position < *end);
+                task.process(
+                    &mut NoOutput(shared),
+                    now_ms,
+                    records.partition.partition,
+                    Box::new(Fetched::new(records)),
+                )?;
+            }
+            task.punctuate(&mut NoOutput(shared), now_ms)?;
+            task.commit()?;
+            while shared.admin.client().known_topic(topic).is_some_and(|it| it.partitions.len() > *partitions)
+            {
+                read(&self.consumer, &TopicPartition::new(topic.clone(), *partitions as i32), Offset(0))?;
+                *partitions += 1;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn read(consumer: &Consumer, partition: &TopicPartition, position: Offset) -> Result<(), ClientError> {
+    consumer.assign(consumer.assignment().into_iter().chain([partition.clone()]))?;
+    consumer.seek(partition, position)
+}
+
+/// Each instance would write the same records, so global stores write none.
+struct NoOutput<'a>(&'a Shared);
+
+impl Output for NoOutput<'_> {
+    fn partitions(&mut self, to: &Destination) -> Result<i32, SendError> {
+        Err(SendError::Fatal(format!("a global store cannot write to {}", to.topic).into()))
+    }
+
+    fn send(
+        &mut self,
+        to: &Destination,
+        _: Option<PartitionIndex>,
+        _: &RawRecord<'_>,
+    ) -> Result<(), SendError> {
+        self.partitions(to).map(drop)
+    }
+
+    fn wait_for_codec(&mut self, attempts: u32) -> bool {
+        self.0.wait_for_codec(attempts)
+    }
+
+    fn skipped(&mut self, error: &TaskError) {
+        tracing::warn!(%error, "the global store continues without the record");
+    }
+}

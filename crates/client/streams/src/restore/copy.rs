@@ -1,0 +1,138 @@
+//! The state of one task while it follows its changelogs.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use client::consumer::{Consumer, PartitionRecords};
+use topology::StateError;
+use topology::runtime::{Batch, Checkpoint, Restorer, TaskId};
+use types::{ColdCollect, Offset, TopicPartition};
+
+use super::Restored;
+use crate::cluster;
+use crate::error::{Fault, StreamsError};
+use crate::fetched::Fetched;
+use crate::shared::Shared;
+use crate::state::{Freshness, Lease};
+
+pub(super) struct StateCopy {
+    pub lease: Lease,
+    freshness: Freshness,
+    pub stores: BTreeMap<TopicPartition, StoreCopy>,
+}
+
+pub(super) struct StoreCopy {
+    restorer: Restorer,
+    /// What the store has with its buffer, and without it.
+    pub applied: Checkpoint,
+    saved: Option<Checkpoint>,
+    /// The high watermark when the task was opened, which an active task has to reach, and the latest one.
+    goal: Offset,
+    end: Offset,
+}
+
+impl StateCopy {
+    /// Finds where each store continues, and wipes those that cannot.
+    pub async fn open(shared: &Shared, id: TaskId, lease: Lease) -> Result<Self, Fault> {
+        let (mut stores, mut freshness) = (BTreeMap::new(), Freshness::of(lease.keyspace())?);
+        for store in &shared.subtopology(id).stores {
+            let Some(changelog) = &store.changelog else { continue };
+            let partition = TopicPartition::new(changelog.name.clone(), id.partition);
+            let extent = cluster::extent(&shared.admin, &partition).await?;
+            let mut restorer = store.restorer(lease.keyspace());
+            let mut saved = restorer.checkpoint()?;
+            let mut position = extent.continues(saved);
+            if position.is_some_and(|at| at < extent.end)
+                && !freshness.finds_tombstones_in(&shared.admin, &changelog.name).await
+            {
+                position = None;
+            }
+            if position.is_none() {
+                if let Some(checkpoint) = saved.take() {
+                    tracing::warn!(%partition, ?checkpoint, ?extent, "the store does not fit its changelog, and is rebuilt");
+                }
+                restorer.wipe()?;
+            }
+            let applied =
+                Checkpoint { topic_id: extent.topic_id, next_offset: position.unwrap_or(extent.start) };
+            stores
+                .insert(partition, StoreCopy { restorer, applied, saved, goal: extent.end, end: extent.end });
+        }
+        if stores.values().all(|store| store.saved.is_none()) {
+            freshness.renew()?;
+        }
+        let copy = Self { lease, freshness, stores };
+        copy.report(0);
+        Ok(copy)
+    }
+
+    /// Buffers records of one of the changelogs. A store that holds more than `bytes_max` is written at once.
+    pub fn apply(&mut self, records: PartitionRecords, bytes_max: usize) -> Result<(), Fault> {
+        let partition = records.partition.clone();
+        let store = self.stores.get_mut(&partition).expect("the caller has found the changelog here");
+        store.end = store.end.max(records.high_watermark);
+        let (mut fetched, mut count) = (Fetched::new(records), 0);
+        while let Some((offset, record)) = fetched.read()? {
+            let failed = |cause| StreamsError::Restore {
+                partition: partition.clone(),
+                offset,
+                cause: Arc::new(cause),
+            };
+            store.restorer.apply(&record).map_err(failed)?;
+            store.applied.next_offset = offset.plus(1);
+            count += 1;
+            if store.restorer.buffered_bytes() > bytes_max {
+                store.save()?;
+            }
+        }
+        store.applied.next_offset = fetched.end();
+        self.report(count);
+        Ok(())
+    }
+
+    pub fn has_caught_up(&self) -> bool {
+        self.stores.values().all(|store| store.applied.next_offset >= store.goal)
+    }
+
+    pub fn buffered_bytes(&self) -> usize {
+        self.stores.values().map(|store| store.restorer.buffered_bytes()).sum()
+    }
+
+    pub fn save(&mut self) -> Result<(), StateError> {
+        self.stores.values_mut().try_for_each(StoreCopy::save)
+    }
+
+    /// Shows queries what a standby has read. Without a connection, it does not know what it lacks.
+    pub fn publish(&mut self, consumer: &Consumer) -> Result<(), StateError> {
+        self.save()?;
+        if self.stores.keys().all(|changelog| consumer.readable_lag(changelog) == Some(0)) {
+            self.freshness.renew()?;
+        }
+        Ok(())
+    }
+
+    pub fn finish(mut self) -> Result<Restored, StateError> {
+        self.save()?;
+        let checkpoints =
+            self.stores.into_iter().map(|(changelog, store)| (changelog, store.applied)).cold_collect();
+        Ok(Restored { lease: self.lease, freshness: self.freshness, checkpoints })
+    }
+
+    fn report(&self, restored: u64) {
+        self.lease.update(|progress| {
+            progress.position = self.stores.values().map(|store| store.applied.next_offset.0).sum();
+            progress.end = Some(self.stores.values().map(|store| store.end.0).sum());
+            progress.restored += restored;
+        });
+    }
+}
+
+impl StoreCopy {
+    fn save(&mut self) -> Result<(), StateError> {
+        if self.saved.replace(self.applied) == Some(self.applied) {
+            Ok(())
+        } else {
+            self.restorer.commit(self.applied)
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! The settings of an instance, from Kafka's keys. `Application::set` lists them.
+
+mod clients;
+mod refusals;
+mod values;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clients::Clients;
+pub(crate) use clients::named;
+use values::{Values, refused};
+
+use crate::error::StreamsError;
+use crate::rules::budget::{Budget, WORKER_BYTES_MIN};
+
+/// Settings of internal topics on which the safety of their records depends.
+const OWN_TOPIC_KEYS: [&str; 3] = ["cleanup.policy", "retention.ms", "message.timestamp.type"];
+
+/// `processing.guarantee`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Guarantee {
+    AtLeastOnce,
+    ExactlyOnce,
+}
+
+pub(crate) struct Settings {
+    pub workers: usize,
+    pub budget: Budget,
+    pub commit_interval: Duration,
+    /// The directory of this application in `state.dir`.
+    pub state_dir: PathBuf,
+    pub state_cleanup_delay: Duration,
+    /// The caches of all tasks of one worker.
+    pub cache_bytes_max: usize,
+    pub idle_ms_max: i64,
+    pub task_timeout: Duration,
+    pub purge_interval: Duration,
+    pub replication_factor: i16,
+    pub topic_configs: BTreeMap<String, String>,
+    pub endpoint: Option<(String, u16)>,
+    pub client_tags: BTreeMap<String, String>,
+    pub clients: Clients,
+}
+
+impl Settings {
+    pub fn new(application: &str, given: BTreeMap<String, String>) -> Result<Self, StreamsError> {
+        let mut values = Values { rest: given, known: Vec::new() };
+        values.rest.entry("client.id".into()).or_insert_with(|| application.into());
+        values
+            .parsed("application.id", "the name in `Builder::new`", |id| (id == application).then_some(()))?;
+        values
+            .parsed("group.protocol", "streams", |name| name.eq_ignore_ascii_case("streams").then_some(()))?;
+        let guarantee =
+            values.parsed("processing.guarantee", "at_least_once or exactly_once_v2", guarantee)?;
+        let guarantee = guarantee.unwrap_or(Guarantee::AtLeastOnce);
+        let interval_ms = if guarantee == Guarantee::ExactlyOnce { 100 } else { 30_000 };
+        let workers = values.number("num.stream.threads", 1, 1..=1024)? as usize;
+        let least = (workers * WORKER_BYTES_MIN) as i64;
+        let memory = values.number("memory.max.bytes", least.max(256 << 20), least..=i64::MAX)?;
+        let budget = Budget::of(memory as usize, workers);
+        let state_dir = values.text("state.dir").map(PathBuf::from);
+        let settings = Self {
+            workers,
+            budget,
+            commit_interval: values.millis("commit.interval.ms", interval_ms)?,
+            state_dir: state_dir
+                .unwrap_or_else(|| std::env::temp_dir().join("milena-streams"))
+                .join(application),
+            state_cleanup_delay: values.millis("state.cleanup.delay.ms", 600_000)?,
+            cache_bytes_max: values.number("statestore.cache.max.bytes", 10 << 20, 0..=i64::MAX)? as usize
+                / workers,
+            idle_ms_max: values.number("max.task.idle.ms", 0, -1..=i64::MAX)?,
+            task_timeout: values.millis("task.timeout.ms", 300_000)?,
+            purge_interval: values.millis("repartition.purge.interval.ms", 30_000)?,
+            replication_factor: values.number("replication.factor", -1, -1..=i16::MAX.into())? as i16,
+            topic_configs: values.prefixed("topic."),
+            endpoint: values.parsed("application.server", "HOST:PORT", endpoint)?,
+            client_tags: values.prefixed("client.tag."),
+            clients: Clients::new(values, guarantee, &budget)?,
+        };
+        if let Some(key) = OWN_TOPIC_KEYS.iter().find(|key| settings.topic_configs.contains_key(**key)) {
+            let reason = "each kind of internal topic needs its own value; use `Store::changelog_config`";
+            return Err(refused(&format!("topic.{key}"), reason));
+        }
+        let timeout = settings.clients.producer.1.transaction_timeout;
+        if guarantee == Guarantee::ExactlyOnce && settings.commit_interval >= timeout {
+            let reason =
+                format!("it must be less than transaction.timeout.ms, which is {}", timeout.as_millis());
+            return Err(refused("commit.interval.ms", &reason));
+        }
+        Ok(settings)
+    }
+}
+
+fn guarantee(name: &str) -> Option<Guarantee> {
+    match name {
+        "at_least_once" => Some(Guarantee::AtLeastOnce),
+        "exactly_once_v2" => Some(Guarantee::ExactlyOnce),
+        _ => None,
+    }
+}
+
+fn endpoint(address: &str) -> Option<(String, u16)> {
+    let (host, port) = address.rsplit_once(':').filter(|(host, _)| !host.is_empty())?;
+    Some((host.trim_matches(['[', ']']).to_owned(), port.parse().ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(text: &str) -> Result<Settings, StreamsError> {
+        let pairs = text.split(' ').chain(["bootstrap.servers=one:9092"]).filter_map(|it| it.split_once('='));
+        Settings::new("app", pairs.map(|(key, value)| (key.into(), value.into())).collect())
+    }
+
+    #[test]
+    fn a_key_goes_to_each_client_that_knows_it_and_a_prefix_overrides_it() {
+        let clients = read("request.timeout.ms=7 producer.request.timeout.ms=8 retries=9").unwrap().clients;
+        let timeouts =
+            [clients.admin, clients.consumer.0, clients.producer.0].map(|it| it.request_timeout.as_millis());
+        assert_eq!((timeouts, clients.producer.1.retries), ([7, 7, 8], 9));
+    }
+
+    #[test]
+    fn the_commit_interval_follows_the_guarantee() {
+        let interval = |text| read(text).unwrap().commit_interval.as_millis();
+        assert_eq!(["", "processing.guarantee=exactly_once_v2"].map(interval), [30_000, 100]);
+    }
+
+    #[test]
+    fn a_useless_setting_is_refused_by_name() {
+        for (text, expected) in [
+            ("comit.interval.ms=1", "did you mean commit.interval.ms?"),
+            ("num.standby.replicas=1", "streams.num.standby.replicas=1"),
+            ("consumer.enable.auto.commit=true", "enable.auto.commit is refused"),
+            ("consumer.linger.ms=1", "consumers have no key linger.ms"),
+            ("group.protocol=classic", "\"classic\" is not streams"),
+            ("memory.max.bytes=1000", "at least 16777216"),
+            ("acks=0", "acks is refused"),
+            ("security.protocol=NONE", "security.protocol"),
+            ("processing.guarantee=exactly_once_v2 acks=1", "acks=1"),
+            ("processing.guarantee=exactly_once_v2 isolation.level=read_uncommitted", "needs read_committed"),
+            ("processing.guarantee=exactly_once_v2 commit.interval.ms=30000", "transaction.timeout.ms"),
+        ] {
+            let error = read(text).err().expect(text).to_string();
+            assert!(error.contains(expected), "{text}: {error}");
+        }
+    }
+}

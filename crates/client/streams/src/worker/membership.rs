@@ -1,0 +1,82 @@
+//! What the news from the coordinator mean for a worker.
+
+use std::time::Duration;
+
+use client::ClientError;
+use client::group::streams::{GroupView, MembershipEnd, Status};
+use tokio::time::Instant;
+use types::ErrorCode;
+
+use crate::error::{Fault, StreamsError};
+use crate::rules::patience::Patience;
+
+/// How long topics may be missing. The coordinator needs time to create them, and to learn of new ones.
+const MISSING_TOPICS_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Fails if the worker must not continue with its tasks.
+pub(super) fn check(view: &GroupView, missing_topics: &mut Patience, now: Instant) -> Result<(), Fault> {
+    check_member(view)?;
+    let text =
+        |wanted| view.statuses.iter().find(|(status, _)| *status == wanted).map(|(_, text)| text.clone());
+    if let Some(text) = text(Status::ShutdownApplication) {
+        return Err(StreamsError::ShutdownRequested(text).into());
+    }
+    let missing = text(Status::MissingSourceTopics).or(text(Status::MissingInternalTopics));
+    if missing.is_none() {
+        missing_topics.succeeded();
+    }
+    let overdue = missing.filter(|_| missing_topics.failed(now, MISSING_TOPICS_TIMEOUT).is_none());
+    text(Status::IncorrectlyPartitionedTopics)
+        .or(overdue)
+        .map_or(Ok(()), |text| Err(StreamsError::Topics(text).into()))
+}
+
+/// Fails if the tasks may have another owner, whose changelogs must not get stale rows.
+pub(super) fn check_member(view: &GroupView) -> Result<(), Fault> {
+    view.end.as_ref().map_or(Ok(()), |end| Err(ended(end)))
+}
+
+/// Whether the member has tasks, or has no reason to expect any.
+pub(super) fn is_assigned(view: &GroupView) -> bool {
+    let expects_tasks = view.statuses.iter().any(|(status, _)| *status != Status::Other);
+    view.has_joined && (!view.target.active.is_empty() || !expects_tasks)
+}
+
+fn ended(end: &MembershipEnd) -> Fault {
+    match end {
+        MembershipEnd::Fenced => Fault::Transient("the coordinator has removed the member".into()),
+        MembershipEnd::TooSlow => Fault::Transient("the worker was blocked for max.poll.interval.ms".into()),
+        MembershipEnd::Failed(
+            ClientError::UnsupportedApi { .. }
+            | ClientError::Topic { code: ErrorCode::UnsupportedVersion, .. },
+        ) => StreamsError::NoStreamsGroups.into(),
+        // Apache Kafka also says this to the member that has the instance id, if it has not heard it leave.
+        MembershipEnd::Failed(error) if error.code() == Some(ErrorCode::UnreleasedInstanceId) => {
+            Fault::Transient(error.to_string())
+        }
+        MembershipEnd::Failed(error) => StreamsError::Client(error.clone()).into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_topics_get_time_and_conflicting_ones_get_none() {
+        let verdicts = |status| {
+            let view = GroupView { statuses: vec![(status, "orders".into())], ..GroupView::default() };
+            let (mut patience, now) = (Patience::default(), Instant::now());
+            [now, now + MISSING_TOPICS_TIMEOUT].map(|now| check(&view, &mut patience, now).is_ok())
+        };
+        assert_eq!(verdicts(Status::AssignmentDelayed), [true, true]);
+        assert_eq!(verdicts(Status::MissingInternalTopics), [true, false]);
+        assert_eq!(verdicts(Status::IncorrectlyPartitionedTopics), [false, false]);
+    }
+
+    #[test]
+    fn a_broker_without_the_api_has_no_streams_groups() {
+        let error = ClientError::UnsupportedApi { address: "old:9092".into(), api: "StreamsGroupHeartbeat" };
+        assert!(matches!(ended(&MembershipEnd::Failed(error)), Fault::Fatal(StreamsError::NoStreamsGroups)));
+    }
+}
