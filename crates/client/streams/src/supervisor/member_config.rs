@@ -3,6 +3,7 @@
 use client::admin::{self, StreamsInternalTopic, TopologyDescription, TopologyNode, TopologyNodeKind};
 use client::group::streams::MemberConfig;
 use topology::{Description, InternalTopic, NodeDescription, Subtopology};
+use types::java_order::{HashOrder, hash_of_text};
 use types::{ColdCollect, ColdSort, TopicName};
 
 use crate::settings::Settings;
@@ -13,8 +14,7 @@ pub(super) fn of(shared: &Shared, process_id: &str, worker: usize, member_id: &s
     let consumer = &settings.clients.consumer.1;
     let mut subtopologies = Vec::new();
     for (id, part) in topology.subtopologies.iter().enumerate() {
-        subtopologies
-            .push((subtopology(id, part, settings), part.copartition_groups.iter().map(sorted).collect()));
+        subtopologies.push((subtopology(id, part, settings), in_hash_order(&part.copartition_groups)));
     }
     subtopologies.cold_sort_by_key(|(part, _)| part.id.clone());
     MemberConfig {
@@ -64,6 +64,19 @@ fn sorted<'a>(topics: impl IntoIterator<Item = &'a TopicName>) -> Vec<String> {
     let mut names: Vec<_> = topics.into_iter().map(ToString::to_string).collect();
     names.cold_sort();
     names
+}
+
+/// Java sends the groups of copartitioned topics as it iterates a `HashSet` of `HashSet`s. Where two names have one
+/// place in the table, its order depends on its generated names of nodes, and can be another.
+fn in_hash_order(groups: &[Vec<TopicName>]) -> Vec<Vec<String>> {
+    let mut groups: Vec<_> = groups.iter().map(sorted).collect();
+    for names in &mut groups {
+        let order = HashOrder::of_map_grown_to(names.len());
+        names.cold_sort_by_key(|name| order.place(hash_of_text(name)));
+    }
+    let hash = |names: &[String]| names.iter().map(|name| hash_of_text(name)).fold(0, i32::wrapping_add);
+    groups.cold_sort_by_key(|names| HashOrder::default().place(hash(names)));
+    groups
 }
 
 fn description(topology: &Description) -> TopologyDescription {

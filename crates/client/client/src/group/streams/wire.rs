@@ -58,11 +58,13 @@ fn joining(config: &MemberConfig) -> StreamsGroupHeartbeatRequest {
 
 fn subtopology(part: &Subtopology, copartitioned: &[Vec<String>]) -> request::Subtopology {
     let group = |topics: &Vec<String>| {
-        let index = |(index, name): (i16, &String)| topics.contains(name).then_some(index);
-        let repartitioned = part.repartition_source_topics.iter().map(|topic| &topic.name);
+        let source = |name: &String| part.source_topics.iter().position(|it| it == name)?.try_into().ok();
+        let repartitioned = |name: &String| {
+            part.repartition_source_topics.iter().position(|it| it.name == *name)?.try_into().ok()
+        };
         request::CopartitionGroup {
-            source_topics: (0..=i16::MAX).zip(&part.source_topics).filter_map(index).collect(),
-            repartition_source_topics: (0..=i16::MAX).zip(repartitioned).filter_map(index).collect(),
+            source_topics: topics.iter().filter_map(source).collect(),
+            repartition_source_topics: topics.iter().filter_map(repartitioned).collect(),
             ..Default::default()
         }
     };
