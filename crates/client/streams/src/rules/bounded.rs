@@ -14,9 +14,9 @@ pub(crate) type PartitionOffsets = BTreeMap<TopicPartition, Offset>;
 /// What was seen, in the order of the fields.
 #[derive(Clone, Debug)]
 pub(crate) struct Observation {
-    /// The number of local commits, if all local tasks were at rest. Offsets do not show open async calls.
+    /// The number of local commits, if all local tasks were at rest.
     pub rest_before: Option<u64>,
-    /// The committed offsets of the group.
+    /// The committed offsets of the group, without those of tasks that have open async calls.
     pub committed: PartitionOffsets,
     /// The high watermarks of the inputs that the topology writes.
     pub inner_ends: PartitionOffsets,

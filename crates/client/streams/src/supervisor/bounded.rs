@@ -3,6 +3,7 @@
 use client::ClientError;
 use client::consumer::IsolationLevel;
 use tokio::time::sleep;
+use topology::runtime::has_open_calls;
 use types::ColdCollect;
 
 use crate::cluster;
@@ -29,7 +30,8 @@ pub(super) async fn until_over(shared: &Shared) -> Result<(), StreamsError> {
 
 async fn observe(shared: &Shared) -> Result<Observation, ClientError> {
     let rest_before = rest(shared);
-    let committed = shared.admin.list_group_offsets(shared.application()).await?;
+    let mut committed = shared.admin.list_group_offsets(shared.application()).await?;
+    committed.retain(|_, offset| !has_open_calls(&offset.metadata));
     let committed = committed.into_iter().map(|(partition, it)| (partition, it.offset)).cold_collect();
     let (inner, _) = inner_and_outer_topics(&shared.topology);
     let inner_ends = cluster::ends(&shared.admin, &inner, IsolationLevel::ReadUncommitted).await?;
