@@ -1,6 +1,7 @@
 //! What happens before workers start. Mistakes that are found here are errors of the start.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use client::AutoCreate;
 use client::admin::Admin;
@@ -18,6 +19,9 @@ use crate::metrics::WorkerMetrics;
 use crate::settings::{Settings, named};
 use crate::shared::{Phase, Shared, inner_and_outer_topics};
 use crate::state::{Identity, States};
+
+/// How long a broker may take to learn of a topic that was created just before the start.
+const METADATA_LAG: Duration = Duration::from_secs(3);
 
 pub(crate) struct Launch {
     pub topology: Topology,
@@ -110,7 +114,7 @@ async fn check_topics(admin: &Admin, topology: &Topology) -> Result<(), StreamsE
     {
         let mut missing = Vec::new();
         for topic in topics {
-            match admin.client().topic(&topic, creation).await {
+            match cluster::patiently(METADATA_LAG, || admin.client().topic(&topic, creation)).await {
                 Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => missing.push(topic),
                 found => drop(found?),
             }
