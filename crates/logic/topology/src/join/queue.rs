@@ -8,6 +8,8 @@ use crate::error::Flow;
 use crate::graph::StoreId;
 use crate::state::{Cursor, Direction, split_timestamp};
 
+type Release<'a> = &'a dyn Fn(&mut Context<'_>, &[u8], &[u8]) -> Flow;
+
 /// The entries of a store whose local keys begin with the byte `lane` and a time. Their values are those of a key-value store.
 pub(super) struct Queue {
     store: StoreId,
@@ -32,11 +34,7 @@ impl Queue {
     }
 
     /// Passes the local key and the value of each entry at [`Self::earliest`] to `release`, which deletes the entry.
-    pub fn release_earliest(
-        &self,
-        cx: &mut Context<'_>,
-        release: &dyn Fn(&mut Context<'_>, &[u8], &[u8]) -> Flow,
-    ) -> Flow {
+    pub fn release_earliest(&self, cx: &mut Context<'_>, release: Release<'_>) -> Flow {
         let Some(time) = self.earliest.get() else { return Ok(()) };
         let [from, to] =
             [time, time.wrapping_add(1)].map(|time| [&[self.lane][..], &time.to_be_bytes()].concat());

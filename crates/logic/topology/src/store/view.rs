@@ -95,12 +95,14 @@ impl<K: 'static, V: 'static> KeyValueView<K, V> {
     }
 }
 
+type FoundStore<'a, K, V> = (&'a StoreNode, Arc<TypedStore<K, V>>);
+
 impl Topology {
     /// The store with this name, if tasks have it and its layout is an `L`.
     pub(crate) fn find_store<L: Any, K: 'static, V: 'static>(
         &self,
         name: &str,
-    ) -> Result<(&StoreNode, Arc<TypedStore<K, V>>), StateError> {
+    ) -> Result<FoundStore<'_, K, V>, StateError> {
         let mut used =
             self.graph.nodes.iter().flat_map(|node| &node.stores).map(|id| &self.graph.stores[id.0]);
         used.find(|store| store.description.name == name && <dyn Any>::is::<L>(&*store.description.layout))
