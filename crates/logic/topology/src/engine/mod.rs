@@ -26,7 +26,7 @@ use types::PartitionIndex;
 pub(crate) use wiring::{Factory, Fork, Handler, Hooks, Next, Source, Times, Wiring, handler};
 
 use crate::error::TaskError;
-use crate::graph::Graph;
+use crate::graph::{Graph, StoreNode};
 use crate::record::Headers;
 
 /// The value of a time before the first record.
@@ -54,7 +54,7 @@ pub struct TaskSettings {
     /// `max.task.idle.ms`: how long to wait for an empty input without lag. With −1, the task does not even wait for
     /// inputs with lag (KIP-695). The default is 0.
     pub idle_ms_max: i64,
-    /// The caches are flushed after a record that takes them above this size, and with 0 at each write. The default is 10 MiB.
+    /// The caches are flushed after a record that takes them above this size. With 0, there are none. The default is 10 MiB.
     pub cache_bytes_max: usize,
 }
 
@@ -90,6 +90,13 @@ pub(crate) struct Shared {
     pub reads_forwarded: bool,
     pub waker: SharedWaker,
     pub spare_buffers: Vec<Vec<u8>>,
+}
+
+impl Shared {
+    /// As in Java, the size 0 removes the caches. An empty cache would still omit the tombstones of rows that do not exist.
+    pub fn has_cache(&self, store: &StoreNode) -> bool {
+        store.is_cached && self.settings.cache_bytes_max > 0
+    }
 }
 
 /// The task and the record for which an operator is called. Stores take it as an argument.

@@ -128,13 +128,14 @@ impl Context<'_> {
     pub(crate) fn write(&mut self, id: StoreId, record: &RawRecord<'_>) -> Flow {
         let key = record.key.expect("operators write no null keys to stores");
         let node = &self.graph.stores[id.0];
+        let is_cached = self.task.has_cache(node);
         self.task.needs_commit = true;
         let store = self.task.stores.get(id);
         if store.local.is_foreign {
             let message = format!("the global store {} can only be read here", node.description.name);
             return Err(self.halt(Stage::State, message.into()));
         }
-        if node.is_cached && !store.cache.update(key, &self.task.current) {
+        if is_cached && !store.cache.update(key, &self.task.current) {
             let mut old = Vec::new();
             let has_old = store.listener.is_some() && self.read(id, key, &mut old)?.is_some();
             self.task.stores.get(id).cache.insert(key, has_old.then_some(old), &self.task.current);
@@ -143,11 +144,7 @@ impl Context<'_> {
         if let Some(on_put) = record.value.and(self.task.stores.get(id).on_put.clone()) {
             on_put(self, key, record.timestamp)?;
         }
-        match (node.is_cached, self.task.settings.cache_bytes_max) {
-            (false, _) => self.log(id, record),
-            (true, 0) => self.flush_cache(id),
-            (true, _) => Ok(()),
-        }
+        if is_cached { Ok(()) } else { self.log(id, record) }
     }
 
     /// Sends a record to the changelog of a store, if it has one.

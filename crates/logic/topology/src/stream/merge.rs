@@ -4,7 +4,7 @@ use super::Stream;
 
 impl<K: 'static, V: 'static, P> Stream<K, V, P> {
     /// The records of both streams, with the codecs of this one. If only one of them is [`Rekeyed`](super::Rekeyed), call
-    /// the method on that one.
+    /// the method on that one. As in Java, a stream that is merged with its own clone has each record once.
     ///
     /// ```
     /// # use topology::*;
@@ -20,6 +20,8 @@ impl<K: 'static, V: 'static, P> Stream<K, V, P> {
     pub fn merge(self, other: impl Into<Self>) -> Self {
         let other = other.into();
         self.plan.assert_same(&other.plan);
-        self.pass("merge", &[self.node, other.node])
+        let mut parents = vec![self.node, other.node];
+        parents.dedup();
+        self.pass("merge", &parents)
     }
 }

@@ -51,7 +51,7 @@ impl<K: 'static, V: 'static> Repartition<K, V> {
         Self { partitioner: Some(Arc::new(move |key, _, count, send| send(choose(key, count)))), ..self }
     }
 
-    /// Drops records with null keys before the topic, as `group_by` and Java's implicit repartitions do.
+    /// Drops records with null keys before the topic, as `group_by` does. Java does so unless a left or outer join follows.
     pub fn drop_null_keys(self) -> Self {
         Self { drops_null_keys: true, ..self }
     }

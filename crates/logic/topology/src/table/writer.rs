@@ -24,7 +24,7 @@ impl<K: 'static, V: Item> TableWriter<K, V> {
     pub(super) fn new(wiring: &mut Wiring<'_>) -> Self {
         let store = store_of::<K, V>(wiring.graph, wiring.node);
         let sends_old = wiring.graph.nodes[wiring.node].table.sends_old;
-        let cached = store.clone().filter(|store| wiring.graph.stores[store.id.0].is_cached);
+        let cached = store.clone().filter(|store| wiring.task.has_cache(&wiring.graph.stores[store.id.0]));
         let is_cached = cached.is_some();
         if let Some(store) = cached {
             let (open, next) = (store.id, wiring.next::<K, Change<V>>());

@@ -33,7 +33,7 @@ impl TestOptions {
         Self { has_manual_commits: true, ..self }
     }
 
-    /// Sets the size of each task's caches. With 0, each update leaves its cache at once. The default is 10 MiB.
+    /// Sets the size of each task's caches. With 0, no store has a cache. The default is 10 MiB.
     pub fn cache_bytes_max(mut self, bytes: usize) -> Self {
         self.settings.cache_bytes_max = bytes;
         self

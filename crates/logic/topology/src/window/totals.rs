@@ -42,7 +42,7 @@ impl<W: WindowKey, A: Item> Totals<W, A> {
             layout: shape.layout(),
             store,
             writer,
-            forwards_at_once: !node.is_cached && !shape.emits_on_close,
+            forwards_at_once: !wiring.task.has_cache(node) && !shape.emits_on_close,
             time: wiring.times.cell(&format!("{}:time", node.description.name)),
             emitted: wiring.times.cell(&node.description.name),
             open_from: Cell::new(None),

@@ -96,7 +96,8 @@ impl<K: Clone + 'static, V: 'static> WindowStore<K, V> {
     }
 
     /// Adds a value beside those that the key has in a window: Java's `retainDuplicates`. Only scans find it, and only
-    /// expiry deletes it.
+    /// expiry deletes it. Java repeats the keys of such values, so a changelog that it also writes needs
+    /// [`changelog_config`](Store::changelog_config) with `cleanup.policy` `delete`.
     pub fn append(&self, cx: &mut Context<'_>, key: &K, start: i64, value: &V) -> Result<(), Halt> {
         let Handle { id, layout } = self.0;
         self.0.put(cx, &self.window(key, start), Some(value), |cx, key| {

@@ -30,7 +30,13 @@ fn committed_results_equal_those_of_an_undisturbed_run() -> Result<(), BoxError>
             disturb(&topology, &mut disturbed, &mut Random::new(!seed))
                 .map_err(|error| format!("{name}, seed {seed}: {error}"))?;
 
-            let [found, expected] = [&disturbed, &calm].map(|cluster| results(cluster, determined));
+            let [mut found, mut expected] = [&disturbed, &calm].map(|cluster| results(cluster, determined));
+            // As in Java, the updates of sessions have headers only with a cache.
+            if name == "final sessions" {
+                for record in found.values_mut().chain(expected.values_mut()).flatten() {
+                    record.headers = Headers::default();
+                }
+            }
             has_results |= !expected.is_empty();
             if let Some(key) =
                 found.keys().chain(expected.keys()).find(|key| found.get(*key) != expected.get(*key))
