@@ -59,6 +59,8 @@ enum Golden {
     Metadata,
     /// Scenarios of a cluster with the results of Kafka's controller: crates/logic/controller/testdata.
     Controller,
+    /// Topologies with the records of the test driver of Kafka Streams: crates/logic/topology/testdata.
+    Topologies,
     /// Hashes of keys: crates/client/client/testdata.
     Murmur2,
     /// Assignments of partitions to consumers: crates/client/client/testdata.
@@ -106,6 +108,7 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
                 Golden::TopicValues => config("TopicValues", "topic-values"),
                 Golden::Metadata => python_module("metadata"),
                 Golden::Controller => python_module("controller"),
+                Golden::Topologies => python_module("topologies"),
                 Golden::Murmur2 => printed("client/Murmur2", "crates/client/client/testdata/murmur2.tsv"),
                 Golden::Assignors => assignors(),
                 Golden::Avro => avro(),

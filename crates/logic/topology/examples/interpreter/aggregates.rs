@@ -1,6 +1,8 @@
 //! The aggregates of streams, with each kind of windows and without.
 
-use topology::{Cogrouped, Data, Grouped, Hopping, Sessions, Sliding, Table, Tumbling, Unlimited, Windowed, Windows};
+use topology::{
+    Cogrouped, Data, Grouped, Hopping, Sessions, Sliding, Table, Tumbling, Unlimited, Windowed, Windows,
+};
 
 use crate::graph::Graph;
 use crate::node::{Dice, Node, Word};
@@ -67,7 +69,7 @@ impl Graph<'_> {
         let select = move |key: &Word, value: &Word| dice.key(&[key, value]);
         if !node.has("group_by") {
             self.partitioned(node, input, &suffix).group_by_key()
-        } else if self.case.has("null_keys_of_group_by") {
+        } else if self.case.has("null_keys_in_repartitions") {
             self.repartition(node, self.rekeyed(node, input).select_key(select), &suffix).group_by_key()
         } else {
             self.rekeyed(node, input).group_by(&*format!("{}{suffix}", node.id()), select)

@@ -51,7 +51,9 @@ impl Answer {
                 written.insert(topic.name.to_string());
             }
             for group in &subtopology.copartition_groups {
-                groups.insert(Vec::from_iter(BTreeSet::from_iter(group.iter().map(ToString::to_string))).join(" "));
+                groups.insert(
+                    Vec::from_iter(BTreeSet::from_iter(group.iter().map(ToString::to_string))).join(" "),
+                );
             }
         }
         facts.iter().for_each(|fact| self.note("subtopologies", fact));

@@ -33,9 +33,6 @@ fn perform(case: Node<'_>, answer: &Answer) -> Result<(), BoxError> {
         } else {
             driver.advance_clock(step.duration("wait"))?;
         }
-        if step.has("crash") {
-            driver.crash()?;
-        }
         for topic in &written {
             driver.read_records(topic)?.iter().for_each(|record| answer.record(topic.name(), record));
         }
@@ -51,7 +48,8 @@ fn options(case: Node<'_>) -> TestOptions {
 
 fn record(step: Node<'_>) -> Record<Option<Vec<u8>>, Option<Vec<u8>>> {
     let bytes = |text: &Value| text.as_str().map(Vec::from);
-    let header = |pair: Node<'_>| Header { key: bytes(&pair.0[0]).unwrap_or_default(), value: bytes(&pair.0[1]) };
+    let header =
+        |pair: Node<'_>| Header { key: bytes(&pair.0[0]).unwrap_or_default(), value: bytes(&pair.0[1]) };
     let mut record = Record::new(bytes(&step.0["key"]), bytes(&step.0["value"]), step.number("time"));
     record.headers = step.list("headers").map(header).collect();
     record

@@ -31,10 +31,12 @@ impl<'a> Graph<'a> {
             ("source", _) => self.add_source(node),
             ("store", _) => self.add_store(node),
             ("grouped", _) => self.add_aggregate(node),
-            ("stream" | "processor", _) | ("join", "global") => match self.find::<Stream<Word, Word>>(first) {
-                Some(stream) => self.add_to_stream(node, stream),
-                None => self.add_to_stream(node, self.rekeyed(node, 0)),
-            },
+            ("stream" | "processor", _) | ("join", "global") => {
+                match self.find::<Stream<Word, Word>>(first) {
+                    Some(stream) => self.add_to_stream(node, stream),
+                    None => self.add_to_stream(node, self.rekeyed(node, 0)),
+                }
+            }
             ("join", _) => self.add_join(node),
             ("table", _) => self.add_to_plain_table(node, &self.input(node, 0)),
             _ => match self.find(first) {
@@ -109,9 +111,21 @@ impl<'a> Graph<'a> {
         self.try_input(node, index).unwrap_or_else(|| self.repartition(node, self.input(node, index), suffix))
     }
 
-    pub fn repartition(&self, node: Node<'_>, stream: Rekeyed<Word, Word>, suffix: &str) -> Stream<Word, Word> {
+    pub fn repartition(
+        &self,
+        node: Node<'_>,
+        stream: Rekeyed<Word, Word>,
+        suffix: &str,
+    ) -> Stream<Word, Word> {
         let topic = Repartition::new(format!("{}{suffix}", node.id()));
         stream.repartition(if self.needs_null_keys(node) { topic } else { topic.drop_null_keys() })
+    }
+
+    /// The topic of a call of `repartition`.
+    pub fn explicit_topic(&self, node: Node<'_>) -> Repartition<Word, Word> {
+        let topic = Repartition::new(node.id());
+        let drops = self.case.has("null_keys_in_repartitions") && !self.needs_null_keys(node);
+        if drops { topic.drop_null_keys() } else { topic }
     }
 
     /// Whether the node is a left or outer join of a stream, or sends records to one.

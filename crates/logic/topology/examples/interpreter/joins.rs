@@ -24,15 +24,19 @@ impl Graph<'_> {
 
     fn join_streams(&self, node: Node<'_>) -> Stream<Word, Word> {
         let (id, dice) = (node.id(), node.dice());
-        let window = JoinWindow::of(node.duration("before")).after(node.duration("after")).grace(node.duration("grace"));
+        let window = JoinWindow::of(node.duration("before"))
+            .after(node.duration("after"))
+            .grace(node.duration("grace"));
         let inner = move |left: &Word, right: &Word| dice.value(&[left, right]);
         if node.verb() == "self" {
-            return self.rekeyed(node, 0).repartition(id).self_join(id, window, inner);
+            return self.rekeyed(node, 0).repartition(self.explicit_topic(node)).self_join(id, window, inner);
         }
         let (left, right) = (self.partitioned(node, 0, "-left"), self.partitioned(node, 1, "-right"));
         match node.text("kind") {
             "inner" => left.join_stream(right, id, window, inner),
-            "left" => left.left_join_stream(right, id, window, move |left, right| dice.value(&[left, &right])),
+            "left" => {
+                left.left_join_stream(right, id, window, move |left, right| dice.value(&[left, &right]))
+            }
             _ => left.outer_join_stream(right, id, window, move |left, right| dice.value(&[&left, &right])),
         }
     }
@@ -55,8 +59,12 @@ impl Graph<'_> {
         }
         let [left, right] = [0, 1].map(|index| self.input::<Table<Word, Word>>(node, index));
         match node.text("kind") {
-            "inner" => left.join_by_foreign_key(&right, options, select(dice), move |left, right| dice.value(&[left, right])),
-            _ => left.left_join_by_foreign_key(&right, options, select(dice), move |left, right| dice.value(&[left, &right])),
+            "inner" => left.join_by_foreign_key(&right, options, select(dice), move |left, right| {
+                dice.value(&[left, right])
+            }),
+            _ => left.left_join_by_foreign_key(&right, options, select(dice), move |left, right| {
+                dice.value(&[left, &right])
+            }),
         }
     }
 }

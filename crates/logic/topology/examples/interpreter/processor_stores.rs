@@ -1,7 +1,8 @@
 //! The stores of processors, with arbitrary writes and reads.
 
 use topology::{
-    AnyStore, BoxError, Context, Halt, KeyValueStore, Processor, ProcessorContext, Record, Session, SessionStore, Topic, Validity, VersionedStore, WindowStore,
+    AnyStore, BoxError, Context, Halt, KeyValueStore, Processor, ProcessorContext, Record, Session,
+    SessionStore, Topic, Validity, VersionedStore, WindowStore,
 };
 
 use crate::graph::Graph;
@@ -79,14 +80,20 @@ impl ProcessorStore {
 
     pub fn read(self, cx: &mut Context<'_>, key: &Word, time: i64) -> Result<Word, Halt> {
         let (Self(kind, dice), key) = (self, &key.clone().or(Some("a".into())));
-        let (choice, times) = (dice.pick(5, &[key, &time]), (time - dice.pick(12, &[&time])).max(0)..=time + 1);
+        let (choice, times) =
+            (dice.pick(5, &[key, &time]), (time - dice.pick(12, &[&time])).max(0)..=time + 1);
         match (kind, choice) {
-            (Kind::Timestamped(store), _) => Ok(store.get_timestamped(cx, key)?.map(|row| joined(&[&row.value, &row.timestamp]))),
+            (Kind::Timestamped(store), _) => {
+                Ok(store.get_timestamped(cx, key)?.map(|row| joined(&[&row.value, &row.timestamp])))
+            }
             (Kind::Versioned(store), _) => {
-                let found = if choice == 0 { store.get(cx, key) } else { store.get_as_of(cx, key, *times.start()) };
+                let found =
+                    if choice == 0 { store.get(cx, key) } else { store.get_as_of(cx, key, *times.start()) };
                 Ok(found?.map(|version| joined(&[&version.value, &version.valid_from])))
             }
-            (Kind::Window(store) | Kind::Duplicates(store), 0) => Ok(store.get(cx, key, time - time % 2)?.flatten()),
+            (Kind::Window(store) | Kind::Duplicates(store), 0) => {
+                Ok(store.get(cx, key, time - time % 2)?.flatten())
+            }
             (Kind::Window(store) | Kind::Duplicates(store), 1 | 2) => {
                 let rows = store.fetch_all(cx, times)?;
                 let mut rows = if choice == 1 { rows } else { rows.backward() };
@@ -103,7 +110,9 @@ impl ProcessorStore {
                 let mut rows = if choice < 3 { rows } else { rows.backward() };
                 all(|| rows.next(cx))
             }
-            (Kind::Lru(store), _) | (Kind::Plain(store) | Kind::Global(store), 0) => Ok(store.get(cx, key)?.flatten()),
+            (Kind::Lru(store), _) | (Kind::Plain(store) | Kind::Global(store), 0) => {
+                Ok(store.get(cx, key)?.flatten())
+            }
             (Kind::Plain(store) | Kind::Global(store), _) => {
                 let mut rows = match choice {
                     1 => store.all(),
@@ -117,8 +126,9 @@ impl ProcessorStore {
     }
 }
 
+/// Java's stores disagree about the order of sessions with equal ends, so the start follows from the end.
 fn session(key: &Word, time: i64) -> Session<Word> {
-    Session::new(key.clone(), time - time % 2, time - time % 4 + 3)
+    Session::new(key.clone(), time - time % 8, time - time % 4 + 3)
 }
 
 fn all<K: Shown>(mut next: impl FnMut() -> Result<Option<Record<K, Word>>, Halt>) -> Result<Word, Halt> {
@@ -136,7 +146,11 @@ impl Processor<Word, Word> for Loader {
     type Key = ();
     type Value = ();
 
-    fn process(&mut self, cx: &mut ProcessorContext<'_, (), ()>, record: Record<Word, Word>) -> Result<(), BoxError> {
+    fn process(
+        &mut self,
+        cx: &mut ProcessorContext<'_, (), ()>,
+        record: Record<Word, Word>,
+    ) -> Result<(), BoxError> {
         let Self(rows, dice) = *self;
         if record.key.is_some() {
             let value = dice.value(&[&record.value, &rows.get(cx, &record.key)?]);

@@ -1,7 +1,9 @@
 //! Processors that use a store, and forward what they see.
 
 use serde_json::Value;
-use topology::{BoxError, Context, FixedKey, Halt, Processor, ProcessorContext, Record, Schedule, Stream, Timer};
+use topology::{
+    BoxError, Context, FixedKey, Halt, Processor, ProcessorContext, Record, Schedule, Stream, Timer,
+};
 
 use crate::graph::Graph;
 use crate::node::{Dice, Node, Word, joined};
@@ -14,7 +16,12 @@ impl Graph<'_> {
         if node.verb() == "process_values" {
             return self.keep_stream(node, stream.process_values(&stores, move || visitor));
         }
-        let result = stream.process(&stores, move || Free { visitor, options: options.clone(), is_scheduled: false, calls: 0 });
+        let result = stream.process(&stores, move || Free {
+            visitor,
+            options: options.clone(),
+            is_scheduled: false,
+            calls: 0,
+        });
         if node.has("child") {
             self.keep_branch(node, ".1", result.child(node.id()));
         }
@@ -45,7 +52,11 @@ impl Processor<FixedKey<Word>, Word> for Visitor {
     type Key = FixedKey<Word>;
     type Value = Word;
 
-    fn process(&mut self, cx: &mut ProcessorContext<'_, Self::Key, Word>, record: Record<Self::Key, Word>) -> Result<(), BoxError> {
+    fn process(
+        &mut self,
+        cx: &mut ProcessorContext<'_, Self::Key, Word>,
+        record: Record<Self::Key, Word>,
+    ) -> Result<(), BoxError> {
         let seen = self.visit(cx, &record.key, &self.dice.value(&[&record.value]))?;
         Ok(cx.forward(record.with_value(seen))?)
     }

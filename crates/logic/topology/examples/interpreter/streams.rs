@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use topology::{Repartition, Stream, Topic};
+use topology::{Stream, Topic};
 
 use crate::graph::Graph;
 use crate::node::{Node, Shown, Word, joined};
@@ -17,18 +17,27 @@ impl Graph<'_> {
         match node.verb() {
             "filter" => keep(stream.filter(matches)),
             "filter_not" => keep(stream.filter_not(matches)),
-            "map" => self.keep_stream(node, stream.map(move |key, value| (dice.key(&[&value]), dice.value(&[&key, &value])))),
+            "map" => self.keep_stream(
+                node,
+                stream.map(move |key, value| (dice.key(&[&value]), dice.value(&[&key, &value]))),
+            ),
             "map_values" => keep(stream.map_values(move |value| dice.value(&[&value]))),
-            "map_values_with_key" => keep(stream.map_values_with_key(move |key, value| dice.value(&[key, &value]))),
+            "map_values_with_key" => {
+                keep(stream.map_values_with_key(move |key, value| dice.value(&[key, &value])))
+            }
             "try_map_values" => keep(stream.try_map_values(move |value| {
                 if dice.matches(&[&value]) { Ok(dice.value(&[&value])) } else { Err("refused") }
             })),
             "flat_map" => {
-                let parts = move |key: Word, value| dice.values(&value).into_iter().map(move |part| (dice.key(&[&key, &part]), part));
+                let parts = move |key: Word, value| {
+                    dice.values(&value).into_iter().map(move |part| (dice.key(&[&key, &part]), part))
+                };
                 self.keep_stream(node, stream.flat_map(parts));
             }
             "flat_map_values" => keep(stream.flat_map_values(move |value| dice.values(&value))),
-            "select_key" => self.keep_stream(node, stream.select_key(move |key, value| dice.key(&[key, value]))),
+            "select_key" => {
+                self.keep_stream(node, stream.select_key(move |key, value| dice.key(&[key, value])))
+            }
             "peek" => keep(stream.peek(note)),
             "merge" => match self.try_input::<Stream<Word, Word, P>>(node, 1) {
                 Some(other) => keep(stream.merge(other)),
@@ -42,7 +51,7 @@ impl Graph<'_> {
                 keep(first);
             }
             "repartition" => {
-                let topic = Repartition::new(id);
+                let topic = self.explicit_topic(node);
                 let topic = if node.has("partitions") { topic.partitions(3) } else { topic };
                 self.keep_stream(node, stream.repartition(topic));
             }
@@ -58,7 +67,8 @@ impl Graph<'_> {
             "to_chosen" => stream.to_chosen("shared", move |key, value, cx| {
                 dice.matches(&[key, value, &cx.timestamp()]).then(|| out.clone())
             }),
-            "to_partitions" => stream.to(Topic::<Word, Word>::new(out).partition_by(move |key, value, _| dice.matches(&[key, &value]).then_some(0))),
+            "to_partitions" => stream.to(Topic::<Word, Word>::new(out)
+                .partition_by(move |key, value, _| dice.matches(&[key, &value]).then_some(0))),
             "global" => keep(self.join_global(node, stream)),
             _ => self.add_processor(node, stream),
         }

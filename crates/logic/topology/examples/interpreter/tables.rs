@@ -12,7 +12,9 @@ impl Graph<'_> {
         let dice = node.dice();
         match node.verb() {
             "to_stream" => self.keep_stream(node, table.to_stream().map_values(Option::flatten)),
-            "filter_not" => self.keep_derived(node, table.filter_not(move |key, value| dice.matches(&[key, value]))),
+            "filter_not" => {
+                self.keep_derived(node, table.filter_not(move |key, value| dice.matches(&[key, value])))
+            }
             "transform_values" => self.keep_derived(node, self.transform(node, table)),
             _ => self.add_to_table(node, table),
         }
@@ -23,7 +25,9 @@ impl Graph<'_> {
         let rekey = move |key: K, value: Option<Word>| (dice.key(&[&key]), dice.value(&[&key, &value]));
         match node.verb() {
             "to_rekeyed" => self.keep_stream(node, table.to_stream().map(rekey)),
-            "suppress_until_close" => self.keep_table(node, table.suppress(node.id(), Until::window_closes())),
+            "suppress_until_close" => {
+                self.keep_table(node, table.suppress(node.id(), Until::window_closes()))
+            }
             _ => self.add_to_table(node, table),
         }
     }
@@ -38,7 +42,8 @@ impl Graph<'_> {
             "outer_join" => table.outer_join(&other(), move |left, right| dice.value(&[&left, &right])),
             "suppress" => table.suppress(node.id(), time_limit(node)),
             _ => {
-                let select = move |key: &K, value: Word| (dice.key(&[key, &value]), dice.value(&[&value]).and(value));
+                let select =
+                    move |key: &K, value: Word| (dice.key(&[key, &value]), dice.value(&[&value]).and(value));
                 return self.keep_table(node, aggregate(node, table.group_by(node.id(), select)));
             }
         };
