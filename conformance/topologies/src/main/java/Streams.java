@@ -26,10 +26,10 @@ final class Streams {
             case "stream.peek": return stream.peek(note);
             case "stream.merge": return stream.merge(graph.stream(node, 1));
             case "stream.split":
-                var branches = stream.split(Named.as(id)).branch((key, value) -> !node.matches(value)).branch(node::matches).defaultBranch();
-                graph.keep(node, ".1", branches.get(id + "2"));
-                graph.keep(node, ".2", branches.get(id + "0"));
-                return branches.get(id + "1");
+                var branches = stream.split(Named.as(id + "-")).branch((key, value) -> !node.matches(value)).branch(node::matches).defaultBranch();
+                graph.keep(node, ".1", branches.get(id + "-2"));
+                graph.keep(node, ".2", branches.get(id + "-0"));
+                return branches.get(id + "-1");
             case "stream.repartition":
                 Repartitioned<String, String> topic = Repartitioned.as(id);
                 return stream.repartition(node.has("partitions") ? topic.withNumberOfPartitions(3) : topic);
