@@ -205,8 +205,13 @@ impl BrokerLifecycle {
             self.metadata.applied(committed).await;
             let current_metadata_offset = self.metadata.image().provenance.offset.0;
             let request = BrokerHeartbeatRequest { current_metadata_offset, ..heartbeat.clone() };
-            if is_expected(&self.send(&request, call_timeout).await?) {
-                return Ok(());
+            match self.send(&request, call_timeout).await {
+                Ok(response) if is_expected(&response) => return Ok(()),
+                Ok(_) => {}
+                Err(error) if is_busy(&error) => {
+                    tracing::warn!(%error, "the broker waits for the controller")
+                }
+                Err(error) => return Err(error),
             }
             // The response may also depend on metadata that other brokers apply, which sends no notification to this one.
             if let Ok(Err(_)) = timeout(ASK_AGAIN_AFTER, images.changed()).await {
@@ -244,6 +249,11 @@ impl BrokerLifecycle {
     }
 }
 
+/// Kafka's controller answers REQUEST_TIMED_OUT to a heartbeat that has waited too long in its queue.
+fn is_busy(error: &LifecycleError) -> bool {
+    matches!(error, LifecycleError::Refused { error: ErrorCode::RequestTimedOut })
+}
+
 pub(crate) fn error_of(code: i16) -> ErrorCode {
     ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
 }
@@ -251,6 +261,12 @@ pub(crate) fn error_of(code: i16) -> ErrorCode {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_heartbeat_that_times_out_at_the_controller_is_no_final_refusal() {
+        assert!(is_busy(&LifecycleError::Refused { error: ErrorCode::RequestTimedOut }));
+        assert!(!is_busy(&LifecycleError::Refused { error: ErrorCode::StaleBrokerEpoch }));
+    }
 
     #[test]
     fn a_fence_that_the_broker_asked_for_is_no_reason_to_warn() {
