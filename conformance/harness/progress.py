@@ -8,7 +8,7 @@ from harness.connect import workers
 from harness.nodes import brokers, kafka
 
 # They test packages, which can change while the programs stay the same.
-OF_PACKAGES = ["dist", "dist_shell", "compose"]
+OF_PACKAGES = ["dist", "dist_shell", "compose", "streams_rust", "streams_page", "streams_operators"]
 ONLY_JAVA_WORKERS = ["connect_java", "connect_commands"]
 
 

@@ -38,6 +38,8 @@ OVERRIDES = {
     **TIMES,
     "group.streams.session.timeout.ms": 10_000,
     "group.initial.rebalance.delay.ms": 0,
+    # The drivers' records are days old. By default, a restart of Kafka forgets their producer, and accepts its retries twice.
+    "producer.id.expiration.ms": 7 * 24 * 3600 * 1000,
     "offsets.topic.num.partitions": 10,
     "transaction.state.log.num.partitions": 10,
 }
@@ -74,10 +76,14 @@ def smoke_test(world, protocol, guarantee, title, disturb):
         driver.finish(SECONDS)
         scene.check_protocol()
         scene.stop()
-        verdict = [report["noise"].strip() for report in driver.reports]
-        true("ALL-RECORDS-DELIVERED" in verdict and "SUCCESS" in verdict, f"the verdict: {driver.last_words()}")
-        if guarantee == ONCE:
-            true("PROCESSED-MORE-THAN-GENERATED" not in verdict, f"no record counts twice: {driver.last_words()}")
+        check_smoke_verdict(driver, guarantee)
+
+
+def check_smoke_verdict(driver: Program, guarantee: str) -> None:
+    verdict = [report["noise"].strip() for report in driver.reports]
+    true("ALL-RECORDS-DELIVERED" in verdict and "SUCCESS" in verdict, f"the verdict: {driver.last_words()}")
+    if guarantee == ONCE:
+        true("PROCESSED-MORE-THAN-GENERATED" not in verdict, f"no record counts twice: {driver.last_words()}")
 
 
 def relational_test(world, protocol):
