@@ -25,6 +25,11 @@
 //!
 //! *Boundary:* nothing but names: the code is in the crates `topology` and `streams`.
 
+/// The programs on the page, as tests of this crate.
+#[cfg(doctest)]
+#[doc = include_str!("../../../../docs/streams.md")]
+struct Page;
+
 #[doc(inline)]
 pub use client::{ClientError, ErrorCode, Offset, PartitionIndex, TopicName, TopicPartition, Uuid};
 #[doc(inline)]

@@ -8,6 +8,7 @@
 //! | `sh not-run` | calls nothing but [`NOT_RUN`], programs that change the machine or need more than Rust; and `milena`, if it is to join a cluster, asks a secured one, or needs a bucket (the suite `object-stores` runs that) |
 //! | `properties` | a server.properties that a node starts with, without a key that is unknown |
 //! | `rust` | a doctest or an example of the crate that [`RUST_PAGES`] names |
+//! | `rust no_run` | such a doctest that is only compiled |
 //! | `python`, `java`, `go`, `js` | a test of docs/testing.md, which the conformance suite `languages` runs |
 //! | `toml` | dependencies on crates of this workspace |
 //! | `text` | nothing to run: no line begins like a command |
@@ -55,6 +56,7 @@ const RUST_PAGES: &[(&str, &str)] = &[
     ("docs/client.md", "crates/client/milena-client/tests/page.rs"),
     ("docs/share-groups.md", "crates/client/milena-client/tests/page.rs"),
     ("docs/schema-commands.md", "crates/client/registry-client/src/tests/writing_test.rs"),
+    ("docs/streams.md", "crates/client/milena-streams/src/lib.rs"),
     ("docs/embedding.md", "crates/apps/milena-embedded/src/lib.rs"),
 ];
 
@@ -82,7 +84,7 @@ fn every_block_says_what_it_is() {
                 foreign.is_empty()
             }
             "python" | "java" | "go" | "js" => fence.page == LANGUAGES_PAGE,
-            "rust" => RUST_PAGES.iter().any(|(page, _)| *page == fence.page),
+            "rust" | "rust no_run" => RUST_PAGES.iter().any(|(page, _)| *page == fence.page),
             "toml" => fence.text.lines().all(|line| line.starts_with('[') || is_dependency(line)),
             info => match fence.example() {
                 Some(name) => pages::read(EXAMPLES_SUITE).contains(&format!(".follow(\"{name}\"")),
