@@ -46,7 +46,8 @@ class Scene(streams.Scene):
         for step in steps:
             self.driver.pause()
             step(self)
-            self.work(self.records // (len(steps) + 2))
+            if step is not Scene.end_with_node_kill:
+                self.work(self.records // (len(steps) + 2))
         self.driver.resume()
         self.wait(lambda: self.driver.process.poll() is not None, "the verdict", streams.SECONDS)
         self.driver.finish(SECONDS)
@@ -128,6 +129,11 @@ class Scene(streams.Scene):
         self.stop()
         self.application = self.paused
 
+    def end_with_node_kill(self) -> None:
+        """The driver keeps running. A paused one sends several batches again, and a restarted Kafka appends them twice."""
+        self.produce(self.records // 50)
+        self.restart_node()
+
     def start_classic_java(self) -> None:
         self.protocol = "classic"
         self.start_java()
@@ -187,7 +193,7 @@ KILLS = [Scene.start_rust, Scene.kill_and_restart, Scene.kill_for_rust]
 PAUSE = [Scene.pause_for_rust, Scene.resume_paused, Scene.stop_for_resumed]
 TURNS = [Scene.kill_for_java, Scene.kill_for_rust]
 CASES: list[tuple[type[Scene], str, str, list]] = [
-    (SmokeTest, ONCE, "instances and the node are killed, and an instance is paused", [*KILLS, Scene.restart_node, *PAUSE]),
+    (SmokeTest, ONCE, "instances and the node are killed, and an instance is paused", [*KILLS, *PAUSE, Scene.end_with_node_kill]),
     # The driver refuses repeated final results, which this guarantee allows. So the kill comes before a window closes.
     (SmokeTest, AT_LEAST, "instances are killed and stopped", [Scene.start_rust, Scene.kill_and_restart, Scene.stop_for_rust]),
     (SmokeTest, ONCE, "Java and Rust take turns in a streams group", [SmokeTest.start_java, Scene.kill_for_rust, *TURNS]),
