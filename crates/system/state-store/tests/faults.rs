@@ -35,7 +35,8 @@ fn a_damaged_file_leaves_an_earlier_state_or_none() {
     let original = written(&states);
     // This also cuts the unused end of the journal.
     assert_eq!(content(&original).unwrap(), states[1]);
-    let damages: [fn(Vec<u8>) -> Option<Vec<u8>>; 3] =
+    type Damage = fn(Vec<u8>) -> Option<Vec<u8>>;
+    let damages: [Damage; 3] =
         [|_| None, |bytes| Some(bytes[..bytes.len() / 2].into()), |bytes| Some(vec![0x55; bytes.len()])];
     for victim in files(&original.path().join("database")) {
         for damage in damages {
