@@ -347,7 +347,9 @@ mod tests {
     #[test]
     fn every_module_that_logs_has_a_logger() {
         let mut saying = Vec::new();
-        for (name, source) in sources().iter().filter(|(name, _)| *name != "sim") {
+        let outside_of_nodes = ["sim", "state_store", "streams"];
+        for (name, source) in sources().iter().filter(|(name, _)| !outside_of_nodes.contains(&name.as_str()))
+        {
             parts_that_log(source, name, &mut saying);
         }
         assert!(saying.len() > 20, "{saying:?}");
