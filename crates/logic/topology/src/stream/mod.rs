@@ -33,7 +33,7 @@ pub struct Stream<K, V, P = KeyKept> {
     pub(crate) node: NodeId,
     /// The codec with which the keys were read, while they are unchanged.
     pub(crate) key: Option<SharedCodec<K>>,
-    /// The same for the values.
+    /// The codec with which the values were read, while they are unchanged.
     pub(crate) value: Option<SharedCodec<V>>,
     partitioning: PhantomData<fn() -> P>,
 }

@@ -8,7 +8,7 @@ use crate::engine::NO_TIME;
 
 /// In the metadata of offsets, the name of a store with this suffix has the number of its last saved call.
 pub(crate) const LAST_SAVED: &str = ":saved";
-/// The same for the last of these calls that has finished.
+/// The name of a store with this suffix has the number of its last saved call that has finished.
 pub(crate) const LAST_FINISHED: &str = ":finished";
 
 /// Whether the task that has committed an offset with this metadata still owes results for earlier records.

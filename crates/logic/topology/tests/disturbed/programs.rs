@@ -12,7 +12,7 @@ use topology::*;
 pub enum Determined {
     /// The last value of each key.
     Rows,
-    /// The same for a given number of partitions, each of which has its own time.
+    /// The last value of each key for a given number of partitions, each of which has its own time.
     RowsOfPartitions,
     /// All records of each key with their times and headers, for a given number of partitions.
     Records,
