@@ -5,6 +5,7 @@ import json
 import os
 import signal
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 from harness.checks import case, equal, search, true
 from harness.clients import kcat
@@ -47,6 +48,7 @@ def play(bench: Bench) -> None:
         pressure(bench, server)
     limited_server(bench)
     short_queue(bench)
+    many_retained(bench)
 
 
 def messages(bench: Bench, server: Mosquitto) -> None:
@@ -179,12 +181,25 @@ def short_queue(bench: Bench) -> None:
                 has(pipe, *kept, *range(45), *kept)
                 equal(server.said("being dropped"), [], "the complaints of the server")
 
-            with case("retained messages that could fill that queue fail the task, also if they are skipped"):
-                pipe.restart({key: "30", "mqtt.retained.messages": "skip"})
-                search("half of its queue.*\nhelp: raise", pipe.rest.await_trace("queue", "FAILED"))
+            with case("retained messages that fill that queue fail the task, also if they are skipped"):
+                pipe.restart({key: "20", "mqtt.retained.messages": "skip"})
+                search("fill its queue.*\nhelp: raise", pipe.rest.await_trace("queue", "FAILED"))
                 server.publish("queue/live", b"meanwhile")
                 pipe.restart({key: "50"})
                 has(pipe, *kept, *range(45), *kept, "meanwhile")
+
+
+def many_retained(bench: Bench) -> None:
+    with (
+        case("with the default sizes of the queue, 600 retained messages arrive, and the log warns"),
+        Mosquitto({"max_queued_messages": 1000}) as server,
+    ):
+        with ThreadPoolExecutor(16) as pool:
+            list(pool.map(lambda number: server.publish(f"many/{number}", b"kept", "-r"), range(600)))
+        with subscribed(bench, server, "many", {"mqtt.topics": "many/#"}) as pipe:
+            server.publish("many/live", b"live")
+            has(pipe, *["kept"] * 600, "live")
+            search("connector=many", "".join(pipe.worker.said("more than half")))
 
 
 def in_transactions(bench: Bench) -> None:

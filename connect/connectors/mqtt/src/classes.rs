@@ -58,7 +58,7 @@ pub(crate) static SOURCE: Class = Class {
             .default("copy"),
             Key::int(
                 "mqtt.server.queue.size",
-                "How many messages the server keeps for a session. Retained ones may fill half of that."
+                "How many messages the server keeps for a session. The task fails at this number of retained ones."
             )
             .range(1, i32::MAX as i64)
             .default("1000"),

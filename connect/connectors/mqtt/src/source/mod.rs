@@ -24,6 +24,8 @@ pub(crate) use options::SourceOptions;
 use subscriptions::Subscriptions;
 
 const CLOSING_TIME: Duration = Duration::from_secs(1);
+const LONGER_QUEUE: &str =
+    "raise the server's limit (max_queued_messages in Mosquitto), and set mqtt.server.queue.size to it";
 
 pub(crate) struct MqttSource {
     options: SourceOptions,
@@ -157,17 +159,30 @@ impl MqttSource {
             {
                 match backlog {
                     Some(backlog) => backlog.handle_message(),
-                    None => self.retained += usize::from(message.retain),
+                    None if message.retain => self.count_retained()?,
+                    None => {}
                 }
             }
             (Received::Packet(Packet::PubRel(_)), Some(backlog)) => backlog.handle_release(),
             (Received::Packet(Packet::PingResp), Some(backlog)) => backlog.handle_answer(),
             _ => {}
         }
-        if self.retained > self.options.server_queue / 2 {
+        Ok(())
+    }
+
+    /// Below the size of the queue, the server has had room for all retained messages, and a failed task would only let it fill up.
+    fn count_retained(&mut self) -> Result<(), Fault> {
+        self.retained += 1;
+        if self.retained == self.options.server_queue / 2 + 1 {
+            tracing::warn!(
+                help = LONGER_QUEUE,
+                "retained messages fill more than half of the MQTT server's queue, so a burst of new ones can be dropped"
+            );
+        }
+        if self.retained >= self.options.server_queue {
             return Err(self.connection.named(Fault::lasting(
-                "retained messages fill more than half of its queue, so it may drop messages",
-                "raise the server's limit (max_queued_messages in Mosquitto), and set mqtt.server.queue.size to it",
+                "retained messages fill its queue, so it drops further messages",
+                LONGER_QUEUE,
             )));
         }
         Ok(())
