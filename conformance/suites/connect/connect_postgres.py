@@ -38,3 +38,4 @@ def alone(world: Any, stage: Stage) -> None:
         slots.play(stage)
         logins.play(stage)
     faults.play(stage, kills=world.amount(100, 4))
+    faults.without_transactions(stage)

@@ -112,6 +112,8 @@ pub struct Context {
     pub name: Text,
     /// `tasks.max`; at least 1.
     pub tasks_max: u32,
+    /// Whether sources write in transactions, so that a batch can cost a commit.
+    pub has_transactions: bool,
     /// Where files may be.
     pub directories: Directories,
     /// The worker's cluster, with the connector's `admin.override.*`.

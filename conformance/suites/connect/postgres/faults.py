@@ -114,3 +114,26 @@ def keyless(stage: Stage, api: rest.Rest) -> None:
     stage.set_batches(api, "heap", 1000)
     stage.await_text(api, "heap", "heap.public.heap", '"snapshot":"last"')
     equal([each["after"]["id"] for each in stage.events("heap")], list(range(1, rows + 1)), "the rows")
+
+
+def without_transactions(stage: Stage) -> None:
+    """Such a worker has smaller batches, which divide the snapshot and the transactions."""
+    name, rows = "loose", 1000
+    insert = lambda turn: stage.sql(f"insert into {name} select {turn * rows} + generate_series(0, {rows - 1})")
+    ids = lambda: [each["after"]["id"] for each in stage.events(name)]
+    settings = {"exactly.once.source.support": "disabled", "session.timeout.ms": 3000, "heartbeat.interval.ms": 300}
+    with case("without exactly once, a stop repeats no row, and a kill loses none"), stage.new_worker(name, settings) as worker:
+        await_turns = lambda turns: worker.rest.wait_until(name, lambda: len(set(ids())) == turns * rows, "all rows")
+        stage.sql(f"create table {name} (id int primary key)")
+        insert(0)
+        worker.rest.create(stage.connector(name))
+        await_turns(1)
+        insert(1)
+        worker.rest.change(name, "stop")
+        worker.rest.change(name, "resume")
+        await_turns(2)
+        equal(ids(), list(range(2 * rows)), "the rows")
+        insert(2)
+        worker.kill()
+        worker.start()
+        await_turns(3)

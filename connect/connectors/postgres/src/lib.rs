@@ -23,7 +23,7 @@ use connector::{
 use postgres_connection::Server;
 
 use crate::position::Position;
-use crate::settings::{Options, SnapshotMode};
+use crate::settings::{Options, Pace, SnapshotMode};
 
 /// The connectors of this crate.
 pub static CLASSES: [&Class; 1] = [&Class {
@@ -42,6 +42,7 @@ struct Postgres(Arc<Options>);
 
 struct Changes {
     options: Arc<Options>,
+    pace: Pace,
     server: Server,
     stored: Option<Position>,
 }
@@ -60,7 +61,12 @@ impl Connector for Postgres {
             let stored = task.offsets.get(&task::partition(&self.0)).map(Position::read).transpose()?;
             let (options, directories) = (self.0.clone(), task.connector.directories.clone());
             let server = io::Blocking::Threads.run(move || server(&options, &directories)).await?;
-            Ok(Task::Source(Box::new(Changes { options: self.0.clone(), server, stored })))
+            let pace = if task.connector.has_transactions {
+                self.0.pace
+            } else {
+                self.0.pace.without_transactions()
+            };
+            Ok(Task::Source(Box::new(Changes { options: self.0.clone(), pace, server, stored })))
         })
     }
 
@@ -96,7 +102,7 @@ impl Connector for Postgres {
 impl Source for Changes {
     fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
         Box::pin(async {
-            let ended = task::run(&self.options, &self.server, self.stored.clone(), outlet).await;
+            let ended = task::run(&self.options, self.pace, &self.server, self.stored.clone(), outlet).await;
             ended.map_err(|fault| fault.about(format!("PostgreSQL at {}", self.server.login.address)))
         })
     }

@@ -114,6 +114,7 @@ impl Definition {
         let context = Context {
             name: name.into(),
             tasks_max: settings.get("tasks.max")?,
+            has_transactions: worker.is_exactly_once,
             directories: worker.directories.clone(),
             cluster: clients.admin.clone(),
             destination: clients.producer.0.clone(),

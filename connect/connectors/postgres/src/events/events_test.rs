@@ -25,7 +25,7 @@ fn orders(settings: &[(&str, &str)]) -> (Events, Table) {
         Relation { oid: 1, name, columns: vec![column("id", Some(0)), column("price", None)] },
         &options,
     );
-    (Events::new(options, [0; 16]), table.unwrap())
+    (Events::new(options.clone(), options.pace, [0; 16]), table.unwrap())
 }
 
 #[test]

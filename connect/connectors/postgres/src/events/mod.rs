@@ -16,11 +16,12 @@ use source::{Counts, Source};
 pub(crate) use table::Table;
 
 use crate::relation::TableName;
-use crate::settings::Options;
+use crate::settings::{Options, Pace};
 use crate::values::uuid_text;
 
 pub(crate) struct Events {
     pub(crate) source: Source,
+    pub(crate) pace: Pace,
     options: Arc<Options>,
     /// `Some` within a transaction, with `provide.transaction.metadata`.
     counts: Option<Counts>,
@@ -33,7 +34,7 @@ pub(crate) struct Events {
 }
 
 impl Events {
-    pub(crate) fn new(options: Arc<Options>, run_id: [u8; 16]) -> Self {
+    pub(crate) fn new(options: Arc<Options>, pace: Pace, run_id: [u8; 16]) -> Self {
         let context = [
             ("__debezium.context.connectorLogicalName", options.prefix.as_str()),
             ("__debezium.context.taskId", "0"),
@@ -55,6 +56,7 @@ impl Events {
             heartbeat_schemas: schemas::heartbeat(),
             records: Vec::new(),
             bytes: 0,
+            pace,
             options,
         }
     }
@@ -64,11 +66,11 @@ impl Events {
     }
 
     pub(crate) fn is_full(&self) -> bool {
-        self.count() >= self.options.pace.batch_records || self.bytes >= self.options.pace.batch_bytes
+        self.count() >= self.pace.batch_records || self.bytes >= self.pace.batch_bytes
     }
 
     pub(crate) fn is_half_full(&self) -> bool {
-        2 * self.count() >= self.options.pace.batch_records || 2 * self.bytes >= self.options.pace.batch_bytes
+        2 * self.count() >= self.pace.batch_records || 2 * self.bytes >= self.pace.batch_bytes
     }
 
     pub(crate) fn take(&mut self) -> Vec<Record> {

@@ -90,11 +90,12 @@ pub(crate) const KEYS: &[Key] = &[
     Key::string("topic.transaction", "The last part of the topic of transactions.").default("transaction"),
     Key::string("topic.heartbeat.prefix", "The first part of the topic of heartbeats.").default("__debezium-heartbeat"),
     Key::string("topic.heartbeat.name", "The whole name of that topic."),
-    Key::int("max.batch.size", "The records after which a batch ends. It also ends after about 4 MiB.").default("2048").range(1, 10_000_000),
+    Key::int("max.batch.size", "The most records in a batch. It also ends after about 4 MiB, and without exactly once at 128.")
+        .default("2048")
+        .range(1, 10_000_000),
     Key::int("max.queue.size", "The most records that wait for Kafka. They are two batches.").range(2, i32::MAX as i64),
     Key::long("max.queue.size.in.bytes", "The size of those two batches; 0 is 8 MiB, which is also the most.").default("0"),
-    Key::long("poll.interval.ms", "The least time between batches that are not full. With exactly once, each costs a transaction.")
-        .default("20")
+    Key::long("poll.interval.ms", "The least time between batches that are not full. Without a value 1, or 20 with exactly once.")
         .range(1, DAY_MS),
     Key::int("snapshot.fetch.size", "The most rows in a batch of the snapshot; 0 is `max.batch.size`.").default("0"),
     Key::long("retriable.restart.connector.wait.ms", "The first pause after a temporary fault.").range(1, DAY_MS),

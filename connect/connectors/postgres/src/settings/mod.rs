@@ -14,7 +14,7 @@ use connector::Fault;
 pub(crate) use filter::first_match;
 use filter::{Filter, Patterns};
 pub(crate) use keys::KEYS;
-use pace::Pace;
+pub(crate) use pace::Pace;
 use postgres_connection::{Login, TlsOptions};
 pub(crate) use rules::{Edit, Identity};
 

@@ -18,7 +18,7 @@ use crate::database::slot::{Slot, View, gap};
 use crate::database::{self, Facts, publication};
 use crate::events::Events;
 use crate::position::{Position, Progress};
-use crate::settings::{Options, SnapshotMode};
+use crate::settings::{Options, Pace, SnapshotMode};
 
 /// What the snapshot and the stream share.
 struct Capture<'a> {
@@ -39,6 +39,7 @@ pub(crate) fn partition(options: &Options) -> Map {
 
 pub(crate) async fn run(
     options: &Arc<Options>,
+    pace: Pace,
     server: &Server,
     stored: Option<Position>,
     outlet: &mut Outlet,
@@ -46,7 +47,7 @@ pub(crate) async fn run(
     let mut side = database::connect(server, Purpose::Queries).await?;
     let facts = Facts::ask(&mut side).await?;
     let run_id = io::Entropy::from_system().map_err(Fault::temporary)?.bytes16();
-    let events = Events::new(options.clone(), run_id);
+    let events = Events::new(options.clone(), pace, run_id);
     let mut capture = Capture { options, server, outlet, facts, side, events, position: Position::default() };
     if options.snapshot_mode == SnapshotMode::InitialOnly {
         return capture.only_snapshot(stored).await;

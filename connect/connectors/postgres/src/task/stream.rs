@@ -88,7 +88,7 @@ impl Stream<'_, '_> {
                     heartbeat.set(sleep(options.heartbeat_interval));
                 }
                 () = async {
-                    sleep_until(self.sent.1 + options.pace.linger).await;
+                    sleep_until(self.sent.1 + self.capture.events.pace.linger()).await;
                     self.capture.outlet.ready().await;
                 }, if is_between && (self.is_due || self.capture.events.count() > 0) => self.send().await?,
                 frame = self.connection.next() => {
