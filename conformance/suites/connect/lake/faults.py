@@ -11,7 +11,7 @@ from harness.connect.rest import path_of
 from harness.faults.store_proxy import StoreProxy
 from harness.nodes import brokers
 from suites.connect.lake.names import BY_FIELD
-from suites.connect.lake.site import TYPED, Site, json_rows, struct, typed
+from suites.connect.lake.site import JSON, TYPED, Site, json_rows, struct, typed
 from suites.connect.parts import plain
 
 SCHEMA = struct(at={"type": "int32"}, kind={"type": "int32"})
@@ -96,6 +96,30 @@ def of_topic(site: Site) -> None:
                 site.rest.stop_failed(name)
         site.copy(name, name, site.s3(name) | {"milena.replace.files": "true"})
         equal(json_rows(site.objects(name)), ["new", "older"], "the rows")
+
+
+def of_log(site: Site) -> None:
+    """While no task runs, the broker loses two records, and a new leader epoch fills their offsets."""
+    name = "truncated"
+    lines = {"connector.class": "FileStreamSink", "file": "lines.txt"} | JSON
+    site.produce(name, [0])
+    with plain.losing_records(site.node, name):
+        site.produce(name, [1, 2])
+        site.copy("lines", name, lines)
+        site.copy("one-file", name, site.s3("one-file") | {"flush.size": "3"})
+        site.copy("three-files", name, site.s3("three-files"))
+    site.counts[name] = 1
+    site.produce(name, [3, 4, 5])
+
+    with case("a new task goes back to the first offset that Kafka has used again, also in another kind of sink"):
+        site.copy("one-file", name, site.s3("one-file"))
+        equal(json_rows(site.objects("one-file")), list(range(6)), "the rows")
+        site.copy("lines", name, lines)
+        equal(plain.lines(site.node.scratch / "lines.txt"), list("012345"), "the lines")
+
+    with case("it fails if a file has the name of that offset"), site.connector("three-files", name, site.s3("three-files")):
+        search("from offset 1 would replace", site.rest.await_trace("three-files", "FAILED"))
+        equal(json_rows(site.objects("three-files")), [0, 1, 2], "the rows")
 
 
 def of_workers(site: Site, kills: int, pauses: int) -> None:

@@ -188,11 +188,15 @@ impl<'a> Delivery<'a> {
         if positions.is_empty() {
             return Ok(());
         }
+        // With the leader epoch, the next consumer notices a truncated log (KIP-320). That of the consumer's position is never
+        // older than that of the committed records, so it gives no false alarm.
+        let mut read = self.consumer.positions();
         let offsets = positions
             .iter()
-            .map(|(partition, offset)| {
+            .map(|(partition, &offset)| {
+                let read = read.remove(partition).unwrap_or_else(|| OffsetAndMetadata::at(offset));
                 let metadata = notes.get(partition).cloned().unwrap_or_default();
-                (partition.clone(), OffsetAndMetadata { metadata, ..OffsetAndMetadata::at(*offset) })
+                (partition.clone(), OffsetAndMetadata { offset, metadata, ..read })
             })
             .collect();
         match self.consumer.commit_sync(offsets).await.map_err(Fault::from) {
