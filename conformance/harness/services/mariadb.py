@@ -49,9 +49,12 @@ class MariaDb(brokers.Node):
         rows = (line.split("\t") for line in done.stdout.decode().splitlines())
         return ["|".join("" if cell == "NULL" else cell for cell in row) for row in rows]
 
+    def client(self) -> list[str]:
+        return [program("mariadb"), "--no-defaults", "--skip-ssl"]
+
     def attempt(self, statements: str) -> subprocess.CompletedProcess:
-        login = ["--host=127.0.0.1", f"--port={self.port}", f"--user={USER}", "--skip-ssl", "--default-character-set=utf8mb4"]
-        command = [program("mariadb"), "--no-defaults", *login, "--batch", "--raw", "--skip-column-names", DATABASE]
+        login = ["--host=127.0.0.1", f"--port={self.port}", f"--user={USER}", "--default-character-set=utf8mb4"]
+        command = [*self.client(), *login, "--batch", "--raw", "--skip-column-names", DATABASE]
         return processes.finish(command, statements.encode(), 600, {"MYSQL_PWD": self.password})
 
 

@@ -1,4 +1,4 @@
-"""The SQL sink and source with PostgreSQL, MariaDB and SQLite: types, bad rows, logins, faults, and Debezium's sink as oracle."""
+"""The SQL sink and source with PostgreSQL, MariaDB, MySQL and SQLite: types, bad rows, logins, faults, and Debezium as oracle."""
 
 from typing import Any
 

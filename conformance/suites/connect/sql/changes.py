@@ -60,7 +60,7 @@ def play(site: Site, transactions: int) -> None:
                 "n, c_text from toasted",
                 "id, item from plain",
                 "a, b from composite",
-                "id from empty",
+                'id from "empty"',
             ):
                 equal(sorted(database.sql(f"select {query}")), sorted(sql(f"select {query}")), query)
 

@@ -7,7 +7,7 @@ from suites.connect.sql.site import CREATE, EXACT, SINK, SOURCE, Poller, Site, r
 
 
 def play(site: Site, kills: int, pauses: int) -> None:
-    postgres, mariadb, sqlite = site.databases
+    postgres, mariadb, mysql, sqlite = site.databases
     sink = lambda database, table: SINK | CREATE | {"connection.url": database.url, "table.name.format": table, "batch.size": "3"}
     configs = {f"exact-{database.name}": sink(database, "exact") | EXACT for database in site.databases}
     configs["loose"] = sink(postgres, "repeated")
@@ -31,7 +31,7 @@ def play(site: Site, kills: int, pauses: int) -> None:
         load.kill(kills, meanwhile=order)
 
         with case("the tasks outlive kills of the databases"):
-            for database in (postgres, mariadb):
+            for database in (postgres, mariadb, mysql):
                 load.grow(100)
                 with database.away():
                     load.grow()
@@ -49,7 +49,7 @@ def play(site: Site, kills: int, pauses: int) -> None:
 
         with case("the servers have each record exactly once, and at least once without the table of offsets"):
             load.await_end()
-            for database in (postgres, mariadb):
+            for database in (postgres, mariadb, mysql):
                 equal(ids(database, "exact"), list(range(load.numbers)), f"the rows in {database.name}")
             loose = ids(postgres, "repeated")
             equal(sorted(set(loose)), list(range(load.numbers)), "the rows")

@@ -11,7 +11,7 @@ from suites.connect.sql.site import CREATE, SINK, Database, Site, row
 
 
 def play(site: Site) -> None:
-    (postgres, mariadb, sqlite), numbers, wrong = site.databases, itertools.count(), secrets.token_hex(8)
+    (postgres, mariadb, mysql, sqlite), numbers, wrong = site.databases, itertools.count(), secrets.token_hex(8)
 
     def attempt(database: Database, title: str, parameters: str, refusal: str = "", host: str = "127.0.0.1") -> None:
         table, url = f"login{next(numbers)}", f"{database.url.replace('127.0.0.1', host)}&{parameters}"
@@ -30,6 +30,12 @@ def play(site: Site) -> None:
     for database, required in ((postgres, "sslmode=require"), (mariadb, "useSSL=true&requireSSL=true")):
         attempt(database, "a wrong password fails the task", f"password={wrong}", "help: correct the user")
         attempt(database, "a server without TLS is refused", required, "the server has no TLS")
+    attempt(mysql, "a wrong password fails the task", f"password={wrong}", "help: correct the user")
+    for mode in ("REQUIRED", "DISABLED"):
+        # Only the first login of a user sends the password, which without TLS is encrypted with the server's key.
+        password = secrets.token_hex(16)
+        mysql.sql(f"create user '{mode}' identified by '{password}'; grant all on shop.* to '{mode}'")
+        attempt(mysql, f"caching_sha2_password with sslMode={mode}", f"user={mode}&password={password}&sslMode={mode}")
     secure(site)
     attempt(postgres, "ssl=true checks the server", "ssl=true&sslrootcert=other/authority.pem", "help: correct sslmode")
     key = f"sslcert=ours/certified.certificate&sslkey=ours/certified.pk8&sslpassword={site.postgres.password}"
@@ -73,7 +79,7 @@ def secure(site: Site) -> None:
     certificates.openssl("x509", "-req", "-in", ours / "server.request", *signer, "-out", ours / "server.certificate")
     for user, rights, need in (("encrypted", "all", "ssl"), ("certified", "all", "x509"), ("reader", "select", "none")):
         server.sql(f"grant {rights} on shop.* to {user} identified by '{server.password}' require {need}")
-    with site.without_mariadb():
+    with server.away(server.kill):
         server.overrides |= {
             "ssl-cert": ours / "server.certificate",
             "ssl-key": ours / "server.key",

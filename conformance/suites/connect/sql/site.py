@@ -1,4 +1,4 @@
-"""What the cases share: a broker, a worker, the three databases, and records with schemas."""
+"""What the cases share: a broker, a worker, the four databases, and records with schemas."""
 
 import contextlib
 import json
@@ -11,6 +11,7 @@ from harness.clients import kcat, wire
 from harness.connect.rest import Rest
 from harness.nodes.brokers import Node
 from harness.services.mariadb import MariaDb
+from harness.services.mysql import MySql
 from harness.services.postgres import Postgres
 from suites.connect.parts import plain
 from suites.connect.postgres.stage import JSON
@@ -35,18 +36,23 @@ class Database(NamedTuple):
     def zone(self) -> str:
         return "UTC" if self.name == "sqlite" else "Europe/Prague"
 
-    def pick(self, postgres: Any, mariadb: Any, sqlite: Any) -> Any:
-        return {"postgres": postgres, "mariadb": mariadb, "sqlite": sqlite}[self.name]
+    def pick(self, postgres: Any, mysql: Any, sqlite: Any) -> Any:
+        return {"postgres": postgres, "mariadb": mysql, "mysql": mysql, "sqlite": sqlite}[self.name]
+
+
+def database_of(server: MariaDb) -> Database:
+    url = f"jdbc:mysql://{server.bootstrap}/shop?user=shop&password={server.password}"
+    return Database(server.name.lower(), url, server.bootstrap, server.sql, lambda: server.away(server.kill))
 
 
 class Site:
-    def __init__(self, node: Node, postgres: Postgres, mariadb: MariaDb):
+    def __init__(self, node: Node, postgres: Postgres, mariadb: MariaDb, mysql: MySql):
         self.node, self.postgres, self.mariadb = node, postgres, mariadb
         self.worker = plain.worker(node, {"offset.flush.interval.ms": 300})
         self.rest, self.bench = self.worker.rest, Bench(node, self.worker)
         # The number of records in the topics of each source of changes.
         self.captured: dict[str, int] = {}
-        first, second = f"127.0.0.1:{postgres.port}", mariadb.bootstrap
+        first = f"127.0.0.1:{postgres.port}"
         self.databases = [
             Database(
                 "postgres",
@@ -55,13 +61,8 @@ class Site:
                 postgres.sql,
                 self.without_postgres,
             ),
-            Database(
-                "mariadb",
-                f"jdbc:mysql://{second}/shop?user=shop&password={mariadb.password}",
-                second,
-                mariadb.sql,
-                self.without_mariadb,
-            ),
+            database_of(mariadb),
+            database_of(mysql),
             Database("sqlite", "jdbc:sqlite:shop.db", "shop.db", self.sqlite, self.without_sqlite),
         ]
 
@@ -100,14 +101,6 @@ class Site:
             self.postgres.start()
 
     @contextlib.contextmanager
-    def without_mariadb(self) -> Iterator[None]:
-        self.mariadb.kill()
-        try:
-            yield
-        finally:
-            self.mariadb.start()
-
-    @contextlib.contextmanager
     def without_sqlite(self) -> Iterator[None]:
         with self.file() as file:
             file.execute("begin exclusive")
@@ -137,8 +130,12 @@ class Poller(NamedTuple):
 def running(node: Node) -> Iterator[Site]:
     """The servers have settings on which the connectors must not depend."""
     lax: dict[str, object] = {"sql-mode": "NO_BACKSLASH_ESCAPES", "default-time-zone": "+05:30", "max-allowed-packet": "256K"}
-    with Postgres(timezone="Asia/Kolkata", datestyle="German", max_prepared_transactions=1) as postgres, MariaDb(lax) as mariadb:
-        yield Site(node, postgres, mariadb)
+    with (
+        Postgres(timezone="Asia/Kolkata", datestyle="German", max_prepared_transactions=1) as postgres,
+        MariaDb(lax) as mariadb,
+        MySql(lax) as mysql,
+    ):
+        yield Site(node, postgres, mariadb, mysql)
 
 
 def struct(schemas: Mapping[str, Mapping[str, Any]], payload: Mapping[str, Any]) -> dict[str, Any]:

@@ -165,12 +165,24 @@ fn default(Member { schema, .. }: &Member<'_>, type_name: &str, rules: &Rules) -
     let literal = literal(schema, value, &Slot::of(type_name, rules.url.dialect), &rules.url)?;
     // For these types, MySQL takes only an expression.
     let is_large = matches!(type_name, "longtext" | "longblob" | "json" | "point" | "geometry");
-    Some(match literal.strip_prefix("_utf8mb4 ") {
-        _ if !is_large => format!(" DEFAULT {literal}"),
-        // MariaDB would store this kind of literal without escapes, and parse it again.
+    if !is_large {
+        return Some(format!(" DEFAULT {literal}"));
+    }
+    Some(match bytes_of_fragile(&literal).filter(|_| rules.url.dialect == Dialect::MySql) {
         Some(bytes) => format!(" DEFAULT (CONVERT({bytes} USING utf8mb4))"),
         None => format!(" DEFAULT ({literal})"),
     })
+}
+
+/// A text as a literal of bytes, unless it is plain. The server prints an expression and parses it again: MariaDB omits escapes,
+/// and MySQL writes backslashes even with `NO_BACKSLASH_ESCAPES`.
+fn bytes_of_fragile(literal: &str) -> Option<String> {
+    if let Some(bytes) = literal.strip_prefix("_utf8mb4 ") {
+        return Some(bytes.into());
+    }
+    let text = literal.strip_prefix('\'')?.strip_suffix('\'')?.replace("''", "'");
+    let is_plain = text.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'\'');
+    (!is_plain).then(|| Dialect::MySql.bytes(text.as_bytes()))
 }
 
 /// Debezium keeps the name of the source's column if it has adjusted that of the field.
