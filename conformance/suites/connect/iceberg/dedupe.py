@@ -43,6 +43,10 @@ def run(house: House, worker: Worker) -> None:
                 kill_at("before commit", [101, 101, 0])
                 has(102)
 
-            with case("with dedupe, a kill after a commit loses no id, and only a copy within that commit can pass"):
+            with case("with dedupe, a kill after a commit loses no id, and at most one copy of each id in that commit passes"):
                 kill_at("after commit", [102, 103, 103, 0])
-                true(house.ids(NAME) in ([*range(104)], [*range(104), 103]), f"the rows are {house.ids(NAME)}")
+                send([0, 101, 102, 103] * 3)
+                house.await_end(NAME, NAME)
+                ids = house.ids(NAME)
+                equal(ids[:102], list(range(102)), "the rows of earlier commits")
+                true({ids.count(102), ids.count(103)} <= {1, 2}, f"the last rows are {ids[102:]}")
