@@ -1,9 +1,13 @@
-"""DuckDB, pyarrow, fastavro and Hadoop, which read what the sinks for object stores write. The first use installs them."""
+"""DuckDB, pyarrow, fastavro, Hadoop and Spark, which read what the sinks for object stores write. The first use installs them."""
 
 import importlib
 import io
+import json
 import pathlib
+import platform
+import sys
 import types
+import zipfile
 from typing import Any
 
 from harness import processes
@@ -33,6 +37,20 @@ def hadoop(file: pathlib.Path) -> str:
     project.build()
     command = project.java(str(project.sources / "PrintParquet.java"), file)
     return processes.run(command, seconds=300).decode(errors="replace")
+
+
+def spark(scratch: pathlib.Path, statements: list[str]) -> list[Any]:
+    """For each statement of SQL its rows as JSON, or the message of its error. Spark runs on loopback."""
+    here = pathlib.Path(__file__).parent
+    packages = browser_packages.install(here / "spark-requirements.txt")
+    variables = [f"PYTHONPATH={packages}", f"SPARK_LOCAL_DIRS={scratch}", "SPARK_LOCAL_IP=127.0.0.1", "TZ=UTC"]
+    if platform.libc_ver()[0] == "glibc":
+        # snappy-java would load its library for musl on a machine with musl-tools, which static builds need.
+        with zipfile.ZipFile(next(packages.glob("pyspark/jars/snappy-java-*.jar"))) as jar:
+            native = jar.extract(f"org/xerial/snappy/native/Linux/{platform.machine()}/libsnappyjava.so", scratch)
+        variables.append(f"JAVA_TOOL_OPTIONS=-Dorg.xerial.snappy.lib.path={pathlib.Path(native).parent}")
+    command = ["env", "-C", scratch, *variables, sys.executable, here / "spark_sql.py", *statements]
+    return json.loads(processes.run(command, seconds=600).splitlines()[-1])
 
 
 def avro(content: bytes) -> list[Any]:

@@ -1,9 +1,9 @@
-"""The sinks for object stores write each record once, into files that DuckDB, pyarrow and fastavro read. No JVM runs."""
+"""The sinks for object stores write each record once, into files that Spark, Hadoop, DuckDB, pyarrow and fastavro read."""
 
 from typing import Any
 
 from harness.services.seaweed import Seaweed
-from suites.connect.lake import faults, formats, names, stores
+from suites.connect.lake import faults, formats, names, spark, stores
 from suites.connect.lake.site import USERS, Site
 
 
@@ -13,8 +13,9 @@ def run(world: Any) -> None:
         site = Site(node, server)
         with site.worker({}) as worker:
             site.rest = worker.rest
-            for part in (formats, names, stores):
+            for part in (formats, spark, names, stores):
                 part.run(site)
             faults.of_topic(site)
+            faults.of_log(site)
             faults.of_store(site, worker)
         faults.of_workers(site, kills=world.amount(100, 4), pauses=world.amount(10, 2))
