@@ -7,9 +7,11 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
 import time
 
 running: list[subprocess.Popen] = []
+ending = threading.Event()
 
 
 class Overdue(Exception):
@@ -18,6 +20,8 @@ class Overdue(Exception):
 
 def start(command, **options):
     """Starts a process in a session of its own and remembers it, so that it ends with the harness at the latest."""
+    if ending.is_set():
+        sys.exit("ended by SIGTERM")
     process = subprocess.Popen(command, start_new_session=True, **options)
     running.append(process)
     return process
@@ -133,5 +137,14 @@ def end_all():
         kill(process)
 
 
-# A harness that is told to end cleans up in the same way as one that is done.
-signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by SIGTERM"))
+def end_early(*_: object) -> None:
+    """Passes SIGTERM on, so that no thread keeps waiting for a node, and cleans up as usual. A second signal is ignored."""
+    if ending.is_set():
+        return
+    ending.set()
+    for process in list(running):
+        process.terminate()
+    sys.exit("ended by SIGTERM")
+
+
+signal.signal(signal.SIGTERM, end_early)
