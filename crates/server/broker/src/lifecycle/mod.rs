@@ -2,9 +2,9 @@
 //!
 //! The controller may be in this process or on another node. The requests are the same.
 
-mod registration;
 #[cfg(test)]
-mod registration_test;
+mod controller_test;
+mod registration;
 mod renewal;
 
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use protocol::messages::broker_heartbeat_request::BrokerHeartbeatRequest;
 use protocol::messages::broker_heartbeat_response::BrokerHeartbeatResponse;
 use storage::log_dirs::LogDirs;
 use tokio::sync::Mutex;
-use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
+use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep, timeout};
 use types::ErrorCode;
 
 use crate::{AppliedMetadata, BrokerIdentity};
@@ -208,8 +208,10 @@ impl BrokerLifecycle {
             match self.send(&request, call_timeout).await {
                 Ok(response) if is_expected(&response) => return Ok(()),
                 Ok(_) => {}
-                Err(error) if is_busy(&error) => {
-                    tracing::warn!(%error, "the broker waits for the controller")
+                // Kafka's controller gives this answer to a heartbeat that has waited too long in its queue.
+                Err(error @ LifecycleError::Refused { error: ErrorCode::RequestTimedOut }) => {
+                    tracing::warn!(%error, "the broker waits for the controller");
+                    sleep(self.heartbeat_interval).await;
                 }
                 Err(error) => return Err(error),
             }
@@ -249,11 +251,6 @@ impl BrokerLifecycle {
     }
 }
 
-/// Kafka's controller answers REQUEST_TIMED_OUT to a heartbeat that has waited too long in its queue.
-fn is_busy(error: &LifecycleError) -> bool {
-    matches!(error, LifecycleError::Refused { error: ErrorCode::RequestTimedOut })
-}
-
 pub(crate) fn error_of(code: i16) -> ErrorCode {
     ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
 }
@@ -261,12 +258,6 @@ pub(crate) fn error_of(code: i16) -> ErrorCode {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_heartbeat_that_times_out_at_the_controller_is_no_final_refusal() {
-        assert!(is_busy(&LifecycleError::Refused { error: ErrorCode::RequestTimedOut }));
-        assert!(!is_busy(&LifecycleError::Refused { error: ErrorCode::StaleBrokerEpoch }));
-    }
 
     #[test]
     fn a_fence_that_the_broker_asked_for_is_no_reason_to_warn() {
