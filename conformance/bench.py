@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Measures Milena beside Apache Kafka on one machine in one run, and prints a table in Markdown.
 
-    bench.py [--megabytes N] [--schemas N] [--rows N] [--only milena|oracle] [MEASUREMENT ...]
+    bench.py [--megabytes N] [--schemas N] [--rows N] [--events N] [--keys N] [--warm-seconds N]
+             [--only milena|oracle] [MEASUREMENT ...]
 
 A figure of CPU time for some work is that of the cheapest round. Rounds end after three in a row that are not 10 % cheaper than
 those before, because a JVM compiles its bytecode for a long time. Both brokers are measured in this way. If 20 rounds are not
@@ -81,6 +82,17 @@ connect-changes   PostgreSQL beside a warm Debezium: the worker's CPU time for a
                   the 99th percentile of the time from an insert to its append in the broker, at 500 transactions a second
 connect-snapshot  time, CPU time and memory for a snapshot of N rows, beside a warm Debezium
 connect-lake      the rate at which one task and two tasks write N/5 records as Parquet
+streams     the following, in a table of their own: milena-streams beside Kafka Streams with RocksDB, each with a node of Milena
+            (harness/costs/streams_costs.py)
+streams-q0 to -q5, -q7, -q8, -q11, -q20
+                  CPU time for a record and peak memory of one of Nexmark's queries, in rounds of a million events (--events N).
+                  Java's last round begins after 15 s (--warm-seconds N), and the time of its compilers is not counted
+streams-q1-once, streams-q20-once
+                  the same with exactly once
+streams-start     exec to the first result, without and with state
+streams-restore   time, CPU time and memory for a restore of 10 million keys (--keys N)
+streams-move      the pause of a task that moves to its standby
+streams-calls     the rate of one task with 64 async calls of 50 ms at once
 """
 
 import argparse
@@ -113,6 +125,7 @@ from harness.costs import (
     rounds,
     security_costs,
     slopes,
+    streams_costs,
     throughput,
     tier_costs,
     tls_floor,
@@ -138,6 +151,7 @@ MEASUREMENTS = [
         "validation",
         "clients",
         "connect",
+        "streams",
     ),
 ]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
@@ -521,6 +535,18 @@ def connect(kinds: Sequence[str], parts: Iterable[str], amount: int) -> None:
     table(rows, [*chosen])
 
 
+def streams(kinds: Iterable[str], parts: Iterable[str], amounts: streams_costs.Amounts) -> None:
+    """The languages take turns, so that the figures of a row are from the same minute."""
+    languages = [streams_costs.LANGUAGES[kind] for kind in kinds]
+    rows: dict[str, tuple[str, dict[str, float]]] = {}
+    for part in parts:
+        for name in languages:
+            for title, figure, unit in streams_costs.measured(part, name, amounts):
+                print(f"{name}: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
+                rows.setdefault(title, (unit, {}))[1][name] = figure
+    table(rows, languages)
+
+
 def table(rows, names):
     """Measured figures side by side, with the ratio of the first to the second."""
     print(f"\n| measured | {' | '.join(names)} |{' ratio |' if len(names) == 2 else ''}")
@@ -549,12 +575,13 @@ def main():
     parser.add_argument("--kills", type=int, default=failovers.kills)
     parser.add_argument("--schemas", type=int, default=registry_costs.SCHEMAS)
     parser.add_argument("--rows", type=int, default=postgres_costs.ROWS)
+    for amount, default in streams_costs.Amounts()._asdict().items():
+        parser.add_argument(f"--{amount.replace('_', '-')}", type=int, default=default)
     parser.add_argument("--only", choices=sorted(brokers.KINDS))
-    parser.add_argument(
-        "measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join([*MEASUREMENTS, *SINGLE, *CONNECT])}"
-    )
+    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS]
+    parser.add_argument("measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join(known)}")
     options = parser.parse_args()
-    if unknown := set(options.measurements) - {*MEASUREMENTS, *SINGLE, *CONNECT}:
+    if unknown := set(options.measurements) - set(known):
         parser.error(f"no such measurement: {', '.join(unknown)}")
     failovers.kills = options.kills
     names = [options.only] if options.only else ["milena", "oracle"]
@@ -564,6 +591,10 @@ def main():
     for measurement in options.measurements or MEASUREMENTS:
         if measurement == "connect" or measurement in CONNECT:
             connect(names, CONNECT if measurement == "connect" else [measurement], options.rows)
+            continue
+        if measurement == "streams" or measurement in streams_costs.PARTS:
+            amounts = streams_costs.Amounts(options.events, options.keys, options.warm_seconds)
+            streams(names, streams_costs.PARTS if measurement == "streams" else [measurement], amounts)
             continue
         if measurement == "registry":
             registry(names, options.schemas)

@@ -18,8 +18,8 @@ from harness.topologies.judge import Judge
 FILE = brokers.ROOT / "crates/logic/topology/testdata/java.json.gz"
 BYTES_MAX = 300_000
 CASES_FOR_EACH = 2
-# These seeds have found bugs.
-REGRESSIONS = [48, 132, 213]
+# These seeds have caches of the size 0, and a stream that is merged with itself. Both have shown bugs.
+REGRESSIONS = [3, 28, 161]
 
 
 def main() -> None:

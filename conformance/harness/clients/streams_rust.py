@@ -6,7 +6,9 @@ from collections.abc import Mapping
 
 from harness import processes, results
 from harness.clients import wire
-from harness.nodes import brokers
+from harness.nodes import brokers, clusters
+
+PROTOCOLS = ("streams", "classic")
 
 
 @functools.cache
@@ -27,6 +29,6 @@ def create_topics(node: brokers.Node, partitions: Mapping[str, int]) -> None:
     processes.wait_until(are_served, 180, "the new topics", pause=0.2)
 
 
-def command(node: brokers.Node, settings: Mapping[str, object]) -> list[str]:
+def command(node: brokers.Node | clusters.Cluster, settings: Mapping[str, object]) -> list[str]:
     """The command line, without the name of the application at its end."""
     return [program(), f"bootstrap.servers={node.bootstrap}", *(f"{key}={value}" for key, value in settings.items())]

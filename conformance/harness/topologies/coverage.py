@@ -6,12 +6,13 @@ from harness.topologies.cases import Answer, Case, Node, by_id
 from harness.topologies.operators import JOINS, OPERATORS, WINDOWS
 
 OPTIONS = """anchor bytes_max cached cancels_after child configured duplicates empty_caches extract_time group_by history
-    manual_commits partitions records_max retention unlogged""".split()
+    manual_commits partitions records_max retention reuses_sources uneven unlogged""".split()
 FEATURES = {
     *OPERATORS,
     *(f"{op} {window}" for op in OPERATORS if op.startswith("grouped.") for window in ["by key", *WINDOWS]),
-    *(f"on_close {window}" for window in WINDOWS if window != "unlimited"),
+    *(f"on_close {window}" for window in WINDOWS if window not in ("unlimited", "custom")),
     *(f"join.{verb} {kind}" for verb, kinds in JOINS.items() for kind in kinds),
+    *(f"join.{verb} with_key" for verb in JOINS if verb != "foreign_key"),
     "join.table grace",
     "punctuate stream_time",
     "punctuate wall_clock",

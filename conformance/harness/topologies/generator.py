@@ -22,11 +22,17 @@ def generate(seed: int) -> Case:
     for name, node in draft.nodes.items():
         if result_kind(node) in ("stream", "table", "windowed") and (name not in used or draft.chance(0.3)):
             node["tap"] = True
-        # These joins are so rare that each has to count.
-        if node["op"] == "join.table" and "grace" in node:
+        # These joins and windows are so rare that each has to count.
+        if (node["op"] == "join.table" and "grace" in node) or node.get("window") == "unlimited":
             node["tap"] = True
+        # Java's stores give all windows the same length, which would show in later operators.
+        if node.get("window") == "custom" and name not in used:
+            node |= draft.flags(uneven=0.6)
     case = {"nodes": list(draft.nodes.values()), "clock": draft.random.randrange(20)}
     case |= draft.flags(manual_commits=0.3, empty_caches=0.1)
+    tables = [node for node in draft.nodes.values() if node["op"] == "source.table"]
+    if tables and not any(node.keys() & {"unlogged", "configured"} for node in tables):
+        case |= draft.flags(reuses_sources=0.2)
     return case | {"steps": steps.generate(draft.random, case)}
 
 
@@ -51,6 +57,9 @@ class Draft:
 
     def choose(self, kind: str, others: list[str]) -> str:
         """An input: mostly the latest result, which makes chains, and otherwise any, which makes forks and diamonds."""
+        if kind == "source":
+            sources = [name for name, node in self.nodes.items() if node["op"] == "source.stream"]
+            return self.random.choice(sources) if sources else self.add("source.stream")
         if kind == "same_windows":
             first = windows_above(self.nodes, self.nodes[others[0]])[0]
             return self.add("grouped.aggregate", **{key: first[key] for key in ("window", "size", "advance") if key in first})
@@ -118,12 +127,12 @@ class Draft:
             options["advance"] = node.get("advance") or self.random.randint((size + 2) // 3, size)
         if self.chance(0.3):
             options["retention"] = 2 * size + grace + self.span(0)
-        if node["op"] != "grouped.cogroup":
+        if node["op"] != "grouped.cogroup" and kind != "custom":
             options |= self.flags(on_close=0.25)
         return options | {"grace": grace}
 
     def join(self, node: Node, verb: str) -> Node:
-        options: Node = {"kind": self.random.choice(JOINS[verb])}
+        options: Node = {"kind": self.random.choice(JOINS[verb])} | self.flags(with_key=0.4 * (verb != "foreign_key"))
         if verb in ("stream", "self"):
             return options | {"before": self.span(0), "after": self.span(0), "grace": self.grace()}
         if verb == "table" and (history := self.nodes[node["from"][1]].get("history")) and self.chance(0.7):

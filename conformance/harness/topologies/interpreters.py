@@ -61,7 +61,7 @@ def java() -> Iterator[Interpreter]:
 
     sources = sorted(PROJECT.sources.rglob("*.java"))
     digest = lambda files: hashlib.sha256(b"".join(file.read_bytes() for file in files)).digest()
-    amended, unchanged = digest(sources), digest(file for file in sources if file.stem != "Amendments")
+    amended, unchanged = digest(sources), digest(file for file in sources if not file.stem.endswith("Amendments"))
     PLACE.mkdir(parents=True, exist_ok=True)
     file = PLACE / f"java-{kafka.VERSION}.sqlite"
     with (

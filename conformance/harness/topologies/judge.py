@@ -41,7 +41,7 @@ class Judge(NamedTuple):
         java, rust = self.java(without(case, *RUST_FLAGS)), self.rust(without(case, "amended", *JAVA_FLAGS))
         differences = list(amendments)
         for tolerance in TOLERANCES:
-            if java != rust and (tolerated := java | tolerance(case, java, rust)) != java:
+            if java != rust and (tolerated := java | tolerance(java, rust)) != java:
                 java = tolerated
                 differences.append(tolerance.__name__)
         return Verdict(case, java, differences, mismatches(java, rust))

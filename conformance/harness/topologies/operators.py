@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-WINDOWS = ["tumbling", "hopping", "sliding", "session"] * 2 + ["unlimited"]
+WINDOWS = ["tumbling", "hopping", "sliding", "session", "custom"] * 2 + ["unlimited"]
 JOINS = {"stream": ["inner", "left", "outer"], "self": ["inner"]}
 JOINS |= dict.fromkeys(["table", "global", "foreign_key"], ["inner", "left"])
 STORES = ["key_value", "timestamped", "lru", "window", "session", "versioned", "global"]
@@ -23,6 +23,7 @@ ROWS = [
     ("store", " ".join(STORES), Operator("", "store", 0)),
     ("stream", "filter filter_not map map_values map_values_with_key try_map_values", Operator("stream", "stream", 1)),
     ("stream", "flat_map flat_map_values select_key peek split repartition through", Operator("stream", "stream", 1)),
+    ("stream", "again", Operator("source", "stream", 3)),
     ("stream", "merge", Operator("stream stream", "stream", 3)),
     ("stream", "to_table", Operator("stream", "table", 3)),
     ("stream", "for_each print to to_chosen to_partitions", Operator("stream", "nothing", 0.7)),

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from harness.topologies.cases import Case, Node, by_id, input_topics, needs, owner, result_kind, without
 
 # A case stays valid without any of these.
-OPTIONAL = "nulls cached unlogged configured extract_time group_by on_close store edits punctuate anchor revives".split()
+OPTIONAL = "nulls cached unlogged configured extract_time group_by on_close store edits punctuate anchor revives with_key".split()
 
 
 def shrink(case: Case, fails: Callable[[Case], bool]) -> Case:
@@ -55,7 +55,7 @@ def fewer_steps(case: Case) -> Iterator[Case]:
 
 
 def fewer_options(case: Case) -> Iterator[Case]:
-    yield from (without(case, name) for name in ("manual_commits", "empty_caches") if name in case)
+    yield from (without(case, name) for name in ("manual_commits", "empty_caches", "reuses_sources") if name in case)
     if any("headers" in step for step in case["steps"]):
         yield case | {"steps": [without(step, "headers") for step in case["steps"]]}
     for node in case["nodes"]:

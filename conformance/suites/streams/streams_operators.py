@@ -7,7 +7,7 @@ import collections
 import os
 
 from harness.checks import case, equal
-from harness.topologies import coverage, interpreters
+from harness.topologies import coverage, foreign_keys, interpreters
 from harness.topologies.generator import generate
 from harness.topologies.judge import Judge
 
@@ -35,6 +35,11 @@ def run(world) -> None:
         for seed in failed[:EXPLAINED_MAX]:
             print(f"seed {seed}, shrunk: {judge.explain(generate(seed))}")
         equal(failed, [], "the seeds with mismatches")
+    with case("foreign-key joins with repairs give the rows of a relational join"), interpreters.rust() as rust:
+        judged = [seed for seed in seeds if foreign_keys.judged(generate(seed))]
+        print(f"the model judges {len(judged)} cases")
+        wrong = {seed: found[0] for seed in judged if (found := foreign_keys.mismatches(generate(seed), rust))}
+        equal(wrong, {}, "the first mismatch of each seed")
     if not chosen:
         with case("each operator had output"):
             equal(sorted(coverage.FEATURES - exercised.keys()), [], "operators and options without output")

@@ -2,7 +2,7 @@
 
 A case is a series of steps, such as a kill or a change between Java and Rust. After each step the driver produces a share
 of its records, and the application has to commit some of them. The driver is paused during a step, so that records remain
-for all steps on a machine of any speed. streams_rust_state.py has the cases about memory and disk.
+for all steps on a machine of any speed. The files streams_rust_*.py have the cases without a driver.
 """
 
 import collections
@@ -15,10 +15,11 @@ from harness.clients import kcat, streams_rust, wire
 from harness.clients.programs import Program
 from harness.clients.streams import PROJECT, SECONDS
 from harness.nodes import kafka
-from suites.streams import streams, streams_rust_state
+from suites.streams import streams, streams_rust_cluster, streams_rust_optimized, streams_rust_secured, streams_rust_state
 from suites.streams.streams import AT_LEAST, ONCE
 
 PARTITIONS = 5
+CLASSIC = {"group.protocol": "classic", "session.timeout.ms": 10_000, "num.standby.replicas": 1}
 
 
 def run(world) -> None:
@@ -30,7 +31,8 @@ def run(world) -> None:
         if is_asked_for(title):
             with case(title), kind(world, "streams", guarantee) as scene:
                 scene.play(steps)
-    streams_rust_state.run(world)
+    for part in (streams_rust_state, streams_rust_cluster, streams_rust_secured, streams_rust_optimized):
+        part.run(world)
 
 
 class Scene(streams.Scene):
@@ -90,6 +92,7 @@ class Scene(streams.Scene):
             "processing.guarantee": self.guarantee,
             "commit.interval.ms": 200,
             "num.stream.threads": 2,
+            **(CLASSIC if self.protocol == "classic" else {}),
         }
         self.application = Program(streams_rust.command(self.node, settings), self.name, {})
         self.programs.append(self.application)
@@ -138,6 +141,18 @@ class Scene(streams.Scene):
         self.protocol = "classic"
         self.start_java()
         self.protocol = "streams"
+
+    def start_classic_rust(self) -> None:
+        self.protocol = "classic"
+        self.start_rust()
+
+    def refuse_classic_rust(self) -> None:
+        """Java's classic group refuses a Rust member, and continues. Later instances are classic, too."""
+        self.protocol = "classic"
+        stranger = Program(streams_rust.command(self.node, {**CLASSIC, "state.dir": self.state.name}), self.name, {})
+        self.programs.append(stranger)
+        self.wait(lambda: stranger.process.poll() is not None, "the refusal")
+        true("they run Java" in stranger.last_words(), stranger.last_words())
 
     def kill_classic_for_rust(self) -> None:
         self.application.kill()
@@ -196,6 +211,25 @@ CASES: list[tuple[type[Scene], str, str, list]] = [
     (SmokeTest, ONCE, "instances and the node are killed, and an instance is paused", [*KILLS, *PAUSE, Scene.end_with_node_kill]),
     # The driver refuses repeated final results, which this guarantee allows. So the kill comes before a window closes.
     (SmokeTest, AT_LEAST, "instances are killed and stopped", [Scene.start_rust, Scene.kill_and_restart, Scene.stop_for_rust]),
+    (
+        SmokeTest,
+        ONCE,
+        "a classic group refuses Rust beside Java; then Rust takes over, and is killed and paused",
+        [
+            Scene.start_classic_java,
+            Scene.refuse_classic_rust,
+            Scene.kill_classic_for_rust,
+            *KILLS[1:],
+            *PAUSE,
+            Scene.end_with_node_kill,
+        ],
+    ),
+    (
+        SmokeTest,
+        AT_LEAST,
+        "instances of a classic group are killed and stopped",
+        [Scene.start_classic_rust, Scene.kill_and_restart, Scene.stop_for_rust],
+    ),
     (SmokeTest, ONCE, "Java and Rust take turns in a streams group", [SmokeTest.start_java, Scene.kill_for_rust, *TURNS]),
     (
         RelationalSmokeTest,

@@ -121,8 +121,9 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ),
     ("client", 6, &["types", "waits", "record", "protocol", "security", "io", "net", "oauth"]),
     ("milena-client", 6, &["client"]),
-    ("streams", 6, &["types", "record", "metrics", "topology", "io", "state-store", "client"]),
-    ("milena-streams", 6, &["topology", "client", "streams"]),
+    ("streams", 6, &["types", "record", "protocol", "metrics", "topology", "io", "state-store", "client"]),
+    ("streams-registry", 6, &["types", "schemas", "topology", "io", "registry-client"]),
+    ("milena-streams", 6, &["topology", "client", "streams", "streams-registry"]),
     ("registry-client", 6, &["types", "schemas", "security", "io", "net", "web", "oauth", "client"]),
     (
         "node",

@@ -80,7 +80,11 @@ fn objections(lock: &str, workspace: &str, manifests: &BTreeMap<String, String>)
         if !is_ours(&package, manifests) {
             continue;
         }
-        let expected = edges::built_for_users(&manifests[*name]);
+        let mut expected = edges::built_for_users(&manifests[*name]);
+        // A lock file has an optional dependency only if its feature is on.
+        let is_optional =
+            |it: &str| manifests[*name].contains(&format!("\n{it} = {{ workspace = true, optional = true"));
+        expected.retain(|it| !is_optional(it) || dependencies.contains(&it.as_str()));
         if *dependencies != expected {
             found.push(format!("{name} depends on {dependencies:?}, and on {expected:?} by its manifest"));
         }

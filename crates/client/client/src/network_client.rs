@@ -240,7 +240,8 @@ impl NetworkClient {
     }
 
     /// Requests the metadata of these topics from any broker. Returns the topics with errors.
-    pub(crate) async fn refresh_topics(
+    #[doc(hidden)]
+    pub async fn refresh_topics(
         &self,
         topics: &[TopicName],
         auto_create: AutoCreate,

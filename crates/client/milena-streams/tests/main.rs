@@ -1,9 +1,18 @@
 //! Applications on an embedded broker.
 
 mod bounded;
+mod budget;
+mod classic;
 mod failures;
 mod fixture;
 mod instances;
+mod migrations;
 mod names;
+mod ports;
 mod queries;
+mod refusals;
 mod restarts;
+mod schemas;
+mod sources;
+mod topics;
+mod unlogged;

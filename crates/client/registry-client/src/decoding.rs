@@ -79,6 +79,16 @@ impl RegistryClient {
         decoded(&codec, &payload, style)
     }
 
+    /// [`Self::decode`] without a request; `None` if the registry would have to be asked.
+    ///
+    /// # Errors
+    /// Those of [`Self::decode`] that are about the record.
+    pub fn decode_cached(&self, encoded: Encoded<'_>, style: JsonStyle) -> Outcome<Option<Decoded>> {
+        let payload = Payload::read(encoded.header, encoded.bytes)?;
+        let codec = self.codecs.known(&(payload.id, encoded.part.subject(encoded.topic)))?;
+        codec.map(|codec| decoded(&codec, &payload, style)).transpose()
+    }
+
     /// [`Self::decode`] for a thread that may block. Other threads must drive `runtime`, which sends the requests.
     ///
     /// # Errors

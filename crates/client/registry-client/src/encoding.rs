@@ -74,9 +74,23 @@ impl Encoder {
     /// If the text is not JSON, or does not fit the schema. The error names the field.
     pub fn encode(&self, json: &str, style: JsonStyle) -> Result<Vec<u8>, DataError> {
         let mut bytes = Vec::with_capacity(json.len() + 8);
-        self.codec.write_id(SchemaId::Number(self.id), &mut bytes);
-        self.codec.encode(json, style, &mut bytes)?;
-        Ok(bytes)
+        self.append(json, style, &mut bytes).map(|()| bytes)
+    }
+
+    /// [`Self::encode`] to the end of a buffer.
+    ///
+    /// # Errors
+    /// As [`Self::encode`]. The buffer then ends with the id.
+    pub fn append(&self, json: &str, style: JsonStyle, out: &mut Vec<u8>) -> Result<(), DataError> {
+        self.codec.write_id(SchemaId::Number(self.id), out);
+        self.codec.encode(json, style, out)
+    }
+
+    /// For a registry in memory. Fails if the schema lacks the chosen message.
+    #[doc(hidden)]
+    pub fn with_id(id: i32, codec: Codec, choice: &SchemaChoice) -> Outcome<Self> {
+        let codec = with_message(codec, choice)?;
+        Ok(Self { id, subject: None, version: None, schema_type: codec.schema_type(), codec })
     }
 }
 

@@ -33,16 +33,26 @@ impl<T: Serialize + ?Sized> Serializer<T> for Encoder {
 
 impl<T: DeserializeOwned> Deserializer<T> for PollDeserializer {
     fn deserialize(&self, _topic: &str, bytes: &[u8]) -> Result<T, String> {
-        T::deserialize(Lenient(self.next(bytes)?)).map_err(|error| error.to_string())
+        self.next(bytes)?.deserialize()
     }
 }
 
 impl PollDeserializer {
-    fn next(&self, bytes: &[u8]) -> Result<Json, String> {
+    fn next(&self, bytes: &[u8]) -> Result<Decoded, String> {
         let next = self.0.lock().pop_front().filter(|(expected, _)| expected == bytes);
         let (_, decoded) = next.ok_or("the deserializer is for another poll or part, or was used before")?;
-        let json = decoded.map_err(|error| error.to_string())?.json;
-        Json::parse(&json, Comments::Refused).map_err(|error| error.to_string())
+        decoded.map_err(|error| error.to_string())
+    }
+}
+
+impl Decoded {
+    /// The JSON as a type of serde.
+    ///
+    /// # Errors
+    /// If the JSON does not fit the type.
+    pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, String> {
+        let json = Json::parse(&self.json, Comments::Refused).map_err(|error| error.to_string())?;
+        T::deserialize(Lenient(json)).map_err(|error| error.to_string())
     }
 }
 

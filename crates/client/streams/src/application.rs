@@ -28,8 +28,8 @@ impl Connect for Topology {
 
 /// A topology with its settings.
 ///
-/// All instances of an application form a streams group (KIP-1071), whose coordinator creates the internal topics and
-/// divides the tasks. An instance recovers by itself from aborted transactions, fencing and restarts of brokers.
+/// All instances of an application form a group, which divides the tasks. Internal topics are created on demand.
+/// An instance recovers by itself from aborted transactions, fencing and restarts of brokers.
 /// Its async operators use the tokio runtime in which it is started, which needs timers and IO.
 #[derive(Clone)]
 #[must_use = "call `run`, `run_to_end` or `start`"]
@@ -45,6 +45,8 @@ impl Application {
     /// |---|---|---|
     /// | `processing.guarantee` | `at_least_once` | or `exactly_once_v2` |
     /// | `commit.interval.ms` | 30,000; exactly once: 100 | a commit also empties the caches, and shows state to queries |
+    /// | `group.protocol` | `streams` | a streams group (KIP-1071), or `classic`, for older brokers and for patterns |
+    /// | `group.instance.id` | | makes the workers static members (KIP-345): their tasks wait for them until their sessions end |
     /// | `num.stream.threads` | 1 | the number of workers |
     /// | `state.dir` | `milena-streams` in the temporary directory | instances of one application with stores need different ones |
     /// | `state.cleanup.delay.ms` | 600,000 | how long the state of a task stays at least after the task has moved away |
@@ -60,9 +62,20 @@ impl Application {
     ///
     /// Other keys, such as those of TLS and SASL, go to each client that knows them, or with the prefix `consumer.`,
     /// `producer.` or `admin.` to one kind. These defaults differ from the clients' own: `auto.offset.reset=earliest`,
-    /// `fetch.max.wait.ms=100`, `linger.ms=100`, `batch.size=65536`, `transaction.timeout.ms=10000`.
+    /// `fetch.max.wait.ms=100`, `linger.ms=100`, `batch.size=65536`, `transaction.timeout.ms=10000`, and
+    /// `admin.metadata.max.age.ms=10000`, which is how often an instance looks for new topics and partitions.
     ///
-    /// Standbys and warm-ups are settings of the group: `streams.num.standby.replicas`, `streams.num.warmup.replicas`.
+    /// The following keys need `group.protocol=classic`. A streams group has such settings itself, such as
+    /// `streams.num.standby.replicas`.
+    ///
+    /// | key | default | meaning |
+    /// |---|---|---|
+    /// | `num.standby.replicas` | 0 | the copies of each task's state on other instances. The value of the group leader applies |
+    /// | `max.warmup.replicas` | 2 | how many tasks are copied at a time in order to move. The value of the group leader applies |
+    /// | `acceptable.recovery.lag` | 10,000 | how many offsets a copy may lack when its task moves there. It should be the same in all instances |
+    /// | `rack.aware.assignment.tags` | | the keys of `client.tag.*` |
+    /// | `session.timeout.ms` | 45,000 | how long the tasks of a silent instance wait |
+    /// | `heartbeat.interval.ms` | 500 | how soon a worker learns of a rebalance |
     pub fn set(mut self, key: impl Into<String>, value: impl ToString) -> Self {
         self.settings.insert(key.into(), value.to_string());
         self
@@ -117,10 +130,18 @@ impl Application {
         self.launch(Span::UntilStopped).await
     }
 
+    /// The topology, and the settings if all of them are valid.
+    pub(crate) fn checked(&self) -> Result<(Topology, Settings), StreamsError> {
+        Ok((
+            self.topology.clone(),
+            Settings::new(&self.topology.describe().application, self.settings.clone())?,
+        ))
+    }
+
     async fn launch(self, span: Span) -> Result<Instance, StreamsError> {
-        let settings = Settings::new(&self.topology.describe().application, self.settings)?;
+        let (topology, settings) = self.checked()?;
         let calls = Handle::try_current().map_err(StreamsError::system)?;
-        let launch = Launch { topology: self.topology, settings, span, calls };
+        let launch = Launch { topology, settings, span, calls };
         let (started, instance) = oneshot::channel();
         // If nobody waits any more, the instance is dropped, and stops.
         let run = || supervisor::run(launch, |shared| drop(started.send(shared.map(Instance::new))));

@@ -20,12 +20,24 @@ pub enum StreamsError {
     /// The cluster is older than Kafka 4.2, or its streams groups are switched off.
     #[error(
         "the cluster has no streams groups (KIP-1071); they need Milena, or Apache Kafka 4.2 or later, with the \
-         feature streams.version=1"
+         feature streams.version=1. Otherwise, set group.protocol=classic in all instances"
     )]
     NoStreamsGroups,
+    /// The group refuses this instance because of the members that it already has. The text says what to do.
+    #[error("the group has incompatible members: {0}")]
+    OtherMembers(String),
     /// Topics are missing, or their numbers of partitions do not fit together.
     #[error("the topics do not fit the topology: {0}")]
     Topics(String),
+    /// The streams group has a topology with other topics, stores or subtopologies.
+    #[error(
+        "the group has another topology; stop all its instances, and call `Application::migrate`, which keeps the \
+         offsets and the state"
+    )]
+    OtherTopology,
+    /// `Application::migrate` has changed nothing. The text says why, and what to do.
+    #[error("the migration is refused: {0}")]
+    Migration(String),
     /// Another member of the group has asked all members to stop.
     #[error("{0}")]
     ShutdownRequested(String),
@@ -129,7 +141,19 @@ impl From<ClientError> for Fault {
             Some(ErrorCode::CorruptMessage) => false,
             _ => is_late_or_lost || error.is_retriable(),
         };
-        if is_transient { Self::Transient(error.to_string()) } else { Self::Fatal(error.into()) }
+        if is_transient { Self::Transient(error.to_string()) } else { Self::Fatal(explained(error)) }
+    }
+}
+
+/// The search for a coordinator names the right DESCRIBE, which would not be enough.
+fn explained(error: ClientError) -> StreamsError {
+    match error.code() {
+        Some(ErrorCode::GroupAuthorizationFailed) => error.with_missing_operation("READ").into(),
+        Some(ErrorCode::TransactionalIdAuthorizationFailed) => error.with_missing_operation("WRITE").into(),
+        Some(ErrorCode::FencedInstanceId) => {
+            StreamsError::OtherMembers("another instance has the same group.instance.id".into())
+        }
+        _ => error.into(),
     }
 }
 

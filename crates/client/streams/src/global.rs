@@ -135,7 +135,10 @@ impl Output for NoOutput<'_> {
         self.partitions(to).map(drop)
     }
 
-    fn wait_for_codec(&mut self, attempts: u32) -> bool {
+    fn wait_for_codec(&mut self, attempts: u32, reason: &str) -> bool {
+        self.0
+            .reports
+            .send_modify(|all| all.iter_mut().for_each(|it| it.last_problem = Some(reason.to_owned())));
         self.0.wait_for_codec(attempts)
     }
 

@@ -2,13 +2,13 @@
 //!
 //! | threads of an instance | module | work |
 //! |---|---|---|
-//! | one | `supervisor` | starts and joins the others, purges repartition topics, ends a bounded run |
+//! | one | `supervisor` | starts and joins the others, follows the topics, purges repartition topics, ends a bounded run |
 //! | `num.stream.threads` | `worker` | each is a member of the group, runs active tasks, and commits |
 //! | one for each worker | `restore` | reads changelogs, for new active tasks, standbys and warm-ups |
 //! | one | `global` | fills the global stores |
 //! | one for two workers | | the tokio runtime of the clients: heartbeats, fetches, sends |
 //!
-//! `rules` has the decisions, without IO.
+//! `rules` has the decisions, without IO. `group` hides which of the two group protocols is in use.
 //!
 //! *Invariant:* local state has only what Kafka has committed, and one thread at a time writes that of a task.
 //!
@@ -19,6 +19,7 @@ mod cluster;
 mod error;
 mod fetched;
 mod global;
+mod group;
 mod instance;
 mod metrics;
 mod queries;
@@ -28,6 +29,8 @@ mod settings;
 mod shared;
 mod state;
 mod supervisor;
+mod takeover;
+mod topics;
 mod worker;
 
 pub use self::metrics::{Metrics, TaskMetrics, Waiting, WorkerMetrics};
@@ -36,3 +39,4 @@ pub use error::StreamsError;
 pub use instance::Instance;
 pub use queries::{Endpoint, Location, Query, QueryError};
 pub use rules::lifecycle::Role;
+pub use takeover::{Migration, MigrationReport, PortReport};

@@ -30,7 +30,7 @@ pub struct WorkerMetrics {
     pub commits: u64,
     /// How often it has dropped its uncommitted work and begun again.
     pub recoveries: u64,
-    /// The cause of the last recovery.
+    /// The cause of the last recovery, or of the last wait for the codec of a global store.
     pub last_problem: Option<String>,
     /// Its tasks.
     pub tasks: Vec<TaskMetrics>,
@@ -52,6 +52,8 @@ pub struct TaskMetrics {
     pub processed: u64,
     /// The number of changelog records that were restored.
     pub restored: u64,
+    /// The stores without a changelog that have begun empty, because no local state fitted the offsets of the task.
+    pub emptied_stores: Vec<String>,
     /// The numbers of records that were dropped.
     pub dropped: BTreeMap<DropReason, u64>,
     /// The offsets that remain to be fetched: of the inputs if the task runs, otherwise of its changelogs.
@@ -78,8 +80,8 @@ pub enum Waiting {
     Fetch(TopicPartition),
     /// It has records, but gives this empty input `max.task.idle.ms`.
     Idle(TopicPartition),
-    /// The codec of this input is not ready.
-    Codec(TopicPartition),
+    /// A codec is not ready, for this reason. That of an output or a store holds up all active tasks of its worker.
+    Codec(String),
     /// An async operator waits for its calls.
     Calls,
     /// Its inputs are at the ends of a bounded run, and other tasks are not.
@@ -94,7 +96,7 @@ impl fmt::Display for Waiting {
             Self::Records => write!(f, "no input has records"),
             Self::Fetch(input) => write!(f, "the broker may have older records in {input}"),
             Self::Idle(input) => write!(f, "{input} is empty, and max.task.idle.ms has not passed"),
-            Self::Codec(input) => write!(f, "the codec of {input} is not ready"),
+            Self::Codec(reason) => write!(f, "a codec is not ready: {reason}"),
             Self::Calls => write!(f, "async calls are open"),
             Self::OtherTasks => write!(f, "the task has reached the ends of its inputs"),
         }

@@ -16,6 +16,7 @@ use crate::metrics::WorkerMetrics;
 use crate::rules::bounded::PartitionOffsets;
 use crate::settings::Settings;
 use crate::state::States;
+use crate::topics::Topics;
 
 /// How often threads look after what does not wake them.
 pub(crate) const TICK: Duration = Duration::from_millis(100);
@@ -47,6 +48,7 @@ pub(crate) struct Shared {
     /// The runtime of the application, for its async calls.
     pub calls: Handle,
     pub states: Arc<States>,
+    pub topics: Topics,
     /// Where a bounded run stops reading the topics that the topology does not write.
     pub outer_ends: Option<PartitionOffsets>,
     pub phase: watch::Sender<Phase>,
@@ -65,7 +67,7 @@ impl Shared {
     }
 
     pub fn subtopology(&self, task: TaskId) -> &Subtopology {
-        &self.topology.describe().subtopologies[task.subtopology]
+        self.topology.describe().subtopology(task.subtopology).expect("assignments are checked")
     }
 
     pub fn enter(&self, next: Phase) {
@@ -126,10 +128,11 @@ pub(crate) fn pause_until(at_ms: i64, now_ms: i64) -> Duration {
     Duration::from_millis(at_ms.saturating_sub(now_ms).try_into().unwrap_or(0)).min(TICK)
 }
 
-/// The topics that tasks read: those that the topology also writes, and the others.
-pub(crate) fn inner_and_outer_topics(topology: &Topology) -> (Vec<TopicName>, Vec<TopicName>) {
-    let parts = || topology.describe().subtopologies.iter();
-    let sinks = || parts().flat_map(|part| &part.nodes).filter_map(|node| node.sink_topic.as_ref());
-    let sources = parts().flat_map(|part| &part.sources).map(|source| source.name.clone());
-    sources.partition(|topic| sinks().any(|sink| sink == topic))
+/// The topics that the topology both writes and reads.
+pub(crate) fn inner_topics(topology: &Topology) -> Vec<TopicName> {
+    let nodes = topology.describe().subtopologies.iter().flat_map(|part| &part.nodes);
+    nodes
+        .filter_map(|node| node.sink_topic.clone())
+        .filter(|sink| topology.source_of(sink).is_some())
+        .collect()
 }

@@ -50,8 +50,8 @@ impl Builder {
         self.on_error(Stage::Processing, policy)
     }
 
-    /// Sets what happens to output that cannot be encoded, or that the producer refuses. By default, the application stops.
-    /// A refused changelog record always stops it. Dead letters cost a copy of each input record.
+    /// Sets what happens to output that cannot be encoded, or that the producer or a broker refuses. By default, the
+    /// application stops. A refused changelog record always stops it. Dead letters cost a copy of each input record.
     #[track_caller]
     pub fn on_producing_error(&self, policy: OnError) -> &Self {
         self.on_error(Stage::Producing, policy)

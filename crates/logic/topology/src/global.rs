@@ -41,7 +41,7 @@ impl Builder {
         let store = KeyValueStore::declare(&self.plan, store.into(), key.clone(), Some(topic.value.clone()));
         let keys = key.clone();
         let updater: Stream<(), ()> =
-            self.stream(topic.nullable()).then("global-table", move |cx, key, row, _| match row {
+            self.plan.source(topic.nullable(), None).then("global-table", move |cx, key, row, _| match row {
                 _ if keys.is_null(&key) => cx.drop_record(DropReason::NullKey),
                 Some(row) => store.put(cx, &key, &row),
                 None => store.delete(cx, &key),
@@ -82,7 +82,7 @@ impl Builder {
         topic: impl Into<Topic<K, V>>,
         make: impl Fn() -> R + Send + Sync + 'static,
     ) {
-        let updater = self.stream(topic).process(&[store], make);
+        let updater = self.plan.source(topic.into(), None).process(&[store], make);
         self.plan.graph().make_global(store.id(), updater.node);
     }
 }

@@ -53,7 +53,7 @@ pub use graph::{
     Subtopology,
 };
 pub use join::{ForeignKeyJoin, JoinGrace, JoinWindow, StreamJoin};
-pub use outline::{Diff, Difference, Impact, Outline, OutlineError};
+pub use outline::{Diff, Difference, Finding, FindingKind, Impact, Outline, OutlineError};
 pub use processor::{FixedKey, Processor, ProcessorContext};
 pub use record::{Header, Headers, Record, Timestamped};
 pub use state::{Validity, Version};
@@ -64,7 +64,9 @@ pub use table::Table;
 pub use test_driver::{TestDriver, TestOptions};
 pub use topic::Topic;
 pub use topology::Topology;
-pub use window::{Hopping, Sessions, Sliding, Tumbling, Unlimited, WindowedCogroup, WindowedGroup, Windows};
+pub use window::{
+    CustomWindows, Hopping, Sessions, Sliding, Tumbling, Unlimited, WindowedCogroup, WindowedGroup, Windows,
+};
 pub use windowed_store::{
     Session, SessionCodec, SessionStore, WindowCodec, WindowKey, WindowRows, WindowStore, WindowView,
     Windowed,
@@ -73,11 +75,12 @@ pub use windowed_store::{
 /// What runtimes and storage engines need, and applications do not.
 pub mod runtime {
     pub use crate::engine::{Output, SendError, TaskId, TaskSettings, partition_of};
-    pub use crate::graph::{Destination, StoreDescription};
+    pub use crate::graph::{Destination, SourceRows, StoreDescription};
+    pub use crate::outline::examine;
     pub use crate::record::{OwnedRecord, RawRecord};
     pub use crate::state::{
-        Checkpoint, Direction, KEY_BYTES_MAX, Keyspace, LAYOUT_VERSION, MemoryKeyspace, Restorer, Visit,
-        Write,
+        Checkpoint, Direction, KEY_BYTES_MAX, Keyspace, LAYOUT_VERSION, MemoryKeyspace, Restorer, Row,
+        VALUE_BYTES_MAX, Visit, Write,
     };
     pub use crate::task::{Batch, Buffered, GlobalTask, InputOffset, Progress, Task, Wait, has_open_calls};
 }

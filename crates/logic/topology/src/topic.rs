@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use types::TopicName;
 
-use crate::codec::{Codec, CodecError, Data, Nullable, Part, Place, SharedCodec, default_codec};
+use crate::codec::{Codec, CodecError, Data, Formats, Nullable, Part, Place, SharedCodec, default_codec};
 use crate::graph::OffsetReset;
 use crate::record::RawRecord;
 
@@ -108,6 +108,37 @@ impl<K: 'static, V: 'static> Topic<K, V> {
             }));
         }
         topic
+    }
+
+    /// The time of a decoded record. `partition_time` is negative before the first record.
+    #[inline]
+    pub(crate) fn time_of(
+        &self,
+        key: &K,
+        value: &V,
+        timestamp: i64,
+        partition_time: i64,
+    ) -> Result<i64, CodecError> {
+        match &self.time {
+            Some(time) => {
+                Ok(time(key, Some(value), timestamp, (partition_time >= 0).then_some(partition_time)))
+            }
+            None if timestamp >= 0 => Ok(timestamp),
+            None => Err(CodecError::invalid("the record has no timestamp; give it one with Topic::time")),
+        }
+    }
+
+    pub(crate) fn formats(&self) -> Formats {
+        let mut formats = Formats::of(&self.key, &self.value);
+        if let Some(choose) = self.partitioner.clone() {
+            let topic = self.clone();
+            formats.partitioner = Some(Arc::new(move |mut record, count| {
+                let ((key, value), mut chosen) = (topic.decode(&mut record)?, Vec::new());
+                choose(&key, Some(&value), count, &mut |partition| chosen.push(partition));
+                Ok(chosen)
+            }));
+        }
+        formats
     }
 
     pub(crate) fn decode(&self, record: &mut RawRecord<'_>) -> Result<(K, V), CodecError> {

@@ -8,7 +8,7 @@ fn all_mistakes_are_reported_with_their_lines() {
     let line = line!();
     let rows = app.table::<i32, i32>("rows", "no spaces");
     app.stream::<i32, i32>("in").group_by_key().count("rows");
-    app.stream::<i32, i32>("in").to("out");
+    app.global_table::<i32, i32>("all", "in");
     rows.to_stream().repartition(Repartition::new("none").partitions(0)).to("out");
     rows.materialize("again");
     app.key_value_store::<i32, i32>("unused");

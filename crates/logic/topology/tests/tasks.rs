@@ -48,7 +48,7 @@ impl Output for Sent {
         Ok(())
     }
 
-    fn wait_for_codec(&mut self, _: u32) -> bool {
+    fn wait_for_codec(&mut self, _: u32, _: &str) -> bool {
         true
     }
 
@@ -101,14 +101,18 @@ struct Slow(AtomicBool);
 impl Codec<String> for Slow {
     fn encode(&self, value: &String, out: &mut Vec<u8>, place: &mut Place<'_>) -> Result<(), CodecError> {
         if self.0.fetch_not(Ordering::Relaxed) {
-            Err(CodecError::Wait)
+            Err(CodecError::Wait("slow".into()))
         } else {
             Text.encode(value, out, place)
         }
     }
 
     fn decode(&self, bytes: &[u8], place: &Place<'_>) -> Result<String, CodecError> {
-        if self.0.fetch_not(Ordering::Relaxed) { Err(CodecError::Wait) } else { Text.decode(bytes, place) }
+        if self.0.fetch_not(Ordering::Relaxed) {
+            Err(CodecError::Wait("slow".into()))
+        } else {
+            Text.decode(bytes, place)
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use fjall::Slice;
 use smallvec::SmallVec;
 use topology::StateError;
-use topology::runtime::{Direction, KEY_BYTES_MAX, Keyspace, Visit, Write};
+use topology::runtime::{Direction, KEY_BYTES_MAX, Keyspace, Row, VALUE_BYTES_MAX, Visit};
 
 use crate::engine::{Engine, Space};
 use crate::error::Fault;
@@ -40,16 +40,16 @@ impl Keyspace for DiskKeyspace {
         })
     }
 
-    fn write(&self, batch: Vec<Write>) -> Result<(), StateError> {
+    fn apply(&self, batch: &[Row<'_>]) -> Result<(), StateError> {
         let Self { space, engine } = self;
-        let bytes = measure(&batch).map_err(|fault| engine.error(fault))?;
+        let bytes = measure(batch).map_err(|fault| engine.error(fault))?;
         let is_large = bytes >= BULK_BYTES_MIN.min(engine.memtable_bytes_max / 4);
         if !is_large {
             engine.make_room(bytes)?;
         }
         let mut batches = space.batches.write();
         let number = batches.ok_or_else(|| engine.error(Fault::Wiped))?;
-        let rows = batch.into_iter().map(|(key, value)| (Slice::new(&stored(&key)), value.map(Slice::from)));
+        let rows = batch.iter().map(|(key, value)| (Slice::new(&stored(key)), value.map(Slice::new)));
         let rows = chain::link(&space.rows, number).chain(rows);
         engine.change(|| {
             // The first link must not depend on a journal.
@@ -89,10 +89,10 @@ fn stored(key: &[u8]) -> SmallVec<[u8; 128]> {
 const _: () = assert!(KEY_BYTES_MAX + 2 <= u16::MAX as usize);
 
 /// What a batch and its two links would take of a memtable. Fails if a row is too long.
-fn measure(batch: &[Write]) -> Result<usize, Fault> {
-    batch.iter().try_fold(2 * ROW_BYTES, |sum, (key, value)| match value.as_ref().map_or(0, Vec::len) {
+fn measure(batch: &[Row<'_>]) -> Result<usize, Fault> {
+    batch.iter().try_fold(2 * ROW_BYTES, |sum, (key, value)| match value.map_or(0, <[u8]>::len) {
         _ if key.len() > KEY_BYTES_MAX => Err(Fault::KeyTooLong(key.len())),
-        bytes if i32::try_from(bytes).is_err() => Err(Fault::ValueTooLong(bytes)),
+        bytes if bytes > VALUE_BYTES_MAX => Err(Fault::ValueTooLong(bytes)),
         bytes => Ok(sum + ROW_BYTES + key.len() + bytes),
     })
 }

@@ -1,6 +1,8 @@
 import java.time.Instant;
+import java.util.*;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.streams.kstream.*;
+import org.apache.kafka.streams.kstream.internals.TimeWindow;
 import org.apache.kafka.streams.processor.StateStore;
 
 /** The aggregates of streams, with each kind of windows and without. */
@@ -60,8 +62,30 @@ final class Aggregates {
 
     private static Windows<?> fixed(Node node) {
         if (node.text("window").equals("unlimited")) return UnlimitedWindows.of().startOn(Instant.ofEpochMilli(node.number("size")));
+        if (node.text("window").equals("custom")) return custom(node);
         TimeWindows windows = TimeWindows.ofSizeAndGrace(node.duration("size"), node.duration("grace"));
         return node.text("window").equals("hopping") ? windows.advanceBy(node.duration("advance")) : windows;
+    }
+
+    /** Windows that start at irregular times, the latest first. With `uneven`, their lengths differ. */
+    private static Windows<TimeWindow> custom(Node node) {
+        return new Windows<>() {
+            @Override
+            public Map<Long, TimeWindow> windowsFor(long time) {
+                Map<Long, TimeWindow> windows = new LinkedHashMap<>();
+                for (long start = time; start >= 0 && start > time - size(); start--) {
+                    long end = start + (node.has("uneven") ? 1 + start % size() : size());
+                    if (start % 7 % 4 == 1 && time < end) windows.put(start, new TimeWindow(start, end));
+                }
+                return windows;
+            }
+
+            @Override
+            public long size() { return node.number("size"); }
+
+            @Override
+            public long gracePeriodMs() { return node.number("grace"); }
+        };
     }
 
     private static SlidingWindows sliding(Node node) {

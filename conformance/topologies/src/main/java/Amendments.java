@@ -1,12 +1,10 @@
-import java.lang.reflect.Proxy;
 import java.util.*;
 import java.util.function.*;
-import org.apache.kafka.streams.kstream.SessionWindows;
+import org.apache.kafka.streams.kstream.Predicate;
 import org.apache.kafka.streams.kstream.internals.Change;
 import org.apache.kafka.streams.processor.api.Processor;
 import org.apache.kafka.streams.processor.api.Record;
 import org.apache.kafka.streams.processor.internals.*;
-import org.apache.kafka.streams.state.SessionStoreWithHeaders;
 import org.apache.kafka.streams.state.ValueTimestampHeaders;
 import org.apache.kafka.streams.state.internals.*;
 
@@ -19,7 +17,6 @@ final class Amendments {
     private final StreamTask task;
     /** By the name of a store, which the inputs of a cogroup share. */
     private final Map<String, List<Object>> aggregators = new HashMap<>();
-    private final Map<String, Long> retentions = new HashMap<>();
     private final Map<List<Object>, Object> emitted = new HashMap<>();
 
     Amendments(Node test, StreamTask task) {
@@ -27,14 +24,18 @@ final class Amendments {
         this.task = task;
     }
 
-    void apply() {
+    void apply(StoreAmendments stores) {
         List<ProcessorNode<Object, Object, Object, Object>> nodes = Private.field(Private.field(task, "topology"), "processorNodes");
+        stores.apply(nodes);
         if (test.has("order_of_punctuations")) {
             for (String clock : List.of("stream", "system")) orderTimers(Private.field(task, clock + "TimePunctuationQueue"), nodes);
         }
         for (var node : nodes) {
             Object processor = Private.field(node, "processor");
             String kind = processor == null ? "" : processor.getClass().getName();
+            if (node.name().endsWith("-repartition-filter") && test.has("null_keys_in_repartitions")) {
+                amendRepartition(node.name(), Private.field(node, "fixedKeyProcessor"));
+            }
             if (kind.contains("WindowAggregate")) amendWindows(node, processor, node.stateStores.iterator().next());
             if (kind.contains("KStreamKStreamJoin") && test.has("prompt_outer_results")) {
                 before(node, record -> {
@@ -85,13 +86,6 @@ final class Amendments {
     }
 
     private void amendWindows(ProcessorNode<Object, Object, Object, Object> node, Object processor, String name) {
-        if (test.has("needed_windows_stay")) {
-            Object store = task.store(name);
-            while (store instanceof WrappedStateStore<?, ?, ?> wrapper) store = wrapper.wrapped();
-            retentions.putIfAbsent(name, Private.field(store, "retentionPeriod"));
-            if (store instanceof InMemorySessionStore) hideExpiredSessions(processor, retentions.get(name));
-            Private.set(store, "retentionPeriod", Long.MAX_VALUE / 2);
-        }
         if (test.has("one_time_for_cogroups")) {
             aggregators.computeIfAbsent(name, any -> new ArrayList<>()).add(processor);
             before(node, record -> {
@@ -105,18 +99,14 @@ final class Amendments {
         }
     }
 
-    /** A record merges only with sessions that are open, or within the retention by the aggregate's time. */
-    private static void hideExpiredSessions(Object processor, long retention) {
-        SessionWindows windows = Private.field(Private.field(processor, "this$0"), "windows");
-        long ageMax = Math.max(retention - 1, windows.inactivityGap() + windows.gracePeriodMs());
-        Object store = Private.field(processor, "store");
-        Class<?>[] types = {SessionStoreWithHeaders.class};
-        Private.set(processor, "store", Proxy.newProxyInstance(types[0].getClassLoader(), types, (proxy, method, arguments) -> {
-            if (method.getName().equals("findSessions") && arguments.length == 3) {
-                arguments[1] = Math.max((Long) arguments[1], Private.<Long>field(processor, "observedStreamTime") - ageMax);
+    /** An explicit repartition always keeps null keys, and that of a group never does. */
+    private void amendRepartition(String topic, Object filter) {
+        for (Node node : Node.all(test.json().get("nodes"))) {
+            boolean keeps = List.of("stream.repartition", "join.self").contains(node.op());
+            if (topic.startsWith(node.id() + "-") && (keeps || node.op().startsWith("grouped."))) {
+                Private.set(Private.field(filter, "this$0"), "predicate", (Predicate<Object, Object>) (key, value) -> keeps || key != null);
             }
-            return method.invoke(store, arguments);
-        }));
+        }
     }
 
     private static void before(ProcessorNode<?, ?, ?, ?> node, UnaryOperator<Record<Object, Object>> change) {

@@ -28,16 +28,23 @@ final class Answer {
     void describe(Topology topology) {
         InternalTopologyBuilder builder = Private.field(topology, "internalTopologyBuilder");
         Set<String> facts = new TreeSet<>();
+        List<String> groups = new ArrayList<>();
         builder.subtopologyToTopicsInfo().forEach((subtopology, topics) -> {
             int id = Private.field(subtopology, "nodeGroupId");
             topics.sourceTopics.forEach(topic -> facts.add(id + " reads " + topic));
             topics.sinkTopics.forEach(topic -> facts.add(id + " writes " + topic));
             topics.repartitionSourceTopics.values().forEach(topic -> facts.add(id + " creates " + internal(topic)));
-            topics.nonSourceChangelogTopics().forEach(topic -> facts.add(id + " creates " + internal(topic)));
+            topics.stateChangelogTopics.values().forEach(topic -> facts.add(id + " creates " + internal(topic)));
+            for (Set<String> group : builder.copartitionGroups()) {
+                // A request has one list for the source topics, and one for the repartition topics.
+                var names = group.stream().sorted(Comparator.comparing(topics.repartitionSourceTopics::containsKey)).toList();
+                if (topics.sourceTopics.containsAll(group)) groups.add(id + " " + String.join(" ", names));
+            }
         });
         facts.forEach(fact -> note("subtopologies", fact));
-        builder.copartitionGroups().stream().filter(group -> group.size() > 1)
-            .map(group -> String.join(" ", new TreeSet<>(group))).sorted().forEach(group -> note("copartitioned", group));
+        // Java refuses to join a streams group if a copartition group spans subtopologies.
+        if (groups.size() < builder.copartitionGroups().size()) note("copartitioned", "refused");
+        else groups.forEach(group -> note("copartitioned", group));
     }
 
     private String internal(InternalTopicConfig topic) {

@@ -2,6 +2,7 @@ import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.*;
+import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.serialization.*;
@@ -22,6 +23,7 @@ final class Driver implements AutoCloseable {
     private final TopologyTestDriver driver;
     private final StreamTask task;
     private final Time clock;
+    private final StoreAmendments stores;
 
     Driver(Graph graph, Properties settings) {
         Topology topology = graph.builder.build(settings);
@@ -30,7 +32,8 @@ final class Driver implements AutoCloseable {
         task = Private.field(driver, "task");
         clock = Private.field(driver, "mockWallClockTime");
         graph.answer.describe(topology);
-        if (graph.test.has("amended")) new Amendments(graph.test, task).apply();
+        stores = new StoreAmendments(graph.test, task);
+        if (graph.test.has("amended")) new Amendments(graph.test, task).apply(stores);
     }
 
     void perform(Node step) throws ReflectiveOperationException {
@@ -53,6 +56,10 @@ final class Driver implements AutoCloseable {
                 DELIVER.invoke(driver);
             } while (process());
         } else if (isManual) {
+            // A producer gives a record its time when it is sent, and not at the commit.
+            for (var sent : Private.<MockProducer<?, ?>>field(driver, "producer").history()) {
+                if (sent.timestamp() == null) Private.set(sent, "timestamp", clock.milliseconds());
+            }
             clock.sleep(step.number("wait"));
             ((ProcessorContextImpl) task.processorContext()).setSystemTimeMs(clock.milliseconds());
             task.maybePunctuateSystemTime();
@@ -65,11 +72,24 @@ final class Driver implements AutoCloseable {
         }
     }
 
+    /** Notes what queries find in the window stores and session stores of processors. */
+    void query() {
+        for (Node node : graph.nodes.values()) {
+            String name = ProcessorStores.readName(node), subject = "queried-" + node.id();
+            if (node.op().equals("store.window")) {
+                graph.answer.note(subject, ProcessorStores.all(driver.<String, String>getWindowStore(name).backwardFetch("ab", null, 0, 1L << 50)));
+            } else if (node.op().equals("store.session")) {
+                graph.answer.note(subject, ProcessorStores.all(driver.<String, String>getSessionStore(name).fetch("a", "b")));
+            }
+        }
+    }
+
     /** Returns whether there were records. */
     private boolean process() {
         boolean hadRecords = task.hasRecordsQueued();
         task.updateLags();
         while (task.hasRecordsQueued()) {
+            stores.uncommitted++;
             if (!task.process(clock.milliseconds())) throw new AssertionError("the task takes no record");
             task.maybePunctuateStreamTime();
         }

@@ -47,7 +47,7 @@ final class Graph {
     KStream<String, String> stream(Node node, int index) { return input(node, index); }
     <K> KTable<K, String> table(Node node, int index) { return input(node, index); }
 
-    private Object source(Node node) {
+    Object source(Node node) {
         String topic = "in-" + node.id();
         Consumed<String, String> consumed = Consumed.with(TEXT, TEXT);
         if (node.has("extract_time")) {

@@ -26,6 +26,7 @@ public final class Interpreter {
                 answer.step++;
                 driver.perform(step);
             }
+            driver.query();
         } catch (Exception error) {
             Throwable cause = error;
             while (cause.getCause() != null) cause = cause.getCause();
@@ -44,7 +45,10 @@ public final class Interpreter {
         settings.put("__emit.interval.ms.kstreams.outer.join.spurious.results.fix__", 0L);
         settings.put("__emit.interval.ms.kstreams.windowed.aggregation__", 0L);
         if (!test.has("rocksdb")) settings.put("dsl.store.suppliers.class", BuiltInDslStoreSuppliers.InMemoryDslStoreSuppliers.class);
-        if (Joins.hasSelfJoin(test)) settings.put("topology.optimization", "single.store.self.join");
+        StringJoiner optimizations = new StringJoiner(",").setEmptyValue("none");
+        if (Joins.hasSelfJoin(test)) optimizations.add("single.store.self.join");
+        if (test.has("reuses_sources")) optimizations.add("reuse.ktable.source.topics");
+        settings.put("topology.optimization", optimizations.toString());
         if (test.has("empty_caches")) settings.put("statestore.cache.max.bytes", 0L);
         return settings;
     }

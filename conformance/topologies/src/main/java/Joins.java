@@ -8,16 +8,17 @@ final class Joins {
     }
 
     static Object add(Graph graph, Node node) {
-        ValueJoiner<String, String, String> join = node::value;
         String kind = node.text("kind"), id = node.id();
         boolean isLeft = kind.equals("left");
         if (node.op().equals("join.foreign_key")) {
             KTable<String, String> left = graph.table(node, 0), right = graph.table(node, 1);
+            ValueJoiner<String, String, String> join = node::value;
             BiFunction<String, String, String> key = node::key;
             var store = Graph.<String, String>rows(node, Graph.TEXT);
             return graph.named(node, isLeft ? left.leftJoin(right, key, join, TableJoined.as(id), store) : left.join(right, key, join, TableJoined.as(id), store));
         }
         KStream<String, String> left = graph.stream(node, 0);
+        ValueJoinerWithKey<String, String, String, String> join = (key, one, other) -> node.has("with_key") ? node.value(key, one, other) : node.value(one, other);
         switch (node.op()) {
             case "join.stream", "join.self": {
                 boolean isSelf = node.op().equals("join.self");
@@ -41,7 +42,9 @@ final class Joins {
             case "join.global": {
                 GlobalKTable<String, String> right = graph.input(node, 1);
                 KeyValueMapper<String, String, String> key = node::key;
-                return isLeft ? left.leftJoin(right, key, join) : left.join(right, key, join);
+                ValueJoinerWithStreamAndMappedKey<String, String, String, String, String> both =
+                    (own, selected, value, row) -> join.apply(Node.joined(own, selected), value, row);
+                return isLeft ? left.leftJoin(right, key, both) : left.join(right, key, both);
             }
             default: throw new AssertionError(node.op());
         }

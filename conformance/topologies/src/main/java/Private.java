@@ -19,6 +19,16 @@ final class Private {
         }
     }
 
+    /** Replaces the object in a field. The handler gets the original as its first argument. */
+    static void intercept(Object owner, String name, Class<?> type, InvocationHandler handler) {
+        Object original = field(owner, name);
+        set(owner, name, proxy(type, (proxy, method, arguments) -> handler.invoke(original, method, arguments)));
+    }
+
+    static Object proxy(Class<?> type, InvocationHandler handler) {
+        return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler);
+    }
+
     static Method method(Class<?> type, String name) {
         for (Method method : type.getDeclaredMethods()) {
             if (method.getName().equals(name) && method.trySetAccessible()) return method;

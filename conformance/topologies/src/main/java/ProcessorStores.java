@@ -12,16 +12,8 @@ final class ProcessorStores {
     static Object add(Graph graph, Node node) {
         String id = node.id();
         var text = Graph.TEXT;
-        StoreBuilder<?> store = switch (node.op()) {
-            case "store.timestamped" -> Stores.timestampedKeyValueStoreBuilder(Stores.inMemoryKeyValueStore(id), text, text);
-            case "store.lru" -> Stores.keyValueStoreBuilder(Stores.lruMap(id, (int) node.number("size")), text, text);
-            case "store.window" -> Stores.windowStoreBuilder(
-                Stores.inMemoryWindowStore(id, node.duration("retention"), node.duration("size"), node.has("duplicates")), text, text);
-            case "store.session" -> Stores.sessionStoreBuilder(Stores.inMemorySessionStore(id, node.duration("retention")), text, text);
-            case "store.versioned" ->
-                Stores.versionedKeyValueStoreBuilder(Stores.persistentVersionedKeyValueStore(id, node.duration("history")), text, text);
-            default -> Stores.keyValueStoreBuilder(Stores.inMemoryKeyValueStore(id), text, text);
-        };
+        StoreBuilder<?> store = builder(node, id);
+        if (node.has("twin")) graph.builder.addStateStore(builder(node, readName(node)).withLoggingDisabled());
         if (node.has("cached")) store.withCachingEnabled();
         if (node.has("unlogged")) store.withLoggingDisabled();
         if (node.has("configured")) store.withLoggingEnabled(new HashMap<>(Map.of("segment.ms", "1000")));
@@ -33,6 +25,25 @@ final class ProcessorStores {
                 if (record.key() != null) rows.put(record.key(), node.value(record.value(), rows.get(record.key())));
             }
         });
+    }
+
+    private static StoreBuilder<?> builder(Node node, String id) {
+        var text = Graph.TEXT;
+        return switch (node.op()) {
+            case "store.timestamped" -> Stores.timestampedKeyValueStoreBuilder(Stores.inMemoryKeyValueStore(id), text, text);
+            case "store.lru" -> Stores.keyValueStoreBuilder(Stores.lruMap(id, (int) node.number("size")), text, text);
+            case "store.window" -> Stores.windowStoreBuilder(
+                Stores.inMemoryWindowStore(id, node.duration("retention"), node.duration("size"), node.has("duplicates")), text, text);
+            case "store.session" -> Stores.sessionStoreBuilder(Stores.inMemorySessionStore(id, node.duration("retention")), text, text);
+            case "store.versioned" ->
+                Stores.versionedKeyValueStoreBuilder(Stores.persistentVersionedKeyValueStore(id, node.duration("history")), text, text);
+            default -> Stores.keyValueStoreBuilder(Stores.inMemoryKeyValueStore(id), text, text);
+        };
+    }
+
+    /** The option `twin` is an amendment: a second store without a cache gets the same writes, and serves the reads. */
+    static String readName(Node node) {
+        return node.has("twin") ? node.id() + "-twin" : node.id();
     }
 
     /** Null deletes. Returns until when a version is valid, and 0 for other stores. */
@@ -55,7 +66,7 @@ final class ProcessorStores {
 
     static String read(Node node, StateStore store, String anyKey, long time) {
         String key = anyKey == null ? "a" : anyKey;
-        int choice = node.pick(5, key, time);
+        int choice = node.pick(7, key, time);
         long from = Math.max(0, time - node.pick(12, time)), to = time + 1;
         switch (node.op()) {
             case "store.timestamped":
@@ -70,10 +81,14 @@ final class ProcessorStores {
                 if (choice == 0) return windows.fetch(key, time - time % 2);
                 if (choice == 1) return all(windows.fetchAll(from, to));
                 if (choice == 2) return all(windows.backwardFetchAll(from, to));
+                if (choice == 5) return all(windows.fetch(key, "b", from, to));
+                if (choice == 6) return all(windows.backwardFetch(null, key, from, to));
                 return all(choice == 3 ? windows.fetch(key, from, to) : windows.backwardFetch(key, from, to));
             case "store.session":
                 var sessions = (SessionStore<String, String>) store;
                 if (choice == 0) return sessions.fetchSession(key, time - time % 8, time - time % 4 + 3);
+                if (choice == 5) return all(sessions.findSessions(key, "b", from, to));
+                if (choice == 6) return all(sessions.backwardFindSessions(null, key, from, to));
                 return all(choice < 3 ? sessions.findSessions(key, from, to) : sessions.backwardFindSessions(key, from, to));
             default:
                 var rows = (KeyValueStore<String, String>) store;
@@ -84,7 +99,7 @@ final class ProcessorStores {
         }
     }
 
-    private static String all(KeyValueIterator<?, String> rows) {
+    static String all(KeyValueIterator<?, String> rows) {
         try (rows) {
             StringBuilder text = new StringBuilder();
             rows.forEachRemaining(row -> text.append(Node.joined(row.key, row.value)));

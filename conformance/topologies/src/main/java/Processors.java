@@ -21,7 +21,7 @@ record Processors(Node node, Node store) {
 
     static String[] storeNames(Graph graph, Node node) {
         Node store = graph.nodes.get(node.text("store"));
-        return store == null || store.op().equals("store.global") ? new String[0] : new String[] {store.id()};
+        return store == null || store.op().equals("store.global") ? new String[0] : new String[] {store.id(), ProcessorStores.readName(store)};
     }
 
     private String visit(ProcessingContext context, String key, String value, long time) {
@@ -29,8 +29,10 @@ record Processors(Node node, Node store) {
             var origin = context.recordMetadata().filter(place -> place.topic() != null).map(place -> place.topic() + "@" + place.offset());
             return Node.joined(value, origin.orElse(null), context.currentStreamTimeMs(), context.currentSystemTimeMs());
         }
-        StateStore state = context.getStateStore(store.id());
-        long written = key != null && node.matches(value, time) ? ProcessorStores.write(store, state, key, value, time) : 0;
+        StateStore state = context.getStateStore(ProcessorStores.readName(store));
+        boolean writes = key != null && node.matches(value, time);
+        if (writes && store.has("twin")) ProcessorStores.write(store, context.getStateStore(store.id()), key, value, time);
+        long written = writes ? ProcessorStores.write(store, state, key, value, time) : 0;
         return Node.joined(value, written, ProcessorStores.read(store, state, key, time));
     }
 

@@ -24,6 +24,7 @@ final class Streams {
             case "stream.flat_map_values": return stream.flatMapValues(value -> node.values(value));
             case "stream.select_key": return stream.selectKey(node::key);
             case "stream.peek": return stream.peek(note);
+            case "stream.again": return graph.source(graph.nodes.get(node.input(0)));
             case "stream.merge": return stream.merge(graph.stream(node, 1));
             case "stream.split":
                 var branches = stream.split(Named.as(id + "-")).branch((key, value) -> !node.matches(value)).branch(node::matches).defaultBranch();

@@ -72,7 +72,7 @@ final class Tables {
         @Override
         public String transform(Object key, String value) {
             if (value == null && !node.has("revives")) return null;
-            return node.value(key, value, store == null ? "" : ProcessorStores.read(store, context.getStateStore(store.id()), node.key(key), 0));
+            return node.value(key, value, store == null ? "" : ProcessorStores.read(store, context.getStateStore(ProcessorStores.readName(store)), node.key(key), 0));
         }
 
         @Override

@@ -57,6 +57,8 @@ const RUST_PAGES: &[(&str, &str)] = &[
     ("docs/share-groups.md", "crates/client/milena-client/tests/page.rs"),
     ("docs/schema-commands.md", "crates/client/registry-client/src/tests/writing_test.rs"),
     ("docs/streams.md", "crates/client/milena-streams/src/lib.rs"),
+    ("docs/streams-deploying.md", "crates/client/milena-streams/src/lib.rs"),
+    ("docs/streams-schemas.md", "crates/client/milena-streams/src/lib.rs"),
     ("docs/embedding.md", "crates/apps/milena-embedded/src/lib.rs"),
 ];
 
@@ -143,7 +145,9 @@ fn the_snippets_in_rust_are_tests() {
     for (page, of) in RUST_PAGES {
         let source = pages::read(of);
         assert!(source.contains(&format!("../../../../{page}\")")), "{of} includes {page}");
-        assert!(pages::fences().iter().any(|fence: &Fence| fence.page == *page && fence.info == "rust"));
+        assert!(
+            pages::fences().iter().any(|fence: &Fence| fence.page == *page && fence.info.starts_with("rust"))
+        );
     }
 }
 

@@ -20,13 +20,13 @@ use types::{ColdCollect, TopicName, TopicPartition};
 use crate::consumer::assignor::MemberSubscription;
 
 /// The protocol type of consumer groups.
-pub(super) const PROTOCOL_TYPE: &str = "consumer";
+pub(crate) const PROTOCOL_TYPE: &str = "consumer";
 
 /// The newest supported version of subscriptions and assignments.
 const NEWEST: i16 = 3;
 
 /// Encodes the subscription of a member, for JoinGroup.
-pub(super) fn encode_subscription(member: &MemberSubscription) -> Bytes {
+pub(crate) fn encode_subscription(member: &MemberSubscription) -> Bytes {
     let owned = by_topic(&member.owned);
     let message = ConsumerProtocolSubscription {
         topics: member.topics.iter().map(|topic| topic.to_string()).collect(),
@@ -45,7 +45,7 @@ pub(super) fn encode_subscription(member: &MemberSubscription) -> Bytes {
 }
 
 /// Decodes the subscription of a member.
-pub(super) fn decode_subscription(bytes: Bytes) -> Result<MemberSubscription, DecodeError> {
+pub(crate) fn decode_subscription(bytes: Bytes) -> Result<MemberSubscription, DecodeError> {
     let mut reader = Reader::new(bytes);
     let version = reader.i16()?.clamp(0, NEWEST);
     let message = ConsumerProtocolSubscription::decode(&mut reader, version)?;
@@ -65,13 +65,18 @@ pub(super) fn decode_subscription(bytes: Bytes) -> Result<MemberSubscription, De
 
 /// Encodes the assignment of a member, for SyncGroup.
 pub(super) fn encode_assignment(partitions: &[TopicPartition]) -> Bytes {
+    encode_assignment_with(partitions, None)
+}
+
+/// Same as [`encode_assignment`], with data of the assignor.
+pub(crate) fn encode_assignment_with(partitions: &[TopicPartition], user_data: Option<Bytes>) -> Bytes {
     let assigned = by_topic(partitions);
     let message = ConsumerProtocolAssignment {
         assigned_partitions: assigned
             .into_iter()
             .map(|(topic, partitions)| AssignedTopic { topic, partitions })
             .collect(),
-        user_data: None,
+        user_data,
     };
     let mut writer = Writer::new();
     writer.i16(NEWEST);
@@ -84,14 +89,17 @@ pub(super) fn decode_assignment(bytes: Bytes) -> Result<Vec<TopicPartition>, Dec
     if bytes.is_empty() {
         return Ok(Vec::new());
     }
-    let mut reader = Reader::new(bytes);
-    let version = reader.i16()?.clamp(0, NEWEST);
-    let message = ConsumerProtocolAssignment::decode(&mut reader, version)?;
-    let assigned = message.assigned_partitions.into_iter().flat_map(|topic| {
+    let assigned = assignment_message(bytes)?.assigned_partitions.into_iter().flat_map(|topic| {
         let name: TopicName = topic.topic.into();
         topic.partitions.into_iter().map(move |index| TopicPartition::new(name.clone(), index))
     });
     Ok(assigned.collect())
+}
+
+pub(crate) fn assignment_message(bytes: Bytes) -> Result<ConsumerProtocolAssignment, DecodeError> {
+    let mut reader = Reader::new(bytes);
+    let version = reader.i16()?.clamp(0, NEWEST);
+    ConsumerProtocolAssignment::decode(&mut reader, version)
 }
 
 fn by_topic(partitions: &[TopicPartition]) -> BTreeMap<String, Vec<i32>> {

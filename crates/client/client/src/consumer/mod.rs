@@ -38,11 +38,11 @@
 
 mod aborted_transactions;
 mod assignment;
-mod assignor;
+pub(crate) mod assignor;
 mod committing;
 mod config;
 pub(crate) mod consumer_driver;
-mod consumer_protocol;
+pub(crate) mod consumer_protocol;
 pub(crate) mod coordinator_driver;
 mod deserializing;
 mod group_metadata;

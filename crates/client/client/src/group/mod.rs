@@ -1,18 +1,23 @@
 //! A member of a classic group whose members are no consumers, such as the nodes of a schema registry. The
 //! application defines the [`Protocol`]; a task joins, sends heartbeats, and joins again. The members of streams
-//! groups are in [`streams`].
+//! groups are in [`streams`], and the requests for Kafka Streams in classic groups in [`classic`].
 
+pub mod classic;
 mod member_driver;
 pub mod streams;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use io::TaskSet;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
+use types::{ColdCollect, TopicPartition};
 
+use crate::admin::OffsetToCommit;
 use crate::consumer::machine::MemberMachine;
+use crate::consumer::{OffsetAndMetadata, Offsets};
 use crate::network_client::NetworkClient;
 use member_driver::{MemberDriver, Wishes};
 
@@ -58,4 +63,11 @@ impl Member {
         // Without a response, the membership ends with the session.
         let _ = timeout(LEAVE_TIMEOUT, task.join_next()).await;
     }
+}
+
+fn to_commit(offsets: Offsets) -> BTreeMap<TopicPartition, OffsetToCommit> {
+    let one = |(partition, OffsetAndMetadata { offset, leader_epoch, metadata })| {
+        (partition, OffsetToCommit { offset, leader_epoch: Some(leader_epoch), metadata })
+    };
+    offsets.into_iter().map(one).cold_collect()
 }

@@ -10,6 +10,7 @@ use types::{PartitionIndex, TopicPartition};
 use super::QueryError;
 use crate::instance::Instance;
 use crate::rules::lifecycle::Role;
+use crate::rules::topics::{counts_of, widest_of};
 
 /// The `application.server` of an instance. It is shown as `host:port`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,12 +57,13 @@ impl Instance {
         if codec.is_null(key) {
             return Err(QueryError::Invalid("a null key has no partition".into()));
         }
+        // A codec needs the name of a topic, not that of a pattern.
+        let known = self.shared().topics.current();
+        let mut topics = sources.iter().flat_map(|source| counts_of(&known, &source.name));
+        let (topic, _) = topics.next().ok_or(QueryError::NotReady)?;
         let mut bytes = Vec::new();
-        let encoded = codec.encode(
-            key,
-            &mut bytes,
-            &mut Place::new(&sources[0].name, Part::Key, &mut Headers::default()),
-        );
+        let encoded =
+            codec.encode(key, &mut bytes, &mut Place::new(&topic, Part::Key, &mut Headers::default()));
         encoded.map_err(|cause| StateError::Codec { store: store.to_owned(), cause: cause.into() })?;
         Ok(self.location(store, &sources, partition_of(codec.partition_bytes(&bytes), partitions)))
     }
@@ -76,8 +78,8 @@ impl Instance {
     fn sources_of(&self, store: &str) -> Result<(Vec<&SourceTopic>, i32), QueryError> {
         let shared = self.shared();
         let everywhere = || QueryError::Invalid(format!("each instance has the global store {store}"));
-        let part =
-            &shared.topology.describe().subtopologies[shared.owner_of(store)?.ok_or_else(everywhere)?];
+        let owner = shared.owner_of(store)?.and_then(|id| shared.topology.describe().subtopology(id));
+        let part = owner.ok_or_else(everywhere)?;
         let (mut above, mut sources) = (Vec::new(), Vec::new());
         for node in part.nodes.iter().rev() {
             if node.stores.iter().any(|it| it == store)
@@ -87,11 +89,11 @@ impl Instance {
                 sources.extend(part.sources.iter().find(|it| Some(&it.name) == node.source_topic.as_ref()));
             }
         }
-        let count = |source: &&SourceTopic| {
-            Some(shared.admin.client().known_topic(&source.name)?.partitions.len() as i32)
-        };
+        let known = shared.topics.current();
+        let count =
+            |source: &&SourceTopic| widest_of(&known, &source.name).or(source.is_pattern().then_some(0));
         let partitions = sources.iter().map(count).reduce(|most, next| Some(most?.max(next?))).flatten();
-        Ok((sources, partitions.ok_or(QueryError::NotReady)?))
+        Ok((sources, partitions.filter(|count| *count > 0).ok_or(QueryError::NotReady)?))
     }
 
     fn location(&self, store: &str, sources: &[&SourceTopic], partition: PartitionIndex) -> Location {

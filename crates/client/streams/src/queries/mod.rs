@@ -74,8 +74,11 @@ impl crate::shared::Shared {
     /// The subtopology that has a store; `None` for a global store.
     fn owner_of(&self, store: &str) -> Result<Option<usize>, StateError> {
         let topology = self.topology.describe();
-        let owner =
-            topology.subtopologies.iter().position(|part| part.stores.iter().any(|it| it.name == store));
+        let owner = topology
+            .subtopologies
+            .iter()
+            .find(|part| part.stores.iter().any(|it| it.name == store))
+            .map(|part| part.id);
         let exists = owner.is_some() || topology.global_stores.iter().any(|it| it.name == store);
         if exists { Ok(owner) } else { Err(StateError::Unknown(store.to_owned())) }
     }

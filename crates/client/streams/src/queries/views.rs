@@ -51,6 +51,12 @@ impl Instance {
             }
             return Ok(vec![shared.states.queryable_global().ok_or(QueryError::NotReady)?]);
         };
+        let mut stores = shared.topology.describe().subtopologies.iter().flat_map(|part| &part.stores);
+        if query.with_standbys && stores.any(|it| it.name == *store && it.changelog.is_none()) {
+            return Err(QueryError::Invalid(format!(
+                "the store {store} has no changelog, and so no standbys"
+            )));
+        }
         let was_ready = shared.is_ready();
         let mut tasks = shared.states.queryable(subtopology);
         tasks.retain(|(id, role, _)| {
@@ -63,7 +69,7 @@ impl Instance {
         }
         for (input, offset) in &query.bounds {
             let id = TaskId { subtopology, partition: input.partition };
-            if shared.subtopology(id).sources.iter().all(|source| source.name != input.topic) {
+            if shared.topology.source_of(&input.topic).is_none_or(|(reader, _)| reader != subtopology) {
                 return Err(QueryError::Invalid(format!(
                     "the tasks of the store {store} do not read {}",
                     input.topic

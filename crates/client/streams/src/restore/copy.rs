@@ -8,7 +8,8 @@ use topology::StateError;
 use topology::runtime::{Batch, Checkpoint, Restorer, TaskId};
 use types::{ColdCollect, Offset, TopicPartition};
 
-use super::Restored;
+use super::source::SourceCopy;
+use super::{Limits, Restored};
 use crate::cluster;
 use crate::error::{Fault, StreamsError};
 use crate::fetched::Fetched;
@@ -18,11 +19,13 @@ use crate::state::{Freshness, Lease};
 pub(super) struct StateCopy {
     pub lease: Lease,
     freshness: Freshness,
+    limits: Limits,
     pub stores: BTreeMap<TopicPartition, StoreCopy>,
 }
 
 pub(super) struct StoreCopy {
     restorer: Restorer,
+    source: Option<SourceCopy>,
     /// What the store has with its buffer, and without it.
     pub applied: Checkpoint,
     saved: Option<Checkpoint>,
@@ -33,12 +36,21 @@ pub(super) struct StoreCopy {
 
 impl StateCopy {
     /// Finds where each store continues, and wipes those that cannot.
-    pub async fn open(shared: &Shared, id: TaskId, lease: Lease) -> Result<Self, Fault> {
+    pub async fn open(shared: &Shared, id: TaskId, lease: Lease, limits: Limits) -> Result<Self, Fault> {
         let (mut stores, mut freshness) = (BTreeMap::new(), Freshness::of(lease.keyspace())?);
         for store in &shared.subtopology(id).stores {
             let Some(changelog) = &store.changelog else { continue };
             let partition = TopicPartition::new(changelog.name.clone(), id.partition);
-            let extent = cluster::extent(&shared.admin, &partition).await?;
+            let limit = limits.borrow().get(&partition).copied();
+            if store.source.is_some() && limit.is_none() {
+                continue;
+            }
+            let mut extent = cluster::extent(&shared.admin, &partition).await?;
+            // A store that is beyond its limit is wiped: the offsets were reset.
+            let source = store.source.clone().zip(limit).map(|(rows, limit)| {
+                extent.end = limit.max(extent.start);
+                SourceCopy::new(store.name.clone(), rows, extent.end)
+            });
             let mut restorer = store.restorer(lease.keyspace());
             let mut saved = restorer.checkpoint()?;
             let mut position = extent.continues(saved);
@@ -55,38 +67,69 @@ impl StateCopy {
             }
             let applied =
                 Checkpoint { topic_id: extent.topic_id, next_offset: position.unwrap_or(extent.start) };
-            stores
-                .insert(partition, StoreCopy { restorer, applied, saved, goal: extent.end, end: extent.end });
+            stores.insert(
+                partition,
+                StoreCopy { restorer, source, applied, saved, goal: extent.end, end: extent.end },
+            );
         }
         if stores.values().all(|store| store.saved.is_none()) {
             freshness.renew()?;
         }
-        let copy = Self { lease, freshness, stores };
+        let copy = Self { lease, freshness, limits, stores };
         copy.report(0);
         Ok(copy)
     }
 
     /// Buffers records of one of the changelogs. A store that holds more than `bytes_max` is written at once.
-    pub fn apply(&mut self, records: PartitionRecords, bytes_max: usize) -> Result<(), Fault> {
+    pub fn apply(
+        &mut self,
+        consumer: &Consumer,
+        records: PartitionRecords,
+        bytes_max: usize,
+    ) -> Result<(), Fault> {
         let partition = records.partition.clone();
         let store = self.stores.get_mut(&partition).expect("the caller has found the changelog here");
-        store.end = store.end.max(records.high_watermark);
+        if store.source.is_none() {
+            store.end = store.end.max(records.high_watermark);
+        }
         let (mut fetched, mut count) = (Fetched::new(records), 0);
-        while let Some((offset, record)) = fetched.read()? {
+        let mut taken = fetched.end();
+        while let Some((offset, mut record)) = fetched.read()? {
             let failed = |cause| StreamsError::Restore {
                 partition: partition.clone(),
                 offset,
                 cause: Arc::new(cause),
             };
-            store.restorer.apply(&record).map_err(failed)?;
+            let is_taken = match &mut store.source {
+                Some(source) => source.apply(&mut store.restorer, offset, &mut record),
+                None => store.restorer.apply(&record).map(|()| true),
+            };
+            if !is_taken.map_err(failed)? {
+                taken = offset;
+                break;
+            }
             store.applied.next_offset = offset.plus(1);
             count += 1;
             if store.restorer.buffered_bytes() > bytes_max {
                 store.save()?;
             }
         }
-        store.applied.next_offset = fetched.end();
+        store.applied.next_offset = match &mut store.source {
+            Some(source) => source.end_fetch(consumer, &partition, taken, fetched.end())?,
+            None => taken,
+        };
         self.report(count);
+        Ok(())
+    }
+
+    /// Lets the stores continue that read their source topics.
+    pub fn follow_limits(&mut self, consumer: &Consumer) -> Result<(), Fault> {
+        for (partition, store) in &mut self.stores {
+            let Some(source) = &mut store.source else { continue };
+            source.limit = source.limit.max(self.limits.borrow()[partition]);
+            store.end = source.limit;
+            source.release(consumer, partition, store.applied.next_offset)?;
+        }
         Ok(())
     }
 
@@ -105,7 +148,11 @@ impl StateCopy {
     /// Shows queries what a standby has read. Without a connection, it does not know what it lacks.
     pub fn publish(&mut self, consumer: &Consumer) -> Result<(), StateError> {
         self.save()?;
-        if self.stores.keys().all(|changelog| consumer.readable_lag(changelog) == Some(0)) {
+        let is_complete = |(changelog, store): (&TopicPartition, &StoreCopy)| match &store.source {
+            Some(source) => store.applied.next_offset >= source.limit,
+            None => consumer.readable_lag(changelog) == Some(0),
+        };
+        if self.stores.iter().all(is_complete) {
             self.freshness.renew()?;
         }
         Ok(())

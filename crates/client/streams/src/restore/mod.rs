@@ -4,16 +4,21 @@
 
 mod copy;
 mod reader;
+mod source;
 
 use std::collections::BTreeMap;
 
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use topology::runtime::{Checkpoint, TaskId};
 use types::{Offset, TopicPartition};
 
+use crate::rules::bounded::PartitionOffsets;
 use crate::rules::lifecycle::Role;
 use crate::state::{Freshness, Lease};
 pub(crate) use reader::run;
+
+/// Where the changelogs end that are source topics. A partition that does not exist has no entry.
+type Limits = watch::Receiver<PartitionOffsets>;
 
 /// The way to the restoring thread of a worker.
 #[derive(Clone)]
@@ -23,6 +28,7 @@ pub(crate) struct Restores(pub mpsc::UnboundedSender<Job>);
 pub(crate) struct Job {
     id: TaskId,
     role: Role,
+    limits: Limits,
     done: oneshot::Sender<Restored>,
 }
 
@@ -35,9 +41,9 @@ pub(crate) struct Restored {
 
 impl Restores {
     /// Follows the changelogs of a task until the future is dropped. For an active task, it ends at their ends.
-    pub async fn restore(&self, id: TaskId, role: Role) -> Restored {
+    pub async fn restore(&self, id: TaskId, role: Role, limits: Limits) -> Restored {
         let (done, restored) = oneshot::channel();
-        drop(self.0.send(Job { id, role, done }));
+        drop(self.0.send(Job { id, role, limits, done }));
         match restored.await {
             Ok(restored) => restored,
             // The thread ends only with the instance.

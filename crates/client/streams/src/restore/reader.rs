@@ -85,7 +85,7 @@ impl Reader<'_> {
         for index in (0..self.waiting.len()).rev() {
             let Job { id, role, .. } = self.waiting[index];
             let Some(lease) = self.shared.states.lease(id)? else { continue };
-            let copy = StateCopy::open(self.shared, id, lease).await?;
+            let copy = StateCopy::open(self.shared, id, lease, self.waiting[index].limits.clone()).await?;
             if role != Role::Active {
                 copy.lease.serve_queries(role);
             }
@@ -121,8 +121,16 @@ impl Reader<'_> {
 
     fn apply(&mut self, records: PartitionRecords) -> Result<(), Fault> {
         let bytes_max = self.shared.settings.budget.restore;
-        let owner = self.copies().find(|copy| copy.stores.contains_key(&records.partition));
-        owner.expect("only the changelogs of copies are assigned").apply(records, bytes_max)?;
+        let owner = self
+            .copies
+            .iter_mut()
+            .map(|(_, copy)| copy)
+            .find(|copy| copy.stores.contains_key(&records.partition));
+        owner.expect("only the changelogs of copies are assigned").apply(
+            &self.consumer,
+            records,
+            bytes_max,
+        )?;
         self.patience.succeeded();
         while self.copies().map(|copy| copy.buffered_bytes()).sum::<usize>() > bytes_max
             && let Some(largest) = self.copies().max_by_key(|copy| copy.buffered_bytes())
@@ -132,10 +140,11 @@ impl Reader<'_> {
         Ok(())
     }
 
-    fn tick(&mut self) -> Result<(), StateError> {
+    fn tick(&mut self) -> Result<(), Fault> {
         for (_, copy) in self.copies.iter_mut().filter(|(_, copy)| copy.has_caught_up()) {
             copy.publish(&self.consumer)?;
         }
+        self.copies.iter_mut().try_for_each(|(_, copy)| copy.follow_limits(&self.consumer))?;
         self.next_tick = Instant::now() + TICK;
         Ok(())
     }

@@ -28,17 +28,37 @@ pub enum Role {
 pub(crate) type Roles = BTreeMap<TaskId, Role>;
 
 /// The roles in an assignment, or a task that is not of this topology.
-pub(crate) fn roles(target: &StreamsAssignment, subtopologies: usize) -> Result<Roles, &StreamsTask> {
+pub(crate) fn roles(
+    target: &StreamsAssignment,
+    has_subtopology: impl Fn(usize) -> bool,
+) -> Result<Roles, &StreamsTask> {
     let mut roles = Roles::new();
     for (tasks, role) in
         [(&target.standby, Role::Standby), (&target.warmup, Role::Warmup), (&target.active, Role::Active)]
     {
         for task in tasks {
-            let subtopology = task.subtopology.parse().ok().filter(|id| *id < subtopologies).ok_or(task)?;
-            roles.insert(TaskId { subtopology, partition: task.partition }, role);
+            roles.insert(id_of(task).filter(|id| has_subtopology(id.subtopology)).ok_or(task)?, role);
         }
     }
     Ok(roles)
+}
+
+/// The inverse of [`roles`].
+pub(crate) fn target(roles: &Roles) -> StreamsAssignment {
+    let mut target = StreamsAssignment::default();
+    for (id, role) in roles {
+        let tasks = match role {
+            Role::Active => &mut target.active,
+            Role::Standby => &mut target.standby,
+            Role::Warmup => &mut target.warmup,
+        };
+        tasks.insert(StreamsTask { subtopology: id.subtopology.to_string(), partition: id.partition });
+    }
+    target
+}
+
+pub(crate) fn id_of(task: &StreamsTask) -> Option<TaskId> {
+    Some(TaskId { subtopology: task.subtopology.parse().ok()?, partition: task.partition })
 }
 
 /// The tasks to close, and those to open afterwards.
@@ -62,8 +82,8 @@ mod tests {
 
     #[test]
     fn only_tasks_that_move_or_change_their_role_are_touched() {
-        let held = roles(&assignment(&[0, 1, 2], &[3, 4]), 2).unwrap();
-        let target = roles(&assignment(&[0, 3, 5], &[2, 4]), 2).unwrap();
+        let held = roles(&assignment(&[0, 1, 2], &[3, 4]), |id| id == 1).unwrap();
+        let target = roles(&assignment(&[0, 3, 5], &[2, 4]), |id| id == 1).unwrap();
         let partitions =
             changes(&held, &target).map(|ids| Vec::from_iter(ids.iter().map(|id| id.partition.0)));
         assert_eq!(partitions, [[1, 2, 3], [2, 3, 5]]);
@@ -71,6 +91,6 @@ mod tests {
 
     #[test]
     fn a_task_of_another_topology_is_refused() {
-        assert_eq!(roles(&assignment(&[7], &[]), 1).unwrap_err().to_string(), "1_7");
+        assert_eq!(roles(&assignment(&[7], &[]), |id| id == 0).unwrap_err().to_string(), "1_7");
     }
 }

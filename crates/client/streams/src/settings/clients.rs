@@ -35,10 +35,12 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
+    /// `allowed` are the keys that have an effect only with the chosen group protocol.
     pub(super) fn new(
         mut values: Values,
         guarantee: Guarantee,
         budget: &Budget,
+        allowed: &[&str],
     ) -> Result<Self, StreamsError> {
         let mut all = KINDS.map(|kind| (kind, values.prefixed(&format!("{}.", kind.name()))));
         values.rest.keys().try_for_each(|key| check_known(key, &values.known))?;
@@ -48,11 +50,15 @@ impl Clients {
                     own.entry(key.to_owned()).or_insert_with(|| value.to_owned());
                 }
             }
-            pairs(own).try_for_each(|(key, value)| check_effect(*kind, key, value))?;
+            pairs(own)
+                .filter(|(key, _)| !allowed.contains(key))
+                .try_for_each(|(key, value)| check_effect(*kind, key, value))?;
         }
         let [mut consumer, mut producer, mut admin] = all.map(|(_, own)| own);
         // This key is meant for producers. The admin client retries until its time limit.
         admin.retain(|key, _| key != "retries" || !values.rest.contains_key(key));
+        // The admin client looks for new topics and partitions.
+        admin.entry("metadata.max.age.ms".into()).or_insert("10000".into());
         consumer.insert("fetch.max.bytes".into(), budget.fetch.min(50 << 20).to_string());
         producer.insert("buffer.memory".into(), budget.producer.to_string());
         if guarantee == Guarantee::ExactlyOnce {
@@ -78,6 +84,16 @@ impl Clients {
         group_id: Option<String>,
         isolation_level: IsolationLevel,
     ) -> Consumer {
+        self.consumer_on(&named(&self.consumer.0, name), group_id, isolation_level)
+    }
+
+    /// As [`Self::consumer`], for a caller that needs the consumer's metadata.
+    pub fn consumer_on(
+        &self,
+        client: &NetworkClient,
+        group_id: Option<String>,
+        isolation_level: IsolationLevel,
+    ) -> Consumer {
         let config = ConsumerConfig {
             group_id,
             group_instance_id: None,
@@ -88,7 +104,7 @@ impl Clients {
             max_poll_records: usize::MAX,
             ..self.consumer.1.clone()
         };
-        Consumer::new(&named(&self.consumer.0, name), config)
+        Consumer::new(client, config)
     }
 }
 

@@ -1,5 +1,6 @@
 //! The settings of an instance, from Kafka's keys. `Application::set` lists them.
 
+mod classic;
 mod clients;
 mod refusals;
 mod values;
@@ -13,6 +14,7 @@ pub(crate) use clients::named;
 use values::{Values, refused};
 
 use crate::error::StreamsError;
+use crate::rules::assignor::Limits;
 use crate::rules::budget::{Budget, WORKER_BYTES_MIN};
 
 /// Settings of internal topics on which the safety of their records depends.
@@ -41,6 +43,8 @@ pub(crate) struct Settings {
     pub topic_configs: BTreeMap<String, String>,
     pub endpoint: Option<(String, u16)>,
     pub client_tags: BTreeMap<String, String>,
+    /// The settings of the assignor, if `group.protocol` is `classic`.
+    pub classic: Option<Limits>,
     pub clients: Clients,
 }
 
@@ -50,8 +54,9 @@ impl Settings {
         values.rest.entry("client.id".into()).or_insert_with(|| application.into());
         values
             .parsed("application.id", "the name in `Builder::new`", |id| (id == application).then_some(()))?;
-        values
-            .parsed("group.protocol", "streams", |name| name.eq_ignore_ascii_case("streams").then_some(()))?;
+        let client_tags = values.prefixed("client.tag.");
+        let classic = classic::read(&mut values, &client_tags)?;
+        let allowed: &[&str] = if classic.is_some() { &classic::CONSUMER_KEYS } else { &[] };
         let guarantee =
             values.parsed("processing.guarantee", "at_least_once or exactly_once_v2", guarantee)?;
         let guarantee = guarantee.unwrap_or(Guarantee::AtLeastOnce);
@@ -77,8 +82,9 @@ impl Settings {
             replication_factor: values.number("replication.factor", -1, -1..=i16::MAX.into())? as i16,
             topic_configs: values.prefixed("topic."),
             endpoint: values.parsed("application.server", "HOST:PORT", endpoint)?,
-            client_tags: values.prefixed("client.tag."),
-            clients: Clients::new(values, guarantee, &budget)?,
+            client_tags,
+            classic,
+            clients: Clients::new(values, guarantee, &budget, allowed)?,
         };
         if let Some(key) = OWN_TOPIC_KEYS.iter().find(|key| settings.topic_configs.contains_key(**key)) {
             let reason = "each kind of internal topic needs its own value; use `Store::changelog_config`";
@@ -90,7 +96,16 @@ impl Settings {
                 format!("it must be less than transaction.timeout.ms, which is {}", timeout.as_millis());
             return Err(refused("commit.interval.ms", &reason));
         }
+        let consumer = &settings.clients.consumer.1;
+        if consumer.heartbeat_interval.is_zero() || consumer.heartbeat_interval >= consumer.session_timeout {
+            return Err(refused("heartbeat.interval.ms", "it must be above 0 and below session.timeout.ms"));
+        }
         Ok(settings)
+    }
+
+    /// How long topics may be missing. Brokers need time to create them, and to learn of new ones.
+    pub fn missing_topics_timeout(&self) -> Duration {
+        self.task_timeout.clamp(Duration::from_secs(3), Duration::from_secs(60))
     }
 }
 
@@ -137,7 +152,10 @@ mod tests {
             ("num.standby.replicas=1", "streams.num.standby.replicas=1"),
             ("consumer.enable.auto.commit=true", "enable.auto.commit is refused"),
             ("consumer.linger.ms=1", "consumers have no key linger.ms"),
-            ("group.protocol=classic", "\"classic\" is not streams"),
+            ("group.protocol=consumer", "\"consumer\" is not streams or classic"),
+            ("session.timeout.ms=9000", "group.protocol=classic"),
+            ("group.protocol=classic session.timeout.ms=400", "below session.timeout.ms"),
+            ("group.protocol=classic client.tag.zone=a", "rack.aware.assignment.tags"),
             ("memory.max.bytes=1000", "at least 16777216"),
             ("acks=0", "acks is refused"),
             ("security.protocol=NONE", "security.protocol"),

@@ -11,17 +11,23 @@ const REFUSALS: &[(&str, &str)] = &[
     ("cache.max.bytes.buffering", "its name is now statestore.cache.max.bytes"),
     ("partitioner.class partitioner.ignore.keys", "use `Topic::partition_by`"),
     ("bootstrap.controllers", "applications connect to brokers"),
-    ("group.protocol", "it can only be streams (KIP-1071)"),
+    ("group.protocol", "it is a setting of the application, and has no prefix"),
     (
         "num.standby.replicas max.warmup.replicas acceptable.recovery.lag rack.aware.assignment.tags \
          session.timeout.ms heartbeat.interval.ms",
-        "the group has such settings, as in `milena config set group APPLICATION streams.num.standby.replicas=1`",
+        "it needs group.protocol=classic. A streams group has such settings itself, as in \
+         `milena config set group APPLICATION streams.num.standby.replicas=1`",
     ),
     (
-        "partition.assignment.strategy group.remote.assignor task.assignor.class probing.rebalance.interval.ms",
-        "the coordinator of the group assigns the tasks",
+        "partition.assignment.strategy group.remote.assignor task.assignor.class",
+        "the assignor cannot be replaced",
     ),
+    ("probing.rebalance.interval.ms", "a task moves as soon as its warm-up has caught up"),
     ("default.key.serde default.value.serde", "each type has a codec, and `Topic::with_codecs` names others"),
+    (
+        "topology.optimization",
+        "use `Store::source_as_changelog`, `Stream::self_join`, and clones of a repartitioned stream",
+    ),
     ("default.timestamp.extractor", "use `Topic::time`"),
     (
         "deserialization.exception.handler processing.exception.handler production.exception.handler \

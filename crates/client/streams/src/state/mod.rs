@@ -6,6 +6,7 @@
 mod freshness;
 mod identity;
 mod queried;
+mod unlogged;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,6 +25,7 @@ use crate::rules::lifecycle::Role;
 pub(crate) use freshness::Freshness;
 pub(crate) use identity::Identity;
 use queried::Offer;
+pub(crate) use unlogged::InputStart;
 
 /// No lock is held during IO, and none while another is taken.
 #[derive(Default)]
@@ -49,6 +51,7 @@ pub(crate) struct Progress {
     pub position: i64,
     pub end: Option<i64>,
     pub restored: u64,
+    pub emptied_stores: Vec<String>,
     /// The input offsets that the state of an active task contains.
     pub inputs: PartitionOffsets,
 }
@@ -65,7 +68,7 @@ impl States {
         let mut tasks = BTreeMap::new();
         for id in database.tasks() {
             let mut position = 0;
-            for store in topology.subtopologies.get(id.subtopology).iter().flat_map(|part| &part.stores) {
+            for store in topology.subtopology(id.subtopology).iter().flat_map(|part| &part.stores) {
                 position +=
                     store.restorer(database.keyspace(id)?).checkpoint()?.map_or(0, |it| it.next_offset.0);
             }

@@ -4,7 +4,7 @@
 use std::sync::{Arc, Weak};
 
 use topology::StateError;
-use topology::runtime::{Direction, Keyspace, Visit, Write};
+use topology::runtime::{Direction, Keyspace, Row, Visit};
 
 /// Views work until it is dropped.
 pub(super) struct Offer(Arc<Offered>);
@@ -38,7 +38,7 @@ impl Keyspace for Queried {
         self.offered()?.0.scan(from, to, direction, visit)
     }
 
-    fn write(&self, _: Vec<Write>) -> Result<(), StateError> {
+    fn apply(&self, _: &[Row<'_>]) -> Result<(), StateError> {
         Err(StateError::Storage("a query cannot write".into()))
     }
 }

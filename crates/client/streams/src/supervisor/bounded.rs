@@ -9,7 +9,7 @@ use types::ColdCollect;
 use crate::cluster;
 use crate::error::{Fault, StreamsError};
 use crate::rules::bounded::Observation;
-use crate::shared::{Phase, Shared, TICK, inner_and_outer_topics};
+use crate::shared::{Phase, Shared, TICK, inner_topics};
 
 /// Never ends unless the run is bounded.
 pub(super) async fn until_over(shared: &Shared) -> Result<(), StreamsError> {
@@ -33,7 +33,7 @@ async fn observe(shared: &Shared) -> Result<Observation, ClientError> {
     let mut committed = shared.admin.list_group_offsets(shared.application()).await?;
     committed.retain(|_, offset| !has_open_calls(&offset.metadata));
     let committed = committed.into_iter().map(|(partition, it)| (partition, it.offset)).cold_collect();
-    let (inner, _) = inner_and_outer_topics(&shared.topology);
+    let inner = inner_topics(&shared.topology);
     let inner_ends = cluster::ends(&shared.admin, &inner, IsolationLevel::ReadUncommitted).await?;
     Ok(Observation { rest_before, committed, inner_ends, rest_after: rest(shared) })
 }

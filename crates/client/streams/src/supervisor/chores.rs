@@ -1,13 +1,12 @@
-//! Work that no task waits for: purging repartition topics, deleting unused state, and noticing new partitions.
+//! Work that no task waits for: purging repartition topics, and deleting unused state.
 
 use std::time::Duration;
 
-use client::AutoCreate;
-use tokio::time::{MissedTickBehavior, interval, sleep};
+use tokio::time::{MissedTickBehavior, interval};
 use types::ColdCollect;
 
 use crate::error::StreamsError;
-use crate::shared::{Shared, TICK, inner_and_outer_topics};
+use crate::shared::{Shared, TICK};
 
 /// Runs until the storage fails.
 pub(super) async fn repeat(shared: &Shared) -> StreamsError {
@@ -17,17 +16,8 @@ pub(super) async fn repeat(shared: &Shared) -> StreamsError {
         timer.reset();
         timer
     };
-    let (settings, (inner, outer)) = (&shared.settings, inner_and_outer_topics(&shared.topology));
-    let global = shared.topology.describe().global_stores.iter().map(|store| store.topic.clone()).collect();
-    let sources = [inner, outer, global].concat();
-    let refresh = || shared.admin.client().refresh(&sources, AutoCreate::Forbidden);
-    // Keys can be located once the partitions of the repartition topics are known.
-    while refresh().await.is_err() {
-        sleep(TICK).await;
-    }
-    let [mut purges, mut cleanups, mut refreshes] =
-        [settings.purge_interval, settings.state_cleanup_delay, settings.clients.admin.metadata_max_age]
-            .map(every);
+    let settings = &shared.settings;
+    let [mut purges, mut cleanups] = [settings.purge_interval, settings.state_cleanup_delay].map(every);
     loop {
         tokio::select! {
             biased;
@@ -37,7 +27,6 @@ pub(super) async fn repeat(shared: &Shared) -> StreamsError {
             {
                 return error.into();
             },
-            _ = refreshes.tick() => drop(refresh().await),
             _ = purges.tick() => purge(shared).await,
         }
     }

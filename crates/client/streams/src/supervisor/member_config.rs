@@ -3,7 +3,6 @@
 use client::admin::{self, StreamsInternalTopic, TopologyDescription, TopologyNode, TopologyNodeKind};
 use client::group::streams::MemberConfig;
 use topology::{Description, InternalTopic, NodeDescription, Subtopology};
-use types::java_order::{HashOrder, hash_of_text};
 use types::{ColdCollect, ColdSort, TopicName};
 
 use crate::settings::Settings;
@@ -13,8 +12,10 @@ pub(super) fn of(shared: &Shared, process_id: &str, worker: usize, member_id: &s
     let (settings, topology) = (&shared.settings, shared.topology.describe());
     let consumer = &settings.clients.consumer.1;
     let mut subtopologies = Vec::new();
-    for (id, part) in topology.subtopologies.iter().enumerate() {
-        subtopologies.push((subtopology(id, part, settings), in_hash_order(&part.copartition_groups)));
+    for part in &topology.subtopologies {
+        let groups = part.declared_copartition_groups.iter();
+        let groups = groups.map(|topics| topics.iter().map(ToString::to_string).collect()).collect();
+        subtopologies.push((subtopology(part, settings), groups));
     }
     subtopologies.cold_sort_by_key(|(part, _)| part.id.clone());
     MemberConfig {
@@ -31,13 +32,13 @@ pub(super) fn of(shared: &Shared, process_id: &str, worker: usize, member_id: &s
     }
 }
 
-fn subtopology(id: usize, part: &Subtopology, settings: &Settings) -> admin::Subtopology {
+fn subtopology(part: &Subtopology, settings: &Settings) -> admin::Subtopology {
     let internal = |mut topics: Vec<&InternalTopic>| {
         topics.cold_sort_by_key(|topic| topic.name.clone());
         topics.into_iter().map(|topic| internal_topic(topic, settings)).collect()
     };
     admin::Subtopology {
-        id: id.to_string(),
+        id: part.id.to_string(),
         source_topics: sorted(part.sources.iter().filter(|it| it.repartition.is_none()).map(|it| &it.name)),
         repartition_sink_topics: sorted(&part.repartition_sinks),
         repartition_source_topics: internal(part.sources.iter().flat_map(|it| &it.repartition).collect()),
@@ -45,7 +46,7 @@ fn subtopology(id: usize, part: &Subtopology, settings: &Settings) -> admin::Sub
     }
 }
 
-fn internal_topic(topic: &InternalTopic, settings: &Settings) -> StreamsInternalTopic {
+pub(super) fn internal_topic(topic: &InternalTopic, settings: &Settings) -> StreamsInternalTopic {
     let mut configs = settings.topic_configs.clone();
     configs.extend(topic.configs.clone());
     // The size of segments is only a default. The other settings of a repartition topic keep its records safe.
@@ -66,24 +67,11 @@ fn sorted<'a>(topics: impl IntoIterator<Item = &'a TopicName>) -> Vec<String> {
     names
 }
 
-/// Java sends the groups of copartitioned topics as it iterates a `HashSet` of `HashSet`s. Where two names have one
-/// place in the table, its order depends on its generated names of nodes, and can be another.
-fn in_hash_order(groups: &[Vec<TopicName>]) -> Vec<Vec<String>> {
-    let mut groups: Vec<_> = groups.iter().map(sorted).collect();
-    for names in &mut groups {
-        let order = HashOrder::of_map_grown_to(names.len());
-        names.cold_sort_by_key(|name| order.place(hash_of_text(name)));
-    }
-    let hash = |names: &[String]| names.iter().map(|name| hash_of_text(name)).fold(0, i32::wrapping_add);
-    groups.cold_sort_by_key(|names| HashOrder::default().place(hash(names)));
-    groups
-}
-
 fn description(topology: &Description) -> TopologyDescription {
     let nodes = |nodes: &[NodeDescription]| nodes.iter().map(node).collect::<Vec<_>>();
-    let parts = topology.subtopologies.iter().enumerate();
+    let parts = topology.subtopologies.iter();
     TopologyDescription {
-        subtopologies: parts.map(|(id, part)| (id.to_string(), nodes(&part.nodes))).collect(),
+        subtopologies: parts.map(|part| (part.id.to_string(), nodes(&part.nodes))).collect(),
         global_stores: topology
             .global_stores
             .iter()

@@ -4,6 +4,7 @@ mod bounded;
 mod chores;
 mod member_config;
 mod start;
+mod topics;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -57,6 +58,7 @@ async fn supervise(shared: &Shared) -> Result<(), StreamsError> {
         biased;
         over = bounded::until_over(shared) => over,
         failure = chores::repeat(shared) => Err(failure),
+        failure = topics::follow(shared) => Err(failure),
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::consumer::{OffsetAndMetadata, Offsets};
 use tokio::time::Instant;
 use topology::runtime::{Buffered, InputOffset, MemoryKeyspace, Output, Task, TaskId, TaskSettings, Wait};
-use types::{Offset, TopicPartition};
+use types::{Offset, TopicPartition, Uuid};
 
 use super::opening::Opened;
 use crate::error::Fault;
@@ -15,7 +15,7 @@ use crate::restore::Restored;
 use crate::rules::bounded::PartitionOffsets;
 use crate::rules::lifecycle::Role;
 use crate::rules::turn;
-use crate::shared::{RETRY, Shared, TICK, inner_and_outer_topics, pause_until};
+use crate::shared::{RETRY, Shared, TICK, inner_topics, pause_until};
 
 pub(super) struct Active {
     pub task: Task,
@@ -34,6 +34,7 @@ pub(super) struct Input {
     /// The index among the inputs of the task.
     pub index: usize,
     pub partition: TopicPartition,
+    pub topic_id: Uuid,
     /// The offset after the records that the task has received.
     pub fetched: Offset,
     /// The end of a bounded run.
@@ -54,21 +55,27 @@ impl Active {
             None => Arc::new(MemoryKeyspace::default()),
         };
         let mut task = Task::new(&shared.topology, id, keyspace, settings).expect("assignments are checked");
-        let (_, outer) = inner_and_outer_topics(&shared.topology);
-        let mut inputs = Vec::new();
-        for (index, (source, start)) in shared.subtopology(id).sources.iter().zip(&starts).enumerate() {
-            let Some(start) = start else {
-                task.stop_at(index, Offset(0));
-                continue;
-            };
-            let partition = TopicPartition::new(source.name.clone(), id.partition);
-            let ends = shared.outer_ends.as_ref().filter(|_| outer.contains(&source.name));
+        // A pattern, and a topic with too few partitions, have nothing to read.
+        (0..task.inputs().count()).for_each(|index| task.stop_at(index, Offset(0)));
+        let (inner, mut inputs) = (inner_topics(&shared.topology), Vec::new());
+        for start in &starts {
+            let (partition, topic_id) = (start.partition.clone(), start.topic_id);
+            let index = task.input_for(&partition).expect("the starts are those of the task's sources");
+            let ends = shared.outer_ends.as_ref().filter(|_| !inner.contains(&partition.topic));
             let end = ends.map_or(Offset(i64::MAX), |ends| ends.get(&partition).copied().unwrap_or_default());
             task.stop_at(index, end);
             if let Err(error) = task.resume(index, start.offset, &start.metadata) {
                 tracing::warn!(%error, "the task continues without its stream time");
             }
-            inputs.push(Input { index, partition, fetched: start.offset, end, lag: None, is_paused: false });
+            inputs.push(Input {
+                index,
+                partition,
+                topic_id,
+                fetched: start.offset,
+                end,
+                lag: None,
+                is_paused: false,
+            });
         }
         if let Some(state) = &state {
             state.lease.update(|it| {
@@ -76,7 +83,7 @@ impl Active {
             });
             state.lease.serve_queries(Role::Active);
         }
-        let has_new_start = starts.iter().flatten().any(|start| !start.is_committed);
+        let has_new_start = starts.iter().any(|start| !start.is_committed);
         Self {
             task,
             inputs,
@@ -142,18 +149,31 @@ impl Active {
     ) -> Result<(), Fault> {
         // The flush of the caches may have begun async calls, so the task is not known to be drained.
         (self.has_new_start, self.wait) = (false, None);
-        self.task
-            .committed(&mut |changelog| self.state.as_mut()?.advance(changelog, *written.get(changelog)?))?;
+        let sources = super::limits::partitions(shared, self.task.id());
+        self.task.committed(&mut |changelog| {
+            let end = if sources.contains(changelog) {
+                offsets.get(changelog)?.offset
+            } else {
+                *written.get(changelog)?
+            };
+            self.state.as_mut()?.advance(changelog, end)
+        })?;
         for Input { index, partition, .. } in &self.inputs {
             let offset = offsets[partition].offset;
-            if shared.subtopology(self.task.id()).sources[*index].repartition.is_some() {
+            if shared
+                .subtopology(self.task.id())
+                .sources
+                .get(*index)
+                .is_some_and(|it| it.repartition.is_some())
+            {
                 shared.purgeable.lock().insert(partition.clone(), offset);
             }
             if let Some(state) = &self.state {
                 state.lease.update(|progress| progress.inputs.extend([(partition.clone(), offset)]));
             }
         }
-        Ok(())
+        let part = shared.subtopology(self.task.id());
+        Ok(self.state.iter().try_for_each(|state| state.lease.save_inputs(part))?)
     }
 
     pub fn renew_freshness(&mut self) -> Result<(), Fault> {
@@ -161,23 +181,12 @@ impl Active {
         Ok(self.state.iter_mut().filter(|_| is_connected).try_for_each(|state| state.freshness.renew())?)
     }
 
-    /// Fails if a topic has grown, and now has a partition for this task. The next session reads it.
-    pub fn check_inputs(&self, shared: &Shared) -> Result<(), Fault> {
-        let mut absent =
-            self.task.inputs().filter(|it| self.inputs.iter().all(|input| input.partition != **it));
-        let known = |it: &TopicPartition| shared.admin.client().known_topic(&it.topic);
-        match absent.find(|it| known(it).is_some_and(|topic| topic.partition(it.partition).is_some())) {
-            Some(new) => Err(Fault::Transient(format!("the partition {new} is new"))),
-            None => Ok(()),
-        }
-    }
-
     pub fn describe(&self, metrics: &mut TaskMetrics) {
         let input = |index| self.task.inputs().nth(index).expect("a task waits for its own inputs").clone();
         metrics.waiting = self.wait.map(|wait| match wait {
             Wait::UnknownLag(index) | Wait::Fetch(index) => Waiting::Fetch(input(index)),
             Wait::Idle { input: index, .. } => Waiting::Idle(input(index)),
-            Wait::Codec(index) => Waiting::Codec(input(index)),
+            Wait::Codec(index) => Waiting::Codec(self.task.codec_reason(index).to_owned()),
             Wait::Operator => Waiting::Calls,
             Wait::Finished => Waiting::OtherTasks,
             _ => Waiting::Records,

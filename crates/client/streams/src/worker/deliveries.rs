@@ -39,11 +39,16 @@ impl Deliveries {
         Ok(())
     }
 
-    /// Waits for all records, and returns the offset after the last one of each partition, where it is known.
-    pub async fn acknowledged(self) -> Result<PartitionOffsets, ClientError> {
-        for delivery in self.unchecked {
+    /// Waits for all records.
+    pub async fn acknowledged(&mut self) -> Result<(), ClientError> {
+        while let Some(delivery) = self.unchecked.pop_front() {
             delivery.wait_for_batch().await?;
         }
+        Ok(())
+    }
+
+    /// The offset after the last record of each partition, where it is known.
+    pub async fn ends(self) -> Result<PartitionOffsets, ClientError> {
         let mut ends = PartitionOffsets::new();
         for delivery in self.last.into_iter().flatten().flatten() {
             let RecordMetadata { partition, offset } = delivery.wait().await?;

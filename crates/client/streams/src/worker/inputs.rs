@@ -7,28 +7,41 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::task::Waker;
 
-use client::ClientError;
 use client::consumer::{Consumer, PartitionRecords};
+use client::{ClientError, NetworkClient};
 use topology::runtime::TaskId;
 use types::TopicPartition;
 
 use super::active::Active;
 use super::bell::at_once;
 use crate::fetched::Fetched;
+use crate::metrics::thread_name;
 use crate::rules::budget::Budget;
+use crate::settings::named;
+use crate::shared::Shared;
+use crate::topics::deleted;
 
 pub(super) type Running = BTreeMap<TaskId, Active>;
 
 pub(super) struct Inputs {
     pub consumer: Arc<Consumer>,
+    /// The consumer's view of the cluster.
+    client: NetworkClient,
     budget: Budget,
     /// The task of each partition, and the place in its list of inputs.
     routes: BTreeMap<TopicPartition, (TaskId, usize)>,
 }
 
 impl Inputs {
-    pub fn new(consumer: Consumer, budget: Budget) -> Self {
-        Self { consumer: Arc::new(consumer), budget, routes: BTreeMap::new() }
+    pub fn new(shared: &Shared, worker: usize) -> Self {
+        let (clients, budget) = (&shared.settings.clients, shared.settings.budget);
+        let client = named(&clients.consumer.0, &format!("{}-consumer", thread_name(worker)));
+        let consumer = clients.consumer_on(
+            &client,
+            Some(shared.application().to_owned()),
+            clients.consumer.1.isolation_level,
+        );
+        Self { consumer: Arc::new(consumer), client, budget, routes: BTreeMap::new() }
     }
 
     pub fn add(&mut self, active: &Active) -> Result<(), ClientError> {
@@ -77,6 +90,10 @@ impl Inputs {
         }
         for Active { task, inputs, .. } in running.values_mut() {
             for input in inputs {
+                // The consumer continues at its old offset in a new topic of the same name.
+                if self.client.known_topic(&input.partition.topic).is_some_and(|it| it.id != input.topic_id) {
+                    return Err(deleted(&input.partition.topic));
+                }
                 input.lag = if input.fetched < input.end {
                     self.consumer.readable_lag(&input.partition)
                 } else {
@@ -92,7 +109,7 @@ impl Inputs {
         let ((id, place), bytes) = (self.routes[&records.partition], records.batch_bytes());
         let Active { task, inputs, .. } = running.get_mut(&id).expect("only running tasks have routes");
         // Records may wait for long, and must then hold no more than the budget sees. Large ones hold little else.
-        if bytes < self.budget.fetch / 4 {
+        if bytes < self.budget.fetch / 5 {
             records.detach();
         }
         inputs[place].fetched = records.next_position;

@@ -10,22 +10,27 @@ use types::ErrorCode;
 use crate::error::{Fault, StreamsError};
 use crate::rules::patience::Patience;
 
-/// How long topics may be missing. The coordinator needs time to create them, and to learn of new ones.
-const MISSING_TOPICS_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Fails if the worker must not continue with its tasks.
-pub(super) fn check(view: &GroupView, missing_topics: &mut Patience, now: Instant) -> Result<(), Fault> {
+/// Fails if the worker must not continue with its tasks. Topics may be missing for `limit`.
+pub(super) fn check(
+    view: &GroupView,
+    missing_topics: &mut Patience,
+    now: Instant,
+    limit: Duration,
+) -> Result<(), Fault> {
     check_member(view)?;
     let text =
         |wanted| view.statuses.iter().find(|(status, _)| *status == wanted).map(|(_, text)| text.clone());
     if let Some(text) = text(Status::ShutdownApplication) {
         return Err(StreamsError::ShutdownRequested(text).into());
     }
-    let missing = text(Status::MissingSourceTopics).or(text(Status::MissingInternalTopics));
+    let with_advice = |text| {
+        format!("{text} (internal topics need the right CREATE, and enough brokers for replication.factor)")
+    };
+    let missing = text(Status::MissingSourceTopics).or(text(Status::MissingInternalTopics).map(with_advice));
     if missing.is_none() {
         missing_topics.succeeded();
     }
-    let overdue = missing.filter(|_| missing_topics.failed(now, MISSING_TOPICS_TIMEOUT).is_none());
+    let overdue = missing.filter(|_| missing_topics.failed(now, limit).is_none());
     text(Status::IncorrectlyPartitionedTopics)
         .or(overdue)
         .map_or(Ok(()), |text| Err(StreamsError::Topics(text).into()))
@@ -50,11 +55,29 @@ fn ended(end: &MembershipEnd) -> Fault {
             ClientError::UnsupportedApi { .. }
             | ClientError::Topic { code: ErrorCode::UnsupportedVersion, .. },
         ) => StreamsError::NoStreamsGroups.into(),
+        // The protocol has no code for this. The words are those of Milena and of Apache Kafka.
+        MembershipEnd::Failed(ClientError::Topic {
+            code: ErrorCode::InvalidRequest,
+            message: Some(text),
+            ..
+        }) if text.contains("another topology") || text.contains("Topology updates") => {
+            StreamsError::OtherTopology.into()
+        }
         // Apache Kafka also says this to the member that has the instance id, if it has not heard it leave.
         MembershipEnd::Failed(error) if error.code() == Some(ErrorCode::UnreleasedInstanceId) => {
             Fault::Transient(error.to_string())
         }
-        MembershipEnd::Failed(error) => StreamsError::Client(error.clone()).into(),
+        MembershipEnd::Failed(error) => match error.code() {
+            Some(ErrorCode::InconsistentGroupProtocol | ErrorCode::GroupIdNotFound) => {
+                let text = format!(
+                    "they run Java, another group.protocol, or a topology with other sources or stores. Stop them, and \
+                     wait until the group is empty ({error})"
+                );
+                StreamsError::OtherMembers(text).into()
+            }
+            Some(ErrorCode::FencedInstanceId | ErrorCode::GroupAuthorizationFailed) => error.clone().into(),
+            _ => StreamsError::Client(error.clone()).into(),
+        },
     }
 }
 
@@ -66,8 +89,8 @@ mod tests {
     fn missing_topics_get_time_and_conflicting_ones_get_none() {
         let verdicts = |status| {
             let view = GroupView { statuses: vec![(status, "orders".into())], ..GroupView::default() };
-            let (mut patience, now) = (Patience::default(), Instant::now());
-            [now, now + MISSING_TOPICS_TIMEOUT].map(|now| check(&view, &mut patience, now).is_ok())
+            let (mut patience, now, limit) = (Patience::default(), Instant::now(), Duration::from_secs(60));
+            [now, now + limit].map(|now| check(&view, &mut patience, now, limit).is_ok())
         };
         assert_eq!(verdicts(Status::AssignmentDelayed), [true, true]);
         assert_eq!(verdicts(Status::MissingInternalTopics), [true, false]);

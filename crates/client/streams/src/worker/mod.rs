@@ -6,25 +6,29 @@
 
 mod active;
 mod bell;
+mod copartition;
 mod deliveries;
 mod inputs;
+mod limits;
 mod membership;
 mod opening;
 mod session;
 mod sink;
+mod starts;
 mod tasks;
 mod writer;
 
 use std::sync::Arc;
 
-use client::group::streams::{Member, MemberConfig};
+use client::group::streams::MemberConfig;
 use tokio::time::{Instant, sleep};
 
 use crate::error::{Fault, StreamsError};
-use crate::metrics::{WorkerMetrics, thread_name};
+use crate::group::{Member, Seat};
+use crate::metrics::WorkerMetrics;
 use crate::restore::Restores;
 use crate::rules::patience::Patience;
-use crate::settings::named;
+use crate::rules::refusals::Refusals;
 use crate::shared::{Phase, Shared};
 use session::Session;
 use writer::Writer;
@@ -41,12 +45,12 @@ impl Worker {
     pub fn run(self) -> Result<(), StreamsError> {
         let shared = &*self.shared;
         shared.block_until(Phase::Running, std::future::pending::<()>());
-        let client = named(&shared.settings.clients.consumer.0, &thread_name(self.index));
-        let mut patience = Patience::default();
+        let seat = Seat::new(self.shared.clone(), self.member.clone(), self.index);
+        let (mut patience, mut refusals) = (Patience::default(), Refusals::default());
         while !shared.is_stopping() {
-            let member = Member::join(&client, self.member.clone(), shared.states.offsets());
+            let member = seat.join();
             let after = shared.settings.task_timeout;
-            let pause = match self.serve(&member, &mut patience) {
+            let pause = match self.serve(&member, &mut patience, &mut refusals) {
                 Ok(()) => Ok(None),
                 Err(Fault::Fatal(error)) => Err(error),
                 Err(Fault::Transient(problem)) if shared.is_stopping() => {
@@ -65,7 +69,7 @@ impl Worker {
                 }
             };
             let continues = matches!(pause, Ok(Some(pause)) if shared.block_until(Phase::Stopping, sleep(pause)).is_some());
-            // A member that joins again keeps its tasks. A static one has to release its instance id first.
+            // A member that joins again keeps its tasks. In a streams group, a static one releases its instance id first.
             if !continues || self.member.instance_id.is_some() {
                 shared.block_until(Phase::Abandoning, member.leave());
             }
@@ -75,13 +79,13 @@ impl Worker {
     }
 
     /// Runs one session. Its producer comes first, because that ends the transaction of the one before.
-    fn serve(&self, member: &Member, patience: &mut Patience) -> Result<(), Fault> {
+    fn serve(&self, member: &Member, patience: &mut Patience, refusals: &mut Refusals) -> Result<(), Fault> {
         let writer = Writer::open(&self.shared, &self.member.process_id, self.index);
         let Some(mut writer) = self.shared.block_until(Phase::Stopping, writer).transpose()? else {
             return Ok(());
         };
         let mut session = Session::new(self, member, patience);
-        let result = session.run(&mut writer);
+        let result = session.run(&mut writer, refusals);
         self.report(|report| {
             (report.is_ready, report.is_at_rest) = (false, false);
             report.tasks.clear();

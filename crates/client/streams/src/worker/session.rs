@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::admin::StreamsAssignment;
 use client::consumer::Offsets;
-use client::group::streams::{GroupView, Member};
+use client::group::streams::GroupView;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -15,9 +15,11 @@ use super::sink::Sink;
 use super::tasks::Tasks;
 use super::writer::Writer;
 use super::{Worker, membership};
-use crate::error::Fault;
+use crate::error::{Fault, StreamsError};
+use crate::group::Member;
 use crate::rules::commit::Uncommitted;
 use crate::rules::patience::Patience;
+use crate::rules::refusals::{Refusals, is_refusal};
 use crate::shared::{Phase, Shared, TICK};
 
 pub(super) struct Session<'a> {
@@ -52,15 +54,29 @@ impl<'a> Session<'a> {
         }
     }
 
-    pub fn run(&mut self, writer: &mut Writer) -> Result<(), Fault> {
+    pub fn run(&mut self, writer: &mut Writer, refusals: &mut Refusals) -> Result<(), Fault> {
+        match self.repeat(writer, refusals) {
+            Err(Fault::Fatal(StreamsError::Client(error))) if is_refusal(&error) => {
+                refusals.suspect();
+                Err(Fault::Transient(error.to_string()))
+            }
+            result => result,
+        }
+    }
+
+    fn repeat(&mut self, writer: &mut Writer, refusals: &mut Refusals) -> Result<(), Fault> {
         while !self.shared.is_stopping() {
-            let mut sink = Sink::begin(self.shared, writer)?;
+            let mut sink = Sink::begin(self.worker, writer, refusals)?;
             let target = self.process(&mut sink)?;
             self.commit(sink)?;
             if let Some(target) = target {
                 self.tasks.assign(&target)?;
                 self.tick()?;
                 self.member.reconciled(&target);
+            }
+            if self.member.wants_pause() {
+                self.tick()?;
+                self.shared.block_until(Phase::Stopping, self.member.pause());
             }
         }
         Ok(())
@@ -70,11 +86,14 @@ impl<'a> Session<'a> {
         self.tasks.assign(&StreamsAssignment::default())
     }
 
-    /// Gives the tasks turns until it is time to commit. Returns the new assignment, if that is the reason.
+    /// Gives the tasks turns until it is time to commit. Returns the assignment, if the group or a topic is the reason.
     fn process(&mut self, sink: &mut Sink<'_>) -> Result<Option<StreamsAssignment>, Fault> {
         while !self.shared.is_stopping() {
             if let target @ Some(_) = self.read_news()? {
                 return Ok(target);
+            }
+            if self.member.wants_pause() || !self.tasks.outdated.is_empty() {
+                return Ok(Some(self.view.target.clone()));
             }
             self.tasks.start_opened()?;
             let mut pause = TICK;
@@ -84,7 +103,7 @@ impl<'a> Session<'a> {
                 membership::check_member(&self.news.borrow())?;
             }
             sink.check()?;
-            let commit_in = self.commit_due_in().unwrap_or(TICK);
+            let commit_in = self.commit_due_in(sink.refusals).unwrap_or(TICK);
             let is_tick = self.next_tick <= Instant::now();
             if is_tick {
                 self.tick()?;
@@ -110,13 +129,18 @@ impl<'a> Session<'a> {
         if self.view.endpoints != before.endpoints {
             *self.shared.endpoints.lock() = self.view.endpoints.clone();
         }
-        membership::check(&self.view, &mut self.missing_topics, Instant::now())?;
+        self.check_group()?;
         if self.view.target != before.target {
             return Ok(Some(self.view.target.clone()));
         }
         // A task may have been assigned and taken back while the worker was busy.
         self.member.reconciled(&self.view.target);
         Ok(None)
+    }
+
+    fn check_group(&mut self) -> Result<(), Fault> {
+        let limit = self.shared.settings.missing_topics_timeout();
+        membership::check(&self.view, &mut self.missing_topics, Instant::now(), limit)
     }
 
     /// Takes records from the consumer. Waits at most `pause` for them, or for other work.
@@ -136,12 +160,12 @@ impl<'a> Session<'a> {
         Ok(self.tasks.inputs.feed(first.transpose()?, &mut self.tasks.running)?)
     }
 
-    fn commit_due_in(&self) -> Option<Duration> {
+    fn commit_due_in(&self, refusals: &Refusals) -> Option<Duration> {
         let all = || self.tasks.running.values();
         let ends_run = self.shared.outer_ends.is_some() && all().all(Active::is_drained);
         let work = Uncommitted {
             exists: all().any(Active::needs_commit),
-            is_urgent: ends_run || all().any(|active| active.task.wants_commit()),
+            is_urgent: ends_run || refusals.is_searching() || all().any(|active| active.task.wants_commit()),
             bytes: all().map(|active| active.task.buffered()).map(|it| it.cache_bytes + it.write_bytes).sum(),
             age: self.committed_at.elapsed(),
         };
@@ -162,6 +186,13 @@ impl<'a> Session<'a> {
             let _calls = self.shared.calls.enter();
             active.prepare_commit(&mut sink, &mut offsets)?;
         }
+        let mut has_sent = true;
+        while std::mem::take(&mut has_sent) {
+            self.shared.block_on(sink.flush())??;
+            for active in &mut changed {
+                has_sent |= active.task.send_changelog(&mut sink, io::Clock::System.now_ms())?;
+            }
+        }
         let written = self.shared.block_on(sink.commit(offsets.clone(), self.member))??;
         changed.iter_mut().try_for_each(|active| active.committed(self.shared, &offsets, &written))?;
         self.committed_at = Instant::now();
@@ -173,9 +204,9 @@ impl<'a> Session<'a> {
     /// Reports to the group and to the instance.
     fn tick(&mut self) -> Result<(), Fault> {
         self.next_tick = Instant::now() + TICK;
-        self.member.poll(self.shared.states.offsets());
-        membership::check(&self.view, &mut self.missing_topics, Instant::now())?;
-        self.tasks.running.values().try_for_each(|active| active.check_inputs(self.shared))?;
+        self.member.poll();
+        self.check_group()?;
+        self.tasks.check_topics()?;
         self.tasks.running.values_mut().try_for_each(Active::renew_freshness)?;
         let is_ready = membership::is_assigned(&self.view) && self.tasks.all_run();
         let is_at_rest =

@@ -1,29 +1,36 @@
 //! Where the tasks of a worker send their records, from one commit to the next.
 
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::pin::pin;
 use std::task::Waker;
 
 use client::consumer::Offsets;
-use client::group::streams::Member;
-use client::producer::{HeaderRef, ProducerRecord};
+use client::producer::{Delivery, HeaderRef, ProducerRecord};
 use client::{AutoCreate, ClientError, NetworkClient};
 use record::BatchBuilder;
 use topology::TaskError;
 use topology::runtime::{Destination, Output, RawRecord, SendError};
 use types::{ErrorCode, PartitionIndex, TopicName};
 
+use super::Worker;
 use super::bell::at_once;
 use super::deliveries::{Deliveries, slot};
 use super::writer::{Writer, Writes};
 use crate::error::Fault;
+use crate::group::Member;
+use crate::metrics::Waiting;
 use crate::rules::bounded::PartitionOffsets;
+use crate::rules::lifecycle::Role;
+use crate::rules::refusals::{Refusals, is_refusal};
 use crate::shared::Shared;
 
 pub(super) struct Sink<'a> {
+    worker: &'a Worker,
     shared: &'a Shared,
     client: NetworkClient,
     writes: Writes<'a>,
+    pub refusals: &'a mut Refusals,
     deliveries: Deliveries,
     by_name: BTreeMap<TopicName, KnownTopic>,
     /// The same by [`Destination::index`].
@@ -37,11 +44,16 @@ struct KnownTopic {
 }
 
 impl<'a> Sink<'a> {
-    pub fn begin(shared: &'a Shared, writer: &'a mut Writer) -> Result<Self, Fault> {
-        let client = writer.client.clone();
+    pub fn begin(
+        worker: &'a Worker,
+        writer: &'a mut Writer,
+        refusals: &'a mut Refusals,
+    ) -> Result<Self, Fault> {
+        let (shared, client) = (&*worker.shared, writer.client.clone());
         let writes = shared.block_on(writer.begin())??;
         let (deliveries, by_name, by_index) = Default::default();
-        Ok(Self { shared, client, writes, deliveries, by_name, by_index })
+        refusals.sent = 0;
+        Ok(Self { worker, shared, client, writes, refusals, deliveries, by_name, by_index })
     }
 
     /// Fails if a record is known to have failed.
@@ -49,12 +61,42 @@ impl<'a> Sink<'a> {
         Ok(self.deliveries.check()?)
     }
 
-    /// Commits the records with these input offsets. Returns the offset after the last record of each partition.
-    pub async fn commit(self, offsets: Offsets, member: &Member) -> Result<PartitionOffsets, Fault> {
+    /// Waits until all records are acknowledged.
+    pub async fn flush(&mut self) -> Result<(), ClientError> {
         self.writes.flush().await;
-        let ends = self.deliveries.acknowledged().await?;
+        self.deliveries.acknowledged().await
+    }
+
+    /// Commits the flushed records with these input offsets. Returns the offset after the last record of each partition.
+    pub async fn commit(self, offsets: Offsets, member: &Member) -> Result<PartitionOffsets, Fault> {
+        let ends = self.deliveries.ends().await?;
         self.writes.commit(offsets, member).await?;
+        self.refusals.committed();
         Ok(ends)
+    }
+
+    #[inline]
+    fn append(&self, record: ProducerRecord<'_>) -> Result<Delivery, Fault> {
+        let mut sent = pin!(self.writes.send(record));
+        at_once(sent.as_mut(), Waker::noop()).unwrap_or_else(|| self.shared.block_on(sent)?)
+    }
+
+    #[cold]
+    fn send_alone(&mut self, record: ProducerRecord<'_>) -> Result<Delivery, SendError> {
+        let hash = hash_of(&record);
+        if let Some(error) = self.refusals.known(hash) {
+            return Err(SendError::Refused(error.clone().into()));
+        }
+        let delivery = self.append(record)?;
+        self.shared.block_on(self.writes.flush())?;
+        let Err(error) = self.shared.block_on(delivery.clone().wait())? else { return Ok(delivery) };
+        if is_refusal(&error) {
+            self.refusals.found(hash, error.clone());
+            if !self.writes.are_atomic() {
+                return Err(SendError::Refused(error.into()));
+            }
+        }
+        Err(Fault::from(error).into())
     }
 
     fn topic(&mut self, to: &Destination) -> Result<KnownTopic, SendError> {
@@ -107,31 +149,36 @@ impl Output for Sink<'_> {
         let size = BatchBuilder::record_size(i64::MAX, i32::MAX, key, value, headers);
         let limit = config.max_request_size.min(config.buffer_memory);
         if size > limit {
-            return Err(SendError::Refused(ClientError::RecordTooLarge { size, limit }.into()));
+            let error = ClientError::RecordTooLarge { size, limit };
+            return Err(SendError::Refused(format!("{}: {error}", to.topic).into()));
         }
-        let mut sent = pin!(self.writes.send(ProducerRecord {
-            topic: &to.topic,
-            partition,
-            timestamp,
-            key,
-            value,
-            headers
-        }));
-        let delivery = match at_once(sent.as_mut(), Waker::noop()) {
-            Some(delivery) => delivery?,
-            None => self.shared.block_on(sent)??,
-        };
+        let record = ProducerRecord { topic: &to.topic, partition, timestamp, key, value, headers };
+        self.refusals.sent += 1;
+        let delivery =
+            if self.refusals.sends_alone() { self.send_alone(record)? } else { self.append(record)? };
         self.deliveries.add(topic.number, partition, delivery);
         Ok(())
     }
 
-    fn wait_for_codec(&mut self, attempts: u32) -> bool {
+    fn wait_for_codec(&mut self, attempts: u32, reason: &str) -> bool {
+        self.worker.report(|report| {
+            for task in report.tasks.iter_mut().filter(|task| task.role == Role::Active) {
+                task.waiting = Some(Waiting::Codec(reason.to_owned()));
+            }
+        });
         self.shared.wait_for_codec(attempts)
     }
 
     fn skipped(&mut self, error: &TaskError) {
         tracing::warn!(%error, "the task continues without the record");
     }
+}
+
+fn hash_of(record: &ProducerRecord<'_>) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    (record.topic, record.timestamp, record.key, record.value).hash(&mut hasher);
+    record.headers.iter().for_each(|header| (header.key, header.value).hash(&mut hasher));
+    hasher.finish()
 }
 
 impl From<Fault> for SendError {

@@ -1,11 +1,13 @@
 //! The tasks of a worker: opens and closes them as `rules::lifecycle` says.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::task::Waker;
 
 use client::ClientError;
 use client::admin::StreamsAssignment;
 use io::TaskSet;
+use tokio::sync::watch;
 use topology::runtime::{TaskId, TaskSettings};
 
 use super::Worker;
@@ -14,8 +16,10 @@ use super::bell::at_once;
 use super::inputs::{Inputs, Running};
 use super::opening::{self, Opened};
 use crate::error::{Fault, StreamsError};
-use crate::metrics::{TaskMetrics, Waiting, thread_name};
+use crate::metrics::{TaskMetrics, Waiting};
 use crate::rules::lifecycle::{self, Role, Roles};
+use crate::rules::topics::{KnownTopics, inputs_of};
+use crate::topics::deleted;
 
 pub(super) struct Tasks<'a> {
     worker: &'a Worker,
@@ -25,30 +29,30 @@ pub(super) struct Tasks<'a> {
     opening: BTreeMap<TaskId, TaskSet<Result<Opened, Fault>>>,
     pub running: Running,
     pub inputs: Inputs,
+    topics: watch::Receiver<Arc<KnownTopics>>,
+    /// Running tasks that have a new partition to read. The next assignment opens them again.
+    pub outdated: Vec<TaskId>,
 }
 
 impl<'a> Tasks<'a> {
     pub fn new(worker: &'a Worker, waker: Waker) -> Self {
-        let (settings, group) = (&worker.shared.settings, worker.shared.application().to_owned());
-        let name = format!("{}-consumer", thread_name(worker.index));
-        let consumer =
-            settings.clients.consumer(&name, Some(group), settings.clients.consumer.1.isolation_level);
-        let (roles, opening, running) = Default::default();
-        Self { worker, waker, roles, opening, running, inputs: Inputs::new(consumer, settings.budget) }
+        let (roles, opening, running, outdated) = Default::default();
+        let (inputs, topics) =
+            (Inputs::new(&worker.shared, worker.index), worker.shared.topics.known.subscribe());
+        Self { worker, waker, roles, opening, running, inputs, topics, outdated }
     }
 
     /// Closes the tasks that `target` lacks, without a commit, and begins to open its new ones.
     pub fn assign(&mut self, target: &StreamsAssignment) -> Result<(), Fault> {
         let Worker { shared, restores, .. } = self.worker;
-        let roles =
-            lifecycle::roles(target, shared.topology.describe().subtopologies.len()).map_err(|task| {
-                ClientError::Malformed {
-                    api: "StreamsGroupHeartbeat",
-                    reason: format!("there is no task {task}"),
-                }
+        let roles = lifecycle::roles(target, |id| shared.topology.describe().subtopology(id).is_some())
+            .map_err(|task| ClientError::Malformed {
+                api: "StreamsGroupHeartbeat",
+                reason: format!("there is no task {task}"),
             })?;
+        self.roles.retain(|id, _| !self.outdated.contains(id));
         let [to_close, to_open] = lifecycle::changes(&self.roles, &roles);
-        for id in to_close {
+        for id in to_close.into_iter().chain(self.outdated.drain(..)) {
             tracing::info!(task = %id, "the task is closed");
             self.opening.remove(&id);
             if let Some(active) = self.running.remove(&id) {
@@ -83,6 +87,24 @@ impl<'a> Tasks<'a> {
             }
             self.inputs.add(&active)?;
             self.running.insert(id, active);
+            self.topics.mark_changed();
+        }
+        Ok(())
+    }
+
+    /// Finds the outdated tasks. Fails if an input is deleted, because its offset cannot be committed.
+    pub fn check_topics(&mut self) -> Result<(), ClientError> {
+        if !self.topics.has_changed().unwrap_or(false) {
+            return Ok(());
+        }
+        let known = self.topics.borrow_and_update().clone();
+        self.outdated.clear();
+        for (id, Active { inputs, .. }) in &self.running {
+            for input in inputs {
+                let topic = known.get(&input.partition.topic).filter(|topic| topic.id == input.topic_id);
+                topic.ok_or_else(|| deleted(&input.partition.topic))?;
+            }
+            self.outdated.extend((inputs_of(&known, *id).count() > inputs.len()).then_some(*id));
         }
         Ok(())
     }
@@ -107,6 +129,7 @@ impl<'a> Tasks<'a> {
             waiting: Some(if is_restored { Waiting::Offsets } else { Waiting::Restore }),
             processed: 0,
             restored: progress.restored,
+            emptied_stores: progress.emptied_stores,
             dropped: BTreeMap::new(),
             lag,
             stream_time: None,
@@ -125,6 +148,7 @@ impl<'a> Tasks<'a> {
             **role == Role::Active && !shared.subtopology(**id).stores.is_empty()
         };
         let mut settings = TaskSettings::default();
+        settings.is_transactional = shared.settings.clients.producer.1.transactional_id.is_some();
         settings.idle_ms_max = shared.settings.idle_ms_max;
         settings.cache_bytes_max =
             shared.settings.cache_bytes_max / self.roles.iter().filter(has_caches).count().max(1);

@@ -2,10 +2,10 @@
 
 use client::NetworkClient;
 use client::consumer::Offsets;
-use client::group::streams::Member;
 use client::producer::{Delivery, Producer, ProducerRecord, Transaction, TransactionalProducer};
 
 use crate::error::Fault;
+use crate::group::Member;
 use crate::metrics::thread_name;
 use crate::settings::named;
 use crate::shared::Shared;
@@ -59,6 +59,11 @@ impl Writer {
 }
 
 impl Writes<'_> {
+    /// Whether a refused record fails all the others.
+    pub fn are_atomic(&self) -> bool {
+        matches!(self, Self::ExactlyOnce(_))
+    }
+
     pub async fn send(&self, record: ProducerRecord<'_>) -> Result<Delivery, Fault> {
         Ok(match self {
             Self::AtLeastOnce(producer) => producer.send(record).await?,
@@ -79,7 +84,7 @@ impl Writes<'_> {
         match self {
             Self::AtLeastOnce(_) => member.commit(offsets).await?,
             Self::ExactlyOnce(transaction) => {
-                transaction.send_offsets(offsets, &member.group_metadata()).await?;
+                member.send_offsets(&transaction, offsets).await?;
                 transaction.commit().await?;
             }
         }

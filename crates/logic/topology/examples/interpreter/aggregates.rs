@@ -1,7 +1,8 @@
 //! The aggregates of streams, with each kind of windows and without.
 
 use topology::{
-    Cogrouped, Data, Grouped, Hopping, Sessions, Sliding, Table, Tumbling, Unlimited, Windowed, Windows,
+    Cogrouped, CustomWindows, Data, Grouped, Hopping, Sessions, Sliding, Table, Tumbling, Unlimited,
+    Windowed, Windows,
 };
 
 use crate::graph::Graph;
@@ -26,6 +27,7 @@ impl Graph<'_> {
             "hopping" => self.by_time(node, with_options!(node, Hopping::of(size, node.duration("advance")))),
             "sliding" => self.by_time(node, with_options!(node, Sliding::of(size))),
             "unlimited" => self.by_time(node, Unlimited::starting_at(node.number("size"))),
+            "custom" => self.by_time(node, custom(node)),
             "session" => self.by_session(node, with_options!(node, Sessions::with_gap(size))),
             _ => self.by_key(node),
         }
@@ -41,8 +43,8 @@ impl Graph<'_> {
         self.keep_table(node, table);
     }
 
-    fn by_time(&self, node: Node<'_>, windows: impl Windows<Word, Key = Windowed<Word>> + Copy) {
-        let grouped = || self.grouped(node, 0).window(windows);
+    fn by_time(&self, node: Node<'_>, windows: impl Windows<Word, Key = Windowed<Word>> + Clone) {
+        let grouped = || self.grouped(node, 0).window(windows.clone());
         let table = match node.verb() {
             "count" => as_words(&grouped().count(node.store())),
             "reduce" => grouped().reduce(node.store(), combine(node.dice())),
@@ -65,14 +67,13 @@ impl Graph<'_> {
     }
 
     fn grouped(&self, node: Node<'_>, input: usize) -> Grouped<Word, Word> {
-        let (dice, suffix) = (node.dice(), format!("-{input}"));
-        let select = move |key: &Word, value: &Word| dice.key(&[key, value]);
-        if !node.has("group_by") {
-            self.partitioned(node, input, &suffix).group_by_key()
-        } else if self.case.has("null_keys_in_repartitions") {
-            self.repartition(node, self.rekeyed(node, input).select_key(select), &suffix).group_by_key()
-        } else {
-            self.rekeyed(node, input).group_by(&*format!("{}{suffix}", node.id()), select)
+        let (dice, topic) = (node.dice(), format!("{}-{input}", node.id()));
+        match self.try_input::<topology::Stream<Word, Word>>(node, input) {
+            _ if node.has("group_by") => {
+                self.rekeyed(node, input).group_by(&*topic, move |key, value| dice.key(&[key, value]))
+            }
+            Some(stream) => stream.group_by_key(),
+            None => self.rekeyed(node, input).group_by(&*topic, |key, _| key.clone()),
         }
     }
 
@@ -81,6 +82,18 @@ impl Graph<'_> {
         let first = self.grouped(node, 0).cogroup(add(dice));
         first.cogroup(self.grouped(node, 1), move |_, value, total| dice.value(&[&total, value]))
     }
+}
+
+/// Windows that start at irregular times, the latest first. With `uneven`, their lengths differ.
+fn custom(node: Node<'_>) -> CustomWindows {
+    let (size, is_uneven) = (node.number("size"), node.has("uneven"));
+    let end = move |start: i64| start + if is_uneven { 1 + start % size } else { size };
+    let starts = move |time: i64| {
+        (time - size..=time).rev().filter(move |start| start % 7 % 4 == 1 && time < end(*start))
+    };
+    let windows = CustomWindows::of(node.duration("size"), starts).grace(node.duration("grace"));
+    let windows = if is_uneven { windows.ending_at(end) } else { windows };
+    if node.has("retention") { windows.retention(node.duration("retention")) } else { windows }
 }
 
 pub fn zero() -> Word {

@@ -36,8 +36,9 @@ impl Answer {
 
     /// Notes what a group's coordinator would learn, and returns the topics that are written.
     pub fn describe(&self, description: &Description) -> BTreeSet<String> {
-        let [mut facts, mut groups, mut written] = [const { BTreeSet::new() }; 3];
-        for (id, subtopology) in description.subtopologies.iter().enumerate() {
+        let [mut facts, mut written] = [const { BTreeSet::new() }; 2];
+        for subtopology in &description.subtopologies {
+            let id = subtopology.id;
             for source in &subtopology.sources {
                 facts.insert(format!("{id} reads {}", source.name));
                 facts.extend(source.repartition.as_ref().map(|topic| creates(id, topic)));
@@ -46,18 +47,17 @@ impl Answer {
                 facts.insert(format!("{id} writes {topic}"));
                 written.insert(topic.to_string());
             }
-            for topic in subtopology.stores.iter().filter_map(|store| store.changelog.as_ref()) {
+            for store in &subtopology.stores {
+                let Some(topic) = &store.changelog else { continue };
                 facts.insert(creates(id, topic));
-                written.insert(topic.name.to_string());
+                written.extend(store.source.is_none().then(|| topic.name.to_string()));
             }
-            for group in &subtopology.copartition_groups {
-                groups.insert(
-                    Vec::from_iter(BTreeSet::from_iter(group.iter().map(ToString::to_string))).join(" "),
-                );
+            for mut group in subtopology.declared_copartition_groups.clone() {
+                group.sort_by_key(|topic| topic.starts_with("app-"));
+                self.note("copartitioned", &format!("{id} {}", group.join(" ")));
             }
         }
         facts.iter().for_each(|fact| self.note("subtopologies", fact));
-        groups.iter().for_each(|group| self.note("copartitioned", group));
         written
     }
 }

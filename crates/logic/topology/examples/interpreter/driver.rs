@@ -5,7 +5,7 @@ use topology::{BoxError, Header, Record, TestDriver, TestOptions, Topic};
 
 use crate::answer::{Answer, Lines};
 use crate::graph::Graph;
-use crate::node::Node;
+use crate::node::{Node, Shown, Word, joined};
 
 pub fn run(case: &Value) -> Lines {
     let answer = Answer::default();
@@ -37,7 +37,29 @@ fn perform(case: Node<'_>, answer: &Answer) -> Result<(), BoxError> {
             driver.read_records(topic)?.iter().for_each(|record| answer.record(topic.name(), record));
         }
     }
+    query(case, &driver, answer)?;
     Ok(driver.close()?)
+}
+
+/// Notes what queries find in the window stores and session stores of processors.
+fn query(case: Node<'_>, driver: &TestDriver, answer: &Answer) -> Result<(), BoxError> {
+    fn shown(rows: Vec<(impl Shown, Word)>) -> String {
+        rows.iter().map(|(key, value)| joined(&[key, value])).collect()
+    }
+    let (word, all) = (|text: &str| Some(text.to_owned()), usize::MAX);
+    for node in case.list("nodes") {
+        let rows = match node.text("op") {
+            "store.window" => {
+                shown(driver.window_store::<Word, _>(node.id())?.backward().range(word("ab").., .., all)?)
+            }
+            "store.session" => {
+                shown(driver.session_store::<Word, _>(node.id())?.range(word("a")..=word("b"), .., all)?)
+            }
+            _ => continue,
+        };
+        answer.note(&format!("queried-{}", node.id()), &rows);
+    }
+    Ok(())
 }
 
 fn options(case: Node<'_>) -> TestOptions {

@@ -29,6 +29,11 @@ impl<'a> Graph<'a> {
         let first = node.inputs().next().unwrap_or_default();
         match node.text("op").split_once('.').unwrap_or_default() {
             ("source", _) => self.add_source(node),
+            ("stream", "again") => {
+                let source =
+                    self.case.list("nodes").find(|other| other.id() == first).expect("the input exists");
+                self.keep_stream(node, self.app.stream(topic_of(source, "")));
+            }
             ("store", _) => self.add_store(node),
             ("grouped", _) => self.add_aggregate(node),
             ("stream" | "processor", _) | ("join", "global") => {
@@ -47,20 +52,13 @@ impl<'a> Graph<'a> {
     }
 
     fn add_source(&self, node: Node<'_>) {
-        let (app, dice) = (&self.app, node.dice());
-        let topic = |suffix| {
-            let topic = Topic::<Word, Word>::new(format!("in-{}{suffix}", node.id()));
-            if !node.has("extract_time") {
-                return topic;
-            }
-            topic.time_with(move |key, value, own, largest| match dice.pick(8, &[key, &value]) {
-                0 => largest.unwrap_or(-1),
-                choice => own + choice - 4,
-            })
-        };
+        let (app, topic) = (&self.app, |suffix| topic_of(node, suffix));
         match node.verb() {
             "stream" => self.keep_stream(node, app.stream(topic(""))),
             "streams" => self.keep_stream(node, app.stream(topic("")).merge(app.stream(topic(".1")))),
+            "table" if self.case.has("reuses_sources") => {
+                self.keep_table(node, app.table(node.store().source_as_changelog(), topic("")))
+            }
             "table" => self.keep_table(node, app.table(node.store(), topic(""))),
             _ => self.keep(node.id(), app.global_table(node.id(), topic(""))),
         }
@@ -111,21 +109,9 @@ impl<'a> Graph<'a> {
         self.try_input(node, index).unwrap_or_else(|| self.repartition(node, self.input(node, index), suffix))
     }
 
-    pub fn repartition(
-        &self,
-        node: Node<'_>,
-        stream: Rekeyed<Word, Word>,
-        suffix: &str,
-    ) -> Stream<Word, Word> {
+    fn repartition(&self, node: Node<'_>, stream: Rekeyed<Word, Word>, suffix: &str) -> Stream<Word, Word> {
         let topic = Repartition::new(format!("{}{suffix}", node.id()));
         stream.repartition(if self.needs_null_keys(node) { topic } else { topic.drop_null_keys() })
-    }
-
-    /// The topic of a call of `repartition`.
-    pub fn explicit_topic(&self, node: Node<'_>) -> Repartition<Word, Word> {
-        let topic = Repartition::new(node.id());
-        let drops = self.case.has("null_keys_in_repartitions") && !self.needs_null_keys(node);
-        if drops { topic.drop_null_keys() } else { topic }
     }
 
     /// Whether the node is a left or outer join of a stream, or sends records to one.
@@ -140,4 +126,16 @@ impl<'a> Graph<'a> {
             _ => self.case.list("nodes").filter(is_child).any(|child| self.needs_null_keys(child)),
         }
     }
+}
+
+fn topic_of(node: Node<'_>, suffix: &str) -> Topic<Word, Word> {
+    let dice = node.dice();
+    let topic = Topic::<Word, Word>::new(format!("in-{}{suffix}", node.id()));
+    if !node.has("extract_time") {
+        return topic;
+    }
+    topic.time_with(move |key, value, own, largest| match dice.pick(8, &[key, &value]) {
+        0 => largest.unwrap_or(-1),
+        choice => own + choice - 4,
+    })
 }

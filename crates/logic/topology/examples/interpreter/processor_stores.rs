@@ -31,7 +31,9 @@ impl Graph<'_> {
             "key_value" => Kind::Plain(app.key_value_store(store)),
             "timestamped" => Kind::Timestamped(app.key_value_store(store)),
             "lru" => Kind::Lru(app.lru_store(store, node.number("size") as usize)),
-            "window" if node.has("duplicates") => Kind::Duplicates(app.window_store(store, size, retention)),
+            "window" if node.has("duplicates") => {
+                Kind::Duplicates(app.window_store_with_duplicates(store, size, retention))
+            }
             "window" => Kind::Window(app.window_store(store, size, retention)),
             "session" => Kind::Session(app.session_store(store, retention)),
             "versioned" => Kind::Versioned(app.versioned_store(store, node.duration("history"))),
@@ -81,7 +83,7 @@ impl ProcessorStore {
     pub fn read(self, cx: &mut Context<'_>, key: &Word, time: i64) -> Result<Word, Halt> {
         let (Self(kind, dice), key) = (self, &key.clone().or(Some("a".into())));
         let (choice, times) =
-            (dice.pick(5, &[key, &time]), (time - dice.pick(12, &[&time])).max(0)..=time + 1);
+            (dice.pick(7, &[key, &time]), (time - dice.pick(12, &[&time])).max(0)..=time + 1);
         match (kind, choice) {
             (Kind::Timestamped(store), _) => {
                 Ok(store.get_timestamped(cx, key)?.map(|row| joined(&[&row.value, &row.timestamp])))
@@ -94,9 +96,13 @@ impl ProcessorStore {
             (Kind::Window(store) | Kind::Duplicates(store), 0) => {
                 Ok(store.get(cx, key, time - time % 2)?.flatten())
             }
-            (Kind::Window(store) | Kind::Duplicates(store), 1 | 2) => {
-                let rows = store.fetch_all(cx, times)?;
-                let mut rows = if choice == 1 { rows } else { rows.backward() };
+            (Kind::Window(store) | Kind::Duplicates(store), 1 | 2 | 5 | 6) => {
+                let mut rows = match choice {
+                    1 => store.fetch_all(cx, times)?,
+                    2 => store.fetch_all(cx, times)?.backward(),
+                    5 => store.range(cx, key.clone()..=Some("b".into()), times)?,
+                    _ => store.range(cx, ..=key.clone(), times)?.backward(),
+                };
                 all(|| rows.next(cx))
             }
             (Kind::Window(store) | Kind::Duplicates(store), _) => {
@@ -106,8 +112,12 @@ impl ProcessorStore {
             }
             (Kind::Session(store), 0) => Ok(store.get(cx, &session(key, time))?.flatten()),
             (Kind::Session(store), _) => {
-                let rows = store.overlapping(cx, key, times)?;
-                let mut rows = if choice < 3 { rows } else { rows.backward() };
+                let mut rows = match choice {
+                    1 | 2 => store.overlapping(cx, key, times)?,
+                    3 | 4 => store.overlapping(cx, key, times)?.backward(),
+                    5 => store.overlapping_range(cx, key.clone()..=Some("b".into()), times)?,
+                    _ => store.overlapping_range(cx, ..=key.clone(), times)?.backward(),
+                };
                 all(|| rows.next(cx))
             }
             (Kind::Lru(store), _) | (Kind::Plain(store) | Kind::Global(store), 0) => {

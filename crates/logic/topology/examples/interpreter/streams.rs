@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use topology::{Stream, Topic};
+use topology::{Repartition, Stream, Topic};
 
 use crate::graph::Graph;
 use crate::node::{Node, Shown, Word, joined};
@@ -51,7 +51,7 @@ impl Graph<'_> {
                 keep(first);
             }
             "repartition" => {
-                let topic = self.explicit_topic(node);
+                let topic = Repartition::new(id);
                 let topic = if node.has("partitions") { topic.partitions(3) } else { topic };
                 self.keep_stream(node, stream.repartition(topic));
             }

@@ -48,7 +48,12 @@ impl<K: Clone + 'static, A: Item> Cogrouped<K, A> {
         other: Grouped<K, V>,
         add: impl Fn(&K, &V, A) -> A + Send + Sync + 'static,
     ) -> Self {
-        self.members.push(Box::new(|init| other.aggregating(move || init(), add)));
+        self.members.push(Box::new(|init| {
+            let ungrouped = other.ungrouped;
+            let input = other.aggregating(move || init(), add);
+            input.plan.graph().declare_sources(input.nodes[0], &[ungrouped]);
+            input
+        }));
         self
     }
 
@@ -71,6 +76,8 @@ impl<K: Clone + 'static, A: Item> Cogrouped<K, A> {
             inputs.nodes.extend(other.nodes);
         }
         inputs.plan.graph().copartition(&inputs.nodes);
+        // Java forgets the sources above a cogroup.
+        inputs.nodes.iter().for_each(|node| inputs.plan.graph().declare_sources(*node, &[]));
         inputs
     }
 }

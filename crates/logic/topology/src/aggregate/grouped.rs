@@ -2,6 +2,7 @@
 
 use super::fold::Inputs;
 use crate::codec::Item;
+use crate::graph::NodeId;
 use crate::store::Store;
 use crate::stream::{Partitioned, Repartition, Stream};
 use crate::table::Table;
@@ -14,6 +15,8 @@ use crate::table::Table;
 #[must_use = "a group has no effect without an aggregate"]
 pub struct Grouped<K: 'static, V: 'static> {
     pub(crate) stream: Stream<K, V>,
+    /// The stream before the repartition topic of `group_by`, whose sources Java declares for a cogroup.
+    pub(super) ungrouped: NodeId,
 }
 
 impl<K: 'static, V: 'static, P> Stream<K, V, P> {
@@ -23,7 +26,7 @@ impl<K: 'static, V: 'static, P> Stream<K, V, P> {
         V: Item,
         P: Partitioned,
     {
-        Grouped { stream: self.marked() }
+        Grouped { stream: self.marked(), ungrouped: self.node }
     }
 
     /// Groups the records by new keys, through a repartition topic.
@@ -46,7 +49,10 @@ impl<K: 'static, V: 'static, P> Stream<K, V, P> {
     where
         V: Item,
     {
-        self.select_key(select).repartition(topic.into().drop_null_keys()).group_by_key()
+        Grouped {
+            ungrouped: self.node,
+            stream: self.select_key(select).repartition(topic.into().drop_null_keys()),
+        }
     }
 }
 

@@ -3,8 +3,8 @@
 //! The changelog key is a rising number and a part: the call, or its input record if that can become a dead letter. Together
 //! they could exceed the size of a record. The value is a version and a held record, with the key as its old value.
 //!
-//! The number of the last finished call is committed with the offsets, and calls are deleted only after that commit. Without
-//! transactions, an earlier tombstone could reach its topic while the result is lost.
+//! The number of the last finished call is committed with the offsets, and calls are deleted only after that commit. A call
+//! that is missing although the offsets count it as open therefore shows a damaged changelog.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -147,6 +147,10 @@ pub(super) struct CallsLayout;
 impl Layout for CallsLayout {
     fn kind(&self) -> &'static str {
         "calls"
+    }
+
+    fn parts<'a>(&self, _: &'a [u8], _: Option<&'a [u8]>) -> Option<(&'a [u8], Option<&'a [u8]>)> {
+        None
     }
 
     fn apply(&self, local: &mut Local, key: &[u8], record: &RawRecord<'_>) -> Result<(), StateError> {

@@ -87,7 +87,10 @@ impl<T: Serialize + DeserializeOwned> Codec<T> for Json {
     }
 
     fn decode(&self, bytes: &[u8], _: &Place<'_>) -> Result<T, CodecError> {
-        serde_json::from_slice(bytes).map_err(CodecError::invalid)
+        // One check of the whole text is faster than one for each string in it.
+        str::from_utf8(bytes)
+            .map_or_else(|_| serde_json::from_slice(bytes), serde_json::from_str)
+            .map_err(CodecError::invalid)
     }
 }
 

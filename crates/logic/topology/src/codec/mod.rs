@@ -1,6 +1,7 @@
 //! How keys and values become bytes.
 
 mod data;
+mod erased;
 mod fields;
 mod formats;
 
@@ -9,6 +10,7 @@ use std::sync::Arc;
 
 pub use data::{Data, Item};
 pub(crate) use data::{default_codec, non_null};
+pub(crate) use erased::{AnyCodec, Formats};
 pub(crate) use fields::{Fields, put_sized};
 pub use formats::{BigEndian, Json, Nullable, Raw, Text, Void};
 
@@ -96,7 +98,7 @@ impl<T: 'static> dyn Codec<T> {
 }
 
 fn unexpected_null(part: Part, name: &str) -> CodecError {
-    let part = if part == Part::Key { "key" } else { "value" };
+    let part = part.name();
     CodecError::invalid(format!("the {part} is null; read it as Option<{name}>"))
 }
 
@@ -125,6 +127,12 @@ pub enum Part {
     Value,
 }
 
+impl Part {
+    pub(crate) fn name(self) -> &'static str {
+        if self == Self::Key { "key" } else { "value" }
+    }
+}
+
 /// Where the bytes of a codec come from or go to.
 #[derive(Debug)]
 #[non_exhaustive]
@@ -135,12 +143,14 @@ pub struct Place<'a> {
     pub part: Part,
     /// The headers of the record, which an encoder may change. Stores keep no headers.
     pub headers: &'a mut Headers,
+    /// Whether the bytes are only compared, by `check_port`. The codec must then change nothing, such as a registry.
+    pub is_trial: bool,
 }
 
 impl<'a> Place<'a> {
     /// A place in a record of `topic`.
     pub fn new(topic: &'a str, part: Part, headers: &'a mut Headers) -> Self {
-        Self { topic, part, headers }
+        Self { topic, part, headers, is_trial: false }
     }
 }
 
@@ -151,9 +161,13 @@ pub enum CodecError {
     /// The bytes or the value do not fit the format.
     #[error(transparent)]
     Invalid(BoxError),
-    /// The codec has asked for something, such as a schema, and has not changed the headers. It is called again.
-    #[error("the codec is still waiting")]
-    Wait,
+    /// The codec has asked for something, such as a schema, and has not changed the headers. A task calls it again, and
+    /// shows the text in its metrics. A query fails.
+    #[error("the codec is still waiting: {0}")]
+    Wait(String),
+    /// The codec cannot work, and the record is not at fault. The task stops, whatever the policies are.
+    #[error(transparent)]
+    Fatal(BoxError),
 }
 
 impl CodecError {

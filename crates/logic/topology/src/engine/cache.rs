@@ -10,6 +10,8 @@ use crate::state::Map;
 pub(super) struct Dirty {
     /// The value before the first update.
     pub old: Option<Vec<u8>>,
+    /// The time of that value.
+    pub old_time: i64,
     /// The record of the last update.
     pub current: Current,
     sequence: u64,
@@ -32,9 +34,10 @@ impl Cache {
         true
     }
 
-    pub fn insert(&mut self, key: &[u8], old: Option<Vec<u8>>, current: &Current) {
+    pub fn insert(&mut self, key: &[u8], old: Option<Vec<u8>>, old_time: i64, current: &Current) {
         self.bytes += size_of::<(Vec<u8>, Dirty)>() + key.len() + length(&old) + current.bytes();
-        self.dirty.insert(key.to_vec(), Dirty { old, current: current.clone(), sequence: self.sequence });
+        self.dirty
+            .insert(key.to_vec(), Dirty { old, old_time, current: current.clone(), sequence: self.sequence });
     }
 
     pub fn get(&self, key: &[u8]) -> Option<&Dirty> {

@@ -10,6 +10,7 @@ mod output;
 mod recency;
 mod stores;
 mod timers;
+mod unsent;
 mod wiring;
 
 use std::collections::BTreeMap;
@@ -35,7 +36,7 @@ pub(crate) const NO_TIME: i64 = -1;
 /// A subtopology and a partition of its sources. It is shown as in Java: `1_0`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TaskId {
-    /// The index of the subtopology.
+    /// The id of the subtopology.
     pub subtopology: usize,
     /// The partition.
     pub partition: PartitionIndex,
@@ -56,11 +57,14 @@ pub struct TaskSettings {
     pub idle_ms_max: i64,
     /// The caches are flushed after a record that takes them above this size. With 0, there are none. The default is 10 MiB.
     pub cache_bytes_max: usize,
+    /// Whether all output between two commits is atomic, which is the default. Otherwise, changelog records wait for
+    /// [`Task::send_changelog`](crate::runtime::Task::send_changelog).
+    pub is_transactional: bool,
 }
 
 impl Default for TaskSettings {
     fn default() -> Self {
-        Self { idle_ms_max: 0, cache_bytes_max: 10 << 20 }
+        Self { idle_ms_max: 0, cache_bytes_max: 10 << 20, is_transactional: true }
     }
 }
 
@@ -132,6 +136,11 @@ impl Context<'_> {
     /// The wall clock in milliseconds since 1970. It is read once for many records.
     pub fn now_ms(&self) -> i64 {
         self.now_ms
+    }
+
+    /// The id of the application.
+    pub fn application_id(&self) -> &str {
+        &self.graph.application
     }
 
     /// The task.

@@ -23,7 +23,7 @@ pub trait Output {
 
     /// The codec of a sink or a store has answered "wait" `attempts` times in a row. Pauses and returns `true` to try
     /// again, or returns `false` to stop the task.
-    fn wait_for_codec(&mut self, attempts: u32) -> bool;
+    fn wait_for_codec(&mut self, attempts: u32, reason: &str) -> bool;
 
     /// A record has failed, and its policy lets the task continue.
     fn skipped(&mut self, error: &TaskError);
@@ -42,7 +42,7 @@ impl From<CodecError> for SendError {
     fn from(error: CodecError) -> Self {
         match error {
             CodecError::Invalid(cause) => Self::Refused(cause),
-            CodecError::Wait => Self::Fatal(error.into()),
+            CodecError::Wait(_) | CodecError::Fatal(_) => Self::Fatal(error.into()),
         }
     }
 }
@@ -61,7 +61,7 @@ impl dyn Output + '_ {
         let mut attempts = 1_u32;
         loop {
             match call() {
-                Err(CodecError::Wait) if self.wait_for_codec(attempts) => {
+                Err(CodecError::Wait(reason)) if self.wait_for_codec(attempts, &reason) => {
                     attempts = attempts.saturating_add(1)
                 }
                 result => return result,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::Context;
 use super::cache::Cache;
 use super::recency::Recency;
+use super::unsent::Unsent;
 use crate::error::{Flow, Stage, StateError};
 use crate::graph::{Graph, StoreId};
 use crate::record::{RawRecord, Timestamped};
@@ -23,13 +24,22 @@ pub(crate) struct OpenStore {
     pub local: Local,
     pub listener: Option<Listener>,
     pub on_put: Option<OnPut>,
+    pub unsent: Unsent,
     cache: Cache,
     recency: Option<Recency>,
 }
 
 impl OpenStore {
     fn new(id: StoreId, local: Local) -> Self {
-        Self { id, local, listener: None, on_put: None, cache: Cache::default(), recency: None }
+        Self {
+            id,
+            local,
+            listener: None,
+            on_put: None,
+            unsent: Unsent::default(),
+            cache: Cache::default(),
+            recency: None,
+        }
     }
 
     /// The order of use in an LRU store, which is loaded at the first call.
@@ -96,7 +106,7 @@ impl Context<'_> {
         self.check(result)
     }
 
-    /// Lets `work` read tables without the updates that are still in their caches. Such rows have the current time.
+    /// Lets `work` read tables without the updates that are still in their caches.
     ///
     /// A join that saw an update before it is forwarded would count it twice, or miss a tombstone. The updates of a single
     /// input record are seen together, as in Java.
@@ -114,7 +124,7 @@ impl Context<'_> {
             && let Some(dirty) = cache.get(key)
         {
             let old = dirty.old.as_ref().inspect(|old| out.extend_from_slice(old));
-            return Ok(old.is_some().then_some(self.task.current.timestamp));
+            return Ok(old.is_some().then_some(dirty.old_time));
         }
         let layout = &self.graph.stores[id.0].description.layout;
         self.local(id, |local| {
@@ -137,8 +147,13 @@ impl Context<'_> {
         }
         if is_cached && !store.cache.update(key, &self.task.current) {
             let mut old = Vec::new();
-            let has_old = store.listener.is_some() && self.read(id, key, &mut old)?.is_some();
-            self.task.stores.get(id).cache.insert(key, has_old.then_some(old), &self.task.current);
+            let time = if store.listener.is_some() { self.read(id, key, &mut old)? } else { None };
+            self.task.stores.get(id).cache.insert(
+                key,
+                time.map(|_| old),
+                time.unwrap_or_default(),
+                &self.task.current,
+            );
         }
         self.local(id, |local| node.description.layout.apply(local, key, record))?;
         if let Some(on_put) = record.value.and(self.task.stores.get(id).on_put.clone()) {
@@ -150,10 +165,28 @@ impl Context<'_> {
     /// Sends a record to the changelog of a store, if it has one.
     pub(crate) fn log(&mut self, id: StoreId, record: &RawRecord<'_>) -> Flow {
         let store = &self.graph.stores[id.0];
-        if store.description.changelog.is_none() {
+        if store.description.changelog.is_none() || store.description.source.is_some() {
             return Ok(());
         }
-        let sent = self.output.send(&store.topic, Some(self.task.id.partition), record);
+        if self.task.settings.is_transactional {
+            return self.send_to_changelog(id, record);
+        }
+        self.task.needs_commit = true;
+        self.task.stores.get(id).unsent.push(record);
+        Ok(())
+    }
+
+    /// Sends the waiting changelog records of the last store that has some. Returns whether there was one.
+    pub(crate) fn send_last_changelog(&mut self) -> Flow<bool> {
+        let Some(store) = self.task.stores.open.iter_mut().rfind(|store| store.unsent.bytes() > 0) else {
+            return Ok(false);
+        };
+        let (id, unsent) = (store.id, std::mem::take(&mut store.unsent));
+        unsent.try_for_each(|record| self.send_to_changelog(id, record)).map(|()| true)
+    }
+
+    fn send_to_changelog(&mut self, id: StoreId, record: &RawRecord<'_>) -> Flow {
+        let sent = self.output.send(&self.graph.stores[id.0].topic, Some(self.task.id.partition), record);
         self.require_sent(sent)
     }
 

@@ -33,6 +33,11 @@ pub(crate) trait Source {
 
     /// Forwards the record that was decoded last.
     fn forward(&self, cx: &mut Context<'_>) -> Flow;
+
+    /// A source with the same children, for one topic of a pattern. Sources that several streams share have none.
+    fn for_topic(&self, _: &types::TopicName) -> Option<Rc<dyn Source>> {
+        None
+    }
 }
 
 /// The events of a task other than records. They come between records, to parents before their children.
@@ -94,7 +99,7 @@ pub(crate) trait Hooks {
 /// The children of a node.
 pub(crate) struct Next<K, V> {
     pub children: Vec<Handler<K, V>>,
-    fork: Option<Fork<K, V>>,
+    pub fork: Option<Fork<K, V>>,
 }
 
 impl<K, V> Next<K, V> {

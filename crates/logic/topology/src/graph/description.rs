@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use types::TopicName;
 
+use super::source_rows::SourceRows;
 use crate::state::{Keyspace, Layout, Local, Restorer};
 
 /// The structure of a topology. `Display` shows a line for each node.
@@ -14,10 +15,17 @@ use crate::state::{Keyspace, Layout, Local, Restorer};
 pub struct Description {
     /// The application's id, which is its group id and the prefix of its internal topics.
     pub application: String,
-    /// The index is the id. As in Java, the order is that of their first nodes.
+    /// In the order of their ids.
     pub subtopologies: Vec<Subtopology>,
     /// The global tables and stores.
     pub global_stores: Vec<GlobalStoreDescription>,
+}
+
+impl Description {
+    /// The subtopology with this id.
+    pub fn subtopology(&self, id: usize) -> Option<&Subtopology> {
+        self.subtopologies.iter().find(|part| part.id == id)
+    }
 }
 
 /// A store that each instance fills from all partitions of a topic, outside of the group.
@@ -36,6 +44,8 @@ pub struct GlobalStoreDescription {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Subtopology {
+    /// As in Java, subtopologies and global stores are numbered together, in the order of their first nodes.
+    pub id: usize,
     /// The topics that it reads.
     pub sources: Vec<SourceTopic>,
     /// The repartition topics that it writes.
@@ -44,6 +54,8 @@ pub struct Subtopology {
     pub stores: Vec<StoreDescription>,
     /// Disjoint sets of sources that need equal numbers of partitions.
     pub copartition_groups: Vec<Vec<TopicName>>,
+    /// The sets that a streams group is told, which are Java's, in its order. They can overlap, and lack some sources.
+    pub declared_copartition_groups: Vec<Vec<TopicName>>,
     /// Its nodes. Parents come before their children.
     pub nodes: Vec<NodeDescription>,
 }
@@ -52,7 +64,7 @@ pub struct Subtopology {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SourceTopic {
-    /// The full name.
+    /// The full name, or a [pattern](Self::is_pattern).
     pub name: TopicName,
     /// Overrides the application's `auto.offset.reset`.
     pub offset_reset: Option<OffsetReset>,
@@ -93,6 +105,9 @@ pub struct StoreDescription {
     pub name: String,
     /// The changelog, if it has one. A task writes to the partition with its own number.
     pub changelog: Option<InternalTopic>,
+    /// Present if the changelog is the source topic of the store's table. Tasks do not write that topic, and a restore must
+    /// end at the offset at which the task continues to read it.
+    pub source: Option<SourceRows>,
     pub(crate) layout: Arc<dyn Layout>,
 }
 
@@ -133,8 +148,8 @@ pub struct NodeDescription {
 
 impl fmt::Display for Description {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (id, subtopology) in self.subtopologies.iter().enumerate() {
-            writeln!(f, "subtopology {id}")?;
+        for subtopology in &self.subtopologies {
+            writeln!(f, "subtopology {}", subtopology.id)?;
             for node in &subtopology.nodes {
                 write!(f, "  {}", node.name)?;
                 node.source_topic

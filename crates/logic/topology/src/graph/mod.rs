@@ -1,8 +1,12 @@
 //! A topology as data without types: nodes, stores and topics.
 
+mod copartition;
 mod description;
 mod globals;
 mod names;
+mod patterns;
+mod sets;
+mod source_rows;
 mod subtopologies;
 mod tables;
 
@@ -15,9 +19,11 @@ pub use description::{
     SourceTopic, StoreDescription, Subtopology,
 };
 pub(crate) use globals::{GLOBAL, Global};
+pub use source_rows::SourceRows;
 pub(crate) use tables::Lineage;
 use types::TopicName;
 
+use crate::codec::Formats;
 use crate::error::{Line, Mistake, OnError, Stage};
 use crate::state::VersionedLayout;
 
@@ -32,6 +38,10 @@ pub struct StoreId(pub(crate) usize);
 pub(crate) struct Node {
     pub name: String,
     pub parents: Vec<NodeId>,
+    /// Replaces the parents in the search for the copartition groups that Java declares.
+    declared_parents: Option<Vec<NodeId>>,
+    /// For a source: the first nodes of further streams of its topic. It is their parent, but they decode the records themselves.
+    pub rereaders: Vec<NodeId>,
     /// In the order in which they were added, which is the order in which they get a record.
     pub children: Vec<NodeId>,
     /// The stores that it reads or writes. Nodes that share a store are in one subtopology.
@@ -39,6 +49,8 @@ pub(crate) struct Node {
     pub source: Option<SourceTopic>,
     /// The names of the types of a source's keys and values, for the outline.
     pub source_types: [&'static str; 2],
+    /// The codecs of a source or a sink.
+    pub formats: Option<Formats>,
     pub is_sink: bool,
     pub sink_topic: Option<TopicName>,
     /// Clones the output for several children: a `Fork` of the node's types.
@@ -56,6 +68,7 @@ pub(crate) struct StoreNode {
     pub is_cached: bool,
     /// The `TypedStore`, which has the codecs.
     pub typed: Arc<dyn Any + Send + Sync>,
+    pub formats: Formats,
     /// The names of the types of the keys and values, for the outline.
     pub types: [&'static str; 2],
     /// The windows of an aggregate, for the outline. It is empty for other stores.
@@ -76,12 +89,12 @@ pub(crate) struct Graph {
     pub nodes: Vec<Node>,
     pub stores: Vec<StoreNode>,
     pub globals: Vec<Global>,
-    /// Nodes whose input topics need equal numbers of partitions.
-    pub copartitioned: Vec<(Vec<NodeId>, Line)>,
+    copartitioned: Vec<copartition::Copartition>,
     pub policies: BTreeMap<Stage, OnError>,
     /// The argument of `advance_when_idle`.
     pub idle_delay_ms: Option<i64>,
     pub mistakes: Vec<Mistake>,
+    patterns: Vec<patterns::Pattern>,
     destinations: Vec<TopicName>,
     /// Where each name was first used, by the kind of thing that it names.
     names: BTreeMap<(&'static str, String), Line>,
@@ -100,12 +113,6 @@ impl Graph {
         if !self.nodes[node].stores.contains(&store) {
             self.nodes[node].stores.push(store);
         }
-    }
-
-    /// Demands that equal keys of these nodes are in the same task.
-    #[track_caller]
-    pub fn copartition(&mut self, nodes: &[NodeId]) {
-        self.copartitioned.push((nodes.to_vec(), std::panic::Location::caller()));
     }
 
     /// Numbers a topic to which tasks write.

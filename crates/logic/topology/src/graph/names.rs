@@ -28,7 +28,9 @@ impl Graph {
     /// Checks a name, and reserves it among the things of its kind.
     #[track_caller]
     pub fn claim(&mut self, kind: &'static str, name: &str) {
-        self.check_name(kind, name);
+        if !self.is_pattern(name) {
+            self.check_name(kind, name);
+        }
         if let Some(other) = self.names.insert((kind, name.to_owned()), Location::caller()) {
             self.mistake(format!("the {kind} {name:?} is already declared at {other}; use what that call returns, or another name"));
         }

@@ -95,6 +95,62 @@ impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
         self.wait_for(table, grace).left_join(table, join)
     }
 
+    /// [`Self::join_with_grace`] with a closure that also reads the key (KIP-149).
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// let other = app.table::<i32, i32>(Store::new("other").versioned(ms(60)), "other");
+    /// let (stream, grace) = (app.stream::<i32, i32>("in"), JoinGrace::new("waiting", ms(5)));
+    /// stream.join_with_grace_and_key(&other, grace, |key, value, row| key + value + row).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send("other", 1, 300)?;
+    /// driver.send_all("in", [(1, 20), (2, 20)])?;
+    /// driver.send_at("in", 1, 0, 5)?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(1, 321)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    #[track_caller]
+    pub fn join_with_grace_and_key<W: Item, R: 'static>(
+        self,
+        table: &Table<K, W>,
+        grace: JoinGrace<V>,
+        join: impl Fn(&K, V, W) -> R + Send + Sync + 'static,
+    ) -> Stream<K, R>
+    where
+        P: Partitioned,
+    {
+        self.wait_for(table, grace).join_with_key(table, join)
+    }
+
+    /// [`Self::left_join_with_grace`] with a closure that also reads the key (KIP-149).
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// let other = app.table::<i32, i32>(Store::new("other").versioned(ms(60)), "other");
+    /// let (stream, grace) = (app.stream::<i32, i32>("in"), JoinGrace::new("waiting", ms(5)));
+    /// stream.left_join_with_grace_and_key(&other, grace, |key, value, row| key + value + row.unwrap_or(0)).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send("other", 1, 300)?;
+    /// driver.send_all("in", [(1, 20), (2, 20)])?;
+    /// driver.send_at("in", 1, 0, 5)?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(1, 321), (2, 22)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    #[track_caller]
+    pub fn left_join_with_grace_and_key<W: Item, R: 'static>(
+        self,
+        table: &Table<K, W>,
+        grace: JoinGrace<V>,
+        join: impl Fn(&K, V, Option<W>) -> R + Send + Sync + 'static,
+    ) -> Stream<K, R>
+    where
+        P: Partitioned,
+    {
+        self.wait_for(table, grace).left_join_with_key(table, join)
+    }
+
     /// Delays the records. Those with nulls pass at once, because the join has the rules for them.
     #[track_caller]
     fn wait_for<W: Item>(self, table: &Table<K, W>, grace: JoinGrace<V>) -> Stream<K, V>

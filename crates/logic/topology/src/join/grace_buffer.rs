@@ -5,14 +5,13 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use super::queue::Queue;
 use crate::codec::Fields;
 use crate::engine::{Context, Hooks, Wiring};
 use crate::error::{Flow, StateError};
 use crate::graph::StoreId;
 use crate::record::{RawRecord, Timestamped};
 use crate::state::{KeyValueLayout, Layout, Local};
-use crate::store::Held;
+use crate::store::{Held, Queue};
 
 const LANE: u8 = 0;
 
@@ -34,7 +33,7 @@ impl GraceBuffer {
     pub fn new(wiring: &mut Wiring<'_>, store: StoreId, grace_ms: i64, release: Release) -> Self {
         let name = &wiring.graph.stores[store.0].description.name;
         let (time, sequence) = (wiring.times.cell(name), wiring.times.cell(&format!("{name}/sequence")));
-        Self { store, grace_ms, time, sequence, queue: Queue::new(store, LANE), release }
+        Self { store, grace_ms, time, sequence, queue: Queue::new(LANE), release }
     }
 
     pub fn is_overdue(&self, time: i64) -> bool {
@@ -54,24 +53,32 @@ impl GraceBuffer {
                 entry.extend((self.sequence.get() as i32 & i32::MAX).to_be_bytes());
             }
             Held { new: Some(value), ..Held::default() }.encode(&cx.task.current, held);
+            self.queue.insert(entry);
             cx.write(self.store, &RawRecord::new(Some(entry), Some(held), cx.now_ms))
         })?;
-        self.queue.note(cx.timestamp());
         self.advance(cx)
+    }
+
+    fn release_entry(&self, cx: &mut Context<'_>, entry: &[u8], stored: &mut Vec<u8>) -> Flow {
+        stored.clear();
+        cx.read(self.store, entry, stored)?;
+        let (key, (held, context)) = (cx.check(key_of(entry))?, cx.check(Held::decode(stored))?);
+        cx.with(context.current(), |cx| (self.release)(cx, key, held.new.unwrap_or_default()))?;
+        self.queue.remove(entry);
+        cx.write(self.store, &RawRecord::new(Some(entry), None, cx.now_ms))
     }
 }
 
 impl Hooks for GraceBuffer {
     fn advance(&self, cx: &mut Context<'_>) -> Flow {
         self.time.update(|time| time.max(cx.timestamp()));
-        while self.queue.earliest().is_some_and(|time| time <= self.time.get() - self.grace_ms) {
-            self.queue.release_earliest(cx, &|cx, entry, stored| {
-                let (key, (held, context)) = (cx.check(key_of(entry))?, cx.check(Held::decode(stored))?);
-                cx.with(context.current(), |cx| (self.release)(cx, key, held.new.unwrap_or_default()))?;
-                cx.write(self.store, &RawRecord::new(Some(entry), None, cx.now_ms))
-            })?;
-        }
-        Ok(())
+        let time_max = self.time.get() - self.grace_ms;
+        cx.with_buffers(|cx, rest, stored| {
+            while let Some(time) = cx.local(self.store, |local| self.queue.first(local, time_max, rest))? {
+                self.queue.ticket(time, rest, |entry| self.release_entry(cx, entry, stored))?;
+            }
+            Ok(())
+        })
     }
 }
 
@@ -82,6 +89,10 @@ pub(super) struct GraceLayout;
 impl Layout for GraceLayout {
     fn kind(&self) -> &'static str {
         "grace"
+    }
+
+    fn parts<'a>(&self, key: &'a [u8], value: Option<&'a [u8]>) -> Option<(&'a [u8], Option<&'a [u8]>)> {
+        Some((key_of(key).ok()?, value.and_then(|value| Held::decode(value).ok()?.0.new)))
     }
 
     fn apply(&self, local: &mut Local, key: &[u8], record: &RawRecord<'_>) -> Result<(), StateError> {

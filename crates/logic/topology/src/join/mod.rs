@@ -3,7 +3,6 @@
 mod foreign_key;
 mod grace;
 mod grace_buffer;
-mod queue;
 mod stream_global;
 mod stream_stream;
 mod stream_table;

@@ -35,7 +35,7 @@ impl<K: Clone + 'static, V: 'static, P> Stream<K, V, P> {
         V: Item,
         P: Partitioned,
     {
-        self.join_rows(table, JoinKind::Inner, move |value, row| Some(join(value, row?)))
+        self.join_rows(table, JoinKind::Inner, move |_, value, row| Some(join(value, row?)))
     }
 
     /// As [`Self::join`], but a record without a row or with a null key (KIP-962) is combined with `None`.
@@ -61,7 +61,59 @@ impl<K: Clone + 'static, V: 'static, P> Stream<K, V, P> {
         V: Item,
         P: Partitioned,
     {
-        self.join_rows(table, JoinKind::Left, move |value, row| Some(join(value, row)))
+        self.join_rows(table, JoinKind::Left, move |_, value, row| Some(join(value, row)))
+    }
+
+    /// [`Self::join`] with a closure that also reads the key (KIP-149).
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// let other = app.table::<i32, i32>("other", "other");
+    /// app.stream::<i32, i32>("in").join_with_key(&other, |key, value, row| key + value + row).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send("other", 1, 300)?;
+    /// driver.send_all("in", [(1, 20), (2, 20)])?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(1, 321)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    #[track_caller]
+    pub fn join_with_key<W: Item, R: 'static>(
+        self,
+        table: &Table<K, W>,
+        join: impl Fn(&K, V, W) -> R + Send + Sync + 'static,
+    ) -> Stream<K, R>
+    where
+        V: Item,
+        P: Partitioned,
+    {
+        self.join_rows(table, JoinKind::Inner, move |key, value, row| Some(join(key, value, row?)))
+    }
+
+    /// [`Self::left_join`] with a closure that also reads the key (KIP-149).
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// let other = app.table::<i32, i32>("other", "other");
+    /// app.stream::<i32, i32>("in").left_join_with_key(&other, |key, value, row| key + value + row.unwrap_or(0)).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send("other", 1, 300)?;
+    /// driver.send_all("in", [(1, 20), (2, 20)])?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(1, 321), (2, 22)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    #[track_caller]
+    pub fn left_join_with_key<W: Item, R: 'static>(
+        self,
+        table: &Table<K, W>,
+        join: impl Fn(&K, V, Option<W>) -> R + Send + Sync + 'static,
+    ) -> Stream<K, R>
+    where
+        V: Item,
+        P: Partitioned,
+    {
+        self.join_rows(table, JoinKind::Left, move |key, value, row| Some(join(key, value, row)))
     }
 
     #[track_caller]
@@ -69,7 +121,7 @@ impl<K: Clone + 'static, V: 'static, P> Stream<K, V, P> {
         self,
         table: &Table<K, W>,
         kind: JoinKind,
-        join: impl Fn(V, Option<W>) -> Option<R> + Send + Sync + 'static,
+        join: impl Fn(&K, V, Option<W>) -> Option<R> + Send + Sync + 'static,
     ) -> Stream<K, R>
     where
         V: Item,
@@ -88,11 +140,13 @@ impl<K: Clone + 'static, V: 'static, P> Stream<K, V, P> {
                     return cx.drop_record(DropReason::NullValue);
                 }
                 let row = if has_key { get(cx, &key)? } else { None };
-                join(value, row.map(|row| row.value)).map_or(Ok(()), |result| next.forward(cx, key, result))
+                join(&key, value, row.map(|row| row.value))
+                    .map_or(Ok(()), |result| next.forward(cx, key, result))
             })
         });
         self.plan.graph().look_up(joined.node, table.node());
         self.plan.graph().copartition(&[self.node, table.node()]);
+        self.plan.graph().declare_sources(joined.node, &[self.node, table.node()]);
         joined.keys_of(&self)
     }
 }

@@ -13,7 +13,8 @@ impl Topology {
     pub fn outline(&self) -> Outline {
         let mut outline = Outline(BTreeMap::new());
         outline.part(Kind::Application, &self.description.application);
-        for (id, subtopology) in self.description.subtopologies.iter().enumerate() {
+        for subtopology in &self.description.subtopologies {
+            let id = subtopology.id;
             let nodes = self.graph.nodes_of(id);
             nodes.iter().for_each(|node| outline.add_topic(&self.graph, subtopology, *node));
             for store in self.graph.stores_of(&nodes) {
@@ -49,9 +50,10 @@ impl Outline {
             Some(topic) => self.part(Kind::Repartition, &source.name).set_internal(topic),
             None => self.part(Kind::Input, &source.name).set("reset", &reset(source.offset_reset)),
         };
-        let group = subtopology.copartition_groups.iter().find(|group| group.contains(&source.name));
+        let groups =
+            subtopology.declared_copartition_groups.iter().filter(|group| group.contains(&source.name));
         part.set("subtopology", &node.subtopology.to_string())
-            .set_topics("copartitioned", group.cloned().unwrap_or_default())
+            .set_topics("copartitioned", groups.flatten().cloned().collect())
             .set_types(node.source_types);
     }
 

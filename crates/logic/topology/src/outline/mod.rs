@@ -2,6 +2,8 @@
 
 mod collect;
 mod diff;
+mod examine;
+mod finding;
 mod rules;
 
 use std::collections::BTreeMap;
@@ -9,6 +11,8 @@ use std::fmt;
 use std::str::FromStr;
 
 pub use diff::{Diff, Difference};
+pub use examine::examine;
+pub use finding::{Finding, FindingKind};
 pub use rules::Impact;
 
 const HEADING: &str = "outline 1";

@@ -10,10 +10,16 @@ use crate::error::StateError;
 /// The longest key that is written to a keyspace, with what its store adds. Reads may have longer keys.
 pub const KEY_BYTES_MAX: usize = 65_500;
 
+/// The longest value that is written to a keyspace.
+pub const VALUE_BYTES_MAX: usize = i32::MAX as usize;
+
 /// The version of the bytes in a keyspace. It rises with each change of a layout, so that older state is restored again.
 pub const LAYOUT_VERSION: u32 = 1;
 
 /// A key and its new value. `None` deletes the key.
+pub type Row<'a> = (&'a [u8], Option<&'a [u8]>);
+
+/// A [`Row`] that owns its bytes.
 pub type Write = (Vec<u8>, Option<Vec<u8>>);
 
 /// Receives the keys and values of a scan until it returns `Break`. It must not use the keyspace.
@@ -49,7 +55,12 @@ pub trait Keyspace: Send + Sync {
     fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), StateError>;
 
     /// Applies a batch, whose keys ascend strictly. A crash may lose the latest batches, but never a part of one.
-    fn write(&self, batch: Vec<Write>) -> Result<(), StateError>;
+    fn apply(&self, batch: &[Row<'_>]) -> Result<(), StateError>;
+
+    /// As [`Self::apply`], for rows that own their bytes.
+    fn write(&self, batch: Vec<Write>) -> Result<(), StateError> {
+        self.apply(&Vec::from_iter(batch.iter().map(|(key, value)| (&key[..], value.as_deref()))))
+    }
 }
 
 /// A keyspace in memory.
@@ -68,12 +79,12 @@ impl Keyspace for MemoryKeyspace {
         Ok(())
     }
 
-    fn write(&self, batch: Vec<Write>) -> Result<(), StateError> {
+    fn apply(&self, batch: &[Row<'_>]) -> Result<(), StateError> {
         let mut entries = self.0.write();
-        for (key, value) in batch {
+        for &(key, value) in batch {
             match value {
-                Some(value) => entries.insert(key, value.into()),
-                None => entries.remove(&key),
+                Some(value) => entries.insert(key.into(), value.into()),
+                None => entries.remove(key),
             };
         }
         Ok(())

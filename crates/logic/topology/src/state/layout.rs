@@ -34,6 +34,11 @@ pub(crate) trait Layout: Any + Debug + Send + Sync {
     /// The value and the time that were last applied for a changelog key.
     fn get<'a>(&self, local: &'a mut Local, key: &[u8]) -> Result<Option<Timestamped<&'a [u8]>>, StateError>;
 
+    /// The parts of a valid changelog record that the codecs of the store have written; `None` if `check_port` is to pass over it.
+    fn parts<'a>(&self, key: &'a [u8], value: Option<&'a [u8]>) -> Option<(&'a [u8], Option<&'a [u8]>)> {
+        Some((key, value))
+    }
+
     /// The settings of the changelog.
     fn topic_configs(&self) -> Vec<(&'static str, String)> {
         vec![("cleanup.policy", "compact".into())]

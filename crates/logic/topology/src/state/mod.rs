@@ -7,12 +7,16 @@ mod keyspace;
 mod layout;
 mod local;
 mod restorer;
+mod sort_key;
 mod versioned;
+mod writes;
 
 pub(crate) use cursor::{Cursor, after, after_prefix};
 pub(crate) use history::History;
 pub(crate) use joined_key::with_joined;
-pub use keyspace::{Direction, KEY_BYTES_MAX, Keyspace, LAYOUT_VERSION, MemoryKeyspace, Visit, Write};
+pub use keyspace::{
+    Direction, KEY_BYTES_MAX, Keyspace, LAYOUT_VERSION, MemoryKeyspace, Row, VALUE_BYTES_MAX, Visit, Write,
+};
 pub(crate) use layout::{CHANGELOG_MARGIN_MS, KeyValueLayout, Layout, split_timestamp};
 pub use local::Checkpoint;
 pub(crate) use local::{Local, prefix_of};

@@ -64,6 +64,7 @@ impl Builder {
 pub struct KeyValueStore<K, V> {
     id: StoreId,
     keys_max: Option<usize>,
+    is_of_table: bool,
     types: PhantomData<fn(K) -> V>,
 }
 
@@ -92,14 +93,12 @@ impl<K: 'static, V: 'static> KeyValueStore<K, V> {
         if timestamp < 0 {
             return Err(cx.halt(Stage::State, format!("the timestamp {timestamp} is negative").into()));
         }
-        self.note_use(cx, key, Some(value))?;
-        self.typed(cx)?.put(cx, key, Some(value), timestamp)
+        self.write(cx, key, Some(value), timestamp)
     }
 
     /// Deletes a key.
     pub fn delete(&self, cx: &mut Context<'_>, key: &K) -> Result<(), Halt> {
-        self.note_use(cx, key, None)?;
-        self.typed(cx)?.put(cx, key, None, cx.timestamp())
+        self.write(cx, key, None, cx.timestamp())
     }
 
     /// All rows.
@@ -135,7 +134,19 @@ impl<K: 'static, V: 'static> KeyValueStore<K, V> {
         }
         store.options.is_cached.get_or_insert(false);
         let id = store.declare(plan, Arc::new(KeyValueLayout), key, value).id;
-        Self { id, keys_max: None, types: PhantomData }
+        Self { id, keys_max: None, is_of_table: false, types: PhantomData }
+    }
+
+    pub(crate) fn of_table(id: StoreId) -> Self {
+        Self { id, keys_max: None, is_of_table: true, types: PhantomData }
+    }
+
+    fn write(&self, cx: &mut Context<'_>, key: &K, value: Option<&V>, timestamp: i64) -> Flow {
+        if self.is_of_table {
+            return Err(cx.halt(Stage::State, "the store of a table can only be read here".into()));
+        }
+        self.note_use(cx, key, value)?;
+        self.typed(cx)?.put(cx, key, value, timestamp)
     }
 
     fn typed<'a>(&self, cx: &mut Context<'a>) -> Flow<&'a TypedStore<K, V>> {

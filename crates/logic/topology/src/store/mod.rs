@@ -2,6 +2,7 @@
 
 mod held;
 mod key_value;
+mod queue;
 mod rows;
 mod typed;
 mod versioned;
@@ -16,15 +17,17 @@ use std::sync::Arc;
 
 pub(crate) use held::Held;
 pub use key_value::{AnyStore, KeyValueStore};
+pub(crate) use queue::Queue;
 pub use rows::Rows;
-pub(crate) use typed::TypedStore;
+pub(crate) use rows::byte_range;
+pub(crate) use typed::{TypedStore, null_key};
 pub use versioned::VersionedStore;
 pub use versioned_view::VersionedView;
 pub use view::KeyValueView;
 pub(crate) use waiting::{Waiting, WaitingLayout};
 
 use crate::builder::Plan;
-use crate::codec::{Choice, Codec, Data, SharedCodec, default_codec};
+use crate::codec::{Choice, Codec, Data, Formats, SharedCodec, default_codec};
 use crate::graph::{Graph, StoreDescription, StoreId, StoreNode};
 use crate::state::{KeyValueLayout, Layout, VersionedLayout, prefix_of};
 
@@ -80,7 +83,8 @@ impl<K: 'static, V: 'static> Store<K, V> {
         self
     }
 
-    /// Writes no changelog. A task that moves finds what it has last written on that instance, or nothing.
+    /// Writes no changelog. The store outlives a clean restart. It begins empty, with a warning, if its task continues at other
+    /// input offsets than it has last committed here: after a move, a reset of offsets, or a crash during a commit.
     pub fn without_changelog(mut self) -> Self {
         self.options.is_logged = false;
         self
@@ -124,6 +128,7 @@ pub(crate) struct StoreOptions {
     pub is_cached: Option<bool>,
     pub is_logged: bool,
     pub is_on_demand: bool,
+    pub reuses_source: bool,
     /// Replaces the layout of a key-value store.
     pub versions: Option<VersionedLayout>,
     pub configs: BTreeMap<String, String>,
@@ -136,6 +141,7 @@ impl StoreOptions {
             is_cached: None,
             is_logged: true,
             is_on_demand: false,
+            reuses_source: false,
             versions: None,
             configs: BTreeMap::new(),
         }
@@ -151,8 +157,9 @@ impl StoreOptions {
         value: SharedCodec<V>,
     ) -> Arc<TypedStore<K, V>> {
         let mut graph = plan.graph();
+        let formats = Formats::of(&key, &value);
         let typed = Arc::new(TypedStore { id: StoreId(graph.stores.len()), key, value });
-        self.add(&mut graph, layout, typed.clone(), [type_name::<K>(), type_name::<V>()]);
+        self.add(&mut graph, layout, typed.clone(), formats, [type_name::<K>(), type_name::<V>()]);
         typed
     }
 
@@ -162,9 +169,10 @@ impl StoreOptions {
         graph: &mut Graph,
         mut layout: Arc<dyn Layout>,
         typed: Arc<dyn std::any::Any + Send + Sync>,
+        formats: Formats,
         types: [&'static str; 2],
     ) {
-        let Self { name, versions, mut is_cached, is_logged, is_on_demand, configs } = self;
+        let Self { name, versions, mut is_cached, is_logged, is_on_demand, reuses_source, configs } = self;
         graph.claim("store", &name);
         let mut others = graph.stores.iter().map(|store| &store.description.name);
         if let Some(other) = others.find(|other| **other != name && prefix_of(other) == prefix_of(&name)) {
@@ -185,17 +193,24 @@ impl StoreOptions {
         if is_on_demand {
             graph.mistake(format!("only_if_needed has no effect: the store {name:?} is always needed"));
         }
+        if reuses_source {
+            graph.mistake(format!(
+                "source_as_changelog has no effect: the store {name:?} is not from Builder::table"
+            ));
+        }
         if !is_logged && !configs.is_empty() {
             graph.mistake(format!("changelog_config has no effect: the store {name:?} has no changelog"));
         }
         let changelog = graph.internal_topic(&format!("{name}-changelog"), layout.topic_configs(), configs);
         let topic = graph.destination(&changelog.name);
-        let description = StoreDescription { name, changelog: is_logged.then_some(changelog), layout };
+        let description =
+            StoreDescription { name, changelog: is_logged.then_some(changelog), source: None, layout };
         graph.stores.push(StoreNode {
             description,
             topic,
             is_cached: is_cached.unwrap_or(true),
             typed,
+            formats,
             types,
             windows: String::new(),
             line: Location::caller(),

@@ -47,7 +47,7 @@ impl<K: 'static, V: 'static> Rows<K, V> {
 }
 
 /// The inclusive start and the exclusive end of a range of keys.
-pub(super) fn byte_range<K, E>(
+pub(crate) fn byte_range<K, E>(
     keys: impl RangeBounds<K>,
     mut encode: impl FnMut(&K, &mut Vec<u8>) -> Result<(), E>,
 ) -> Result<(Vec<u8>, Option<Vec<u8>>), E> {

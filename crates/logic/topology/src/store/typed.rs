@@ -75,7 +75,7 @@ impl<K: 'static, V: 'static> TypedStore<K, V> {
     }
 }
 
-pub(super) fn null_key() -> CodecError {
+pub(crate) fn null_key() -> CodecError {
     CodecError::invalid("the key is null")
 }
 
@@ -103,7 +103,7 @@ impl StoreNode {
             .map_err(|cause| self.codec_error(cause))
     }
 
-    fn codec_error(&self, cause: CodecError) -> StateError {
+    pub fn codec_error(&self, cause: CodecError) -> StateError {
         StateError::Codec { store: self.description.name.clone(), cause: cause.into() }
     }
 }

@@ -12,7 +12,7 @@ use crate::codec::Part;
 use crate::error::StateError;
 use crate::graph::StoreNode;
 use crate::record::Timestamped;
-use crate::state::{Direction, KeyValueLayout, Keyspace, Local, split_timestamp};
+use crate::state::{Direction, KeyValueLayout, Keyspace, Local, after_prefix, split_timestamp};
 use crate::topology::Topology;
 
 /// Reads what some tasks have committed to a key-value store, from any thread. Reads fail if the storage or a codec does.
@@ -20,6 +20,7 @@ pub struct KeyValueView<K, V> {
     store: StoreNode,
     typed: Arc<TypedStore<K, V>>,
     keyspaces: Vec<Arc<dyn Keyspace>>,
+    direction: Direction,
 }
 
 impl<K: 'static, V: 'static> KeyValueView<K, V> {
@@ -31,7 +32,7 @@ impl<K: 'static, V: 'static> KeyValueView<K, V> {
         keyspaces: Vec<Arc<dyn Keyspace>>,
     ) -> Result<Self, StateError> {
         let (store, typed) = topology.find_store::<KeyValueLayout, K, V>(name)?;
-        Ok(Self { store: store.clone(), typed, keyspaces })
+        Ok(Self { store: store.clone(), typed, keyspaces, direction: Direction::Forward })
     }
 
     /// The value of a key.
@@ -52,6 +53,12 @@ impl<K: 'static, V: 'static> KeyValueView<K, V> {
         Ok(None)
     }
 
+    /// The same view, whose scans begin with the largest key (KIP-617).
+    #[must_use]
+    pub fn backward(self) -> Self {
+        Self { direction: Direction::Backward, ..self }
+    }
+
     /// All rows, in the order of their encoded keys.
     pub fn all(&self) -> Result<Vec<(K, V)>, StateError> {
         self.range(.., usize::MAX)
@@ -64,10 +71,29 @@ impl<K: 'static, V: 'static> KeyValueView<K, V> {
                 self.typed.key.write(key, out, place)?.then_some(()).ok_or_else(null_key)
             })
         })?;
+        self.rows(&from, to.as_deref(), rows_max)
+    }
+
+    /// As [`Self::range`], for the encoded keys that begin with these bytes (KIP-614).
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// app.table::<String, i32>("rows", "in");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_all("in", [("a1", 1), ("a2", 2), ("b1", 3)].map(|(key, value)| (key.to_owned(), value)))?;
+    /// assert_eq!(driver.store::<String, i32>("rows")?.backward().prefix("a", 1)?, [("a2".into(), 2)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    pub fn prefix(&self, prefix: impl AsRef<[u8]>, rows_max: usize) -> Result<Vec<(K, V)>, StateError> {
+        self.rows(prefix.as_ref(), after_prefix(prefix.as_ref()).as_deref(), rows_max)
+    }
+
+    fn rows(&self, from: &[u8], to: Option<&[u8]>, rows_max: usize) -> Result<Vec<(K, V)>, StateError> {
         let mut rows = Vec::new();
         for mut local in self.locals() {
             let before = rows.len();
-            local.scan(&from, to.as_deref(), Direction::Forward, &mut |key, value| {
+            local.scan(from, to, self.direction, &mut |key, value| {
                 rows.push((key.to_vec(), value.to_vec()));
                 if rows.len() - before < rows_max {
                     ControlFlow::Continue(())
@@ -76,6 +102,9 @@ impl<K: 'static, V: 'static> KeyValueView<K, V> {
                 }
             })?;
             rows.cold_sort();
+            if self.direction == Direction::Backward {
+                rows.reverse();
+            }
             rows.truncate(rows_max);
         }
         let key = |bytes: &[u8]| self.store.code(Part::Key, |place| self.typed.key.decode(bytes, place));

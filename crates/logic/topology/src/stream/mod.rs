@@ -3,9 +3,11 @@
 mod filter;
 mod flat_map;
 mod map;
+mod matching;
 mod merge;
 mod peek;
 mod repartition;
+mod reread;
 mod sink;
 mod source;
 mod split;

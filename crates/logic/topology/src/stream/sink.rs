@@ -62,12 +62,12 @@ impl<K: 'static, V: 'static, P> Stream<K, V, P> {
 
     #[track_caller]
     pub(crate) fn sink(self, topic: Topic<K, V>) {
-        let (name, line) = (topic.name.clone(), Location::caller());
+        let (name, formats, line) = (topic.name.clone(), topic.formats(), Location::caller());
         let to = self.plan.graph().destination(&name);
         let sink: Stream<(), ()> =
             self.then("sink", move |cx, key, value, _| topic.emit(cx, &to, &key, &value, line));
         let node = &mut self.plan.graph().nodes[sink.node];
-        (node.is_sink, node.sink_topic) = (true, Some(name));
+        (node.is_sink, node.sink_topic, node.formats) = (true, Some(name), Some(formats));
     }
 }
 

@@ -83,6 +83,7 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
                 })
             });
         plan.graph().send_old(parent);
+        plan.graph().declare_sources(table.node(), &[]);
         plan.graph().connect(table.node(), store.id);
         Self { value: Some(store.value.clone()), computed: Some(last_emitted(store, self.lookup())), ..table }
     }

@@ -53,6 +53,9 @@ fn declare(plan: &Plan, table: NodeId, lifetime_ms: i64) -> Result<(), &'static 
     let rows = rows
         .filter(|rows| <dyn Any>::is::<KeyValueLayout>(&*rows.layout))
         .ok_or("expire_after needs a table with its own store, which has neither windows nor versions")?;
+    if rows.source.is_some() {
+        return Err("expire_after needs a changelog for its tombstones; remove source_as_changelog");
+    }
     if lifetime_ms == 0 {
         return Err("the lifetime of rows must be at least 1 ms");
     }

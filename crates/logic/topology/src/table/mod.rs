@@ -4,6 +4,7 @@ mod derive;
 mod expire;
 mod filter;
 mod map_values;
+mod source_changelog;
 mod to_stream;
 mod to_table;
 mod writer;
@@ -20,7 +21,7 @@ use crate::error::Flow;
 use crate::graph::{Lineage, NodeId};
 use crate::record::Timestamped;
 use crate::state::KeyValueLayout;
-use crate::store::{Store, TypedStore};
+use crate::store::{KeyValueStore, Store, TypedStore};
 use crate::stream::Stream;
 
 /// An update of a row. `None` means that there is no row, and the values are never null.
@@ -86,6 +87,34 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
             self.value.clone(),
         );
         self.stored_in(&store)
+    }
+
+    /// The handle with which processors can read the rows of their task: Java's `queryableStoreName`. A write stops the task.
+    /// It is `None` unless the table has its own store, without windows and without versions.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// let prices = app.table::<i32, i32>("prices", "prices").store().ok_or("no store")?;
+    /// let orders = app.table::<i32, i32>("orders", "in");
+    /// orders.transform_values(&[&prices], move |cx, key, _| Ok(prices.get(cx, key)?)).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send("prices", 1, 100)?;
+    /// driver.send("in", 1, 3)?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(1, 100)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    pub fn store(&self) -> Option<KeyValueStore<K, V>> {
+        let graph = self.plan().graph();
+        let id = graph.nodes[self.node()].table.store?;
+        <dyn std::any::Any>::is::<KeyValueLayout>(&*graph.stores[id.0].description.layout)
+            .then(|| KeyValueStore::of_table(id))
+    }
+
+    /// Names the last operator in the description of the topology (KIP-307).
+    #[track_caller]
+    pub fn named(self, name: &str) -> Self {
+        Self { changes: self.changes.named(name), ..self }
     }
 
     /// Adds the node of a table. `make` returns its entrance for each task, which passes all updates to the writer.

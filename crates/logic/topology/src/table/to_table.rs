@@ -31,9 +31,14 @@ impl Builder {
         store: impl Into<Store<K, V>>,
         topic: impl Into<Topic<K, V>>,
     ) -> Table<K, V> {
-        let topic = topic.into();
-        let codec = Some(topic.value.clone());
-        self.stream(topic.nullable()).into_rows(store.into(), codec, |row| row)
+        let (mut store, topic) = (store.into(), topic.into());
+        let (codec, topic) = (Some(topic.value.clone()), topic.nullable());
+        if !std::mem::take(&mut store.options.reuses_source) {
+            return self.stream(topic).into_rows(store, codec, |row| row);
+        }
+        let table = self.plan.source(topic.clone(), None).into_rows(store, codec, |row| row);
+        table.restore_from(topic);
+        table
     }
 }
 

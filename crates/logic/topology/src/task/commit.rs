@@ -1,4 +1,4 @@
-//! The two steps of a commit, and how a task continues after one.
+//! The steps of a commit, and how a task continues after one.
 
 use types::{Offset, TopicPartition};
 
@@ -72,7 +72,13 @@ impl Task {
         Buffered {
             input_bytes: self.operators.inputs.iter().map(Input::bytes).sum(),
             cache_bytes: self.shared.stores.cache_bytes(),
-            write_bytes: self.shared.stores.open.iter().map(|store| store.local.bytes()).sum(),
+            write_bytes: self
+                .shared
+                .stores
+                .open
+                .iter()
+                .map(|store| store.local.bytes() + store.unsent.bytes())
+                .sum(),
         }
     }
 
@@ -103,6 +109,12 @@ impl Task {
         Ok(self.operators.inputs.iter().filter_map(offset).collect())
     }
 
+    /// Without transactions, sends the records of one changelog. After [`Self::prepare_commit`], repeat until it returns
+    /// `false`: wait until all output is acknowledged, and call it. No store is then ever ahead of its results.
+    pub fn send_changelog(&mut self, output: &mut dyn Output, now_ms: i64) -> Result<bool, TaskError> {
+        self.run(output, now_ms, |_, cx| cx.send_last_changelog())
+    }
+
     /// Kafka has committed the output and the offsets: writes the buffers to the keyspace in one batch. `checkpoint` gets
     /// each changelog partition, and returns the place after its last acknowledged record, or `None` if that has not moved.
     pub fn committed(
@@ -112,7 +124,8 @@ impl Task {
         self.alive()?;
         assert_eq!(self.shared.stores.cache_bytes(), 0, "a commit is prepared before it is completed");
         let mut stores = Vec::new();
-        for OpenStore { id, local, .. } in &mut self.shared.stores.open {
+        for OpenStore { id, local, unsent, .. } in &mut self.shared.stores.open {
+            assert_eq!(unsent.bytes(), 0, "all changelogs are sent before a commit is completed");
             let changelog = self.graph.stores[id.0].description.changelog.as_ref();
             let partition =
                 changelog.map(|topic| TopicPartition::new(topic.name.clone(), self.shared.id.partition));

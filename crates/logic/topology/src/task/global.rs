@@ -78,8 +78,9 @@ impl GlobalTask {
             let progress = self.task.process(output, now_ms, usize::MAX)?;
             let Some(Wait::Codec(_)) = progress.wait else { break };
             attempts = if progress.records > 0 { 1 } else { attempts.saturating_add(1) };
-            if !output.wait_for_codec(attempts) {
-                self.task.shared.failure = Some(TaskError::new(Stage::Decoding, CodecError::Wait));
+            let reason = self.task.codec_reason(0).to_owned();
+            if !output.wait_for_codec(attempts, &reason) {
+                self.task.shared.failure = Some(TaskError::new(Stage::Decoding, CodecError::Wait(reason)));
             }
         }
         let time = self.task.operators.inputs[0].time;

@@ -52,12 +52,14 @@ pub(super) struct Input {
     pub partition: TopicPartition,
     /// The name again, for clones without atomic operations.
     topic: Rc<str>,
-    source: Rc<dyn Source>,
+    pub source: Rc<dyn Source>,
     /// Whether a record can become a dead letter after it is decoded.
     keeps_source: bool,
     batches: VecDeque<Box<dyn Batch>>,
     /// The record for which the codec has answered "wait".
     undecoded: Option<(Offset, OwnedRecord)>,
+    /// The reason in the last such answer.
+    pub codec_reason: String,
     /// The record that `source` has decoded.
     head: Option<(Offset, Current)>,
     /// The first offset that is not processed.
@@ -79,6 +81,7 @@ impl Input {
             keeps_source: has_dead_letters(Stage::Processing) || has_dead_letters(Stage::Producing),
             batches: VecDeque::new(),
             undecoded: None,
+            codec_reason: String::new(),
             head: None,
             position: None,
             end: Offset(i64::MAX),
@@ -141,7 +144,9 @@ impl Input {
                     return Ok(Some(timestamp));
                 }
                 Ok(_) => cx.drop_record(DropReason::NegativeTime)?,
-                Err(CodecError::Wait) => {
+                Err(CodecError::Fatal(cause)) => return Err(cx.halt(Stage::Decoding, cause)),
+                Err(CodecError::Wait(reason)) => {
+                    self.codec_reason = reason;
                     self.undecoded = Some((offset, (&record).into()));
                     break;
                 }

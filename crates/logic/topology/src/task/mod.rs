@@ -7,6 +7,7 @@ mod heads;
 mod idle;
 mod input;
 mod metadata;
+mod patterns;
 mod process;
 
 use std::any::Any;
@@ -37,10 +38,11 @@ use crate::topology::Topology;
 /// 1. Restore the stores, make the task, and [`resume`](Self::resume) each input that has a committed offset. Let it
 ///    [`read_globals`](Self::read_globals).
 /// 2. Repeat [`push`](Self::push), [`set_lag`](Self::set_lag), [`process`](Self::process) and [`punctuate`](Self::punctuate).
-/// 3. Call [`prepare_commit`](Self::prepare_commit), commit in Kafka, and call [`committed`](Self::committed).
+/// 3. Call [`prepare_commit`](Self::prepare_commit) and [`send_changelog`](Self::send_changelog), commit in Kafka, and
+///    call [`committed`](Self::committed).
 ///
 /// After an error, each call returns that error. After an error or an aborted transaction, close the task and make a new
-/// one: the keyspace has only committed state. An argument `input` is an index into the `sources` of the subtopology, and
+/// one: the keyspace has only committed state. An argument `input` is an index into [`inputs`](Self::inputs), and
 /// `now_ms` is the wall clock in milliseconds since 1970.
 pub struct Task {
     graph: Arc<Graph>,
@@ -108,7 +110,7 @@ impl Task {
         self.shared.id
     }
 
-    /// The partition of each input.
+    /// The partition of each input: one for each source of the subtopology, and then those of [`Self::input_for`].
     pub fn inputs(&self) -> impl Iterator<Item = &TopicPartition> {
         self.operators.inputs.iter().map(|input| &input.partition)
     }
@@ -140,6 +142,11 @@ impl Task {
     /// not exist ends at 0.
     pub fn stop_at(&mut self, input: usize, end: Offset) {
         self.operators.inputs[input].end = end;
+    }
+
+    /// The reason for the last [`Wait::Codec`] of an input.
+    pub fn codec_reason(&self, input: usize) -> &str {
+        &self.operators.inputs[input].codec_reason
     }
 
     /// The largest time of the input so far, in milliseconds since 1970.

@@ -115,7 +115,7 @@ impl Output for Transaction {
         Ok(())
     }
 
-    fn wait_for_codec(&mut self, attempts: u32) -> bool {
+    fn wait_for_codec(&mut self, attempts: u32, _: &str) -> bool {
         attempts < CODEC_ATTEMPTS_MAX
     }
 

@@ -7,9 +7,10 @@ use types::{Offset, PartitionIndex, TopicPartition, Uuid};
 use super::TestDriver;
 use super::globals::Globals;
 use super::log::{Log, Single, Transaction};
-use crate::engine::TaskId;
+use crate::engine::{Output, TaskId};
 use crate::error::{Stage, TaskError};
-use crate::graph::{GLOBAL, NodeId};
+use crate::graph::{GLOBAL, NodeId, StoreDescription};
+use crate::record::RawRecord;
 use crate::state::{Checkpoint, Keyspace, MemoryKeyspace};
 use crate::task::Task;
 
@@ -45,20 +46,27 @@ impl TestDriver {
     /// Replaces all tasks with new ones that have only what is in the log.
     pub(super) fn start(&mut self) -> Result<(), TaskError> {
         let graph = &self.topology.graph;
-        let parts: Vec<Vec<NodeId>> = match self.options.partitions {
-            Some(_) => {
-                (0..self.topology.describe().subtopologies.len()).map(|id| graph.nodes_of(id)).collect()
-            }
+        let parts: Vec<(usize, Vec<NodeId>)> = match self.options.partitions {
+            Some(_) => self
+                .topology
+                .describe()
+                .subtopologies
+                .iter()
+                .map(|part| (part.id, graph.nodes_of(part.id)))
+                .collect(),
             None => {
-                vec![(0..graph.nodes.len()).filter(|node| graph.nodes[*node].subtopology != GLOBAL).collect()]
+                vec![(
+                    0,
+                    (0..graph.nodes.len()).filter(|node| graph.nodes[*node].subtopology != GLOBAL).collect(),
+                )]
             }
         };
         self.tasks.clear();
         self.globals = Globals::new(&self.topology);
         self.log.delivered = 0;
-        for (subtopology, nodes) in parts.iter().enumerate() {
+        for (subtopology, nodes) in parts {
             for partition in (0..self.log.partitions).map(PartitionIndex) {
-                self.tasks.push(self.restore(TaskId { subtopology, partition }, nodes)?);
+                self.tasks.push(self.restore(TaskId { subtopology, partition }, &nodes)?);
             }
         }
         self.globals.catch_up(&self.topology, &self.log, self.now_ms)?;
@@ -70,29 +78,46 @@ impl TestDriver {
     fn restore(&self, id: TaskId, nodes: &[NodeId]) -> Result<Running, TaskError> {
         let keyspace: Arc<dyn Keyspace> = Arc::new(MemoryKeyspace::default());
         for store in self.topology.graph.stores_of(nodes) {
-            let store = &self.topology.graph.stores[store.0].description;
-            let Some(changelog) = &store.changelog else { continue };
-            let (mut restorer, mut next_offset) = (store.restorer(keyspace.clone()), Offset(0));
-            for entry in self.log.of(TopicPartition::new(changelog.name.clone(), id.partition)) {
-                restorer.apply(&(&entry.record).into())?;
-                next_offset = entry.offset.plus(1);
-            }
-            restorer.commit(Checkpoint { topic_id: Uuid::ZERO, next_offset })?;
+            self.restore_store(&self.topology.graph.stores[store.0].description, id.partition, &keyspace)?;
         }
         let mut task = Task::of_nodes(&self.topology, nodes, id, &keyspace, self.options.settings.clone());
         task.read_globals(&self.globals.keyspace);
-        let offsets: Vec<_> = task.inputs().map(|partition| self.log.offsets.get(partition)).collect();
-        for (input, committed) in offsets.into_iter().enumerate() {
-            task.set_lag(input, Some(0));
-            if let Some(committed) = committed {
+        for committed in self.log.offsets.values() {
+            if let Some(input) = task.input_for(&committed.partition) {
                 task.resume(input, committed.offset, &committed.metadata)?;
             }
         }
+        (0..task.inputs().count()).for_each(|input| task.set_lag(input, Some(0)));
         Ok(Running { task, keyspace, output: self.log.begin() })
     }
 
+    fn restore_store(
+        &self,
+        store: &StoreDescription,
+        partition: PartitionIndex,
+        keyspace: &Arc<dyn Keyspace>,
+    ) -> Result<(), TaskError> {
+        let Some(changelog) = &store.changelog else { return Ok(()) };
+        let changelog = TopicPartition::new(changelog.name.clone(), partition);
+        let committed = self.log.offsets.get(&changelog).map_or(Offset(0), |input| input.offset);
+        let (mut restorer, mut source) = (store.restorer(keyspace.clone()), store.source.clone());
+        let (output, mut next_offset): (&mut dyn Output, _) = (&mut self.log.begin(), Offset(0));
+        for entry in self.log.of(changelog) {
+            let mut record = RawRecord::from(&entry.record);
+            match &mut source {
+                None => restorer.apply(&record)?,
+                Some(_) if entry.offset >= committed => break,
+                Some(rows) => output
+                    .patiently(|| Ok(rows.row(&mut record)?.map_or(Ok(()), |row| restorer.apply(&row))))
+                    .map_err(|cause| TaskError::new(Stage::Decoding, cause))??,
+            }
+            next_offset = entry.offset.plus(1);
+        }
+        Ok(restorer.commit(Checkpoint { topic_id: Uuid::ZERO, next_offset })?)
+    }
+
     pub(super) fn expect_input(&self, topic: &str) -> Result<(), TaskError> {
-        if self.topology.graph.source(topic).is_some() {
+        if self.topology.graph.reader_of(topic).is_some() {
             return Ok(());
         }
         Err(TaskError::new(Stage::Reading, format!("the topology does not read the topic {topic:?}")))
@@ -120,7 +145,8 @@ impl TestDriver {
                 continue;
             }
             for Running { task, .. } in &mut self.tasks {
-                let Some(input) = task.inputs().position(|input| *input == entry.partition) else { continue };
+                let Some(input) = task.input_for(&entry.partition) else { continue };
+                task.set_lag(input, Some(0));
                 task.push(input, Box::new(Single { entry: entry.clone(), is_read: false }));
             }
         }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use super::session::{Merge, timed_by_end};
-use super::shape::{Kind, Shape};
+use super::shape::{Division, Kind, Rules};
 use super::totals::{Arrival, Totals};
 use crate::aggregate::{Addend, Fold, Inputs};
 use crate::codec::Item;
@@ -19,7 +19,7 @@ impl<K: Clone + 'static, A: Item> Inputs<K, A> {
     #[track_caller]
     pub(super) fn by_window<W: WindowKey<Key = K>>(
         self,
-        shape: Shape,
+        Division { shape, rules }: Division,
         mut store: Store<K, A>,
         merge: Option<Merge<K, A>>,
     ) -> Table<W, A> {
@@ -31,7 +31,8 @@ impl<K: Clone + 'static, A: Item> Inputs<K, A> {
             .options
             .is_cached
             .get_or_insert(!shape.emits_on_close || matches!(shape.kind, Kind::Hopping { .. }));
-        let (store, key) = store.declare_windowed(&self.plan, shape.layout(), self.key, self.value);
+        let end = rules.as_ref().map(|rules| rules.end.clone());
+        let (store, key) = store.declare_windowed(&self.plan, shape.layout(), end, self.key, self.value);
         let table = Table::add(
             &self.plan,
             "window",
@@ -40,9 +41,10 @@ impl<K: Clone + 'static, A: Item> Inputs<K, A> {
             Lineage::Stored,
             move |wiring, writer| -> Fold<K, A> {
                 let (totals, merge) = (Rc::new(Totals::<W, A>::new(wiring, shape, writer)), merge.clone());
+                let rules = rules.clone();
                 wiring.hook(totals.clone());
                 Rc::new(move |cx, key, addend| {
-                    totals.add(cx, W::from_parts(key, 0, 0), addend, merge.as_ref())
+                    totals.add(cx, W::from_parts(key, 0, 0), addend, merge.as_ref(), rules.as_ref())
                 })
             },
         );
@@ -60,6 +62,7 @@ impl<W: WindowKey, A: Item> Totals<W, A> {
         key: W,
         addend: Addend<'_, W::Key, A>,
         merge: Option<&Merge<W::Key, A>>,
+        rules: Option<&Rules>,
     ) -> Flow {
         if self.store.key.is_null(&key) {
             return cx.drop_record(DropReason::NullKey);
@@ -73,6 +76,9 @@ impl<W: WindowKey, A: Item> Totals<W, A> {
         match self.shape.kind {
             Kind::Hopping { size, advance } => arrival.add_to_hopping(cx, size, advance),
             Kind::Unlimited { start } => arrival.add_to_unlimited(cx, start),
+            Kind::Custom { size } => {
+                arrival.add_to_custom(cx, size, rules.expect("custom windows have rules"))
+            }
             Kind::Sliding { size } => arrival.add_to_sliding(cx, size),
             Kind::Sessions { gap } => arrival.add_to_session(cx, gap, merge.expect("sessions can be merged")),
         }?;

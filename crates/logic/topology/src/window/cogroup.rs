@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::kinds::Windows;
 use super::session::merging;
-use super::shape::Shape;
+use super::shape::Division;
 use crate::aggregate::Cogrouped;
 use crate::codec::Item;
 use crate::store::Store;
@@ -16,7 +16,7 @@ use crate::windowed_store::{Session, WindowKey, Windowed};
 #[must_use = "windows have no effect without an aggregate"]
 pub struct WindowedCogroup<W: WindowKey, A> {
     group: Cogrouped<W::Key, A>,
-    shape: Shape,
+    division: Division,
 }
 
 impl<K: Clone + 'static, A: Item> Cogrouped<K, A> {
@@ -41,7 +41,7 @@ impl<K: Clone + 'static, A: Item> Cogrouped<K, A> {
     /// # Ok::<(), BoxError>(())
     /// ```
     pub fn window<S: Windows<K>>(self, windows: S) -> WindowedCogroup<S::Key, A> {
-        WindowedCogroup { group: self, shape: windows.shape() }
+        WindowedCogroup { group: self, division: windows.division() }
     }
 }
 
@@ -53,7 +53,7 @@ impl<K: Clone + 'static, A: Item> WindowedCogroup<Windowed<K>, A> {
         store: impl Into<Store<K, A>>,
         init: impl Fn() -> A + Send + Sync + 'static,
     ) -> Table<Windowed<K>, A> {
-        self.group.aggregating(Arc::new(init)).by_window(self.shape, store.into(), None)
+        self.group.aggregating(Arc::new(init)).by_window(self.division, store.into(), None)
     }
 }
 
@@ -67,6 +67,10 @@ impl<K: Clone + 'static, A: Item> WindowedCogroup<Session<K>, A> {
         merge: impl Fn(&K, A, A) -> A + Send + Sync + 'static,
     ) -> Table<Session<K>, A> {
         let init = Arc::new(init);
-        self.group.aggregating(init.clone()).by_window(self.shape, store.into(), Some(merging(init, merge)))
+        self.group.aggregating(init.clone()).by_window(
+            self.division,
+            store.into(),
+            Some(merging(init, merge)),
+        )
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::kinds::Windows;
 use super::session::{Merge, merging};
-use super::shape::Shape;
+use super::shape::Division;
 use crate::aggregate::Grouped;
 use crate::codec::Item;
 use crate::store::Store;
@@ -19,13 +19,13 @@ use crate::windowed_store::{Session, WindowKey, Windowed};
 #[must_use = "windows have no effect without an aggregate"]
 pub struct WindowedGroup<W: WindowKey, V: 'static> {
     pub(super) group: Grouped<W::Key, V>,
-    pub(super) shape: Shape,
+    pub(super) division: Division,
 }
 
 impl<K: Clone + 'static, V: Item> Grouped<K, V> {
     /// Divides the records of each key by their times: Java's `windowedBy`. Each kind of [`Windows`] has an example.
     pub fn window<S: Windows<K>>(self, windows: S) -> WindowedGroup<S::Key, V> {
-        WindowedGroup { group: self, shape: windows.shape() }
+        WindowedGroup { group: self, division: windows.division() }
     }
 }
 
@@ -35,7 +35,7 @@ impl<W: WindowKey, V: Item> WindowedGroup<W, V> {
     pub fn count(self, store: impl Into<Store<W::Key, i64>>) -> Table<W, i64> {
         let merge: Merge<W::Key, i64> = Arc::new(|_, total, next| next.wrapping_add(total.unwrap_or(0)));
         self.group.aggregating(|| 0, |_, _, count: i64| count.wrapping_add(1)).by_window(
-            self.shape,
+            self.division,
             store.into(),
             Some(merge),
         )
@@ -68,7 +68,7 @@ impl<W: WindowKey, V: Item> WindowedGroup<W, V> {
             None => next,
         });
         self.group.reducing(move |total, value| add(total, value)).by_window(
-            self.shape,
+            self.division,
             store.into(),
             Some(merge),
         )
@@ -98,7 +98,7 @@ impl<K: Clone + 'static, V: Item> WindowedGroup<Windowed<K>, V> {
         init: impl Fn() -> A + Send + Sync + 'static,
         add: impl Fn(&K, &V, A) -> A + Send + Sync + 'static,
     ) -> Table<Windowed<K>, A> {
-        self.group.aggregating(init, add).by_window(self.shape, store.into(), None)
+        self.group.aggregating(init, add).by_window(self.division, store.into(), None)
     }
 }
 
@@ -130,6 +130,6 @@ impl<K: Clone + 'static, V: Item> WindowedGroup<Session<K>, V> {
     ) -> Table<Session<K>, A> {
         let init = Arc::new(init);
         let merge = merging(init.clone(), merge);
-        self.group.aggregating(move || init(), add).by_window(self.shape, store.into(), Some(merge))
+        self.group.aggregating(move || init(), add).by_window(self.division, store.into(), Some(merge))
     }
 }

@@ -2,21 +2,21 @@
 
 use std::time::Duration;
 
-use super::shape::{Kind, Shape};
+use super::shape::{Division, Kind, Shape};
 use crate::engine::millis;
 use crate::windowed_store::{Session, WindowKey, Windowed};
 
 /// A kind of windows for keys of the type `K`. Durations are rounded down to milliseconds. Only this crate implements it.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a kind of windows",
-    note = "use `Tumbling::of`, `Hopping::of`, `Sliding::of`, `Sessions::with_gap` or `Unlimited::starting_at`"
+    note = "use `Tumbling::of`, `Hopping::of`, `Sliding::of`, `Sessions::with_gap`, `Unlimited::starting_at` or `CustomWindows::of`"
 )]
 pub trait Windows<K> {
     /// The keys of the results.
     type Key: WindowKey<Key = K>;
 
     #[doc(hidden)]
-    fn shape(&self) -> Shape;
+    fn division(&self) -> Division;
 }
 
 /// Windows that follow each other. They start at the multiples of their size, and exclude their ends.
@@ -147,8 +147,8 @@ macro_rules! keys {
         $(impl<K: Clone + 'static> Windows<K> for $windows {
             type Key = $key<K>;
 
-            fn shape(&self) -> Shape {
-                self.0
+            fn division(&self) -> Division {
+                Division { shape: self.0, rules: None }
             }
         })*
     };

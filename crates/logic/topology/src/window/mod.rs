@@ -2,6 +2,7 @@
 
 mod aggregate;
 mod cogroup;
+mod custom;
 mod grouped;
 mod hopping;
 mod kinds;
@@ -12,5 +13,6 @@ mod sliding;
 mod totals;
 
 pub use cogroup::WindowedCogroup;
+pub use custom::CustomWindows;
 pub use grouped::WindowedGroup;
 pub use kinds::{Hopping, Sessions, Sliding, Tumbling, Unlimited, Windows};

@@ -2,7 +2,10 @@
 //!
 //! The *position* of a window is its start, and that of a session is its end. Stores order their rows by it.
 
-use crate::windowed_store::WindowLayout;
+use std::sync::Arc;
+
+use crate::error::Flow;
+use crate::windowed_store::{End, WindowLayout};
 
 /// Under at-least-once, a changelog can be ahead of the committed offsets. A restore keeps the windows that the repeated
 /// records need if they span at most this time. Older windows stay closed.
@@ -14,11 +17,28 @@ pub(super) enum Kind {
     Unlimited { start: i64 },
     Sliding { size: i64 },
     Sessions { gap: i64 },
+    Custom { size: i64 },
 }
+
+/// How the records of a key are divided.
+pub struct Division {
+    pub(super) shape: Shape,
+    pub(super) rules: Option<Rules>,
+}
+
+/// The closures of custom windows.
+#[derive(Clone)]
+pub(super) struct Rules {
+    pub starts: Starts,
+    pub end: End,
+}
+
+/// Calls back with the start of each window of a time.
+pub(super) type Starts = Arc<dyn Fn(i64, &mut dyn FnMut(i64) -> Flow) -> Flow + Send + Sync>;
 
 /// A kind of windows with its options.
 #[derive(Clone, Copy, Debug)]
-pub struct Shape {
+pub(super) struct Shape {
     pub(super) kind: Kind,
     pub(super) grace: i64,
     pub(super) retention: Option<i64>,
@@ -32,7 +52,7 @@ impl Shape {
 
     pub(super) fn mistake(&self) -> Option<String> {
         Some(match self.kind {
-            Kind::Hopping { size: 0, .. } | Kind::Sliding { size: 0 } => {
+            Kind::Hopping { size: 0, .. } | Kind::Sliding { size: 0 } | Kind::Custom { size: 0 } => {
                 "the size of a window must be at least 1 ms".into()
             }
             Kind::Hopping { size, advance } if !(1..=size).contains(&advance) => {
@@ -58,6 +78,7 @@ impl Shape {
         match self.kind {
             Kind::Hopping { size, advance } => first_start(size, advance, close_time),
             Kind::Unlimited { .. } => 0,
+            Kind::Custom { size } => first_start(size, 1, close_time),
             Kind::Sliding { size } => close_time.saturating_sub(size).max(0),
             Kind::Sessions { .. } => close_time.max(0),
         }
@@ -73,7 +94,7 @@ impl Shape {
         match self.kind {
             Kind::Hopping { advance, .. } => stream_time - stream_time % advance,
             Kind::Unlimited { start } => start,
-            Kind::Sliding { .. } | Kind::Sessions { .. } => stream_time,
+            Kind::Sliding { .. } | Kind::Sessions { .. } | Kind::Custom { .. } => stream_time,
         }
     }
 
@@ -83,6 +104,7 @@ impl Shape {
             Kind::Hopping { size, advance } => format!("{size} ms every {advance} ms"),
             Kind::Unlimited { start } => format!("unlimited from {start}"),
             Kind::Sliding { size } => format!("{size} ms sliding"),
+            Kind::Custom { size } => format!("custom, at most {size} ms"),
             Kind::Sessions { gap } => format!("sessions with gaps of {gap} ms"),
         }
     }
@@ -90,7 +112,7 @@ impl Shape {
     pub(super) fn layout(&self) -> WindowLayout {
         // Each window of the lifetime that includes its end needs another millisecond.
         let (size_ms, included_ends) = match self.kind {
-            Kind::Hopping { size, .. } => (Some(size), 0),
+            Kind::Hopping { size, .. } | Kind::Custom { size } => (Some(size), 0),
             Kind::Unlimited { .. } => (Some(i64::MAX), 0),
             Kind::Sliding { size } => (Some(size), 2),
             Kind::Sessions { .. } => (None, 1),
@@ -111,7 +133,7 @@ impl Shape {
     /// How long the aggregate needs a row. A new sliding window is made from one that may have closed.
     fn lifetime(&self) -> i64 {
         self.grace.saturating_add(match self.kind {
-            Kind::Hopping { size, .. } => size,
+            Kind::Hopping { size, .. } | Kind::Custom { size } => size,
             Kind::Unlimited { .. } => i64::MAX,
             Kind::Sliding { size } => size.saturating_mul(2),
             Kind::Sessions { gap } => gap,

@@ -13,7 +13,7 @@ use crate::error::Flow;
 use crate::record::Timestamped;
 use crate::store::TypedStore;
 use crate::table::{Change, TableWriter};
-use crate::windowed_store::{Slot, WindowKey, WindowLayout, WindowRows, raise_floor};
+use crate::windowed_store::{Keys, Slot, WindowKey, WindowLayout, WindowRows, raise_floor};
 
 pub(super) struct Totals<W, A> {
     pub shape: Shape,
@@ -72,7 +72,7 @@ impl<W: WindowKey, A: Item> Totals<W, A> {
             return Ok(());
         }
         self.emitted.set(self.close_time());
-        let mut rows = WindowRows::new(self.store.id, self.layout, None, &closed);
+        let mut rows = WindowRows::new(self.store.id, self.layout, Keys::ALL, &closed);
         while let Some(row) = rows.next(cx)? {
             cx.task.needs_commit = true;
             cx.at(row.timestamp, |cx| {
@@ -82,7 +82,7 @@ impl<W: WindowKey, A: Item> Totals<W, A> {
         Ok(())
     }
 
-    fn close_time(&self) -> i64 {
+    pub fn close_time(&self) -> i64 {
         self.shape.close_time(self.time.get()).max(self.emitted.get())
     }
 }

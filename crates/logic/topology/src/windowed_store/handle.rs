@@ -1,10 +1,10 @@
 //! What the window stores and the session stores of processors share.
 
 use std::marker::PhantomData;
-use std::ops::RangeInclusive;
+use std::ops::{RangeBounds, RangeInclusive};
 use std::time::Duration;
 
-use super::cursor::{WindowCursor, retained};
+use super::cursor::{Keys, WindowCursor, retained};
 use super::key::WindowKey;
 use super::layout::{WindowLayout, floor, raise_floor};
 use crate::builder::Plan;
@@ -14,7 +14,7 @@ use crate::error::{Flow, Halt, Stage};
 use crate::graph::StoreId;
 use crate::record::{RawRecord, Record, Timestamped};
 use crate::state::{Direction, split_timestamp};
-use crate::store::{Store, TypedStore};
+use crate::store::{Store, TypedStore, byte_range};
 
 /// Rows of a windowed store by the start of their windows or the end of their sessions, and then by their encoded keys.
 ///
@@ -29,13 +29,8 @@ pub struct WindowRows<W, V> {
 
 impl<W: WindowKey, V: 'static> WindowRows<W, V> {
     /// It includes expired rows that are not yet deleted.
-    pub(crate) fn new(
-        id: StoreId,
-        layout: WindowLayout,
-        key: Option<&[u8]>,
-        times: &RangeInclusive<i64>,
-    ) -> Self {
-        Self { id, cursor: WindowCursor::new(layout, key, times), start_max: i64::MAX, types: PhantomData }
+    pub(crate) fn new(id: StoreId, layout: WindowLayout, keys: Keys, times: &RangeInclusive<i64>) -> Self {
+        Self { id, cursor: WindowCursor::new(layout, keys, times), start_max: i64::MAX, types: PhantomData }
     }
 
     /// Begins with the latest row (KIP-617). Call it before the first row is read.
@@ -62,6 +57,7 @@ impl<W: WindowKey, V: 'static> WindowRows<W, V> {
 pub(super) struct Handle {
     pub id: StoreId,
     pub layout: WindowLayout,
+    pub has_duplicates: bool,
 }
 
 impl Handle {
@@ -86,7 +82,11 @@ impl Handle {
             restore_margin_ms: 0,
             is_indexed: true,
         };
-        Self { id: store.declare_windowed::<W>(plan, layout, default_codec(), None).0.id, layout }
+        Self {
+            id: store.declare_windowed::<W>(plan, layout, None, default_codec(), None).0.id,
+            layout,
+            has_duplicates: false,
+        }
     }
 
     pub fn get<W: WindowKey, V: 'static>(
@@ -115,32 +115,64 @@ impl Handle {
             finish(cx, key_bytes)?;
             let has_value = value.map_or(Ok(false), |value| store.encode_value(cx, value, bytes))?;
             let time = self.time_of(key);
-            if time < cx.local(self.id, |local| raise_floor(local, self.layout.floor_at(time)))? && has_value
-            {
-                // The layout ignores the record. As in Java, the changelog still gets it.
+            let is_late = time < cx.local(self.id, |local| raise_floor(local, self.layout.floor_at(time)))?;
+            if is_late && has_value {
                 cx.drop_record(DropReason::Late)?;
             }
-            cx.write(self.id, &RawRecord::new(Some(key_bytes), has_value.then_some(bytes), cx.timestamp()))
+            let record = RawRecord::new(Some(key_bytes), has_value.then_some(bytes), cx.timestamp());
+            // The layout ignores a late record. As in Java, the changelog still gets it, for which a cache reads the row.
+            if is_late && cx.task.has_cache(&cx.graph.stores[self.id.0]) {
+                cx.local(self.id, |local| self.layout.write_expired(local, key_bytes, &record))?;
+            }
+            cx.write(self.id, &record)
         })
     }
 
     pub fn rows<W: WindowKey, V: 'static>(
         self,
         cx: &mut Context<'_>,
-        key: Option<&W::Key>,
+        key: &W::Key,
+        times: RangeInclusive<i64>,
+    ) -> Flow<WindowRows<W, V>> {
+        let mut bytes = Vec::new();
+        encode_inner(TypedStore::<W, V>::of(cx, self.id)?, cx, key, &mut bytes)?;
+        self.scan(cx, Keys::One(bytes), times)
+    }
+
+    pub fn range<W: WindowKey, V: 'static>(
+        self,
+        cx: &mut Context<'_>,
+        keys: impl RangeBounds<W::Key>,
         times: RangeInclusive<i64>,
     ) -> Flow<WindowRows<W, V>> {
         let store = TypedStore::<W, V>::of(cx, self.id)?;
-        let times = cx.local(self.id, |local| retained(local, &times))?;
-        let Some(key) = key else { return Ok(WindowRows::new(self.id, self.layout, None, &times)) };
-        cx.with_buffers(|cx, bytes, _| {
-            store.encode_key(cx, &W::from_parts(key.clone(), 0, 0), bytes)?;
-            Ok(WindowRows::new(self.id, self.layout, Some(store.key.partition_bytes(bytes)), &times))
-        })
+        let (from, to) = byte_range(keys, |key, out| encode_inner(store, cx, key, out))?;
+        self.scan(cx, Keys::Range(from, to), times)
+    }
+
+    fn scan<W: WindowKey, V: 'static>(
+        self,
+        cx: &mut Context<'_>,
+        keys: Keys,
+        times: RangeInclusive<i64>,
+    ) -> Flow<WindowRows<W, V>> {
+        Ok(WindowRows::new(self.id, self.layout, keys, &cx.local(self.id, |local| retained(local, &times))?))
     }
 
     fn time_of(self, key: &impl WindowKey) -> i64 {
         let (start, end) = key.bounds();
         if self.layout.size_ms.is_some() { start } else { end }
     }
+}
+
+/// Replaces the content of `out` with a key without a window.
+fn encode_inner<W: WindowKey, V: 'static>(
+    store: &TypedStore<W, V>,
+    cx: &mut Context<'_>,
+    key: &W::Key,
+    out: &mut Vec<u8>,
+) -> Flow {
+    store.encode_key(cx, &W::from_parts(key.clone(), 0, 0), out)?;
+    out.truncate(store.key.partition_bytes(out).len());
+    Ok(())
 }

@@ -1,9 +1,10 @@
 //! The bytes of keys with windows. All windows of a key go to the partition of that key.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::key::{Session, WindowKey, Windowed};
-use crate::codec::{Codec, CodecError, Data, Fields, Place};
+use crate::codec::{Codec, CodecError, Data, Fields, Place, SharedCodec};
 use crate::engine::millis;
 
 /// The key followed by the start: Java's `TimeWindowedSerde`. The default has no size, and can therefore only write.
@@ -138,3 +139,30 @@ macro_rules! codec {
 codec!(WindowCodec, Windowed<K>);
 codec!(SessionCodec, Session<K>);
 codec!(Formatted, W, W);
+
+/// The end of the custom window with a start.
+pub(crate) type End = Arc<dyn Fn(i64) -> i64 + Send + Sync>;
+
+/// Gives decoded windows their own ends.
+pub(super) struct Ended<W>(pub SharedCodec<W>, pub End);
+
+impl<W: WindowKey> Codec<W> for Ended<W> {
+    fn encode(&self, key: &W, out: &mut Vec<u8>, place: &mut Place<'_>) -> Result<(), CodecError> {
+        self.0.encode(key, out, place)
+    }
+
+    fn decode(&self, bytes: &[u8], place: &Place<'_>) -> Result<W, CodecError> {
+        let mut key = self.0.decode(bytes, place)?;
+        let (start, _) = key.bounds();
+        key.set_bounds(start, self.1(start));
+        Ok(key)
+    }
+
+    fn is_null(&self, key: &W) -> bool {
+        self.0.is_null(key)
+    }
+
+    fn partition_bytes<'a>(&self, key: &'a [u8]) -> &'a [u8] {
+        self.0.partition_bytes(key)
+    }
+}

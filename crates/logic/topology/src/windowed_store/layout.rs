@@ -110,6 +110,21 @@ impl WindowLayout {
         result
     }
 
+    /// Writes a row before the floor, which a later sweep deletes.
+    pub(super) fn write_expired(
+        &self,
+        local: &mut Local,
+        key: &[u8],
+        record: &RawRecord<'_>,
+    ) -> Result<(), StateError> {
+        let slot = self.slot(key)?;
+        let row = slot.row(<[u8]>::to_vec);
+        if local.get(SWEPT)?.is_some_and(|swept| *swept > *row) {
+            local.put(SWEPT, &[&row]);
+        }
+        self.write(local, slot, record)
+    }
+
     fn split_tail<'a>(&self, bytes: &'a [u8]) -> Result<(&'a [u8], &'a [u8]), StateError> {
         let length = if self.size_ms.is_some() { size_of::<i32>() } else { size_of::<i64>() };
         Ok(bytes.split_at(bytes.len().checked_sub(length).ok_or_else(no_window)?))
@@ -156,7 +171,8 @@ impl Layout for WindowLayout {
         if start >= end {
             return Ok(());
         }
-        let (mut rows, mut budget) = (Cursor::new(start, Some(end.clone())), 4096 + local.bytes() / 100);
+        let (mut rows, mut budget) =
+            (Cursor::new(start, Some(end.clone())), 4096 + local.written_keys() * 3 / 2);
         while let Some((key, _)) = rows.next(local)? {
             if budget == 0 {
                 end = key;

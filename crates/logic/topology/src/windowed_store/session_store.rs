@@ -87,7 +87,36 @@ impl<K: Clone + 'static, V: 'static> SessionStore<K, V> {
         times: impl RangeBounds<i64>,
     ) -> Result<WindowRows<Session<K>, V>, Halt> {
         let (first, last) = inclusive(times).into_inner();
-        let mut rows = self.0.rows(cx, Some(key), first..=i64::MAX)?;
+        let mut rows = self.0.rows(cx, key, first..=i64::MAX)?;
+        rows.start_max = last;
+        Ok(rows)
+    }
+
+    /// [`Self::overlapping`] for a range of keys (KIP-155), which are compared by their bytes.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// let store = app.session_store::<i32, i32>("stays", ms(100));
+    /// app.table::<i32, i32>("rows", "in")
+    ///     .transform_values(&[&store], move |cx, key, value| {
+    ///         store.put(cx, &Session::new(*key, 2, 8), &value.unwrap_or(0))?;
+    ///         Ok(store.overlapping_range(cx, ..*key, 4..6)?.next(cx)?.map(|row| row.value))
+    ///     })
+    ///     .to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_all("in", [(1, 10), (5, 50), (3, 30)])?;
+    /// assert_eq!(driver.read::<i32, Option<i32>>("out")?, [(1, None), (5, Some(10)), (3, Some(10))]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    pub fn overlapping_range(
+        &self,
+        cx: &mut Context<'_>,
+        keys: impl RangeBounds<K>,
+        times: impl RangeBounds<i64>,
+    ) -> Result<WindowRows<Session<K>, V>, Halt> {
+        let (first, last) = inclusive(times).into_inner();
+        let mut rows = self.0.range(cx, keys, first..=i64::MAX)?;
         rows.start_max = last;
         Ok(rows)
     }
@@ -98,7 +127,7 @@ impl<K: Clone + 'static, V: 'static> SessionStore<K, V> {
         cx: &mut Context<'_>,
         ends: impl RangeBounds<i64>,
     ) -> Result<WindowRows<Session<K>, V>, Halt> {
-        self.0.rows(cx, None, inclusive(ends))
+        self.0.range(cx, .., inclusive(ends))
     }
 }
 

@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use types::ColdSort;
 
-use super::cursor::{Row, WindowCursor, inclusive, retained};
+use super::cursor::{Keys, Row, WindowCursor, inclusive, retained};
 use super::key::{Session, WindowKey, Windowed};
 use super::layout::WindowLayout;
 use crate::codec::Part;
 use crate::error::StateError;
 use crate::graph::StoreNode;
-use crate::state::{Keyspace, Local, split_timestamp};
-use crate::store::TypedStore;
+use crate::state::{Direction, Keyspace, Local, split_timestamp};
+use crate::store::{TypedStore, byte_range, null_key};
 use crate::test_driver::TestDriver;
 use crate::topology::Topology;
 
@@ -33,12 +33,15 @@ use crate::topology::Topology;
 /// let counts = driver.window_store::<i32, i64>("counts")?;
 /// assert_eq!(counts.fetch(&7, .., 100)?, [(Windowed::new(7, 0, 10), 1), (Windowed::new(7, 30, 40), 1)]);
 /// assert_eq!(counts.fetch_all(..10, 100)?, [(Windowed::new(7, 0, 10), 1), (Windowed::new(8, 0, 10), 1)]);
+/// assert_eq!(counts.range(8.., .., 100)?, [(Windowed::new(8, 0, 10), 1)]);
+/// assert_eq!(counts.backward().fetch(&7, .., 1)?, [(Windowed::new(7, 30, 40), 1)]);
 /// # Ok::<(), BoxError>(())
 /// ```
 pub struct WindowView<W, V> {
     store: StoreNode,
     typed: Arc<TypedStore<W, V>>,
     keyspaces: Vec<Arc<dyn Keyspace>>,
+    direction: Direction,
 }
 
 impl<W: WindowKey, V: 'static> WindowView<W, V> {
@@ -50,7 +53,13 @@ impl<W: WindowKey, V: 'static> WindowView<W, V> {
         keyspaces: Vec<Arc<dyn Keyspace>>,
     ) -> Result<Self, StateError> {
         let (store, typed) = topology.find_store::<WindowLayout, W, V>(name)?;
-        Ok(Self { store: store.clone(), typed, keyspaces })
+        Ok(Self { store: store.clone(), typed, keyspaces, direction: Direction::Forward })
+    }
+
+    /// The same view, whose reads begin with the latest row (KIP-617).
+    #[must_use]
+    pub fn backward(self) -> Self {
+        Self { direction: Direction::Backward, ..self }
     }
 
     /// The first `rows_max` rows of a key in a range of times.
@@ -60,12 +69,24 @@ impl<W: WindowKey, V: 'static> WindowView<W, V> {
         times: impl RangeBounds<i64>,
         rows_max: usize,
     ) -> Result<Vec<(W, V)>, StateError> {
-        let key = W::from_parts(key.clone(), 0, 0);
-        let Some(bytes) = self.store.code(Part::Key, |place| self.typed.key.to_vec(&key, place))? else {
+        let mut bytes = Vec::new();
+        if !self.encode(key, &mut bytes)? {
             return Ok(Vec::new());
-        };
-        let key = Some(self.typed.key.partition_bytes(&bytes));
-        self.decode(&read(&self.store, &self.keyspaces, key, &inclusive(times), rows_max)?)
+        }
+        self.rows(&Keys::One(bytes), &inclusive(times), rows_max)
+    }
+
+    /// The first `rows_max` rows in a range of keys, which are compared by their bytes, and in a range of times (KIP-155).
+    pub fn range(
+        &self,
+        keys: impl RangeBounds<W::Key>,
+        times: impl RangeBounds<i64>,
+        rows_max: usize,
+    ) -> Result<Vec<(W, V)>, StateError> {
+        let (from, to) = byte_range(keys, |key, out| {
+            self.encode(key, out)?.then_some(()).ok_or_else(|| self.store.codec_error(null_key()))
+        })?;
+        self.rows(&Keys::Range(from, to), &inclusive(times), rows_max)
     }
 
     /// The first `rows_max` rows of all keys in a range of times.
@@ -74,23 +95,40 @@ impl<W: WindowKey, V: 'static> WindowView<W, V> {
         times: impl RangeBounds<i64>,
         rows_max: usize,
     ) -> Result<Vec<(W, V)>, StateError> {
-        self.decode(&read(&self.store, &self.keyspaces, None, &inclusive(times), rows_max)?)
+        self.rows(&Keys::ALL, &inclusive(times), rows_max)
     }
 
-    fn decode(&self, rows: &[Row]) -> Result<Vec<(W, V)>, StateError> {
+    /// Writes a key without a window. Returns `false` for null.
+    fn encode(&self, key: &W::Key, out: &mut Vec<u8>) -> Result<bool, StateError> {
+        let key = W::from_parts(key.clone(), 0, 0);
+        let has_key = self.store.code(Part::Key, |place| self.typed.key.write(&key, out, place))?;
+        out.truncate(self.typed.key.partition_bytes(out).len());
+        Ok(has_key)
+    }
+
+    fn rows(
+        &self,
+        keys: &Keys,
+        times: &RangeInclusive<i64>,
+        rows_max: usize,
+    ) -> Result<Vec<(W, V)>, StateError> {
         let decode = |row: &Row| {
             let key = self.store.code(Part::Key, |place| self.typed.key.decode(&row.key, place))?;
             let value = split_timestamp(&row.stored)?.value;
             Ok((key, self.store.code(Part::Value, |place| self.typed.value.decode(value, place))?))
         };
-        rows.iter().map(decode).collect()
+        read(&self.store, &self.keyspaces, self.direction, keys, times, rows_max)?
+            .iter()
+            .map(decode)
+            .collect()
     }
 }
 
 fn read(
     store: &StoreNode,
     keyspaces: &[Arc<dyn Keyspace>],
-    key: Option<&[u8]>,
+    direction: Direction,
+    keys: &Keys,
     times: &RangeInclusive<i64>,
     rows_max: usize,
 ) -> Result<Vec<Row>, StateError> {
@@ -98,11 +136,15 @@ fn read(
     let mut rows = Vec::new();
     for keyspace in keyspaces {
         let local = &mut Local::new(&store.description.name, keyspace.clone());
-        let mut cursor = WindowCursor::new(*layout, key, &retained(local, times)?);
+        let mut cursor = WindowCursor::new(*layout, keys.clone(), &retained(local, times)?);
+        cursor.entries.direction = direction;
         for row in std::iter::from_fn(|| cursor.next(local).transpose()).take(rows_max) {
             rows.push(row?);
         }
         rows.cold_sort();
+        if direction == Direction::Backward {
+            rows.reverse();
+        }
         rows.truncate(rows_max);
     }
     Ok(rows)

@@ -11,7 +11,7 @@ use super::layout::{SEQUENCE, WindowLayout};
 use crate::builder::Builder;
 use crate::codec::{Data, Fields};
 use crate::engine::Context;
-use crate::error::{Halt, StateError};
+use crate::error::{Halt, Stage, StateError};
 use crate::graph::StoreId;
 use crate::record::Timestamped;
 use crate::state::{Layout, Local};
@@ -61,6 +61,41 @@ impl Builder {
             PhantomData,
         )
     }
+
+    /// As [`Self::window_store`], for [`WindowStore::append`]: Java's `retainDuplicates`. The changelog is not compacted.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// let store = app.window_store_with_duplicates::<i32, i32>("bids", ms(10), ms(100));
+    /// app.table::<i32, i32>("rows", "in")
+    ///     .transform_values(&[&store], move |cx, key, value| {
+    ///         store.append(cx, key, 0, &value.unwrap_or(0))?;
+    ///         Ok(store.fetch(cx, key, ..)?.next(cx)?.map(|first| first.value))
+    ///     })
+    ///     .to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_all("in", [(1, 10), (1, 20)])?;
+    /// assert_eq!(driver.read::<i32, Option<i32>>("out")?, [(1, Some(10)), (1, Some(10))]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    #[track_caller]
+    pub fn window_store_with_duplicates<K: Data, V: 'static>(
+        &self,
+        store: impl Into<Store<K, V>>,
+        size: Duration,
+        retention: Duration,
+    ) -> WindowStore<K, V> {
+        let mut store: Store<K, V> = store.into();
+        // Java repeats the changelog keys of duplicates after a restart.
+        if store.options.is_logged {
+            store.options.configs.entry("cleanup.policy".into()).or_insert("delete".into());
+        }
+        WindowStore(
+            Handle { has_duplicates: true, ..self.window_store::<K, V>(store, size, retention).0 },
+            PhantomData,
+        )
+    }
 }
 
 /// The handle of a store with windows of one size: Java's `WindowStore`. Times are milliseconds since 1970.
@@ -95,11 +130,13 @@ impl<K: Clone + 'static, V: 'static> WindowStore<K, V> {
         self.0.put(cx, &self.window(key, start), None::<&V>, |_, _| Ok(()))
     }
 
-    /// Adds a value beside those that the key has in a window: Java's `retainDuplicates`. Only scans find it, and only
-    /// expiry deletes it. Java repeats the keys of such values, so a changelog that it also writes needs
-    /// [`changelog_config`](Store::changelog_config) with `cleanup.policy` `delete`.
+    /// Adds a value beside those that the key has in a window. Only scans find it, and only expiry deletes it. It stops the
+    /// task unless the store is from [`Builder::window_store_with_duplicates`].
     pub fn append(&self, cx: &mut Context<'_>, key: &K, start: i64, value: &V) -> Result<(), Halt> {
-        let Handle { id, layout } = self.0;
+        let Handle { id, layout, has_duplicates } = self.0;
+        if !has_duplicates {
+            return Err(cx.halt(Stage::State, "append needs a window_store_with_duplicates".into()));
+        }
         self.0.put(cx, &self.window(key, start), Some(value), |cx, key| {
             cx.local(id, |local| number(layout, local, key))
         })
@@ -112,7 +149,33 @@ impl<K: Clone + 'static, V: 'static> WindowStore<K, V> {
         key: &K,
         starts: impl RangeBounds<i64>,
     ) -> Result<WindowRows<Windowed<K>, V>, Halt> {
-        self.0.rows(cx, Some(key), inclusive(starts))
+        self.0.rows(cx, key, inclusive(starts))
+    }
+
+    /// The windows of a range of keys that start in a range (KIP-155). Keys are compared by their bytes.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// let store = app.window_store::<i32, i32>("bids", ms(10), ms(100));
+    /// app.table::<i32, i32>("rows", "in")
+    ///     .transform_values(&[&store], move |cx, key, value| {
+    ///         store.put(cx, key, 0, &value.unwrap_or(0))?;
+    ///         Ok(store.range(cx, ..*key, 0..10)?.next(cx)?.map(|row| row.value))
+    ///     })
+    ///     .to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_all("in", [(1, 10), (5, 50), (3, 30)])?;
+    /// assert_eq!(driver.read::<i32, Option<i32>>("out")?, [(1, None), (5, Some(10)), (3, Some(10))]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    pub fn range(
+        &self,
+        cx: &mut Context<'_>,
+        keys: impl RangeBounds<K>,
+        starts: impl RangeBounds<i64>,
+    ) -> Result<WindowRows<Windowed<K>, V>, Halt> {
+        self.0.range(cx, keys, inclusive(starts))
     }
 
     /// The windows of all keys that start in a range.
@@ -121,7 +184,7 @@ impl<K: Clone + 'static, V: 'static> WindowStore<K, V> {
         cx: &mut Context<'_>,
         starts: impl RangeBounds<i64>,
     ) -> Result<WindowRows<Windowed<K>, V>, Halt> {
-        self.0.rows(cx, None, inclusive(starts))
+        self.0.range(cx, .., inclusive(starts))
     }
 
     fn window(&self, key: &K, start: i64) -> Windowed<K> {

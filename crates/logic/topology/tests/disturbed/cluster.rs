@@ -105,7 +105,7 @@ impl Output for Transaction {
         Ok(())
     }
 
-    fn wait_for_codec(&mut self, _: u32) -> bool {
+    fn wait_for_codec(&mut self, _: u32, _: &str) -> bool {
         false
     }
 

@@ -87,7 +87,8 @@ fn disturb(topology: &Topology, cluster: &mut Cluster, random: &mut Random) -> R
         }
         let id = worker.task.id();
         if random.below(3) == 0 {
-            let stores = subtopologies[id.subtopology].stores.iter();
+            let stores =
+                topology.describe().subtopology(id.subtopology).expect("the task exists").stores.iter();
             stores.flat_map(|store| &store.changelog).for_each(|changelog| cluster.compact(changelog));
         }
         let keyspace = if random.below(2) == 0 { worker.keyspace.clone() } else { Default::default() };

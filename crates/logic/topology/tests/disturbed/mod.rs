@@ -1,5 +1,6 @@
 //! Seeded runs of all stateful operators, with crashes and with damaged records.
 
+mod at_least_once;
 mod cluster;
 mod crashes;
 mod damage;

@@ -63,6 +63,10 @@ const PROGRAMS: &[Program] = &[
     ("final sessions", Records, |app| {
         counts(app, Sessions::with_gap(SHORT).grace(SHORT)).suppress("f", Until::window_closes()).to("out")
     }),
+    ("two buffers", Records, |app| {
+        let finals = counts(app, Tumbling::of(SHORT)).suppress("f", Until::window_closes());
+        finals.suppress("g", Until::time_limit(4 * LONG)).to("out");
+    }),
     ("time limit", Records, |app| {
         let until = Until::time_limit(LONG).records_max(2).emit_early_when_full();
         app.table::<i32, i32>(Store::new("a").without_cache(), "a").suppress("f", until).to("out");

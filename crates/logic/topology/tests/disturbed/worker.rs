@@ -12,7 +12,7 @@ pub struct Worker {
     pub task: Task,
     pub keyspace: Arc<MemoryKeyspace>,
     positions: Vec<(TopicPartition, Offset)>,
-    output: Transaction,
+    pub output: Transaction,
 }
 
 impl Worker {
@@ -24,7 +24,7 @@ impl Worker {
         let tasks = |subtopology| {
             (0..cluster.partitions).map(move |index| TaskId { subtopology, partition: PartitionIndex(index) })
         };
-        let ids = (0..topology.describe().subtopologies.len()).flat_map(tasks);
+        let ids = topology.describe().subtopologies.iter().map(|part| part.id).flat_map(tasks);
         ids.map(|id| Self::start(topology, cluster, id, Arc::default(), cache_bytes)).collect()
     }
 
@@ -35,7 +35,19 @@ impl Worker {
         keyspace: Arc<MemoryKeyspace>,
         cache_bytes: usize,
     ) -> Result<Self, TaskError> {
-        for store in &topology.describe().subtopologies[id.subtopology].stores {
+        let mut settings = TaskSettings::default();
+        settings.cache_bytes_max = cache_bytes;
+        Self::start_with(topology, cluster, id, keyspace, settings)
+    }
+
+    pub fn start_with(
+        topology: &Topology,
+        cluster: &Cluster,
+        id: TaskId,
+        keyspace: Arc<MemoryKeyspace>,
+        settings: TaskSettings,
+    ) -> Result<Self, TaskError> {
+        for store in &topology.describe().subtopology(id.subtopology).expect("the task exists").stores {
             let topic = store.changelog.as_ref().expect("all stores are logged");
             let changelog = TopicPartition::new(topic.name.clone(), id.partition);
             let mut restorer = store.restorer(keyspace.clone());
@@ -46,8 +58,6 @@ impl Worker {
                 .try_for_each(|(_, record)| restorer.apply(&(&**record).into()))?;
             restorer.commit(cluster.end(&changelog))?;
         }
-        let mut settings = TaskSettings::default();
-        settings.cache_bytes_max = cache_bytes;
         let mut task = Task::new(topology, id, keyspace.clone(), settings).expect("the subtopology exists");
         let mut positions: Vec<_> = task.inputs().map(|input| (input.clone(), Offset(0))).collect();
         for (input, (partition, position)) in positions.iter_mut().enumerate() {

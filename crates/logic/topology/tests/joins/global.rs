@@ -107,7 +107,7 @@ impl Output for Fixture {
         unreachable!()
     }
 
-    fn wait_for_codec(&mut self, _: u32) -> bool {
+    fn wait_for_codec(&mut self, _: u32, _: &str) -> bool {
         false
     }
 

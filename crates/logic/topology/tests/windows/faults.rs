@@ -109,3 +109,13 @@ fn the_largest_times_do_not_overflow() {
         assert!(play(&mut TestDriver::new(&topology), &script).unwrap().starts_with("[a@0/"));
     }
 }
+
+#[test]
+fn a_custom_window_that_breaks_its_rules_stops_the_task() {
+    for (start, end) in [(6, 7), (5, 5), (5, 16), (5, i64::MIN)] {
+        let (app, windows) = (Builder::new("app"), CustomWindows::of(ms(10), move |_| [start]));
+        app.stream::<i32, i32>("in").group_by_key().window(windows.ending_at(move |_| end)).count("counts");
+        let error = TestDriver::new(&app.build().unwrap()).send_at("in", 1, 1, 5).unwrap_err();
+        assert!(error.to_string().contains("must start by 5, and last 1 to 10 ms"), "{error}");
+    }
+}

@@ -6,6 +6,7 @@
 mod aggregates;
 mod faults;
 mod holding;
+mod large;
 mod stores;
 
 use std::fmt::Display;

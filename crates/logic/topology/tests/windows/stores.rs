@@ -144,7 +144,7 @@ impl Processor<String, String> for Recent {
 #[test]
 fn a_processor_keeps_duplicates_until_they_expire() {
     let app = Builder::new("app");
-    let recent = app.window_store("recent", ms(1), ms(10));
+    let recent = app.window_store_with_duplicates("recent", ms(1), ms(10));
     app.stream("in").process(&[&recent], move || Recent(recent)).to("out");
     check(&app.build().unwrap(), "a5 a5 a1 b11 a1 a15", "a=A:5 a=BA:5 a=BAC:1 b=D:11 a=BA:1 a=F:15");
 }

@@ -11,7 +11,7 @@ use crate::network_client::AutoCreate;
 
 impl Admin {
     /// The broker that coordinates this group.
-    pub(in crate::admin) async fn group_coordinator(&self, group: &str) -> Result<NodeId, ClientError> {
+    pub(crate) async fn group_coordinator(&self, group: &str) -> Result<NodeId, ClientError> {
         self.coordinator(CoordinatorKey::Group(group)).await
     }
 

@@ -12,10 +12,10 @@ use std::sync::Arc;
 use io::TaskSet;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode, Mutex};
+use types::{ErrorCode, Mutex};
 
-use crate::admin::{Admin, OffsetToCommit, StreamsAssignment};
-use crate::consumer::{ConsumerGroupMetadata, OffsetAndMetadata, Offsets};
+use crate::admin::{Admin, StreamsAssignment};
+use crate::consumer::{ConsumerGroupMetadata, Offsets};
 use crate::error::ClientError;
 use crate::network_client::NetworkClient;
 use driver::Shared;
@@ -79,10 +79,7 @@ impl Member {
     /// UNKNOWN_MEMBER_ID or STALE_MEMBER_EPOCH if the member was fenced, and other errors of the coordinator.
     #[io::boxed]
     pub async fn commit(&self, offsets: Offsets) -> Result<(), ClientError> {
-        let to_commit = |(partition, OffsetAndMetadata { offset, leader_epoch, metadata })| {
-            (partition, OffsetToCommit { offset, leader_epoch: Some(leader_epoch), metadata })
-        };
-        let offsets = offsets.into_iter().map(to_commit).cold_collect();
+        let offsets = super::to_commit(offsets);
         let mut retries = self.shared.admin.retry_timer();
         loop {
             let outcomes = self.shared.admin.commit_offsets_as(&self.group_metadata(), &offsets).await?;

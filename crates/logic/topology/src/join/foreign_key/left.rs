@@ -108,6 +108,7 @@ impl<K: Clone + 'static, V: Item, F: 'static> Left<K, V, F> {
             })
         });
         plan.graph().look_up(node, table.node());
+        plan.graph().declare_sources(node, &[answers.node, table.node()]);
         Rekeyed::of(plan, node).sink(subscriptions);
         Stream::of(plan, node).keys_of(&answers)
     }

@@ -89,6 +89,27 @@ impl<W: 'static> Codec<Answer<W>> for AnswerCodec<W> {
     }
 }
 
+/// Reads what an [`Encoder`] has written. The headers of that record come from an input, and may name another schema.
+pub(super) struct WithoutHeaders<T>(pub SharedCodec<T>);
+
+impl<T: 'static> Codec<T> for WithoutHeaders<T> {
+    fn encode(&self, value: &T, out: &mut Vec<u8>, place: &mut Place<'_>) -> Result<(), CodecError> {
+        self.0.encode(value, out, &mut Place { headers: &mut Headers::default(), ..*place })
+    }
+
+    fn decode(&self, bytes: &[u8], place: &Place<'_>) -> Result<T, CodecError> {
+        self.0.decode(bytes, &Place { headers: &mut Headers::default(), ..*place })
+    }
+
+    fn is_null(&self, value: &T) -> bool {
+        self.0.is_null(value)
+    }
+
+    fn partition_bytes<'a>(&self, key: &'a [u8]) -> &'a [u8] {
+        self.0.partition_bytes(key)
+    }
+}
+
 fn first_byte(version: u8, hash: Option<u128>) -> u8 {
     if hash.is_some() { version } else { version | NO_HASH }
 }

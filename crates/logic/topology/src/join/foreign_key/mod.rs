@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use left::{Left, Select};
-use messages::{Answer, AnswerCodec, Encoder, SubscriptionCodec};
+use messages::{Answer, AnswerCodec, Encoder, SubscriptionCodec, WithoutHeaders};
 pub use options::ForeignKeyJoin;
 use right::Right;
 use types::TopicName;
@@ -150,7 +150,8 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
         plan.graph().copartition(&[subscriptions.node, other.node()]);
 
         right.answers(other, subscriptions).sink(to_subscribers(back.name.clone()));
-        let topic = Topic::of(back.name.clone(), primary, Arc::new(AnswerCodec(right_rows)));
+        let rows = AnswerCodec(Arc::new(WithoutHeaders(right_rows)));
+        let topic = Topic::with_codecs(&back.name, WithoutHeaders(primary), rows);
         let answers = plan.source(topic.offset_reset(OffsetReset::Earliest), Some(back));
         plan.graph().copartition(&[answers.node, self.node()]);
         left.resolve(self, answers, to_right, join).to_table_with_tombstones(options.result)

@@ -81,9 +81,9 @@ impl JoinWindow {
         time.saturating_sub(before)..=time.saturating_add(after)
     }
 
-    /// The last time at which a record still waits for a partner.
-    pub(super) fn closes(self, side: Side, time: i64) -> i64 {
-        self.partners(side, time).end().saturating_add(self.grace_ms)
+    /// The time of the newest records that no longer wait for a partner at `now`.
+    pub(super) fn last_closed(self, side: Side, now: i64) -> i64 {
+        (now - 1).saturating_sub(self.partners(side, 0).end().saturating_add(self.grace_ms))
     }
 }
 

@@ -74,6 +74,10 @@ impl Layout for RetainedLayout {
         "join"
     }
 
+    fn parts<'a>(&self, key: &'a [u8], value: Option<&'a [u8]>) -> Option<(&'a [u8], Option<&'a [u8]>)> {
+        Some((key.split_last_chunk::<12>()?.0, value))
+    }
+
     fn apply(&self, local: &mut Local, key: &[u8], record: &RawRecord<'_>) -> Result<(), StateError> {
         let parts = key.split_last_chunk::<4>().and_then(|(rest, _)| rest.split_last_chunk());
         let Some((key, time @ 0..)) = parts.map(|(key, time)| (key, i64::from_be_bytes(*time))) else {

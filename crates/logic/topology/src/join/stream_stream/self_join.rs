@@ -33,6 +33,30 @@ impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
     where
         P: Partitioned,
     {
+        self.self_join_with_key(stores, window, move |_, left, right| join(left, right))
+    }
+
+    /// [`Self::self_join`] with a closure that also reads the key (KIP-149).
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// app.stream::<i32, i32>("in").self_join_with_key("pairs", JoinWindow::of(ms(5)), |key, a, b| key + a + b).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send("in", 1, 20)?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(1, 41)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
+    #[track_caller]
+    pub fn self_join_with_key<R: 'static>(
+        self,
+        stores: impl Into<StreamJoin<V, V>>,
+        window: JoinWindow,
+        join: impl Fn(&K, &V, &V) -> R + Send + Sync + 'static,
+    ) -> Stream<K, R>
+    where
+        P: Partitioned,
+    {
         let StreamJoin { stores, left, .. } = stores.into();
         stores.check(&mut self.plan.graph(), window, 1);
         let [options, ..] = stores.options(JoinKind::Inner);
@@ -48,7 +72,7 @@ impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
                 }
                 let time = cx.timestamp();
                 let emit = |cx: &mut Context<'_>, partner_time: i64, left: &V, right: &V| {
-                    cx.at(time.max(partner_time), |cx| next.forward(cx, key.clone(), join(left, right)))
+                    cx.at(time.max(partner_time), |cx| next.forward(cx, key.clone(), join(&key, left, right)))
                 };
                 cx.with_buffers(|cx, key_bytes, bytes| {
                     store.encode_key(cx, &key, key_bytes)?;
@@ -84,6 +108,7 @@ impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
             })
         });
         self.plan.graph().connect(joined.node, retained.store);
+        self.plan.graph().copartition(&[self.node]);
         joined.keys_of(&self)
     }
 }

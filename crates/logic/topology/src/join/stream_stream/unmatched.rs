@@ -8,13 +8,11 @@ use crate::codec::Fields;
 use crate::engine::Context;
 use crate::error::{Flow, StateError};
 use crate::graph::StoreId;
-use crate::join::queue::Queue;
 use crate::record::{RawRecord, Timestamped};
 use crate::state::{KeyValueLayout, Layout, Local, with_joined};
+use crate::store::Queue;
 
 const EMPTY_LIST: [u8; 5] = [1, 0, 0, 0, 0];
-/// The length of the time and the side.
-const KEY_HEAD_BYTES: usize = 9;
 
 /// Gets the key and the value of a record whose window has closed.
 pub(super) type Release = Box<dyn Fn(&mut Context<'_>, Side, &[u8], &[u8]) -> Flow>;
@@ -27,13 +25,13 @@ pub(super) struct Unmatched {
 
 impl Unmatched {
     pub fn new(store: StoreId, release: Release) -> Self {
-        Self { store, queues: Side::BOTH.map(|side| Queue::new(store, side as u8)), release }
+        Self { store, queues: Side::BOTH.map(|side| Queue::new(side as u8)), release }
     }
 
     /// Lets the current record wait.
     pub fn add(&self, cx: &mut Context<'_>, side: Side, key: &[u8], value: &[u8]) -> Flow {
-        let time = cx.timestamp();
-        self.queues[side as usize].note(time);
+        let (time, queue) = (cx.timestamp(), &self.queues[side as usize]);
+        queue.ticket(time, key, |ticket| queue.insert(ticket));
         cx.with_buffers(|cx, logged, list| {
             put_key(logged, time, side, key);
             if cx.read(self.store, logged, list)?.is_none() {
@@ -50,7 +48,8 @@ impl Unmatched {
 
     /// Ends the wait of the records with this key and time, if there are any.
     pub fn remove(&self, cx: &mut Context<'_>, side: Side, key: &[u8], time: i64) -> Flow {
-        if self.queues[side as usize].earliest().is_none_or(|earliest| time < earliest) {
+        let queue = &self.queues[side as usize];
+        if !queue.ticket(time, key, |ticket| queue.remove(ticket)) {
             return Ok(());
         }
         cx.with_buffers(|cx, logged, list| {
@@ -64,20 +63,28 @@ impl Unmatched {
 
     /// Releases the records whose windows have closed before `now`, in the order of their changelog keys.
     pub fn release_closed(&self, cx: &mut Context<'_>, window: JoinWindow, now: i64) -> Flow {
-        let closed = |side: Side| {
-            let time = self.queues[side as usize].earliest()?;
-            (window.closes(side, time) < now).then_some((time, side))
+        let closed = |cx: &mut Context<'_>, side: Side, key: &mut Vec<u8>| {
+            let time_max = window.last_closed(side, now);
+            cx.local(self.store, |local| self.queues[side as usize].first(local, time_max, key))
         };
-        while let Some((time, side)) = Side::BOTH.into_iter().filter_map(closed).min() {
-            self.queues[side as usize].release_earliest(cx, &|cx, entry, list| {
-                let key = &entry[KEY_HEAD_BYTES..];
-                for value in cx.check(values_of(list))? {
-                    cx.at(time, |cx| (self.release)(cx, side, key, value))?;
-                }
-                self.remove(cx, side, key, time)
-            })?;
-        }
-        Ok(())
+        cx.with_buffers(|cx, right_key, left_key| {
+            loop {
+                let right = closed(cx, Side::Right, right_key)?.map(|time| (time, Side::Right, &*right_key));
+                let left = closed(cx, Side::Left, left_key)?.map(|time| (time, Side::Left, &*left_key));
+                let Some((time, side, key)) = right.into_iter().chain(left).min() else { return Ok(()) };
+                self.release_list(cx, side, key, time)?;
+            }
+        })
+    }
+
+    fn release_list(&self, cx: &mut Context<'_>, side: Side, key: &[u8], time: i64) -> Flow {
+        cx.with_buffers(|cx, logged, list| {
+            put_key(logged, time, side, key);
+            cx.read(self.store, logged, list)?;
+            cx.check(values_of(list))?
+                .try_for_each(|value| cx.at(time, |cx| (self.release)(cx, side, key, value)))
+        })?;
+        self.remove(cx, side, key, time)
     }
 }
 
@@ -87,6 +94,10 @@ pub(super) struct UnmatchedLayout;
 impl Layout for UnmatchedLayout {
     fn kind(&self) -> &'static str {
         "unmatched"
+    }
+
+    fn parts<'a>(&self, _: &'a [u8], _: Option<&'a [u8]>) -> Option<(&'a [u8], Option<&'a [u8]>)> {
+        None
     }
 
     fn apply(&self, local: &mut Local, key: &[u8], record: &RawRecord<'_>) -> Result<(), StateError> {

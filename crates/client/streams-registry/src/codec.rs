@@ -1,0 +1,103 @@
+//! The codec: serde's types as JSON, and that JSON in the format of a schema.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+use registry_client::{Decoded, Encoded, Encoder, JsonStyle, Part, SchemaChoice, SchemaSource};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use topology::{Codec, CodecError, Place};
+use types::RwLock;
+
+use crate::backend::{Backend, Failure};
+
+/// A codec in Confluent's wire format, for each type with serde's traits. Clones are cheap.
+///
+/// It reads a record with the schema that wrote it, in any of the three languages, whether the id is before the data or in a header.
+/// It writes the id before the data. It chooses its schema for a topic once, and keeps it for as long as the program runs.
+///
+/// Values pass through plain JSON. A field that old records lack needs `#[serde(default)]`, and a Protobuf message needs
+/// `#[serde(default, rename_all = "camelCase")]`. The id is a part of the bytes, so the schema of a key must never change.
+#[derive(Clone)]
+pub struct SchemaCodec(Arc<Shared>);
+
+struct Shared {
+    backend: Arc<dyn Backend>,
+    choice: SchemaChoice,
+    /// By topic: one map for keys, and one for values.
+    encoders: [RwLock<BTreeMap<String, Encoder>>; 2],
+}
+
+impl SchemaCodec {
+    pub(crate) fn new(backend: Arc<dyn Backend>, choice: SchemaChoice) -> Self {
+        Self(Arc::new(Shared { backend, choice, encoders: Default::default() }))
+    }
+}
+
+impl<T: Serialize + DeserializeOwned> Codec<T> for SchemaCodec {
+    fn encode(&self, value: &T, out: &mut Vec<u8>, place: &mut Place<'_>) -> Result<(), CodecError> {
+        self.0.write(&serde_json::to_string(value).map_err(CodecError::invalid)?, out, place)
+    }
+
+    fn decode(&self, bytes: &[u8], place: &Place<'_>) -> Result<T, CodecError> {
+        self.0.read(bytes, place)?.deserialize().map_err(CodecError::invalid)
+    }
+}
+
+impl Shared {
+    fn read(&self, bytes: &[u8], place: &Place<'_>) -> Result<Decoded, CodecError> {
+        let (topic, part) = (place.topic, part_of(place));
+        let encoded = Encoded { topic, part, header: place.headers.get(part.header()), bytes };
+        self.backend.decode(encoded).map_err(|failure| match failure {
+            Failure::Lasting(error) if error.is_about_record() => CodecError::invalid(error),
+            other => other.of_registry(topic, part),
+        })
+    }
+
+    fn write(&self, json: &str, out: &mut Vec<u8>, place: &mut Place<'_>) -> Result<(), CodecError> {
+        let part = part_of(place);
+        let encoders = &self.encoders[part as usize];
+        let written =
+            encoders.read().get(place.topic).map(|encoder| encoder.append(json, JsonStyle::Plain, out));
+        let Some(written) = written else {
+            let encoder = self.choose(place)?;
+            encoders.write().entry(place.topic.to_owned()).or_insert(encoder);
+            return self.write(json, out, place);
+        };
+        // The header has come with the input record, and readers would prefer it to the id before the data.
+        if place.headers.get(part.header()).is_some() {
+            place.headers.remove(part.header());
+        }
+        written.map_err(CodecError::invalid)
+    }
+
+    #[cold]
+    fn choose(&self, place: &Place<'_>) -> Result<Encoder, CodecError> {
+        let (topic, part, mut choice) = (place.topic, part_of(place), self.choice.clone());
+        if place.is_trial
+            && let SchemaSource::Register(schema) = choice.source
+        {
+            choice.source = SchemaSource::LookUp(schema);
+        }
+        self.backend.encoder(topic, part, &choice).map_err(|failure| match failure {
+            Failure::Lasting(error) if place.is_trial && error.is_not_found() => {
+                CodecError::invalid("the subject does not have the schema of the codec")
+            }
+            other => other.of_registry(topic, part),
+        })
+    }
+}
+
+fn part_of(place: &Place<'_>) -> Part {
+    match place.part {
+        topology::Part::Key => Part::Key,
+        topology::Part::Value => Part::Value,
+    }
+}
+
+impl fmt::Debug for SchemaCodec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("SchemaCodec").field(&self.0.choice).finish()
+    }
+}

@@ -1,0 +1,69 @@
+//! The records of a source topic as the changelog records of its table.
+
+use std::fmt;
+use std::sync::Arc;
+
+use super::Graph;
+use crate::codec::CodecError;
+use crate::error::{OnError, Stage};
+use crate::record::RawRecord;
+
+/// Gets a record, the largest time before it, and buffers for a key and a value. Returns what the table writes to its store.
+type Convert = dyn for<'a> Fn(&mut RawRecord<'_>, i64, &'a mut [Vec<u8>; 2]) -> Result<RawRecord<'a>, CodecError>
+    + Send
+    + Sync;
+
+/// Treats records as the task has treated them, so that the restored table equals the original. Each restore needs a clone.
+#[derive(Clone)]
+pub struct SourceRows {
+    convert: Arc<Convert>,
+    skips_undecodable: bool,
+    skipped: u64,
+    time: i64,
+    buffers: [Vec<u8>; 2],
+}
+
+impl SourceRows {
+    pub(crate) fn new(convert: Arc<Convert>) -> Self {
+        Self { convert, skips_undecodable: false, skipped: 0, time: -1, buffers: Default::default() }
+    }
+
+    /// The changelog record, or `None` if the table drops the record. It runs codecs of the application.
+    ///
+    /// # Errors
+    /// If a codec answers "wait", or if it fails and the policy for decoding errors is to stop.
+    pub fn row(&mut self, record: &mut RawRecord<'_>) -> Result<Option<RawRecord<'_>>, CodecError> {
+        match (self.convert)(record, self.time, &mut self.buffers) {
+            Ok(row) => {
+                self.time = self.time.max(row.timestamp);
+                Ok((row.key.is_some() && row.timestamp >= 0).then_some(row))
+            }
+            Err(CodecError::Invalid(_)) if self.skips_undecodable => {
+                self.skipped += 1;
+                Ok(None)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The number of undecodable records since the last call. They get no second dead letter.
+    pub fn take_skipped(&mut self) -> u64 {
+        std::mem::take(&mut self.skipped)
+    }
+}
+
+impl fmt::Debug for SourceRows {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SourceRows").finish_non_exhaustive()
+    }
+}
+
+impl Graph {
+    /// The policy can be set after the tables are declared.
+    pub(super) fn apply_policy_to_restores(&mut self) {
+        let skips = self.policies.get(&Stage::Decoding).is_some_and(|policy| *policy != OnError::Stop);
+        for rows in self.stores.iter_mut().flat_map(|store| &mut store.description.source) {
+            rows.skips_undecodable = skips;
+        }
+    }
+}
