@@ -146,7 +146,9 @@ fn the_snippets_in_rust_are_tests() {
         let source = pages::read(of);
         assert!(source.contains(&format!("../../../../{page}\")")), "{of} includes {page}");
         assert!(
-            pages::fences().iter().any(|fence: &Fence| fence.page == *page && fence.info.starts_with("rust"))
+            pages::fences()
+                .iter()
+                .any(|fence: &Fence| fence.page == *page && matches!(&*fence.info, "rust" | "rust no_run"))
         );
     }
 }
