@@ -47,8 +47,9 @@ fn with_dead_letters(id: &str) -> Builder {
 /// Writes the numbers in `lines` to `orders`.
 fn writer(codec: SchemaCodec) -> Builder {
     let app = with_dead_letters("writer");
-    let orders =
-        app.stream::<String, String>("lines").map_values(|line| Order { cents: line.parse().unwrap() });
+    let orders = app
+        .stream::<String, String>("lines")
+        .map_values(|line| Order { cents: line.parse().expect("a number") });
     orders.to(Topic::with_codecs("orders", Text, codec));
     app
 }
