@@ -347,7 +347,7 @@ mod tests {
     #[test]
     fn every_module_that_logs_has_a_logger() {
         let mut saying = Vec::new();
-        let outside_of_nodes = ["sim", "state_store", "streams"];
+        let outside_of_nodes = ["sim", "state_store", "streams", "streams_registry"];
         for (name, source) in sources().iter().filter(|(name, _)| !outside_of_nodes.contains(&name.as_str()))
         {
             parts_that_log(source, name, &mut saying);
