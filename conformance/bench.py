@@ -85,8 +85,8 @@ connect-lake      the rate at which one task and two tasks write N/5 records as 
 streams     the following, in a table of their own: milena-streams beside Kafka Streams with RocksDB, each with a node of Milena
             (harness/costs/streams_costs.py)
 streams-q0 to -q5, -q7, -q8, -q11, -q20
-                  CPU time for a record and peak memory of one of Nexmark's queries, in rounds of a million events (--events N).
-                  Java's last round begins after 15 s (--warm-seconds N), and the time of its compilers is not counted
+                  CPU time for a record and peak memory of one of Nexmark's queries, in rounds of 500,000 events (--events N).
+                  Java's last round begins after 45 s (--warm-seconds N), and the time of its compilers is not counted
 streams-q1-once, streams-q20-once
                   the same with exactly once
 streams-start     exec to the first result, without and with state

@@ -27,10 +27,10 @@ CALLS = 6400
 
 
 class Amounts(NamedTuple):
-    events: int = 1_000_000
+    events: int = 500_000
     keys: int = 10_000_000
-    # For so long Java repeats a query before its last round begins.
-    warm_seconds: int = 15
+    # For so long Java repeats a query before its last round begins. Its rounds become cheaper for about 40 s.
+    warm_seconds: int = 45
 
 
 def measured(part: str, language: str, amounts: Amounts) -> Iterator[Figure]:
@@ -47,7 +47,7 @@ def costs(query: str, settings: Mapping[str, object], node: brokers.Node, langua
     title = f"{query}{', exactly once' if settings else ''}"
     with Runner(language, node) as runner:
         pid, seconds, peaks = runner.process.pid, [], []
-        warm_at = time.monotonic() + (amounts.warm_seconds if language == "java" else 1)
+        warm_at = time.monotonic() + (amounts.warm_seconds if language == "java" else 4)
         for name in (f"round-{number}" for number in itertools.count(1)):
             is_last = time.monotonic() >= warm_at
             create_topics(node, {name: 1})
