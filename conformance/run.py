@@ -139,6 +139,7 @@ SUITES = [
     "connect_plug_ins",
     "connect_lake",
     "connect_iceberg",
+    "event_patterns",
 ]
 # What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it
 # depends on how fast the machine is.

@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 41] = [
+const PAGES: [&str; 42] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -33,6 +33,7 @@ const PAGES: [&str; 41] = [
     "differences.md",
     "dynamic-settings.md",
     "errors.md",
+    "event-patterns.md",
     "http-confluent.md",
     "http.md",
     "install.md",

@@ -15,6 +15,7 @@ use commands::partition::PartitionVerb;
 use commands::perf::PerfVerb;
 use commands::produce::ProduceArguments;
 use commands::quota::QuotaVerb;
+use commands::rule::RuleVerb;
 use commands::schema::SchemaVerb;
 use commands::security::SecurityVerb;
 use commands::top::TopArguments;
@@ -95,6 +96,12 @@ pub enum Command {
         /// The verb.
         #[command(subcommand)]
         verb: ConnectorVerb,
+    },
+    /// Rules that select events and transform them
+    Rule {
+        /// The verb.
+        #[command(subcommand)]
+        verb: RuleVerb,
     },
     /// Transactional ids and their transactions
     Txn {

@@ -4,7 +4,7 @@ use clap::CommandFactory;
 use commands::caller::Caller;
 use commands::{
     acl, balance, cluster, config, connector, consume, ctx, feature, group, node, partition, perf, produce,
-    quota, schema, security, top, topic, txn, user, why,
+    quota, rule, schema, security, top, topic, txn, user, why,
 };
 use terminal::failure::Failure;
 
@@ -30,6 +30,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Feature { verb } => feature::perform(&verb, &Caller::Shell),
         Command::Schema { verb } => schema::perform(&verb, &Caller::Shell),
         Command::Connector { verb } => connector::perform(&verb, &Caller::Shell),
+        Command::Rule { verb } => rule::perform(&verb),
         Command::Quota { verb } => quota::perform(&verb, &Caller::Shell),
         Command::User { verb } => user::perform(&verb, &Caller::Shell),
         Command::Acl { verb } => acl::perform(&verb, &Caller::Shell),

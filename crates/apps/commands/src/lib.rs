@@ -46,6 +46,7 @@ pub mod refusals;
 pub mod registry;
 mod replicas;
 mod rights;
+pub mod rule;
 pub mod schema;
 pub mod security;
 mod separator;

@@ -48,7 +48,20 @@ impl Filter {
     /// 100 levels of nesting or 16 literal patterns. Each link of a chain such as `a + b + c` or `a.b.c` is a level;
     /// a whole chain of `&&` or of `||` is one.
     pub fn parse(text: &str) -> Result<Filter, ParseError> {
-        parser::parse(text).map(|expression| Filter { usages: expression.usages(), expression })
+        parser::parse(text, None).map(Self::of)
+    }
+
+    /// As [`Self::parse`], but the only variable is `name`, which is the value of the record.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::parse`].
+    pub fn parse_about(name: &str, text: &str) -> Result<Filter, ParseError> {
+        parser::parse(text, Some(name)).map(Self::of)
+    }
+
+    fn of(expression: syntax::Expression) -> Self {
+        Filter { usages: expression.usages(), expression }
     }
 
     /// Whether the expression is true for `record`.

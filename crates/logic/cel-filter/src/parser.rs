@@ -5,7 +5,7 @@ use crate::errors::{EvaluationError, ParseError};
 use crate::functions::{Function, Style};
 use crate::operators::Operator;
 use crate::pattern::Pattern;
-use crate::record::FIELDS;
+use crate::record::{FIELDS, Field};
 use crate::syntax::{Expression, Kind, Macro};
 use crate::tokens::{self, Token};
 
@@ -17,7 +17,8 @@ const PATTERNS_MAX: usize = 16;
 
 type Parsed<T = Expression> = Result<T, ParseError>;
 
-pub(crate) fn parse(text: &str) -> Parsed {
+/// `document` is a name for `record.value` that takes the place of `record`.
+pub(crate) fn parse(text: &str, document: Option<&str>) -> Parsed {
     if text.len() > TEXT_BYTES_MAX {
         let reason = format!("the filter is longer than {TEXT_BYTES_MAX} bytes");
         return Err(ParseError::new(text, TEXT_BYTES_MAX, &reason));
@@ -25,7 +26,7 @@ pub(crate) fn parse(text: &str) -> Parsed {
     let mut tokens = tokens::split(text)?;
     tokens.reverse();
     let budget = Budget::for_parsing();
-    let mut parser = Parser { text, tokens, variables: Vec::new(), depth: 0, patterns: 0, budget };
+    let mut parser = Parser { text, document, tokens, variables: Vec::new(), depth: 0, patterns: 0, budget };
     let expression = parser.expression()?;
     match parser.next() {
         (_, Token::End) => Ok(expression),
@@ -35,6 +36,7 @@ pub(crate) fn parse(text: &str) -> Parsed {
 
 struct Parser<'a> {
     text: &'a str,
+    document: Option<&'a str>,
     /// The next one is last.
     tokens: Vec<(usize, Token<'a>)>,
     /// Of the enclosing macros, the outermost first.
@@ -161,8 +163,12 @@ impl<'a> Parser<'a> {
             self.tokens.truncate(self.tokens.len() - 2);
             return self.name(at, &[name, ".", function].concat());
         }
-        if name != "record" {
-            return Err(self.error(at, &format!("unknown variable `{name}`; the only one is `record`")));
+        let root = self.document.unwrap_or("record");
+        if name != root {
+            return Err(self.error(at, &format!("unknown variable `{name}`; the only one is `{root}`")));
+        }
+        if self.document.is_some() {
+            return self.node(Kind::Field(Field::Value), Vec::new());
         }
         self.expect(".")?;
         let (at, name) = self.field_name()?;

@@ -14,7 +14,7 @@ use client::NetworkClient;
 use client::consumer::ConsumerConfig;
 use client::settings::ClientKind;
 use record_formats::datetime;
-use record_formats::printer::{Layout, Printer, Stop, Table, Undecoded};
+use record_formats::printer::{Layout, Printer, Selection, Stop, Table, Undecoded};
 use record_formats::record_format::RecordFormat;
 use terminal::failure::Failure;
 use terminal::logging;
@@ -23,6 +23,7 @@ use terminal::logging::LogArguments;
 use super::arguments::ClusterArguments;
 use super::offset_argument::OffsetArgument;
 use super::registry::RegistryArguments;
+use super::rule::SelectionArguments;
 use super::{completion, connect, key_value, separator};
 
 /// Options of `milena consume`.
@@ -145,6 +146,10 @@ pub struct ConsumeArguments {
     #[arg(long, conflicts_with = "decode", help_heading = "Output")]
     pub raw: bool,
 
+    /// Which records are printed, judged as events.
+    #[command(flatten)]
+    pub selection: SelectionArguments,
+
     /// How to reach the schema registry.
     #[command(flatten)]
     pub registry: RegistryArguments,
@@ -227,10 +232,12 @@ impl ConsumeArguments {
 /// Runs the command.
 pub fn consume(arguments: &ConsumeArguments) -> Result<(), Failure> {
     logging::start(&arguments.log, "warn")?;
+    let (pattern, condition) = arguments.selection.read()?;
     let (runtime, undecoded) = (connection::runtime()?, Arc::<Undecoded>::default());
     let decoder = decoding::decoder(arguments, runtime.handle().clone(), undecoded.clone())?;
-    let mut printer =
-        Printer::new(arguments.layout(), arguments.key.clone(), arguments.count).with_decoder(decoder);
+    let mut printer = Printer::new(arguments.layout(), arguments.key.clone(), arguments.count)
+        .with_decoder(decoder)
+        .with_selection(Selection::of(pattern, condition));
     let ended = connection::block_on(&runtime, async {
         if let Some(group) = &arguments.share {
             return share::print_records(arguments, group, printer).await;

@@ -18,7 +18,7 @@ use super::{ConsumeArguments, member, reading};
 use crate::connect;
 
 /// The options that choose records, or another kind of group. In a share group, the group's settings choose for all members.
-pub(super) const CONFLICTS: [&str; 10] = [
+pub(super) const CONFLICTS: [&str; 12] = [
     "group",
     "group_protocol",
     "offset",
@@ -26,6 +26,8 @@ pub(super) const CONFLICTS: [&str; 10] = [
     "from",
     "until",
     "key",
+    "pattern",
+    "condition",
     "partitions",
     "read_committed",
     "isolation_level",

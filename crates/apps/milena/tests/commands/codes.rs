@@ -16,6 +16,7 @@ const ELSEWHERE: &[(&str, &[&str])] = &[
     ("pipes.rs", &["output"]),
     ("queues/dead_letters.rs", &["dead-letters", "not-sent-back"]),
     ("records.rs", &["interrupted", "no-offsets"]),
+    ("rules.rs", &["no-match", "rule"]),
     ("schema_commands", &["incompatible", "no-schema", "not-decoded", "schema", "schema-registry"]),
     ("terminal/src/cluster_failure.rs", &["cluster", "not-milena", "unanswered", "unsupported"]),
     ("nowhere: a test cannot keep them from a process alone", &["randomness", "signal", "threads"]),

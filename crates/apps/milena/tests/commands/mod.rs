@@ -28,6 +28,7 @@ pub(crate) mod ports;
 mod previews;
 mod queues;
 mod records;
+mod rules;
 mod schema_commands;
 mod settings;
 mod several_controllers;

@@ -50,7 +50,7 @@ case "$1 $* " in start*" --rest "*) set -- "$@" --override milena.rest.listener=
 case "$*" in *" --join "*) exec BINARY "$@" ;; esac
 case "$1 $2" in
 start* | -* | " ") exec BINARY "$@" --port 0 --ready-file SCRATCH/bootstrap ;;
-log* | storage* | security* | ctx* | completions* | man* | "config explain") exec BINARY "$@" ;;
+log* | storage* | security* | ctx* | completions* | man* | "config explain" | "rule test") exec BINARY "$@" ;;
 esac
 until [ -s SCRATCH/bootstrap ]; do sleep 0.02; done
 [ -e SCRATCH/context ] && exec BINARY "$@"

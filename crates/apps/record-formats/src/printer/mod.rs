@@ -2,6 +2,7 @@
 
 mod decoder;
 mod locked;
+mod selection;
 mod table;
 
 use std::io::{self, BufWriter, Stdout, Write};
@@ -16,6 +17,7 @@ use terminal::failure::Failure;
 use types::{Offset, TopicPartition};
 
 pub use self::decoder::{Decoder, Undecoded};
+pub use self::selection::Selection;
 pub use self::table::Table;
 use crate::record_format::{Place, RecordFormat};
 use crate::record_json;
@@ -72,17 +74,31 @@ pub struct Printer {
     /// The number of printed records.
     printed: i64,
     decoder: Option<Decoder>,
+    selection: Option<Selection>,
 }
 
 impl Printer {
     /// Prints at most `count` records, and only those with this key.
     pub fn new(layout: Layout, key: Option<String>, count: Option<u64>) -> Self {
-        Self { output: output(), layout, key, left: count.unwrap_or(u64::MAX), printed: 0, decoder: None }
+        Self {
+            output: output(),
+            layout,
+            key,
+            left: count.unwrap_or(u64::MAX),
+            printed: 0,
+            decoder: None,
+            selection: None,
+        }
     }
 
     /// With a decoder, the layout and the filter see keys and values as JSON.
     pub fn with_decoder(self, decoder: Option<Decoder>) -> Self {
         Self { decoder, ..self }
+    }
+
+    /// Prints only the records that are selected.
+    pub fn with_selection(self, selection: Option<Selection>) -> Self {
+        Self { selection, ..self }
     }
 
     /// Whether the requested number of records is printed.
@@ -125,8 +141,8 @@ impl Printer {
         batch: Option<&BatchHeader>,
         record: &RecordView<'_>,
     ) -> Result<(), Stop> {
-        if self.decoder.is_some() {
-            return self.write_decoded(partition, batch, record);
+        if self.decoder.is_some() || self.selection.is_some() {
+            return self.decode_and_select(partition, batch, record);
         }
         if self.key.as_ref().is_some_and(|key| record.key != Some(key.as_bytes())) {
             return Ok(());
@@ -134,9 +150,9 @@ impl Printer {
         self.write(partition, batch, record)
     }
 
-    /// Not inlined, so that the loop over records without schemas stays small.
+    /// Not inlined, so that the loop over records without schemas and patterns stays small.
     #[inline(never)]
-    fn write_decoded(
+    fn decode_and_select(
         &mut self,
         partition: &TopicPartition,
         batch: Option<&BatchHeader>,
@@ -154,11 +170,11 @@ impl Printer {
         }
         let value = json(Part::Value)?;
         let (key, value) = (key.as_deref().map(str::as_bytes), value.as_deref().map(str::as_bytes));
-        self.write(
-            partition,
-            batch,
-            &RecordView { key: key.or(record.key), value: value.or(record.value), ..*record },
-        )
+        let record = &RecordView { key: key.or(record.key), value: value.or(record.value), ..*record };
+        match &self.selection {
+            Some(selection) if !selection.wants(partition, record)? => Ok(()),
+            _ => self.write(partition, batch, record),
+        }
     }
 
     /// Writes one record into the buffer, and counts it.

@@ -1,0 +1,1 @@
+"""Event patterns: generated cases, and the two programs that judge them."""

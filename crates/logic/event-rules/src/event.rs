@@ -1,0 +1,124 @@
+//! A record of Kafka as an event: the JSON format of CloudEvents 1.0.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use types::base64;
+use types::calendar::DateTime;
+
+use crate::json::{self, push_quoted};
+
+/// A record with its place.
+#[derive(Clone, Copy, Debug)]
+#[allow(missing_docs, reason = "the names are Kafka's")]
+pub struct Record<'a> {
+    pub topic: &'a str,
+    pub partition: i32,
+    pub offset: i64,
+    /// Negative if the record has none.
+    pub timestamp_ms: i64,
+    pub key: Option<&'a [u8]>,
+    pub value: Option<&'a [u8]>,
+    pub headers: &'a [(&'a [u8], Option<&'a [u8]>)],
+}
+
+type Attributes<'a> = BTreeMap<&'a str, Cow<'a, str>>;
+
+impl Record<'_> {
+    /// The JSON object that rules see.
+    ///
+    /// | the record has | the event is |
+    /// |---|---|
+    /// | a `content-type` that begins with `application/cloudevents`, and a JSON object as its value | that value |
+    /// | the header `ce_specversion` | its headers `ce_NAME` as `NAME`, and its value as `data` |
+    /// | neither | its topic as `source` and `type`, its place as `id`, its `time`, and its value as `data` |
+    ///
+    /// In the last two, a key of UTF-8 is the `partitionkey` unless a header names one. `data` is a string if the value is not JSON,
+    /// or if `content-type` names another format. A value that is not UTF-8 is in `data_base64`.
+    pub fn event(&self) -> Cow<'_, str> {
+        let content_type = self.header(b"content-type");
+        let media_type = content_type.as_deref().map(media_type);
+        if media_type.as_ref().is_some_and(|it| it.starts_with("application/cloudevents"))
+            && let Some(text) = self.text().filter(|text| json::is_object(text))
+        {
+            return text.into();
+        }
+        let mut attributes = self.header(b"ce_specversion").map_or_else(|| self.own(), |_| self.of_headers());
+        attributes.extend(content_type.map(|it| ("datacontenttype", it)));
+        if let Some(key) = self.key.and_then(|key| str::from_utf8(key).ok()) {
+            attributes.entry("partitionkey").or_insert(key.into());
+        }
+        let mut event = String::with_capacity(256 + self.value.map_or(0, <[u8]>::len));
+        for (name, value) in attributes {
+            event.extend([if event.is_empty() { "{\"" } else { ",\"" }, name, "\":"]);
+            push_quoted(&mut event, &value);
+        }
+        self.push_data(
+            &mut event,
+            media_type.is_none_or(|it| it.ends_with("/json") || it.ends_with("+json")),
+        );
+        event.push('}');
+        event.into()
+    }
+
+    fn own(&self) -> Attributes<'_> {
+        let Self { topic, partition, offset, timestamp_ms, .. } = *self;
+        let mut attributes = Attributes::from([
+            ("specversion", "1.0".into()),
+            ("id", format!("{topic}-{partition}-{offset}").into()),
+            ("source", topic.into()),
+            ("type", topic.into()),
+        ]);
+        attributes.extend((timestamp_ms >= 0).then(|| ("time", timestamp(timestamp_ms).into())));
+        attributes
+    }
+
+    /// The last header of each name counts. Names that CloudEvents forbids are left out.
+    fn of_headers(&self) -> Attributes<'_> {
+        let is_allowed = |name: &&str| {
+            !matches!(*name, "" | "data")
+                && name.bytes().all(|it| it.is_ascii_lowercase() || it.is_ascii_digit())
+        };
+        let mut attributes = Attributes::new();
+        for (name, value) in self.headers {
+            let name =
+                name.strip_prefix(b"ce_").and_then(|name| str::from_utf8(name).ok()).filter(is_allowed);
+            attributes.extend(name.zip(value.map(String::from_utf8_lossy)));
+        }
+        attributes
+    }
+
+    fn push_data(&self, event: &mut String, may_be_json: bool) {
+        match (self.text(), self.value) {
+            (Some(text), _) if may_be_json && json::fits_into_object(text) => {
+                event.extend([",\"data\":", text])
+            }
+            (Some(text), _) => {
+                event.push_str(",\"data\":");
+                push_quoted(event, text);
+            }
+            (None, Some(bytes)) => event.extend([",\"data_base64\":\"", &base64::encode(bytes), "\""]),
+            (None, None) => {}
+        }
+    }
+
+    /// Without a byte order mark.
+    fn text(&self) -> Option<&str> {
+        str::from_utf8(self.value?).ok().map(|text| text.strip_prefix('\u{feff}').unwrap_or(text))
+    }
+
+    fn header(&self, name: &[u8]) -> Option<Cow<'_, str>> {
+        let mut values = self.headers.iter().filter(|(key, _)| *key == name).filter_map(|(_, value)| *value);
+        values.next_back().map(String::from_utf8_lossy)
+    }
+}
+
+/// In lower case, and without parameters.
+fn media_type(content_type: &str) -> String {
+    content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
+}
+
+/// As RFC 3339, in UTC.
+pub(crate) fn timestamp(ms: i64) -> String {
+    format!("{}.{:03}Z", DateTime::of_seconds(ms.div_euclid(1000)), ms.rem_euclid(1000))
+}

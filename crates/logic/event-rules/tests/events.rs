@@ -1,0 +1,64 @@
+//! Records as events, and conditions.
+
+use event_rules::{Condition, Record};
+use serde_json::{Value, json};
+
+pub fn record<'a>(value: &'a [u8], headers: &'a [(&'a [u8], Option<&'a [u8]>)]) -> Record<'a> {
+    Record {
+        topic: "orders",
+        partition: 2,
+        offset: 7,
+        timestamp_ms: 1500,
+        key: None,
+        value: Some(value),
+        headers,
+    }
+}
+
+fn event(value: &[u8], headers: &[(&str, &str)]) -> Value {
+    let headers =
+        Vec::from_iter(headers.iter().map(|(name, value)| (name.as_bytes(), Some(value.as_bytes()))));
+    serde_json::from_str(&Record { key: Some(b"k"), ..record(value, &headers) }.event()).unwrap()
+}
+
+#[test]
+fn a_plain_record_is_an_event_of_its_topic() {
+    let expected = json!({
+        "specversion": "1.0", "id": "orders-2-7", "source": "orders", "type": "orders", "time": "1970-01-01T00:00:01.500Z",
+        "partitionkey": "k", "data": {"total": 5},
+    });
+    assert_eq!(event("\u{feff}{\"total\": 5}\r\n".as_bytes(), &[("ce_type", "ignored")]), expected);
+    assert_eq!(event(br#"1,"type":"x""#, &[])["data"], r#"1,"type":"x""#);
+    assert_eq!(event(b"5", &[("content-type", "text/plain")])["data"], "5");
+    assert_eq!(event(b"\xff", &[])["data_base64"], "/w==");
+    assert!(!Record { value: None, ..record(b"", &[]) }.event().contains("data"));
+}
+
+#[test]
+fn cloud_events_are_read_in_both_modes() {
+    let headers =
+        [("ce_specversion", "1.0"), ("ce_type", "a"), ("ce_type", "b\""), ("ce_data", "x"), ("ce_\"", "x")];
+    let content_type = "Application/Vnd.Order+JSON; charset=utf-8";
+    assert_eq!(
+        event(
+            b"[1]",
+            &[&headers[..], &[("content-type", content_type), ("ce_partitionkey", "own")]].concat()
+        ),
+        json!({"specversion": "1.0", "type": "b\"", "datacontenttype": content_type, "partitionkey": "own", "data": [1]})
+    );
+    let structured = [("content-type", "application/cloudevents+json; charset=UTF-8")];
+    assert_eq!(event(br#"{"type": "a"}"#, &structured), json!({"type": "a"}));
+    assert_eq!(event(b"{cut", &structured)["data"], "{cut");
+}
+
+#[test]
+fn a_condition_compares_fields_of_the_event() {
+    let condition = Condition::parse("has(event.data) && event.data.paid < event.data.total").unwrap();
+    assert_eq!(condition.holds(r#"{"data": {"paid": 1, "total": 2.5}}"#), Ok(true));
+    assert_eq!(condition.holds("{}"), Ok(false));
+    assert!(condition.holds(r#"{"data": {}}"#).is_err());
+    assert_eq!(
+        Condition::parse("record.offset > 1").unwrap_err().to_string(),
+        "column 1: unknown variable `record`; the only one is `event`"
+    );
+}
