@@ -18,7 +18,7 @@ jobs:
             runner: ubuntu-24.04-arm
     runs-on: ${{ matrix.runner }}
     # The image with a shell contains Debian's BusyBox, and says where its source is.
-    container: rust:1-bookworm
+    container: rust:1.100-bookworm
     timeout-minutes: 150
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends busybox-static musl-tools

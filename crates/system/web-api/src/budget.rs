@@ -39,7 +39,7 @@ impl Share {
         let Budget { used, max } = &*self.budget;
         let resized = |used: usize| Some(used - self.amount + amount).filter(|used| used <= max);
         let fits =
-            amount == self.amount || used.fetch_update(Ordering::Relaxed, Ordering::Relaxed, resized).is_ok();
+            amount == self.amount || used.try_update(Ordering::Relaxed, Ordering::Relaxed, resized).is_ok();
         if fits {
             self.amount = amount;
         }

@@ -142,7 +142,11 @@ impl Connections {
 }
 
 async fn renew(tls: Option<&ServerTls>) -> Infallible {
-    let Some(tls) = tls else { return pending().await };
+    let Some(tls) = tls else {
+        loop {
+            pending::<()>().await
+        }
+    };
     loop {
         sleep(RENEWAL_INTERVAL).await;
         let certificates = tls.certificates();

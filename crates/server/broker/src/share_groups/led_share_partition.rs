@@ -55,7 +55,7 @@ impl LedSharePartition {
     pub(super) fn is_current(&self, epoch: Option<LeaderEpoch>) -> bool {
         let follows = |LeaderEpoch(epoch)| {
             let next = |until: i32| (epoch <= until.saturating_add(1)).then_some(until.max(epoch));
-            self.led_until.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok()
+            self.led_until.try_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok()
         };
         epoch.is_some_and(follows)
     }

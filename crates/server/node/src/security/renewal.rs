@@ -52,7 +52,7 @@ impl Security {
     pub(crate) async fn renew_certificates(&self, mut settings: NodeSettings) -> Infallible {
         let renewable = self.renewable();
         if renewable.is_empty() {
-            return std::future::pending().await;
+            std::future::pending::<()>().await;
         }
         let mut ticks = interval(INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
