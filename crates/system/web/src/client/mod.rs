@@ -8,19 +8,19 @@ mod address;
 mod content;
 mod pool;
 mod proxy;
+mod reach;
 
 use std::convert::Infallible;
 use std::error::Error;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
 use hyper::body::Body;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
-use net::client::{Stream, connect_to_any};
+use net::client::Stream;
 use net::tls::ClientTls;
-use tokio::net::{TcpStream, lookup_host};
 use tokio::time::{Instant, timeout};
 
 pub use address::{AddressError, HttpAddress};
@@ -29,20 +29,10 @@ pub use http_body_util::Full;
 pub use hyper::{Method, Request, Response, StatusCode, header};
 pub use pool::Pool;
 pub use proxy::{Proxy, ProxySettings};
+pub use reach::Reach;
 
 const BODY_BYTES_MAX: usize = 1 << 20;
 const HEAD_BYTES_MAX: usize = 64 << 10;
-
-/// Where requests may go.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reach {
-    /// To every address.
-    Everywhere,
-    /// Not to link-local addresses, where machines in a cloud find their own credentials (CVE-2025-27817), nor to addresses that belong to
-    /// no single service, whatever the name in the settings resolves to. If there is a proxy, it looks up names itself, and only
-    /// addresses in the settings can be checked here.
-    Services,
-}
 
 /// How requests are sent.
 #[derive(Clone, Debug)]
@@ -62,7 +52,7 @@ pub struct Client {
 /// Why a request has no answer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RequestError {
-    /// [`Reach::Services`] excludes this address.
+    /// The [`Reach`] excludes this address.
     #[error("{0} is a link-local address or one of many machines: no request goes there")]
     Forbidden(IpAddr),
     /// There is no connection.
@@ -137,34 +127,6 @@ impl Client {
     }
 }
 
-impl Reach {
-    fn excludes(self, address: IpAddr) -> bool {
-        if self == Self::Everywhere {
-            return false;
-        }
-        match address.to_canonical() {
-            IpAddr::V4(it) => {
-                it.is_link_local() || it.is_unspecified() || it.is_multicast() || it.is_broadcast()
-            }
-            IpAddr::V6(it) => it.is_unicast_link_local() || it.is_unspecified() || it.is_multicast(),
-        }
-    }
-
-    /// Connects to the first address of a host that answers.
-    async fn open(self, host: &str, port: u16, time_limit: Duration) -> Result<TcpStream, RequestError> {
-        let unreachable = |error: std::io::Error| RequestError::Unreachable(error.to_string());
-        let found = lookup_host((host, port)).await.map_err(unreachable)?;
-        // The address that is checked is the one that is used: no second look-up can give another.
-        let (excluded, allowed): (Vec<SocketAddr>, _) = found.partition(|socket| self.excludes(socket.ip()));
-        let connected = connect_to_any(&allowed, time_limit, None).await;
-        connected.map_err(|mut errors| match (errors.pop(), excluded.last()) {
-            (Some(error), _) => unreachable(error),
-            (None, Some(socket)) => RequestError::Forbidden(socket.ip()),
-            (None, None) => RequestError::Unreachable("its name has no address".to_owned()),
-        })
-    }
-}
-
 async fn exchange(
     stream: Box<dyn Stream>,
     request: Request<Full<Bytes>>,
@@ -202,29 +164,4 @@ where
 
 fn malformed(error: hyper::Error) -> RequestError {
     RequestError::Malformed(error.to_string())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cve_2025_27817_no_request_goes_to_a_link_local_address() {
-        for (address, expected) in [
-            ("169.254.0.1", true),
-            ("fe80::1", true),
-            ("::ffff:169.254.0.1", true),
-            ("0.0.0.0", true),
-            ("::", true),
-            ("224.0.0.1", true),
-            ("127.0.0.1", false),
-            ("10.0.0.1", false),
-            ("192.0.2.1", false),
-            ("2001:db8::1", false),
-        ] {
-            let address = address.parse().expect("an address");
-            assert_eq!(Reach::Services.excludes(address), expected, "{address}");
-            assert!(!Reach::Everywhere.excludes(address), "{address}");
-        }
-    }
 }

@@ -1,6 +1,5 @@
 //! The way to a service through a proxy, as the environment of the process says.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use hyper::Uri;
@@ -114,9 +113,9 @@ impl Proxy {
         reach: Reach,
         time_limit: Duration,
     ) -> Result<TcpStream, RequestError> {
-        if reach == Reach::Services {
-            check(&address.host)?;
-        }
+        reach.check(&address.host)?;
+        // The operator has named the proxy, which is usually in the own network.
+        let reach = if matches!(reach, Reach::Public(_)) { Reach::Services } else { reach };
         let refused = |reason: String| {
             RequestError::Unreachable(format!("the proxy {}:{} {reason}", self.host, self.port))
         };
@@ -140,21 +139,6 @@ impl Proxy {
             return Err(refused(format!("answers {:?}", line.chars().take(100).collect::<String>())));
         }
         Ok(stream)
-    }
-}
-
-/// Refuses a host that is a forbidden address. Names are looked up by the proxy, which may also read `0x7f.1` as an address: only the usual
-/// form is taken.
-fn check(host: &str) -> Result<(), RequestError> {
-    let host = host.trim_end_matches('.');
-    let last = host.rsplit('.').next().unwrap_or_default();
-    match host.parse::<IpAddr>() {
-        Ok(address) if Reach::Services.excludes(address) => Err(RequestError::Forbidden(address)),
-        Err(_) if last.starts_with(|letter: char| letter.is_ascii_digit()) => {
-            let reason = "a host that ends with a number has to be an address such as 192.0.2.1";
-            Err(RequestError::Unreachable(reason.to_owned()))
-        }
-        _ => Ok(()),
     }
 }
 
@@ -202,19 +186,6 @@ mod tests {
         for proxy in ["https://proxy", "socks5://proxy", "http://ann:tiger@proxy:1", "http://a b"] {
             let told = way(&[("https_proxy", proxy)], "https://a").expect_err(proxy);
             assert!(!told.contains("tiger"), "{told}");
-        }
-    }
-
-    #[test]
-    fn cve_2025_27817_a_proxy_is_not_asked_for_a_link_local_address() {
-        for host in ["id.example.org", "192.0.2.1", "192.0.2.1.", "::1", "7.example.org"] {
-            assert_eq!(check(host), Ok(()), "{host}");
-        }
-        for host in ["169.254.0.1", "169.254.0.1.", "fe80::1", "::ffff:169.254.0.1", "0.0.0.0"] {
-            assert!(matches!(check(host), Err(RequestError::Forbidden(_))), "{host}");
-        }
-        for host in ["0x7f.1", "2130706433", "0177.0.0.1", "127.1"] {
-            assert!(matches!(check(host), Err(RequestError::Unreachable(_))), "{host}");
         }
     }
 }
