@@ -53,6 +53,7 @@ SUITES = [
     "console_tasks",
     "console_secured",
     "console_schemas",
+    "console_buses",
     "http_api",
     "registry",
     "registry_faults",
@@ -140,6 +141,14 @@ SUITES = [
     "connect_lake",
     "connect_iceberg",
     "event_patterns",
+    "bus_routing",
+    "bus_webhooks",
+    "bus_cloudevents",
+    "bus_secured",
+    "bus_corners",
+    "bus_faults",
+    "bus_commands",
+    "eventbridge",
 ]
 # What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it
 # depends on how fast the machine is.

@@ -1,1 +1,1 @@
-"""Event patterns: generated cases, and the two programs that judge them."""
+"""Events and rules: generated patterns with their judges, a client of the event bus, and listeners for its webhooks."""
