@@ -28,6 +28,11 @@ impl Fault {
         Self { cause: cause.to_string(), remedy: None }
     }
 
+    /// The fault for a task of the runtime that has panicked.
+    pub fn panicked(panic: impl Display) -> Self {
+        Self::lasting(panic, "this is a bug: report the log of the worker, and restart")
+    }
+
     /// Whether the worker tries again.
     pub fn is_temporary(&self) -> bool {
         self.remedy.is_none()

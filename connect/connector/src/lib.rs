@@ -10,11 +10,13 @@ mod class;
 pub mod clients;
 mod directories;
 mod fault;
+pub mod log;
 mod lookup;
 mod offsets;
 pub mod reuse;
 mod sink;
 mod source;
+pub mod writer;
 
 pub use class::{Alterations, Catalog, Class, Connector, Context, Kind, Plan, Task, TaskContext, Wrap};
 pub use directories::Directories;

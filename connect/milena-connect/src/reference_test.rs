@@ -63,7 +63,7 @@ fn generated() -> String {
         JAVA_KEYS.join("`, `").replace(".`", ".*`")
     );
     text += "\n## Metrics\n\n| at `/metrics` | labels | meaning |\n|---|---|---|\n";
-    text.extend(METRICS.iter().map(|metric| {
+    text.extend(METRICS.iter().chain(&bus::METRICS).map(|metric| {
         format!("| `{}` | {} | {} |\n", metric.name, metric.labels.join(", "), metric.meaning)
     }));
     text

@@ -47,6 +47,12 @@ impl From<client::ClientError> for Error {
     }
 }
 
+impl From<bus::Error> for Error {
+    fn from(error: bus::Error) -> Self {
+        Self::Status(error.status(), error.to_string())
+    }
+}
+
 impl From<Refusal> for Error {
     fn from(refusal: Refusal) -> Self {
         Self::Http(refusal)

@@ -10,6 +10,7 @@ mod jobs;
 mod loggers;
 mod lookup;
 mod rest;
+mod routers;
 mod run;
 mod settings;
 mod supervisor;

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use bus::Buses;
 use client::admin::Admin;
 use client::producer::{Producer, ProducerConfig};
 use client::{Clock, NetworkClient};
@@ -29,6 +30,7 @@ pub(crate) struct Worker {
     pub(crate) catalog: Arc<Catalog>,
     pub(crate) cluster_id: String,
     pub(crate) admin: Admin,
+    pub(crate) buses: Arc<Buses>,
     pub(crate) configs: ConfigTopic,
     pub(crate) statuses: Log<Statuses>,
     offsets: Log<OffsetTable>,
@@ -66,6 +68,12 @@ impl Worker {
             offsets: Log::follow(&admin, &settings.offset_topic, &mut readers).await?,
             statuses: Log::open(&admin, &settings.status_topic, &mut readers).await?,
             configs: ConfigTopic::open(&settings, &admin, &mut readers).await?,
+            buses: Arc::new(Buses::new(
+                settings.buses.clone(),
+                client.clone(),
+                settings.member.group_id.clone(),
+                settings.topic_names(),
+            )),
             producer: new_producer((client, ProducerConfig::default())),
             standing: Arc::default(),
             health: watch::Sender::new(Health::Joining),

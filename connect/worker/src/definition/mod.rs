@@ -54,6 +54,10 @@ impl Definition {
         written: &Config,
     ) -> Result<(Self, Conversion), Problems> {
         let class = class_of(catalog, written)?;
+        let mut further = written.keys().filter(|key| !["name", CLASS].contains(&key.as_str()));
+        if let Some(key) = further.next().filter(|_| std::ptr::eq(class, &bus::ROUTER)) {
+            return Err(Problems::of(key, "a router has no settings; those of the worker count"));
+        }
         let size_bytes: usize = written.iter().map(|(key, value)| key.len() + value.len()).sum();
         if size_bytes > CONFIG_BYTES_MAX {
             return Err(Problems::of("*", "the settings have more than 512 KiB"));
@@ -70,6 +74,10 @@ impl Definition {
             return Err(Problems::of("tasks.max", "the settings of all tasks would have more than 16 MiB"));
         }
         Ok(read)
+    }
+
+    pub(crate) fn is_router(&self) -> bool {
+        std::ptr::eq(self.class, &bus::ROUTER)
     }
 
     fn of_resolved(
@@ -118,8 +126,7 @@ impl Definition {
             directories: worker.directories.clone(),
             cluster: clients.admin.clone(),
             destination: clients.producer.0.clone(),
-            worker_topics: [&worker.config_topic, &worker.offset_topic, &worker.status_topic]
-                .map(|topic| topic.name.clone()),
+            worker_topics: worker.topic_names(),
             secrets: secrets.values(),
             lookup: Arc::new(Reader {
                 client: clients.consumer.0.clone(),

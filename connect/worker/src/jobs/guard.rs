@@ -15,8 +15,7 @@ pub(super) async fn guard(handle: &Handle, stop_time: Duration, work: Step<'stat
     task.spawn(work);
     match handle.unless_stopped(task.join_next()).await.flatten() {
         Some(Ok(Err(fault))) => handle.set_fault(&fault),
-        Some(Err(panic)) => handle
-            .set_fault(&Fault::lasting(panic, "this is a bug: report the log of the worker, and restart")),
+        Some(Err(panic)) => handle.set_fault(&Fault::panicked(panic)),
         Some(Ok(Ok(()))) | None => {}
     }
     handle.unless_stopped(pending::<()>()).await;

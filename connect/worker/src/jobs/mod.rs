@@ -4,6 +4,7 @@ mod dead_letters;
 mod delivery;
 mod guard;
 mod planner;
+mod router;
 mod running;
 mod sending;
 mod sink;
@@ -132,6 +133,7 @@ async fn attempt(worker: &Worker, handle: &Handle, order: &Order) -> Result<(), 
     handle.adopt(&definition);
     let task = Running { worker, handle, definition: &definition, number, share };
     match &definition.direction {
+        _ if definition.is_router() => router::run(worker, handle).await,
         Direction::Source(settings) => Box::pin(source::run(task, settings, conversion, commits)).await,
         Direction::Sink(settings) => Box::pin(sink::run(task, settings, conversion)).await,
     }

@@ -1,8 +1,11 @@
 //! The page for Prometheus, about the jobs of this worker. The names follow Connect's MBeans.
 
+use std::time::Duration;
+
 use connect_model::topics::State;
 use metrics::Unit::{Count, Flag};
 use metrics::{Metric, Page};
+use tokio::time::{Instant, timeout_at};
 use web_api::{Response, StatusCode};
 
 use super::call::{Answer, Call};
@@ -39,6 +42,7 @@ pub(super) async fn page(call: &Call) -> Answer {
     page.add(tasks, &[], handles.keys().filter(|job| job.task.is_some()).count());
     page.add(epoch, &[], i64::from(call.worker.standing.lock().assignment.generation));
     page.add(rebalancing, &[], !call.worker.standing.lock().is_current);
+    let deadline = Instant::now() + Duration::from_secs(2);
     for (job, handle) in handles {
         let (state, trace) = handle.report().unwrap_or((State::Unassigned, None));
         let (name, status) = (job.connector.as_str(), state.name().to_lowercase());
@@ -48,6 +52,10 @@ pub(super) async fn page(call: &Call) -> Answer {
         };
         page.add(task_state, &[name, &task, &status], true);
         page.add(retrying, &[name, &task], state == State::Running && trace.is_some());
+        if call.worker.is_router(name) == Some(true) {
+            // The page is needed most while the brokers are away.
+            _ = timeout_at(deadline, call.worker.buses.add_metrics(name, &mut page)).await;
+        }
         let is_sink = call.known(name).is_ok_and(|connector| call.type_of(&connector) == "sink");
         let (input, output) = if is_sink { (read, sent) } else { (polled, written) };
         let counters = [

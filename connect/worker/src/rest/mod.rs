@@ -1,5 +1,7 @@
 //! Kafka Connect's REST API. GET needs the right Describe on the cluster, and every other method Alter.
 
+mod aws;
+mod buses;
 mod call;
 mod connectors;
 mod loggers;
@@ -87,6 +89,8 @@ pub(crate) enum Phase {
 pub(crate) struct Api {
     settings: Arc<WorkerSettings>,
     routes: Routes<Handler>,
+    bus_routes: Routes<bus::rest::Route>,
+    scope: Scope,
     phase: watch::Receiver<Phase>,
     levels: Arc<Levels>,
     turns: Arc<Semaphore>,
@@ -99,13 +103,27 @@ impl Api {
         phase: watch::Receiver<Phase>,
         levels: Arc<Levels>,
     ) -> Self {
-        Self { settings, routes: routes(scope), phase, levels, turns: Arc::new(Semaphore::new(REQUESTS_MAX)) }
+        Self {
+            settings,
+            routes: routes(scope),
+            bus_routes: bus::rest::routes(),
+            scope,
+            phase,
+            levels,
+            turns: Arc::new(Semaphore::new(REQUESTS_MAX)),
+        }
     }
 
     async fn serve(&self, request: &mut Request) -> Answer {
         let only_reads = [Method::GET, Method::HEAD].contains(&request.method);
         if only_reads && request.path().trim_end_matches('/') == "/health" {
             return Ok(self.health());
+        }
+        if self.scope != Scope::OnlyAdmin && request.path().starts_with("/buses") {
+            return self.serve_bus(request).await;
+        }
+        if self.scope != Scope::OnlyAdmin && eventbridge::is_addressed(request) {
+            return Ok(self.serve_eventbridge(request).await.unwrap_or_else(eventbridge::Failure::response));
         }
         let (&handler, path) = self.routes.find(&request.method, request.path())?;
         if let Some(logins) = &self.settings.listeners.logins {
@@ -118,14 +136,7 @@ impl Api {
                 ));
             }
         }
-        let mut phase = self.phase.clone();
-        drop(timeout(START_TIME, phase.wait_for(|phase| matches!(phase, Phase::Started(_)))).await);
-        let worker = match phase.borrow().clone() {
-            Phase::Started(worker) => worker,
-            Phase::Starting(cause) => {
-                return Err(Error::Status(503, format!("the worker is still starting: {cause}")));
-            }
-        };
+        let worker = self.worker().await?;
         if !only_reads && let Health::Outside(cause) = &*worker.health.borrow() {
             return Err(Error::Status(503, format!("the worker is outside its group: {cause}")));
         }
@@ -139,17 +150,40 @@ impl Api {
             query: request.query()?,
             body: request.whole_body().await?,
         };
-        let turn = self.turns.clone().acquire_owned().await;
-        // A change runs to its end, also if its client goes.
-        let answered = io::spawn(async move { (timeout(REQUEST_TIME, handler(&call)).await, turn).0 })
-            .await
-            .map_err(|_| Refusal::Panicked)?;
+        self.carry_out(true, async move { handler(&call).await }).await?
+    }
+
+    async fn worker(&self) -> Result<Arc<Worker>, Error> {
+        let mut phase = self.phase.clone();
+        drop(timeout(START_TIME, phase.wait_for(|phase| matches!(phase, Phase::Started(_)))).await);
+        match phase.borrow().clone() {
+            Phase::Started(worker) => Ok(worker),
+            Phase::Starting(cause) => {
+                Err(Error::Status(503, format!("the worker is still starting: {cause}")))
+            }
+        }
+    }
+
+    /// A change runs to its end, also if its client goes. Work that takes no turn ends with its client.
+    async fn carry_out<T: Send + 'static>(
+        &self,
+        takes_turn: bool,
+        work: impl Future<Output = T> + Send + 'static,
+    ) -> Result<T, Error> {
+        let answered = if takes_turn {
+            let turn = self.turns.clone().acquire_owned().await;
+            io::spawn(async move { (timeout(REQUEST_TIME, work).await, turn).0 })
+                .await
+                .map_err(|_| Refusal::Panicked)?
+        } else {
+            timeout(REQUEST_TIME, work).await
+        };
         answered.map_err(|_| {
             Error::Status(
                 500,
                 "Request timed out: the brokers do not answer. A change may still take effect".into(),
             )
-        })?
+        })
     }
 
     /// Probes have no login, so they learn causes only where nobody needs one (KIP-1017).

@@ -96,6 +96,32 @@ pub const WORKER_KEYS: &[Key] = &[
         "config.providers.",
         "`NAME.class` is Kafka's provider for files, directories or variables; `NAME.param.*` limits it.",
     ),
+    Key::string(
+        "milena.bus.allowed.addresses",
+        "The addresses and ranges, such as `10.1.0.0/16`, that webhooks of [buses](event-bus.md) may have besides public ones. Without a value loopback, unless users log in.",
+    ),
+    Key::list(
+        "milena.bus.retry.delays.ms",
+        "The five pauses between the attempts of an event. The last one repeats.",
+    )
+    .default("5000,300000,1800000,7200000,18000000"),
+    Key::long(
+        "milena.bus.rights.interval.ms",
+        "How often the rights of the authors of rules and sources are checked.",
+    )
+    .default("60000")
+    .range(100, DAY_MS),
+    Key::string(
+        "milena.bus.ssl.",
+        "Kafka's keys for TLS, for all webhooks. Without them, the certificates of the system count.",
+    ),
+    Key::string(
+        "milena.bus.schema.registry.",
+        "`url` and the other keys of a registry's client. Rules then see values with a schema as JSON.",
+    ),
+    Key::string("milena.bus.aws.account", "The account in the ARNs and the envelopes of EventBridge.")
+        .default("000000000000"),
+    Key::string("milena.bus.aws.region", "The region in them.").default("us-east-1"),
 ];
 
 /// Beginnings of the keys that only Java's workers need. One warning names them.

@@ -6,8 +6,10 @@ mod listeners;
 mod providers;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
+use bus::BusSettings;
 use client::admin::NewTopic;
 use client::group::MemberConfig;
 use client::settings::{ClientKind, ConfigKey};
@@ -28,6 +30,7 @@ pub struct WorkerSettings {
     pub(crate) clients: ClientSettings,
     pub(crate) member: MemberConfig,
     pub(crate) listeners: Listeners,
+    pub(crate) buses: Arc<BusSettings>,
     pub(crate) config_topic: NewTopic,
     pub(crate) offset_topic: NewTopic,
     pub(crate) status_topic: NewTopic,
@@ -110,8 +113,10 @@ impl WorkerSettings {
         {
             return Err(Problems::of("*.storage.topic", "must be three different topics"));
         }
+        let listeners = Listeners::read(&settings, &all, &clients.own)?;
         Ok(Self {
-            listeners: Listeners::read(&settings, &all, &clients.own)?,
+            buses: Arc::new(BusSettings::read(&settings, listeners.logins.is_none())?),
+            listeners,
             providers: providers.confined_to(&directories),
             converters: own,
             fences: settings.text("exactly.once.source.support") != Some("disabled"),
@@ -129,6 +134,10 @@ impl WorkerSettings {
             status_topic,
             directories,
         })
+    }
+
+    pub(crate) fn topic_names(&self) -> [String; 3] {
+        [&self.config_topic, &self.offset_topic, &self.status_topic].map(|topic| topic.name.clone())
     }
 
     /// The id of a source task's producer, as in Java's workers.

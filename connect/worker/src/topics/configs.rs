@@ -14,11 +14,11 @@ use client::{ClientConfig, Entropy};
 use connect_model::topics::{ConfigRecord, ConfigTable};
 use connect_model::{DataError, Text};
 use connector::Fault;
+use connector::log::{Log, Readers, Table};
+use connector::writer::Writer;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, sleep};
 
-use super::log::{Log, Readers, Table};
-use super::writer::Writer;
 use crate::settings::WorkerSettings;
 
 /// A worker that dies in a transaction stalls all readers for this time, unless another worker writes.

@@ -8,10 +8,10 @@ use client::consumer::RecordView;
 use client::producer::Producer;
 use connect_model::topics::{Encoded, offsets};
 use connect_model::{DataError, Map, Text};
+use connector::log::{Log, Readers, Table};
+use connector::writer::{Unit, new_producer, write_all};
 use connector::{Fault, Offsets};
 
-use super::log::{Log, Readers, Table};
-use super::writer::{Unit, new_producer, write_all};
 use crate::definition::{Definition, SourceSettings};
 use crate::settings::WorkerSettings;
 

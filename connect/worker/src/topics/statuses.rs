@@ -6,8 +6,7 @@ use client::consumer::RecordView;
 use connect_model::assignment::Job;
 use connect_model::topics::{State, Status, StatusRecord, TaskId};
 use connect_model::{DataError, Text};
-
-use super::log::Table;
+use connector::log::Table;
 
 #[derive(Default)]
 pub(crate) struct Statuses {

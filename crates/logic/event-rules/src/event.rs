@@ -63,7 +63,8 @@ impl Record<'_> {
 
     fn own(&self) -> Attributes<'_> {
         let Self { topic, partition, offset, timestamp_ms, .. } = *self;
-        let mut attributes = Attributes::from([
+        let mut attributes = Attributes::new();
+        attributes.extend([
             ("specversion", "1.0".into()),
             ("id", format!("{topic}-{partition}-{offset}").into()),
             ("source", topic.into()),

@@ -12,7 +12,7 @@ use super::Branch;
 use super::leaves::Leaves;
 use super::paths::PathId;
 use crate::json::Scalar;
-use crate::pattern::{Case, Field, Number, Test, address};
+use crate::pattern::{Case, Field, Number, Pattern, Test, address};
 
 #[derive(Debug, Default)]
 pub(super) struct Index {
@@ -86,6 +86,13 @@ impl Index {
         if !self.shapes[path.0].contains(&key.shape()) {
             self.shapes[path.0].push(key.shape());
         }
+    }
+}
+
+impl Pattern {
+    /// Whether each alternative has a field with only exact values, prefixes or suffixes. If not, a matcher tries it for every event.
+    pub fn is_indexed(&self) -> bool {
+        self.branches.iter().all(|fields| fields.iter().any(|field| keys(field).is_some()))
     }
 }
 

@@ -5,34 +5,38 @@ use client::producer::{
 };
 use client::{ClientConfig, Clock, Entropy, NetworkClient};
 use connect_model::topics::Encoded;
-use connector::Fault;
 
-pub(crate) enum Writer {
+use crate::Fault;
+
+/// Its methods fail if the cluster refuses, or does not answer.
+#[allow(missing_docs, reason = "the names say it")]
+pub enum Writer {
     Plain(Producer),
     Transactional(TransactionalProducer),
 }
 
 /// Records that belong together. A dropped transaction is aborted.
-pub(crate) enum Unit<'a> {
+#[allow(missing_docs, reason = "the names say it")]
+pub enum Unit<'a> {
     Plain(&'a Producer),
     Transaction(Transaction<'a>),
 }
 
 /// A producer with its own connections.
-pub(crate) fn new_producer((client, config): (ClientConfig, ProducerConfig)) -> Producer {
+pub fn new_producer((client, config): (ClientConfig, ProducerConfig)) -> Producer {
     // The numbers only choose partitions for records without a key.
     let entropy = Entropy::from_system().unwrap_or_else(|_| Entropy::from_seed(0));
     Producer::new(NetworkClient::new(client), config, Clock::System, entropy)
 }
 
 /// Writes records, and waits until all are acknowledged.
-pub(crate) async fn write_all(producer: &Producer, topic: &str, records: &[Encoded]) -> Result<(), Fault> {
+pub async fn write_all(producer: &Producer, topic: &str, records: &[Encoded]) -> Result<(), Fault> {
     Unit::Plain(producer).commit_with(topic, records).await
 }
 
 impl Writer {
     /// With a transactional id, this fences all earlier writers of that id, and ends their transaction.
-    pub(crate) async fn open(
+    pub async fn open(
         mut config: (ClientConfig, ProducerConfig),
         transactional_id: Option<String>,
     ) -> Result<Self, Fault> {
@@ -43,7 +47,8 @@ impl Writer {
         ))
     }
 
-    pub(crate) async fn begin(&mut self) -> Result<Unit<'_>, Fault> {
+    /// Begins a transaction, if the writer has them.
+    pub async fn begin(&mut self) -> Result<Unit<'_>, Fault> {
         Ok(match self {
             Self::Plain(producer) => Unit::Plain(producer),
             Self::Transactional(producer) => Unit::Transaction(producer.begin().await?),
@@ -51,7 +56,7 @@ impl Writer {
     }
 
     /// Waits for an abort that is under way.
-    pub(crate) async fn close(self) {
+    pub async fn close(self) {
         match self {
             Self::Plain(producer) => producer.close().await,
             Self::Transactional(producer) => producer.close().await,
@@ -60,7 +65,8 @@ impl Writer {
 }
 
 impl Unit<'_> {
-    pub(crate) async fn send(&self, record: ProducerRecord<'_>) -> Result<Delivery, TransactionError> {
+    /// Adds a record, without waiting for the brokers.
+    pub async fn send(&self, record: ProducerRecord<'_>) -> Result<Delivery, TransactionError> {
         match self {
             Self::Plain(producer) => producer.send(record).await.map_err(TransactionError::Abortable),
             Self::Transaction(transaction) => transaction.send(record).await,
@@ -68,7 +74,7 @@ impl Unit<'_> {
     }
 
     /// Adds the last records. Returns when the transaction is committed; without one, when these records are acknowledged.
-    pub(crate) async fn commit_with(self, topic: &str, records: &[Encoded]) -> Result<(), Fault> {
+    pub async fn commit_with(self, topic: &str, records: &[Encoded]) -> Result<(), Fault> {
         let mut deliveries = Vec::new();
         for Encoded { key, value } in records {
             deliveries.push(

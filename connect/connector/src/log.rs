@@ -3,37 +3,45 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use client::admin::{Admin, ConfigResource, FencedBrokers, NewTopic, OffsetSpec, ResourceType};
+use client::admin::{Admin, ConfigResource, NewTopic, OffsetSpec, ResourceType};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, RecordView};
 use client::{AutoCreate, ClientError, ErrorCode, Offset, TopicPartition, Uuid};
 use connect_model::DataError;
-use connector::clients::create_missing;
-use connector::{Fault, Positions};
 use io::TaskSet;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
+
+use crate::clients::{create_missing, default_replicas};
+use crate::{Fault, Positions};
 
 /// How long a reader may stand still before the wait for it fails.
 const STALL_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// The tasks that follow topics. One ends only if its table no longer matches its topic.
-pub(crate) type Readers = TaskSet<Fault>;
+pub type Readers = TaskSet<Fault>;
 
-pub(crate) trait Table: Default + Send + Sync + 'static {
+/// What the records of a topic add up to.
+pub trait Table: Default + Send + Sync + 'static {
+    /// Applies a record.
+    ///
+    /// # Errors
+    /// The record cannot be read. It is skipped with a warning.
     fn replay(&mut self, key: &[u8], record: &RecordView<'_>) -> Result<(), DataError>;
 }
 
-pub(crate) struct Log<T> {
-    pub(crate) topic: String,
-    pub(crate) table: watch::Receiver<T>,
-    pub(super) partitions: Vec<TopicPartition>,
+/// A topic that is being followed. Its methods fail if the cluster refuses, or does not answer.
+#[allow(missing_docs, reason = "the names say it")]
+pub struct Log<T> {
+    pub topic: String,
+    pub table: watch::Receiver<T>,
+    pub partitions: Vec<TopicPartition>,
     applied: watch::Receiver<Positions>,
     admin: Admin,
 }
 
 impl<T: Table> Log<T> {
     /// Creates the topic if it is missing, and reads it to its end. A task in `readers` goes on reading.
-    pub(crate) async fn open(admin: &Admin, topic: &NewTopic, readers: &mut Readers) -> Result<Self, Fault> {
+    pub async fn open(admin: &Admin, topic: &NewTopic, readers: &mut Readers) -> Result<Self, Fault> {
         let log = Self::follow(admin, topic, readers).await?;
         tokio::select! {
             biased;
@@ -44,11 +52,7 @@ impl<T: Table> Log<T> {
     }
 
     /// As [`Self::open`], but the table is complete only after [`Self::sync`].
-    pub(crate) async fn follow(
-        admin: &Admin,
-        topic: &NewTopic,
-        readers: &mut Readers,
-    ) -> Result<Self, Fault> {
+    pub async fn follow(admin: &Admin, topic: &NewTopic, readers: &mut Readers) -> Result<Self, Fault> {
         prepare(admin, topic).await?;
         let metadata = admin.client().topic(&topic.name, AutoCreate::Forbidden).await?;
         let partitions = Vec::from_iter(
@@ -78,10 +82,19 @@ impl<T: Table> Log<T> {
     }
 
     /// Waits until the table has all that was committed before this call. So it also waits for the transactions that are open now.
-    pub(crate) async fn sync(&self) -> Result<(), Fault> {
+    pub async fn sync(&self) -> Result<(), Fault> {
+        self.reach_end(IsolationLevel::ReadUncommitted).await
+    }
+
+    /// Waits until the table has all that any reader could have seen before this call. No open transaction delays it.
+    pub async fn sync_stable(&self) -> Result<(), Fault> {
+        self.reach_end(IsolationLevel::ReadCommitted).await
+    }
+
+    async fn reach_end(&self, level: IsolationLevel) -> Result<(), Fault> {
         let asked = self.partitions.iter().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
         let mut applied = self.applied.clone();
-        for (partition, listed) in self.admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await? {
+        for (partition, listed) in self.admin.list_offsets(&asked, level).await? {
             let end = listed?.offset.ok_or_else(|| Fault::temporary(format!("{partition} has no end")))?;
             while applied.borrow_and_update().get(&partition).map_or(Offset(0), |position| *position) < end {
                 if !matches!(timeout(STALL_TIME_MAX, applied.changed()).await, Ok(Ok(()))) {
@@ -96,8 +109,7 @@ impl<T: Table> Log<T> {
 }
 
 async fn prepare(admin: &Admin, topic: &NewTopic) -> Result<(), Fault> {
-    let brokers = admin.describe_cluster(FencedBrokers::Excluded).await?.nodes.len();
-    let replication_factor = topic.replication_factor.or(Some(brokers.clamp(1, 3) as i16));
+    let replication_factor = topic.replication_factor.or(Some(default_replicas(admin).await?));
     create_missing(admin, &NewTopic { replication_factor, ..topic.clone() }).await?;
     let described = admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, &topic.name)]).await?;
     let entries = match described.into_values().next().transpose() {
@@ -178,7 +190,8 @@ impl<T: Table> Reader<T> {
     }
 }
 
-fn is_cut(error: &ClientError) -> bool {
+/// Whether the position of a reader no longer exists.
+pub fn is_cut(error: &ClientError) -> bool {
     matches!(error, ClientError::NoOffset { .. } | ClientError::LogTruncated { .. })
         || error.code() == Some(ErrorCode::OffsetOutOfRange)
 }

@@ -1,0 +1,54 @@
+//! Values with a registered schema, as JSON.
+
+use std::sync::Once;
+
+use connector::Fault;
+use registry_client::{Encoded, JsonStyle, Part};
+
+use super::{CONTENT_TYPE, Event, JSON};
+use crate::settings::BusSettings;
+
+impl BusSettings {
+    /// The event with JSON as its value; `None` if the value has no schema. The inner error is about this event, the outer one about the
+    /// registry.
+    pub(crate) async fn decode(
+        &self,
+        topic: &str,
+        event: &Event,
+    ) -> Result<Result<Option<Event>, String>, Fault> {
+        static WARNING: Once = Once::new();
+        let (message, part) = (&event.message, Part::Value);
+        let encoded = message.value.as_deref().map(|bytes| Encoded {
+            topic,
+            part,
+            header: message.header(part.header()),
+            bytes,
+        });
+        let Some(encoded) = encoded.filter(|encoded| encoded.id().is_some()) else { return Ok(Ok(None)) };
+        let Some(registry) = &self.registry else {
+            let help = "set milena.bus.schema.registry.url";
+            WARNING.call_once(|| {
+                tracing::warn!(
+                    topic,
+                    help,
+                    "events appear to have a schema, so rules do not see their fields"
+                )
+            });
+            return Ok(Ok(None));
+        };
+        match Box::pin(registry.decode(encoded, JsonStyle::Plain)).await {
+            Ok(decoded) => {
+                let mut message = message.clone().with(CONTENT_TYPE, JSON);
+                message.headers.retain(|(key, _)| key != part.header());
+                message.value = Some(decoded.json.into());
+                Ok(Ok(Some(Event { message, ticket: event.ticket.clone() })))
+            }
+            Err(error) if !error.is_about_record() => {
+                Err(Fault::temporary(error).about("the schema registry"))
+            }
+            // Other formats can begin like the id of a schema.
+            Err(_) if message.header(CONTENT_TYPE).is_some() => Ok(Ok(None)),
+            Err(error) => Ok(Err(format!("the value cannot be decoded: {error}"))),
+        }
+    }
+}

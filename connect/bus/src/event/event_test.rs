@@ -1,0 +1,75 @@
+//! Events on their way from a request to their views.
+
+use serde_json::{Value, json};
+
+use super::*;
+use crate::fixtures::account;
+
+const HEAD: &str = r#""specversion":"1.0","id":"1","source":"s","type":"t""#;
+
+fn seen(headers: &[(&'static str, &str)], body: &str) -> Result<String, String> {
+    let headers =
+        headers.iter().map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap())).collect();
+    let message = messages_of(&headers, &body.to_owned().into())?.remove(0);
+    Ok(Event { message, ticket: Ticket::default() }.json("shop"))
+}
+
+fn value(json: &str) -> Value {
+    serde_json::from_str(json).unwrap()
+}
+
+#[test]
+fn a_structured_event_comes_back_from_the_binary_mode() {
+    for rest in [
+        r#""datacontenttype":"application/json","data":"text""#,
+        r#""datacontenttype":"application/json","data":null"#,
+        r#""datacontenttype":"text/plain","data":"{\"a\":1}\n""#,
+        r#""data_base64":"/wA=","partitionkey":"ä""#,
+        r#""time":"2026-01-01T00:00:00.5+01:00""#,
+    ] {
+        let event = format!("{{{HEAD},{rest}}}");
+        assert_eq!(value(&seen(&[(CONTENT_TYPE, STRUCTURED)], &event).unwrap()), value(&event));
+    }
+    let long = "1.000000000000000000000001";
+    assert!(seen(&[], &format!(r#"{{{HEAD},"data":{long}}}"#)).unwrap().contains(long));
+}
+
+#[test]
+fn an_invalid_event_is_refused_with_its_attribute() {
+    for (rest, word) in [
+        (r#""id":"""#, "id"),
+        (r#""specversion":"0.3""#, "specversion"),
+        (r#""time":"today""#, "time"),
+        (r#""traceId":"1""#, "traceId"),
+        (r#""list":[]"#, "list"),
+        (r#""data":1,"data_base64":"AA==""#, "both"),
+        (r#""datacontenttype":"application/cloudevents+json""#, "datacontenttype"),
+    ] {
+        let error = seen(&[(CONTENT_TYPE, BATCH)], &format!("[{{{HEAD}}},{{{HEAD},{rest}}}]")).unwrap_err();
+        assert!(error.starts_with("event 2: ") && error.contains(word), "{error}");
+    }
+}
+
+#[test]
+fn headers_are_decoded_and_the_json_of_curl_is_json() {
+    let headers =
+        [("ce-specversion", "1.0"), ("ce-id", r#""a \"b\"""#), ("ce-source", "%C3%A4%0A"), ("ce-type", "t")];
+    assert_eq!(
+        value(&seen(&headers, "").unwrap()),
+        json!({ "specversion": "1.0", "id": "a \"b\"", "source": "ä\n", "type": "t" })
+    );
+    let plain = seen(&[(CONTENT_TYPE, "application/x-www-form-urlencoded")], r#"{"n":1}"#).unwrap();
+    assert_eq!(value(&plain)["data"], json!({ "n": 1 }));
+}
+
+#[test]
+fn the_envelope_of_a_replayed_event_survives_a_queue() {
+    let message = Message::of_envelope("1", "s\"", "t", 61_000, &["r".into()], r#"{"n":1}"#.into());
+    let event = Event { message, ticket: Ticket { replay: Some("again".into()), ..Ticket::default() } };
+    assert_eq!(Event::unpacked(event.clone().packed()), event);
+    let expected = json!({
+        "version": "0", "id": "1", "detail-type": "t", "source": "s\"", "account": "1", "time": "1970-01-01T00:01:01Z",
+        "region": "here", "resources": ["r"], "replay-name": "again", "detail": { "n": 1 },
+    });
+    assert_eq!(value(&account().envelope(&event.json("shop"), 0).unwrap()), expected);
+}

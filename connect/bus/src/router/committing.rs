@@ -1,0 +1,212 @@
+//! Writes a ledger. A result that its topic refuses becomes a dead letter, and the others are committed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use client::admin::Admin;
+use client::admin::acls::AclOperation;
+use client::consumer::{ConsumerGroupMetadata, Offsets};
+use client::producer::{
+    Delivery, Producer, ProducerConfig, ProducerRecord, Transaction, TransactionError, TransactionalProducer,
+};
+use client::{ClientConfig, ClientError};
+use connector::Fault;
+use connector::writer::new_producer;
+use tokio::time::Instant;
+
+use super::ledger::{Ledger, Outgoing};
+use crate::event::{Event, Failure};
+use crate::rule_set::Output;
+
+/// The largest record in the topics of a router.
+pub(super) const RECORD_BYTES_MAX: usize = 16 << 20;
+/// How long the router trusts what it has learnt about a target topic.
+const VERDICT_TIME: Duration = Duration::from_secs(2);
+/// For the search of the refused results of one topic in one commit.
+const PROBES_MAX: usize = 64;
+
+pub(super) struct Committer {
+    client: ClientConfig,
+    group: ConsumerGroupMetadata,
+    transactional: TransactionalProducer,
+    /// Webhooks get events at least once anyway, so their queues need not wait for a commit.
+    plain: Producer,
+    unacknowledged: Vec<Delivery>,
+    /// Why a topic takes no results, if so, and until when that counts.
+    verdicts: BTreeMap<String, (Option<String>, Instant)>,
+}
+
+impl Committer {
+    /// Fences the last router of this group.
+    pub async fn open(client: &ClientConfig, group: String) -> Result<Self, Fault> {
+        let fencing = new_producer((client.clone(), config().transactional_id(&group))).init_transactions();
+        Ok(Self {
+            transactional: fencing.await.map_err(|failed| failed.error)?,
+            plain: new_producer((client.clone(), config())),
+            client: client.clone(),
+            group: ConsumerGroupMetadata::of_group(group),
+            unacknowledged: Vec::new(),
+            verdicts: BTreeMap::new(),
+        })
+    }
+
+    /// After a commit. A producer asks for the topics that it knows, which could create a deleted queue again.
+    pub fn forget_queues(&mut self) {
+        self.plain = new_producer((self.client.clone(), config()));
+    }
+
+    /// Sends the records for the queues, without waiting for the brokers.
+    pub async fn enqueue(&mut self, ledger: &mut Ledger) -> Result<(), Fault> {
+        for outgoing in ledger.queued.drain(..) {
+            let headers = outgoing.message.header_refs();
+            self.unacknowledged.push(self.plain.send(outgoing.record(&headers)).await?);
+        }
+        Ok(())
+    }
+
+    pub async fn commit(&mut self, admin: &Admin, ledger: &mut Ledger) -> Result<(), Fault> {
+        self.enqueue(ledger).await?;
+        for delivery in self.unacknowledged.drain(..) {
+            delivery.wait().await?;
+        }
+        while !ledger.is_empty() {
+            self.check_topics(admin, ledger).await?;
+            let (statuses, offsets) = ledger.changes();
+            let results = ledger.results.iter().map(|(outgoing, _)| outgoing);
+            let records = Vec::from_iter(results.chain(&ledger.own).chain(&statuses));
+            match refusal(self.transact(&records, offsets).await)? {
+                None => ledger.committed(),
+                Some(error) => {
+                    ledger.results.sort_by(|(a, _), (b, _)| a.topic.cmp(&b.topic));
+                    let mut refused = self.search(&ledger.results).await?;
+                    if refused.is_empty() {
+                        return Err(error.into());
+                    }
+                    divert(ledger, &mut |at, _| refused.remove(&at));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn transact(&mut self, records: &[&Outgoing], offsets: Offsets) -> Result<(), TransactionError> {
+        let transaction = self.transactional.begin().await?;
+        send(&transaction, records).await?;
+        if !offsets.is_empty() {
+            transaction.send_offsets(offsets, &self.group).await?;
+        }
+        transaction.commit().await
+    }
+
+    /// A producer would wait for a missing topic, or create it.
+    async fn check_topics(&mut self, admin: &Admin, ledger: &mut Ledger) -> Result<(), Fault> {
+        let now = Instant::now();
+        self.verdicts.retain(|_, (_, until)| *until > now);
+        let topics = ledger.results.iter().map(|(outgoing, _)| &outgoing.topic);
+        let unknown = BTreeSet::from_iter(topics.filter(|topic| !self.verdicts.contains_key(*topic)));
+        if !unknown.is_empty() {
+            let unknown = Vec::from_iter(unknown.into_iter().cloned());
+            let rights = admin.authorized_topic_operations(&unknown).await?;
+            for topic in unknown {
+                let is_writable =
+                    rights.get(&topic).is_some_and(|bits| bits >> AclOperation::Write.code() & 1 == 1);
+                let reason = format!("the topic {topic} does not exist, or the worker may not write to it");
+                // The next commit asks again for a missing topic, which may just be new.
+                self.verdicts.insert(
+                    topic,
+                    if is_writable { (None, now + VERDICT_TIME) } else { (Some(reason), now) },
+                );
+            }
+        }
+        if self.verdicts.values().any(|(reason, _)| reason.is_some()) {
+            divert(ledger, &mut |_, outgoing| self.verdicts[&outgoing.topic].0.clone());
+        }
+        Ok(())
+    }
+
+    /// Finds the refused ones among results that are sorted by topic. A broker refuses a whole batch for one record, so halves are tried
+    /// in transactions that are aborted.
+    async fn search(&mut self, results: &[(Outgoing, Event)]) -> Result<BTreeMap<usize, String>, Fault> {
+        let records = Vec::from_iter(results.iter().map(|(outgoing, _)| outgoing));
+        let (mut refused, mut probes, mut parts) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+        parts.extend((!records.is_empty()).then_some(0..records.len()));
+        while let Some(part) = parts.pop() {
+            let Some(error) = refusal(self.probe(&records[part.clone()]).await)? else { continue };
+            let (topic, half) = (&records[part.start].topic, part.start.midpoint(part.end));
+            let borders = (part.start + 1..part.end).filter(|at| records[at - 1].topic != records[*at].topic);
+            let count = probes.entry(topic).and_modify(|count| *count += 2).or_insert(2);
+            let half_if_affordable = (part.len() > 1 && *count <= PROBES_MAX).then_some(half);
+            match borders.min_by_key(|at| at.abs_diff(half)).or(half_if_affordable) {
+                Some(cut) => parts.extend([cut..part.end, part.start..cut]),
+                None if part.len() == 1 => drop(refused.insert(part.start, error.to_string())),
+                None => {
+                    let reason = format!("the topic refuses many records, perhaps not this one: {error}");
+                    refused.extend(part.map(|at| (at, reason.clone())));
+                }
+            }
+        }
+        Ok(refused)
+    }
+
+    async fn probe(&mut self, records: &[&Outgoing]) -> Result<(), TransactionError> {
+        let transaction = self.transactional.begin().await?;
+        let mut errors = Vec::new();
+        for delivery in send(&transaction, records).await? {
+            errors.extend(delivery.wait().await.err());
+        }
+        transaction.abort().await?;
+        errors
+            .into_iter()
+            .max_by_key(is_lasting)
+            .map_or(Ok(()), |error| Err(TransactionError::Abortable(error)))
+    }
+}
+
+impl Outgoing {
+    fn record<'a>(&'a self, headers: &'a [client::producer::HeaderRef<'a>]) -> ProducerRecord<'a> {
+        ProducerRecord {
+            partition: self.partition.map(Into::into),
+            ..self.message.record(&self.topic, headers)
+        }
+    }
+}
+
+fn config() -> ProducerConfig {
+    let mut config = ProducerConfig::default().linger(Duration::from_millis(1));
+    (config.max_request_size, config.buffer_memory) = (RECORD_BYTES_MAX, 4 * RECORD_BYTES_MAX);
+    (config.batch_size, config.max_block) = (64 << 10, Duration::from_secs(20));
+    config
+}
+
+async fn send(
+    transaction: &Transaction<'_>,
+    records: &[&Outgoing],
+) -> Result<Vec<Delivery>, TransactionError> {
+    let mut deliveries = Vec::with_capacity(records.len());
+    for outgoing in records {
+        deliveries.push(transaction.send(outgoing.record(&outgoing.message.header_refs())).await?);
+    }
+    Ok(deliveries)
+}
+
+fn is_lasting(error: &ClientError) -> bool {
+    !Fault::from(error.clone()).is_temporary()
+}
+
+/// The error of a transaction that was aborted for a reason that can lie in one of its records.
+fn refusal(ended: Result<(), TransactionError>) -> Result<Option<ClientError>, Fault> {
+    match ended {
+        Err(TransactionError::Abortable(error)) if is_lasting(&error) => Ok(Some(error)),
+        ended => Ok(ended.map(|()| None)?),
+    }
+}
+
+/// Makes dead letters of the results for which `reason` gives one.
+fn divert(ledger: &mut Ledger, reason: &mut dyn FnMut(usize, &Outgoing) -> Option<String>) {
+    for (at, (outgoing, event)) in std::mem::take(&mut ledger.results).into_iter().enumerate() {
+        match reason(at, &outgoing) {
+            Some(reason) => ledger.add(Output::Letter(Failure::new(reason), event)),
+            None => ledger.results.push((outgoing, event)),
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! The task of a bus. One loop reads events, replays and ticks, and what the courier has settled, and commits them in one transaction.
+//!
+//! After any fault the task ends, and the next one begins at the committed positions.
+
+mod class;
+mod committing;
+mod ledger;
+mod replays;
+mod ticks;
+mod upkeep;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::admin::Admin;
+use client::{Clock, NetworkClient};
+use connector::Fault;
+use io::{BoxFuture, TaskSet};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+use types::Mutex;
+
+use crate::event::{Event, Failure};
+use crate::names::{self, ROUTER_PREFIX};
+use crate::plan::Viewed;
+use crate::reader::{Polled, Reader};
+use crate::rule_set::{Output, RuleSet, Scope};
+use crate::session::Buses;
+use crate::settings::BusSettings;
+use crate::store::Store;
+use crate::topics::Extent;
+use crate::webhook::{Courier, Outbox, Roster};
+pub use class::ROUTER;
+use committing::Committer;
+use ledger::Ledger;
+pub use ledger::Round;
+
+/// How long the router waits for events before it looks at replays, ticks and the courier.
+const PACE: Duration = Duration::from_millis(100);
+/// Positions without results for topics are committed this often.
+const COMMIT_INTERVAL: Duration = Duration::from_millis(500);
+/// For the events that are read in one round.
+const INPUT_BYTES_MAX: usize = 8 << 20;
+
+struct Router<'a> {
+    buses: &'a Buses,
+    store: Arc<Store>,
+    admin: Admin,
+    /// The topic of the bus, as it was at the start.
+    topic: Extent,
+    rules: RuleSet,
+    input: Reader,
+    ledger: Ledger,
+    committer: Committer,
+    replays: replays::Replays,
+    ticks: ticks::Ticks,
+    roster: watch::Sender<Roster>,
+    outbox: Arc<Mutex<Outbox>>,
+    due: upkeep::Due,
+}
+
+/// Routes the bus of a connector until `stop` is ready. `report` is called after the start and after each commit.
+///
+/// # Errors
+/// The bus does not exist, or the cluster refuses the worker or does not answer.
+#[io::boxed]
+pub async fn route(
+    buses: &Buses,
+    connector: &str,
+    stop: BoxFuture<'_, ()>,
+    report: &(dyn Fn(Round) + Sync),
+) -> Result<(), Fault> {
+    let (name, mut stop) = (connector.strip_prefix(ROUTER_PREFIX).unwrap_or_default(), stop);
+    let mut router = tokio::select! {
+        biased;
+        () = &mut stop => return Ok(()),
+        opened = Box::pin(Router::open(buses, name)) => opened?,
+    };
+    let (status, mut tasks) = (router.store.status(&router.rules.bus), TaskSet::new());
+    let courier = Courier::new(buses.settings.clone(), router.admin.client(), status, router.outbox.clone());
+    tasks.spawn(courier.run(router.roster.subscribe()));
+    let ended = loop {
+        if router.ledger.is_urgent() || router.due.commit <= Instant::now() {
+            router.commit().await?;
+            report(std::mem::take(&mut router.ledger.round));
+        }
+        let polled = tokio::select! {
+            biased;
+            () = &mut stop => break Ok(()),
+            Some(ended) = tasks.join_next() => break ended.map_err(Fault::panicked).flatten(),
+            polled = router.input.poll() => match polled {
+                Ok(polled) => Some(polled),
+                Err(fault) => break Err(fault),
+            },
+            () = sleep(PACE) => None,
+        };
+        Box::pin(router.round(polled)).await?;
+    };
+    tasks.shutdown().await;
+    router.settle();
+    ended.and(router.commit().await)
+}
+
+impl<'a> Router<'a> {
+    /// The order gives exactly once: fence the last router, and only then read what it has committed.
+    async fn open(buses: &'a Buses, name: &str) -> Result<Self, Fault> {
+        let (store, admin) = (buses.store().await?, Admin::new(NetworkClient::new(buses.client.clone())));
+        store.refresh().await?;
+        // A new router is created just before its bus.
+        drop(
+            timeout(Duration::from_secs(5), store.rules.table.clone().wait_for(|it| it.bus(name).is_some()))
+                .await,
+        );
+        let bus = upkeep::routable(buses, &store, name)?;
+        let committer = Committer::open(&buses.client, names::group(name)).await?;
+        store.statuses.sync().await?;
+        let mut ledger = Ledger::new(&bus, &store.status(&bus));
+        let (topic, input, starts) = upkeep::resume(&admin, &bus, &mut ledger).await?;
+        let (replays, ticks, outbox) = Default::default();
+        let mut router = Self {
+            roster: watch::Sender::new(Roster { bus: bus.clone(), starts }),
+            rules: RuleSet::new(Arc::default(), None),
+            due: upkeep::Due::now(),
+            buses,
+            store,
+            admin,
+            topic,
+            input,
+            ledger,
+            committer,
+            replays,
+            ticks,
+            outbox,
+        };
+        router.adopt(bus).await?;
+        Ok(router)
+    }
+
+    async fn round(&mut self, mut next: Option<Polled>) -> Result<(), Fault> {
+        let (mut inputs, mut bytes) = (Vec::new(), 0);
+        while let Some(polled) = next {
+            bytes += polled.records.iter().map(|event| event.message.size_bytes()).sum::<usize>();
+            inputs.push(polled);
+            next = if bytes < INPUT_BYTES_MAX { self.input.try_poll()? } else { None };
+        }
+        // A rule that was confirmed before one of these events was appended is in the table afterwards.
+        if bytes > 0 {
+            self.store.refresh().await?;
+        }
+        Box::pin(self.keep_up()).await?;
+        for mut polled in inputs {
+            while let Some(mut event) = polled.records.pop_front() {
+                event.ticket.run.clone_from(&self.topic.end.topic_id);
+                pass(&self.buses.settings, &self.rules, &mut self.ledger, event, Scope::Live).await?;
+                if self.ledger.is_full() {
+                    self.ledger.advance(&polled.partition, polled.position());
+                    self.commit().await?;
+                }
+            }
+        }
+        for (partition, position) in self.input.0.positions() {
+            self.ledger.advance_in_epoch(&partition, position.offset, position.leader_epoch);
+        }
+        self.ticks.advance(
+            &self.buses.settings.account,
+            &self.rules,
+            &mut self.ledger,
+            Clock::System.now_ms(),
+        );
+        self.replays.advance(&self.buses.settings, &self.rules, &mut self.ledger).await?;
+        self.settle();
+        self.committer.enqueue(&mut self.ledger).await
+    }
+
+    fn settle(&mut self) {
+        let outbox = std::mem::take(&mut *self.outbox.lock());
+        self.ledger.settle(&self.rules.bus, outbox);
+    }
+
+    async fn commit(&mut self) -> Result<(), Fault> {
+        self.due.commit = Instant::now() + COMMIT_INTERVAL;
+        Box::pin(self.committer.commit(&self.admin, &mut self.ledger)).await
+    }
+}
+
+/// Takes one event through the rules.
+async fn pass(
+    settings: &BusSettings,
+    rules: &RuleSet,
+    ledger: &mut Ledger,
+    mut event: Event,
+    scope: Scope<'_>,
+) -> Result<(), Fault> {
+    tokio::task::coop::consume_budget().await;
+    event.ticket.routed_ms = Clock::System.now_ms();
+    ledger.round.events += 1;
+    let outputs = match settings.decode(&rules.bus.name, &event).await? {
+        Ok(decoded) => {
+            rules.route(&Viewed::new(&rules.bus.name, &settings.account, &event, decoded.as_ref()), scope)
+        }
+        Err(reason) => vec![Output::Letter(Failure::new(reason), event)],
+    };
+    outputs.into_iter().for_each(|output| ledger.add(output));
+    Ok(())
+}

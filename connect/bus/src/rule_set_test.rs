@@ -1,0 +1,88 @@
+//! Where rules send an event.
+
+use serde_json::{Value, json};
+
+use super::*;
+use crate::event::HOPS;
+use crate::fixtures::{account, event, rule_set};
+
+fn to(topic: &str) -> Value {
+    json!({ "targets": [{ "id": "1", "topic": topic }] })
+}
+
+fn outputs(rules: &RuleSet, event: &Event, scope: Scope<'_>) -> String {
+    let all =
+        rules.route(&Viewed::new("shop", &account(), event, None), scope).into_iter().map(|it| match it {
+            Output::Topic(topic, ..) | Output::Queue(topic, _) => topic,
+            Output::Letter(_, Event { ticket, .. }) => {
+                format!("letter:{}/{}", ticket.route.rule, ticket.route.target)
+            }
+        });
+    Vec::from_iter(all).join(" ")
+}
+
+#[test]
+fn an_event_meets_the_version_of_its_offset_and_a_replay_the_newest() {
+    let rules = rule_set(&[
+        ("a", &[(2, to("old")), (4, json!({ "enabled": false })), (5, to("new"))]),
+        ("b", &[(9, to("b"))]),
+    ]);
+    let live = [1, 2, 3, 4, 5, 9].map(|offset| outputs(&rules, &event(offset, "", "{}"), Scope::Live));
+    assert_eq!(live, ["", "old", "old", "", "new", "new b"]);
+    assert_eq!(outputs(&rules, &event(1, "", "{}"), Scope::Replay(&["a".into()])), "new");
+    let mut after_a_cut = event(1, "", "{}");
+    after_a_cut.ticket.leader_epoch = Some(4);
+    assert_eq!(outputs(&rules, &after_a_cut, Scope::Live), "new b");
+    let mut recreated = event(0, "", "{}");
+    recreated.ticket.run = "another topic".into();
+    assert_eq!(outputs(&rules, &recreated, Scope::Live), "new b");
+}
+
+#[test]
+fn what_one_rule_cannot_do_is_a_letter_and_the_others_go_on() {
+    let hook = json!({ "targets": [{ "id": "hook", "webhook": { "url": "https://example.org" } }] });
+    let rules = rule_set(&[
+        ("failing", &[(0, json!({ "condition": "event.data.missing > 1" }))]),
+        ("kept", &[(0, hook.clone())]),
+        ("removed", &[(0, hook), (7, to("later"))]),
+    ]);
+    assert_eq!(outputs(&rules, &event(1, "", "{}"), Scope::Live), "letter:failing/ hook letter:removed/hook");
+}
+
+#[test]
+fn a_letter_goes_back_only_to_its_own_route() {
+    let both = json!({ "targets": [{ "id": "1", "topic": "one" }, { "id": "2", "topic": "two" }] });
+    let rules = rule_set(&[("a", &[(5, both)]), ("b", &[(5, to("b"))])]);
+    let routes = [("a", "2"), ("a", ""), ("", ""), ("a", "3"), ("ab", "1")];
+    let again =
+        routes.map(|(rule, target)| outputs(&rules, &on(&event(0, "", "{}"), rule, target), Scope::Again));
+    assert_eq!(again, ["two", "one two", "one two b", "letter:a/3", "letter:ab/1"]);
+}
+
+#[test]
+fn the_ninth_rule_of_a_loop_makes_a_letter() {
+    let (rules, mut looping) = (rule_set(&[("a", &[(0, to("shop"))])]), event(0, "", "{}"));
+    for _ in 0..8 {
+        let routed = rules.route(&Viewed::new("shop", &account(), &looping, None), Scope::Live).pop();
+        let Some(Output::Topic(_, message, _)) = routed else { panic!("{routed:?}") };
+        looping.message = message;
+    }
+    assert_eq!(looping.message.header_text(HOPS), Some("8"));
+    assert_eq!(outputs(&rules, &looping, Scope::Live), "letter:a/1");
+}
+
+#[test]
+fn each_rule_sees_its_own_view() {
+    let with = |view: &str, name: &str| {
+        [(
+            0,
+            json!({ "view": view, "pattern": { name: { "n": [1] } }, "targets": [{ "id": "1", "topic": name }] }),
+        )]
+    };
+    let rules = rule_set(&[
+        ("a", &with("cloudevents", "data")),
+        ("b", &with("eventbridge", "detail")),
+        ("c", &with("eventbridge", "data")),
+    ]);
+    assert_eq!(outputs(&rules, &event(0, "", r#"{"n": 1}"#), Scope::Live), "data detail");
+}

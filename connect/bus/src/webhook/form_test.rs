@@ -1,0 +1,51 @@
+//! What events and settings can do to a request.
+
+use serde_json::json;
+
+use super::*;
+
+fn form(url: &str, header: &str) -> Result<Form, String> {
+    let webhook = Webhook {
+        url: url.into(),
+        headers: [(header.into(), "by <a> <b>".into())].into(),
+        ..Webhook::default()
+    };
+    Form::new(&webhook, &[("a".into(), "$.a".into())].into())
+}
+
+#[test]
+fn the_text_of_an_event_stays_text() {
+    let event = json!({ "a": "../x?y&z#\r\nHost: <a>" }).to_string();
+    let request =
+        form("https://example.org/<a>?q=<a>", "x").unwrap().request(&Message::default(), &event).unwrap();
+    let escaped = "..%2Fx%3Fy%26z%23%0D%0AHost%3A%20%3Ca%3E";
+    assert_eq!(request.uri().to_string(), format!("/{escaped}?q={escaped}"));
+    assert_eq!(request.headers()["x"], "by ../x?y&z#%0D%0AHost:%20<a> <b>");
+}
+
+#[test]
+fn a_variable_cannot_name_another_resource() {
+    let form = form("https://example.org/users/<a>", "x").unwrap();
+    for value in [json!(".."), json!("."), json!(""), json!(null), json!("a".repeat(9000))] {
+        assert!(form.request(&Message::default(), &json!({ "a": value }).to_string()).is_err(), "{value}");
+    }
+    assert_eq!(form.request(&Message::default(), r#"{"a": 7}"#).unwrap().uri(), "/users/7");
+    assert!(form.request(&Message::of("a\r\nb: c", ""), r#"{"a": 7}"#).is_err());
+}
+
+#[test]
+fn mistakes_are_refused_when_a_rule_is_saved() {
+    let hosts = [
+        "<a>.example.org",
+        "example.org<a>",
+        "example.org:99999",
+        "u:p@example.org",
+        "example.org/<b>",
+        "example.org/a b",
+    ];
+    hosts.iter().for_each(|rest| assert!(form(&format!("https://{rest}"), "x").is_err(), "{rest}"));
+    for header in ["Host", "webhook-id", "content-length", "a b"] {
+        assert!(form("https://example.org", header).is_err(), "{header}");
+    }
+    assert!(form("http://[::1]:81?a=1", "x").is_ok());
+}

@@ -1,0 +1,14 @@
+//! Webhooks. Each has a topic as its queue, and the courier of a bus serves all queues with one consumer.
+//!
+//! `window` decides which event is sent when. `form` makes its request, `signature` signs it, and `endpoint` sends it.
+
+mod courier;
+mod endpoint;
+mod form;
+mod lane;
+pub(crate) mod signature;
+mod window;
+
+pub(crate) use courier::{Courier, Outbox, Roster};
+pub(crate) use form::Form;
+pub(crate) use window::Exit;

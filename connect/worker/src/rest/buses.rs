@@ -1,0 +1,40 @@
+//! The routes of the event bus. They need a login like all others, but rights on topics instead of the cluster.
+
+use bus::Session;
+use bus::rest::Call;
+use web_api::{Credentials, Refusal, Request};
+
+use super::Api;
+use super::call::{Answer, no_content, reply};
+use crate::error::Error;
+
+impl Api {
+    pub(super) async fn serve_bus(&self, request: &mut Request) -> Answer {
+        let (&route, path) = self.bus_routes.find(&request.method, request.path())?;
+        let session = self.session((!route.is_signed).then(|| request.credentials()), request.client).await?;
+        let (query, body) = (request.query()?, request.whole_body().await?);
+        let call = Call { session, path, query, headers: std::mem::take(&mut request.headers), body };
+        // Events must not wait for the turns of slow changes. The listener limits their number and their bytes.
+        let takes_turn = !route.publishes;
+        match self.carry_out(takes_turn, async move { (route.handler)(&call).await }).await?? {
+            (204, _) => no_content(),
+            (status, body) => Ok(reply(status, body)),
+        }
+    }
+
+    /// Without `credentials`, the session has the rights of the worker.
+    pub(super) async fn session(
+        &self,
+        credentials: Option<Result<Credentials, Refusal>>,
+        client: std::net::IpAddr,
+    ) -> Result<Session, Error> {
+        let login = match self.settings.listeners.logins.as_ref().zip(credentials) {
+            Some((logins, credentials)) => {
+                Some(logins.log_in(credentials?, client).await.map_err(Refusal::from)?)
+            }
+            None => None,
+        };
+        let worker = self.worker().await?;
+        Ok(Session::open(worker.buses.clone(), worker, login).await?)
+    }
+}
