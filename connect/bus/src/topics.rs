@@ -5,11 +5,13 @@ use std::time::Duration;
 
 use client::admin::{Admin, CommittedOffsets, ConfigResource, OffsetSpec, ResourceType};
 use client::consumer::IsolationLevel;
-use client::{ErrorCode, Offset, TopicName, TopicPartition};
+use client::producer::{Producer, ProducerConfig};
+use client::{ClientConfig, Clock, Entropy, ErrorCode, NetworkClient, Offset, TopicName, TopicPartition};
 use connector::{Fault, Positions};
 use tokio::time::sleep;
 
 use crate::model::Mark;
+use crate::names::random;
 
 /// The records that a topic has now.
 #[derive(Clone)]
@@ -104,6 +106,24 @@ pub(crate) async fn await_extents(admin: &Admin, names: &[String]) -> Result<Vec
 
 pub(crate) async fn extent(admin: &Admin, name: &str) -> Result<Extent, Fault> {
     Ok(await_extents(admin, &[name.to_owned()]).await?.remove(0))
+}
+
+/// Returns when one of the topics does not exist. It asks every two seconds, and first after that time.
+pub(crate) async fn await_deletion(admin: &Admin, names: &[String]) -> Fault {
+    loop {
+        sleep(Duration::from_secs(2)).await;
+        if let Ok(present) = identities(admin, names).await
+            && let Some(name) = names.iter().find(|name| !present.contains_key(*name))
+        {
+            return Fault::temporary(format!("the topic {name} was deleted"));
+        }
+    }
+}
+
+/// It never creates a topic, which would get the defaults of the cluster, and undo a deletion.
+pub(crate) fn producer(client: &ClientConfig, config: ProducerConfig) -> Producer {
+    let entropy = Entropy::from_seed(u64::from_le_bytes(random()));
+    Producer::new(NetworkClient::without_auto_creation(client.clone()), config, Clock::System, entropy)
 }
 
 /// One setting of each topic whose settings the client may see.

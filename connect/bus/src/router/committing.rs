@@ -1,6 +1,7 @@
 //! Writes a ledger. A result that its topic refuses becomes a dead letter, and the others are committed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::time::Duration;
 
 use client::admin::Admin;
@@ -11,12 +12,12 @@ use client::producer::{
 };
 use client::{ClientConfig, ClientError};
 use connector::Fault;
-use connector::writer::new_producer;
 use tokio::time::Instant;
 
 use super::ledger::{Ledger, Outgoing};
 use crate::event::{Event, Failure};
 use crate::rule_set::Output;
+use crate::topics::{await_deletion, producer};
 
 /// The largest record in the topics of a router.
 pub(super) const RECORD_BYTES_MAX: usize = 16 << 20;
@@ -26,12 +27,13 @@ const VERDICT_TIME: Duration = Duration::from_secs(2);
 const PROBES_MAX: usize = 64;
 
 pub(super) struct Committer {
-    client: ClientConfig,
     group: ConsumerGroupMetadata,
     transactional: TransactionalProducer,
     /// Webhooks get events at least once anyway, so their queues need not wait for a commit.
     plain: Producer,
     unacknowledged: Vec<Delivery>,
+    /// The topics of those records.
+    queues: BTreeSet<String>,
     /// Why a topic takes no results, if so, and until when that counts.
     verdicts: BTreeMap<String, (Option<String>, Instant)>,
 }
@@ -39,20 +41,15 @@ pub(super) struct Committer {
 impl Committer {
     /// Fences the last router of this group.
     pub async fn open(client: &ClientConfig, group: String) -> Result<Self, Fault> {
-        let fencing = new_producer((client.clone(), config().transactional_id(&group))).init_transactions();
+        let fencing = producer(client, config().transactional_id(&group)).init_transactions();
         Ok(Self {
             transactional: fencing.await.map_err(|failed| failed.error)?,
-            plain: new_producer((client.clone(), config())),
-            client: client.clone(),
+            plain: producer(client, config()),
             group: ConsumerGroupMetadata::of_group(group),
             unacknowledged: Vec::new(),
+            queues: BTreeSet::new(),
             verdicts: BTreeMap::new(),
         })
-    }
-
-    /// After a commit. A producer asks for the topics that it knows, which could create a deleted queue again.
-    pub fn forget_queues(&mut self) {
-        self.plain = new_producer((self.client.clone(), config()));
     }
 
     /// Sends the records for the queues, without waiting for the brokers.
@@ -60,17 +57,30 @@ impl Committer {
         for outgoing in ledger.queued.drain(..) {
             let headers = outgoing.message.header_refs();
             self.unacknowledged.push(self.plain.send(outgoing.record(&headers)).await?);
+            self.queues.insert(outgoing.topic);
         }
         Ok(())
     }
 
     pub async fn commit(&mut self, admin: &Admin, ledger: &mut Ledger) -> Result<(), Fault> {
         self.enqueue(ledger).await?;
+        self.check_topics(admin, ledger).await?;
+        let (queues, results) = (std::mem::take(&mut self.queues), ledger.results.iter().map(|(it, _)| it));
+        let written = BTreeSet::from_iter(results.chain(&ledger.own).map(|it| &it.topic).chain(&queues));
+        let written = Vec::from_iter(written.into_iter().cloned());
+        // A producer would wait for minutes. The next router creates its own topics, and makes letters for the others.
+        tokio::select! {
+            biased;
+            ended = self.write(ledger) => ended,
+            fault = await_deletion(admin, &written) => Err(fault),
+        }
+    }
+
+    async fn write(&mut self, ledger: &mut Ledger) -> Result<(), Fault> {
         for delivery in self.unacknowledged.drain(..) {
             delivery.wait().await?;
         }
         while !ledger.is_empty() {
-            self.check_topics(admin, ledger).await?;
             let (statuses, offsets) = ledger.changes();
             let results = ledger.results.iter().map(|(outgoing, _)| outgoing);
             let records = Vec::from_iter(results.chain(&ledger.own).chain(&statuses));
@@ -78,7 +88,7 @@ impl Committer {
                 None => ledger.committed(),
                 Some(error) => {
                     ledger.results.sort_by(|(a, _), (b, _)| a.topic.cmp(&b.topic));
-                    let mut refused = self.search(&ledger.results).await?;
+                    let mut refused = self.search(&ledger.results, &error).await?;
                     if refused.is_empty() {
                         return Err(error.into());
                     }
@@ -98,7 +108,7 @@ impl Committer {
         transaction.commit().await
     }
 
-    /// A producer would wait for a missing topic, or create it.
+    /// A producer would wait for a missing topic.
     async fn check_topics(&mut self, admin: &Admin, ledger: &mut Ledger) -> Result<(), Fault> {
         let now = Instant::now();
         self.verdicts.retain(|_, (_, until)| *until > now);
@@ -126,10 +136,14 @@ impl Committer {
 
     /// Finds the refused ones among results that are sorted by topic. A broker refuses a whole batch for one record, so halves are tried
     /// in transactions that are aborted.
-    async fn search(&mut self, results: &[(Outgoing, Event)]) -> Result<BTreeMap<usize, String>, Fault> {
+    async fn search(
+        &mut self,
+        results: &[(Outgoing, Event)],
+        error: &ClientError,
+    ) -> Result<BTreeMap<usize, String>, Fault> {
         let records = Vec::from_iter(results.iter().map(|(outgoing, _)| outgoing));
         let (mut refused, mut probes, mut parts) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
-        parts.extend((!records.is_empty()).then_some(0..records.len()));
+        parts.extend(Some(suspects(&records, error)).filter(|part| !part.is_empty()));
         while let Some(part) = parts.pop() {
             let Some(error) = refusal(self.probe(&records[part.clone()]).await)? else { continue };
             let (topic, half) = (&records[part.start].topic, part.start.midpoint(part.end));
@@ -187,6 +201,16 @@ async fn send(
         deliveries.push(transaction.send(outgoing.record(&outgoing.message.header_refs())).await?);
     }
     Ok(deliveries)
+}
+
+/// Those for the topic that an error names, or else all. Other topics then get no aborted copies from the search.
+fn suspects(records: &[&Outgoing], error: &ClientError) -> Range<usize> {
+    let ClientError::Topic { subject, .. } = error else { return 0..records.len() };
+    let is_named = |it: &&Outgoing| {
+        it.topic == *subject || subject.rsplit_once('-').is_some_and(|(topic, _)| topic == it.topic)
+    };
+    let named = records.iter().position(is_named).zip(records.iter().rposition(is_named));
+    named.map_or(0..records.len(), |(first, last)| first..last + 1)
 }
 
 fn is_lasting(error: &ClientError) -> bool {

@@ -237,7 +237,6 @@ impl Router<'_> {
         self.roster.send_modify(|roster| {
             roster.starts.retain(|it, _| unused.iter().all(|topic| **topic != *it.topic))
         });
-        self.committer.forget_queues();
         for error in self.admin.delete_topics(&unused).await?.into_values().filter_map(Result::err) {
             tracing::warn!(%error, "the empty queue of a removed target cannot be deleted");
         }

@@ -70,6 +70,7 @@ impl Session {
         names::check("bus", &new.name, BUS_BYTES_MAX)?;
         self.check_topic(&new.name)?;
         self.require_operator().await?;
+        self.require(&[(AclOperation::Describe, &new.name)]).await?;
         self.store.refresh().await?;
         let router = router_name(&new.name);
         match self.store.bus(&new.name) {

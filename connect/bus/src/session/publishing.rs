@@ -5,11 +5,11 @@ use std::time::Duration;
 use client::ClientConfig;
 use client::admin::acls::AclOperation::Write;
 use client::producer::{Producer, ProducerConfig};
-use connector::writer::new_producer;
 
 use super::Session;
 use crate::error::{Error, Outcome};
 use crate::event::Message;
+use crate::topics::{self, await_deletion};
 
 impl Session {
     /// Appends events in their order. A result is the partition and the offset, after all in-sync replicas have the event.
@@ -18,6 +18,15 @@ impl Session {
         if self.store.bus(bus).is_none() {
             self.used(bus, Write).await?;
         }
+        let topic = [bus.to_owned()];
+        tokio::select! {
+            biased;
+            results = self.append(bus, messages) => Ok(results),
+            fault = await_deletion(&self.buses.admin, &topic) => Err(fault.into()),
+        }
+    }
+
+    async fn append(&self, bus: &str, messages: &[Message]) -> Vec<Outcome<(i32, i64)>> {
         let producer = match &self.login {
             Some(login) => login.attachment(|| producer(login.client().config())),
             None => self.own_producer(),
@@ -34,7 +43,7 @@ impl Session {
             results
                 .push(written.map(|it| (it.partition.partition.0, it.offset.map_or(-1, |offset| offset.0))));
         }
-        Ok(results)
+        results
     }
 
     pub(super) fn own_producer(&self) -> &Producer {
@@ -47,5 +56,5 @@ fn producer(client: &ClientConfig) -> Producer {
     let mut config = ProducerConfig::default().linger(Duration::ZERO);
     (config.max_block, config.delivery_timeout) = (Duration::from_secs(10), Duration::from_secs(45));
     config.max_request_size = 9 << 20;
-    new_producer((client.clone(), config))
+    topics::producer(client, config)
 }

@@ -45,6 +45,8 @@ impl Store {
                 ("cleanup.policy", "compact"),
                 ("segment.bytes", "16777216"),
                 ("max.message.bytes", "1048588"),
+                // Brokers refuse the times of a worker whose clock is far ahead.
+                ("message.timestamp.type", "LogAppendTime"),
             ]
             .map(|(key, value)| (key.into(), value.into()))
             .into(),

@@ -108,6 +108,9 @@ impl Form {
         for (name, value) in &message.headers {
             let (name, value) = (String::from_utf8_lossy(name), value.as_deref().unwrap_or_default());
             let (name, text) = match name.strip_prefix("ce_") {
+                // Some libraries write it into records, but HTTP's binding forbids it.
+                Some("datacontenttype") if message.header(CONTENT_TYPE).is_some() => continue,
+                Some("datacontenttype") => (CONTENT_TYPE.into(), String::from_utf8_lossy(value).into()),
                 Some(attribute) => (format!("ce-{attribute}"), header_text(value)),
                 None if [CONTENT_TYPE, HOPS, "replay-name"].contains(&&*name) => {
                     (name.into(), String::from_utf8_lossy(value).into())

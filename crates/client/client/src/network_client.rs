@@ -84,6 +84,8 @@ impl Shared {
 struct Known {
     metadata: Mutex<Arc<ClusterMetadata>>,
     version: AtomicU64,
+    /// Whether requests for metadata ignore [`AutoCreate::Allowed`].
+    never_creates: bool,
 }
 
 impl Known {
@@ -113,6 +115,13 @@ impl NetworkClient {
     /// Creates a client for the cluster of `config.bootstrap_servers`. It connects at the first request.
     pub fn new(config: ClientConfig) -> Self {
         Self { shared: Arc::new(Shared::new(config, Arc::default())) }
+    }
+
+    /// Same as [`Self::new`], but producers wait for a missing topic, as if the brokers had `auto.create.topics.enable=false`.
+    #[doc(hidden)]
+    pub fn without_auto_creation(config: ClientConfig) -> Self {
+        let known = Known { never_creates: true, ..Known::default() };
+        Self { shared: Arc::new(Shared::new(config, Arc::new(known))) }
     }
 
     /// Returns a client with the same settings and metadata, but separate connections. Brokers answer the
@@ -276,7 +285,8 @@ impl NetworkClient {
         }
         let request = MetadataRequest {
             topics,
-            allow_auto_topic_creation: auto_create == AutoCreate::Allowed,
+            allow_auto_topic_creation: auto_create == AutoCreate::Allowed
+                && !self.shared.metadata.never_creates,
             ..MetadataRequest::default()
         };
         let mut response = self.call_any(&request).await?;
