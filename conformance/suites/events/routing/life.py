@@ -92,3 +92,27 @@ def forced(bus: Scene) -> None:
     bus.send(2)
     equal(ids(bus.routed()), [1, 2], "the events")
     equal(bus.await_letters(1)[0]["offset"], 1, "the event of the only letter")
+
+
+@scene("without its offsets, a router routes what the bus still has again")
+def forgotten(bus: Scene) -> None:
+    bus.put_rule("all", bus.to())
+    bus.send(1, 2)
+    bus.await_idle()
+    with bus.paused():
+        (deletion,) = bus.topics.admin.delete_consumer_groups(["connect-bus-forgotten"]).values()
+        deletion.result()
+    equal(ids(bus.routed()), [1, 2, 1, 2], "the events")
+
+
+@scene("a bus has at most 2,000 webhooks and 1,000 sources", is_alone=True)
+def full(bus: Scene) -> None:
+    target = bus.listener().target()
+    # A running router would create all queues.
+    bus.rest.change(bus.connector, "pause")
+    for number in range(20):
+        bus.put_rule(str(number), *[target] * 100)
+    refused(bus.ask("PUT", "/rules/more", {"targets": [target]}), 400, "2000 webhooks")
+    for number in range(1000):
+        bus.call("PUT", f"/sources/{number}", {"kind": "github"})
+    refused(bus.ask("PUT", "/sources/more", {"kind": "github"}), 400, "1000 sources")

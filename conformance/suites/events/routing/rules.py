@@ -55,6 +55,7 @@ def bad_rules(bus: Scene) -> None:
         ({}, "topic or a webhook"),
         ({"topic": "__consumer_offsets"}, "__consumer_offsets"),
         ({"topic": "_bus_rules"}, "_bus_rules"),
+        ({"topic": bus.name}, "own bus"),
         (bus.to(mode="batch"), "batch"),
         (bus.to(mode="binary", input_path="$"), "only one"),
         (bus.to(template="<who>"), "who"),

@@ -19,7 +19,12 @@ def times(ticks: list[Record]) -> list[float]:
 def ticking(bus: Scene) -> None:
     bus.put_rule("daily", bus.to("daily"), schedule="rate(1 day)")
     bus.put_rule("often", bus.to(), schedule="rate(1 second)")
-    bus.topics.await_records(bus.out, 3)
+    first = bus.topics.await_records(bus.out, 3)[0].headers
+    equal(
+        (first["ce_source"], first["ce_type"], first["ce_schedule"]),
+        ("milena.schedule", "milena.tick", "ticking/often"),
+        "a tick",
+    )
     with bus.paused():
         before = times(bus.topics.read(bus.name))
         bus.send("no tick")

@@ -1,0 +1,19 @@
+"""A bus where it meets other features: schemas, topics that refuse records or change, transactions, and a cluster."""
+
+from typing import Any
+
+from harness.connect import workers
+from harness.nodes import clusters
+from harness.rules import buses, scenes
+from suites.events.corners import changing_topics, refusals, schemas, transactions, two_workers, validation
+
+
+def run(world: Any) -> None:
+    modules = [changing_topics, refusals, transactions, schemas, *([validation] if world.target == "milena" else [])]
+    with world.Node() as node, buses.worker(node, {"milena.bus.schema.registry.url": schemas.REGISTRY.url}) as worker:
+        scenes.play(node, worker, *modules)
+    if scenes.chosen(two_workers):
+        with clusters.Cluster([world.target] * 3, controllers=()) as cluster:
+            group = [buses.worker(cluster, {"exactly.once.source.support": "enabled"}) for _ in range(2)]
+            with workers.running(group):
+                scenes.play(cluster, group[0], two_workers, kind=lambda node, _, name: scenes.Shared(node, group, name))

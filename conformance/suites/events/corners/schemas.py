@@ -1,0 +1,43 @@
+"""Events with a registered schema."""
+
+import json
+import struct
+
+from harness.checks import equal, search
+from harness.nodes.registries import Registry
+from harness.rules.buses import eventually
+from harness.rules.scenes import Scene, scene
+from harness.rules.topics import Record
+
+REGISTRY = Registry()
+AVRO = json.dumps({"type": "record", "name": "Order", "fields": [{"name": "total", "type": "int"}]})
+# For each type a schema, and the bytes of a total below 64.
+TYPES = {
+    "AVRO": (AVRO, lambda total: bytes([total * 2])),
+    "PROTOBUF": ('syntax = "proto3"; message Order { int32 total = 1; }', lambda total: bytes([0, 8, total])),
+    "JSON": ('{"type": "object"}', lambda total: b'{"total":%d}' % total),
+}
+
+
+def order(subject: str, kind: str, total: int) -> Record:
+    schema, encoded = TYPES[kind]
+    registered = REGISTRY.call("POST", f"/subjects/{subject}/versions", {"schemaType": kind, "schema": schema})
+    return Record(struct.pack(">bi", 0, registered["id"]) + encoded(total))
+
+
+@scene("a bus waits for its registry; then rules and webhooks see JSON, and topics get the bytes")
+def decoded(bus: Scene) -> None:
+    with REGISTRY.alone({}, "-b", bus.node.bootstrap):
+        records = [order(kind, kind, total) for kind in TYPES for total in (5, 50)]
+    hook = bus.listener()
+    bus.put_rule("large", bus.to(), hook.target(), pattern={"data": {"total": [50]}})
+    bus.topics.write(bus.name, [*records, Record(struct.pack(">bib", 0, 9999, 1))])
+    eventually(lambda: "schema registry" in str(bus.call("GET")["router"]), True, "whether the router names its fault")
+    bus.await_report(lag=7, dead_letters=0)
+    with REGISTRY.alone({}, "-b", bus.node.bootstrap):
+        equal([it.value for it in bus.routed()], [it.value for it in records[1::2]], "the records")
+        equal([it.json()["data"] for it in hook.await_accepted(3)], [{"total": 50}] * 3, "the data")
+        search("9999", bus.await_letters(1)[0]["error"])
+        equal(
+            [it["offset"] for it in bus.call("GET", "/rules/large/preview")["events"] if it["matches"]], [5, 3, 1], "the preview"
+        )

@@ -1,0 +1,42 @@
+"""Two workers with exactly.once.source.support, on three brokers."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+from harness.checks import equal
+from harness.rules.buses import Bus, event
+from harness.rules.scenes import Shared, ids, scene
+
+
+@scene("a rule that one worker has confirmed applies to the next event at the other", partitions=3)
+def confirmed(bus: Shared) -> None:
+    both = [Bus(worker.rest, bus.name) for worker in bus.group]
+    for number in range(20):
+        both[number % 2].put_rule("one", bus.to(), pattern={"id": [str(number)]})
+        both[1 - number % 2].publish(*(event(it, partitionkey=str(it)) for it in (number - 1, number, number + 1)))
+    equal(sorted(ids(bus.routed())), list(range(20)), "the events")
+
+
+@scene("of two workers that create the same rule at once, one wins, and its secret signs", is_alone=True)
+def raced(bus: Shared) -> None:
+    hooks = [bus.listener() for _ in range(8)]
+    for number, hook in enumerate(hooks):
+        rule = {"targets": [{"webhook": {"url": hook.url}}]}
+        with ThreadPoolExecutor(2) as pool:
+            answers = list(pool.map(lambda worker: Bus(worker.rest, bus.name).ask("POST", f"/rules/{number}", rule), bus.group))
+        equal(sorted(it.status for it in answers), [201, 409], f"the statuses of {[it.body for it in answers]}")
+        hook.secret = next(it.json()["secrets"]["1"] for it in answers if it.status == 201)
+    bus.send(1)
+    equal([ids(hook.await_accepted(1)) for hook in hooks], [[1]] * len(hooks), "the events")
+
+
+@scene("the router's topics have three replicas, and it goes on without its worker and a broker", is_alone=True, partitions=3)
+def moving(bus: Shared) -> None:
+    hook = bus.listener(lambda it: 500 if it.attempt == 1 else 200)
+    bus.put_rule("all", bus.to(), hook.target())
+    bus.send(1)
+    hook.await_accepted(1)
+    own = [topic for name, topic in bus.topics.admin.list_topics().topics.items() if name.startswith("_bus")]
+    equal({len(it.replicas) for topic in own for it in topic.partitions.values()}, {3}, "the replicas")
+    with bus.leave_router().away(), bus.node.broker(3).away():
+        bus.send(2)
+        equal((ids(bus.routed()), ids(hook.await_accepted(2))), ([1, 2], [1, 2]), "the events")

@@ -1,0 +1,69 @@
+"""Authors and workers that lose a right."""
+
+from harness.checks import equal, search
+from harness.connect.rest import Rest
+from harness.rules.buses import Bus, eventually
+from harness.rules.scenes import ids, scene
+from suites.events.rights.users import Secured
+from suites.events.routing.sources import BODY, signed
+
+
+def await_state(bus: Secured, rule: str, state: str) -> None:
+    eventually(lambda: bus.rule(rule)["state"], state, f"the state of {rule}")
+
+
+@scene("while its author lacks Read or Write, the matches of a rule are dead letters")
+def revoked(bus: Secured) -> None:
+    hook, ann = bus.listener(), bus.allow("ann", "read")
+    bus.allow("ann", "write", bus.out).put_rule("a", bus.to(), hook.target())
+    for number, right in enumerate((("read", bus.name), ("write", bus.out))):
+        bus.revoke("ann", *right)
+        await_state(bus, "a", "revoked")
+        bus.send(number)
+        search(f"(?i)ann.*{right[0]}", bus.await_letters(2)[0]["error"])
+        equal((len(bus.routed()), len(hook.deliveries), bus.metric("milena_bus_stopped")), (number, number, 1), "what passes")
+        bus.allow("ann", *right)
+        await_state(bus, "a", "enabled")
+        ann.settle("send-back")
+        hook.await_accepted(number + 1)
+    equal((ids(bus.routed()), ids(hook.deliveries)), ([0, 1], [0, 1]), "the events")
+
+
+@scene("a rule that a super user has enabled still depends on the rights of its author")
+def resumed(bus: Secured) -> None:
+    bus.allow("ann", "read").put_rule("a", bus.listener().target())
+    for verb in ("disable", "enable", "targets/1/rotate"):
+        bus.call("POST", f"/rules/a/{verb}")
+    equal(bus.rule("a")["author"], "ann", "the author")
+    bus.revoke("ann", "read")
+    await_state(bus, "a", "revoked")
+
+
+@scene("a revoked schedule does not tick, and a source, which needs no login, answers 403")
+def stopped(bus: Secured) -> None:
+    ann, sender = bus.allow("ann", "read write"), Bus(Rest(bus.worker.port), bus.name)
+    secret = ann.call("PUT", "/sources/a", {"kind": "standard-webhooks"})["secret"]
+    post = lambda: sender.ask("POST", "/sources/a/events", BODY, signed(secret)).status
+    equal(post(), 202, "the answer of the source")
+    ann.put_rule("own", schedule="rate(1 second)")
+    bus.topics.await_records(bus.name, 2)
+    bus.revoke("ann", "write")
+    await_state(bus, "own", "revoked")
+    eventually(post, 403, "the answer of the source")
+    before = len(bus.topics.read(bus.name))
+    bus.put_rule("witness", schedule="rate(1 second)")
+    equal({it.key for it in bus.topics.await_records(bus.name, before + 3)[before:]}, {b"witness"}, "the rules that tick")
+
+
+@scene("if the worker loses Write on a topic, only that target gets dead letters")
+def barred(bus: Secured) -> None:
+    hook = bus.listener()
+    bus.put_rule("a", bus.to(), hook.target())
+    bus.send(1)
+    bus.await_idle()
+    bus.revoke("connect", "write", bus.out)
+    bus.send(2)
+    search(bus.out, bus.await_letters(1)[0]["error"])
+    bus.allow("connect", "write", bus.out)
+    bus.settle("send-back")
+    equal((ids(bus.routed()), ids(hook.await_accepted(2))), ([1, 2], [1, 2]), "the events")
