@@ -137,3 +137,50 @@ groups:
           summary: "Streams groups of {{ $labels.job }} get no tasks"
           description: "Topics of their applications are missing, or have the wrong numbers of partitions."
           action: milena explain StreamsGroupNotReady
+      # The alerts for event buses need the workers of milena-connect in the scrape job of their cluster.
+      - alert: BusNearsRetention
+        # Only a running router reports the retention. The lag ends when the offsets expire, by default after a week.
+        expr: |-
+          max by (job, consumergroup, topic) (kafka_consumergroup_lag_seconds{job=~"milena.*"})
+          > 0.5 * (
+            min by (job, consumergroup, topic) (milena_bus_retention_seconds{job=~"milena.*"})
+            or min by (job, consumergroup, topic) (last_over_time(milena_bus_retention_seconds{job=~"milena.*"}[7d]))
+          )
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Events in {{ $labels.topic }} have waited for more than half of their retention"
+          description: "Retention will delete them before they are routed or delivered."
+          action: milena explain BusNearsRetention
+      - alert: BusLostEvents
+        # The count is kept in Kafka, and often rises while no worker reports it, so increase() would miss it.
+        expr: |-
+          max by (job, bus, rule, target) (milena_bus_lost_events_total{job=~"milena.*"}) > 0
+          unless (
+            max by (job, bus, rule, target) (milena_bus_lost_events_total{job=~"milena.*"})
+            == max by (job, bus, rule, target) (last_over_time(milena_bus_lost_events_total{job=~"milena.*"}[1d] offset 1h))
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: "The bus {{ $labels.bus }} has lost events"
+          description: "Retention has deleted them before they were routed or delivered."
+          action: milena explain BusLostEvents
+      - alert: BusTargetStopped
+        expr: 'max by (job, bus, rule, target) (milena_bus_stopped{job=~"milena.*"}) > 0'
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Events do not pass the rule {{ $labels.rule }} of the bus {{ $labels.bus }}"
+          description: "A webhook is down or paused, or the author of the rule has lost a right."
+          action: milena explain BusTargetStopped
+      - alert: BusDeadLetters
+        expr: 'sum by (job, bus, rule) (milena_bus_dead_letters{job=~"milena.*"}) > 0'
+        labels:
+          severity: warning
+        annotations:
+          summary: "The bus {{ $labels.bus }} has dead letters"
+          description: "They expire after 14 days, unless they are sent back."
+          action: milena explain BusDeadLetters

@@ -213,3 +213,70 @@ tests:
               description: "Topics of their applications are missing, or have the wrong numbers of partitions."
               action: milena explain StreamsGroupNotReady
       - {alertname: StreamsGroupNotReady, eval_time: 17m}
+  # The worker of `shop` ends after a minute. `moved` gets a longer retention at another worker.
+  - interval: 1m
+    input_series:
+      - series: 'milena_bus_retention_seconds{instance="connect-1:8083",job="milena",consumergroup="connect-bus-shop",topic="shop"}'
+        values: 3600 stale
+      - series: 'kafka_consumergroup_lag_seconds{instance="kafka-1:9404",job="milena",consumergroup="connect-bus-shop",topic="shop",partition="0"}'
+        values: 0+60x40
+      - series: 'milena_bus_retention_seconds{instance="connect-1:8083",job="milena",consumergroup="connect-bus-moved",topic="moved"}'
+        values: 3600 stale
+      - series: 'milena_bus_retention_seconds{instance="connect-2:8083",job="milena",consumergroup="connect-bus-moved",topic="moved"}'
+        values: _ 86400x40
+      - series: 'kafka_consumergroup_lag_seconds{instance="kafka-1:9404",job="milena",consumergroup="connect-bus-moved",topic="moved",partition="0"}'
+        values: 0+60x40
+    alert_rule_test:
+      - {alertname: BusNearsRetention, eval_time: 31m}
+      - alertname: BusNearsRetention
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "milena", consumergroup: "connect-bus-shop", topic: "shop"}
+            exp_annotations:
+              summary: "Events in shop have waited for more than half of their retention"
+              description: "Retention will delete them before they are routed or delivered."
+              action: milena explain BusNearsRetention
+  # Another worker finds the loss, 90 minutes after the end of the first.
+  - interval: 1m
+    input_series:
+      - series: 'milena_bus_lost_events_total{instance="connect-1:8083",job="milena",bus="shop"}'
+        values: 0x9 stale
+      - series: 'milena_bus_lost_events_total{instance="connect-2:8083",job="milena",bus="shop"}'
+        values: _x100 7x70
+    alert_rule_test:
+      - {alertname: BusLostEvents, eval_time: 5m}
+      - alertname: BusLostEvents
+        eval_time: 100m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "milena", bus: "shop"}
+            exp_annotations:
+              summary: "The bus shop has lost events"
+              description: "Retention has deleted them before they were routed or delivered."
+              action: milena explain BusLostEvents
+      - {alertname: BusLostEvents, eval_time: 161m}
+  - interval: 1m
+    input_series:
+      - series: 'milena_bus_stopped{instance="connect-1:8083",job="milena",bus="shop",rule="orders",target="crm"}'
+        values: 1x30
+      - series: 'milena_bus_dead_letters{instance="connect-1:8083",job="milena",bus="shop",rule="orders",target="crm"}'
+        values: 0 2 0
+    alert_rule_test:
+      - {alertname: BusTargetStopped, eval_time: 9m}
+      - alertname: BusTargetStopped
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "milena", bus: "shop", rule: "orders", target: "crm"}
+            exp_annotations:
+              summary: "Events do not pass the rule orders of the bus shop"
+              description: "A webhook is down or paused, or the author of the rule has lost a right."
+              action: milena explain BusTargetStopped
+      - {alertname: BusDeadLetters, eval_time: 0m}
+      - alertname: BusDeadLetters
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "milena", bus: "shop", rule: "orders"}
+            exp_annotations:
+              summary: "The bus shop has dead letters"
+              description: "They expire after 14 days, unless they are sent back."
+              action: milena explain BusDeadLetters
+      - {alertname: BusDeadLetters, eval_time: 2m}
