@@ -108,6 +108,12 @@ pub(crate) async fn extent(admin: &Admin, name: &str) -> Result<Extent, Fault> {
     Ok(await_extents(admin, &[name.to_owned()]).await?.remove(0))
 }
 
+/// The replicas of a topic, for one that has to be as durable. The number of brokers would be too low during a restart.
+pub(crate) async fn replicas(admin: &Admin, name: &str) -> Result<Option<i16>, Fault> {
+    let described = admin.describe_topics(&[name.to_owned()]).await?.into_values().next().transpose()?;
+    Ok(described.and_then(|topic| topic.partitions.iter().map(|it| it.replicas.len() as i16).min()))
+}
+
 /// Returns when one of the topics does not exist. It asks every two seconds, and first after that time.
 pub(crate) async fn await_deletion(admin: &Admin, names: &[String]) -> Fault {
     loop {

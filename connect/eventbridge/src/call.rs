@@ -2,54 +2,22 @@
 
 use bus::{DEFAULT_BUS, Error, Outcome, Session};
 use serde_json::Value;
-use web_api::{HeaderMap, Response, StatusCode};
+use web_api::HeaderMap;
 
-use crate::failure::{Answer, Failure, response};
+use crate::failure::{Answer, Failure};
 use crate::json::{Json, object};
-use crate::operations::Operation;
-use crate::shape::Shape;
 
-/// Events of 1 MiB fit also if their client escapes all that is not ASCII.
-const BODY_BYTES_MAX: usize = 4 << 20;
 /// A token is this and the last key of its page, so it stays valid while items come and go.
 const AFTER: &str = "after:";
 
 /// A request whose members fit its operation.
-pub struct Call {
-    operation: &'static Operation,
+pub(crate) struct Call {
     pub(crate) session: Session,
     pub(crate) headers: HeaderMap,
     pub(crate) input: Value,
 }
 
 impl Call {
-    /// # Errors
-    /// If the body is no JSON, or a member is missing, invalid or not supported.
-    pub fn new(
-        operation: &'static Operation,
-        session: Session,
-        headers: HeaderMap,
-        body: &[u8],
-    ) -> Result<Self, Failure> {
-        if body.len() > BODY_BYTES_MAX {
-            return Err(Failure::invalid(format!("a request has at most {BODY_BYTES_MAX} bytes")));
-        }
-        let mut input =
-            serde_json::from_slice(if body.is_empty() { b"{}" } else { body }).map_err(|error| {
-                Failure::new("SerializationException", format!("the body is no JSON: {error}"))
-            })?;
-        Shape::Object(operation.members).check(&mut input, operation.name).map_err(Failure::invalid)?;
-        Ok(Self { operation, session, headers, input })
-    }
-
-    /// Carries the operation out.
-    #[io::boxed]
-    pub async fn answer(&self) -> Response {
-        (self.operation.handler)(self)
-            .await
-            .map_or_else(Failure::response, |body| response(StatusCode::OK, &body))
-    }
-
     pub(crate) fn arn(&self, kind: &str, name: &str) -> String {
         self.session.account().arn(&format!("{kind}/{name}"))
     }

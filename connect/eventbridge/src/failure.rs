@@ -4,7 +4,8 @@ use bus::{Error, new_event_id};
 use serde_json::{Value, json};
 use web_api::{Refusal, Response, StatusCode};
 
-use crate::rules::MANAGED;
+pub(crate) const MANAGED: &str =
+    "the rule sees CloudEvents or has a condition: change it with `milena rule`, or remove it with Force";
 
 pub(crate) const INVALID: &str = "ValidationException";
 const DENIED: &str = "AccessDeniedException";

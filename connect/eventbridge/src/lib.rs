@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `operations`, `shape` | what is served, and the check of a request against the members of its operation |
 //! | `call`, `json`, `login`, `failure` | ARNs, pages, credentials, and the names of errors |
-//! | `events`, `buses`, `rules`, `targets`, `tags`, `replays` | operations on what the bus has itself |
+//! | `events`, `buses`, `rules`, `targets`, `tags`, `tagging`, `replays` | operations on what the bus has itself |
 //! | `objects`, `connections`, `destinations`, `archives` | what only this API has, and who owns it |
 //! | `webhook`, `uses` | the webhook for an API destination, and how it follows updates |
 //!
@@ -27,12 +27,12 @@ mod operations;
 mod replays;
 mod rules;
 mod shape;
+mod tagging;
 mod tags;
 mod targets;
 mod uses;
 mod webhook;
 
-pub use call::Call;
 pub use failure::Failure;
 pub use login::credentials;
 pub use operations::{Operation, is_addressed};

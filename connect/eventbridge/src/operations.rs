@@ -1,14 +1,17 @@
 //! The operations that are served, each with its members. All other operations and members are refused by name.
 
+use bus::Session;
 use io::BoxFuture;
-use web_api::{Method, Request};
+use web_api::{HeaderMap, Method, Request, Response, StatusCode};
 
 use crate::call::Call;
-use crate::failure::{Answer, Failure};
-use crate::shape::Shape::{Choice, List, Name, Text};
+use crate::failure::{Answer, Failure, response};
+use crate::shape::Shape::{Choice, List, Name, Object, Text};
 use crate::shape::{ANY_TEXT, ARN, BUS, DESCRIPTION, FORCE, LIMIT, Member, NAME, PATTERN, PREFIX, TOKEN};
-use crate::{archives, buses, connections, destinations, events, replays, rules, tags, targets};
+use crate::{archives, buses, connections, destinations, events, replays, rules, tagging, tags, targets};
 
+/// Events of 1 MiB fit also if their client escapes all that is not ASCII.
+const BODY_BYTES_MAX: usize = 4 << 20;
 const TARGET_HEADER: &str = "x-amz-target";
 const RULE: Member = ("Rule!", Name(64));
 const RESOURCE: Member = ("ResourceARN!", ARN);
@@ -52,9 +55,9 @@ static OPERATIONS: &[Operation] = operations! {
     ListRuleNamesByTarget &[("TargetArn!", ARN), BUS, TOKEN, LIMIT] => targets::list_rules;
     RemoveTargets &[RULE, BUS, ("Ids!", List(&Name(64), 1, 100)), FORCE] => targets::remove;
 
-    TagResource &[RESOURCE, ("Tags!", tags::TAGS)] => tags::change;
-    UntagResource &[RESOURCE, ("TagKeys!", List(&Text(1, 128), 0, 200))] => tags::change;
-    ListTagsForResource &[RESOURCE] => tags::list;
+    TagResource &[RESOURCE, ("Tags!", tags::TAGS)] => tagging::change;
+    UntagResource &[RESOURCE, ("TagKeys!", List(&Text(1, 128), 0, 200))] => tagging::change;
+    ListTagsForResource &[RESOURCE] => tagging::list;
 
     CreateConnection connections::MEMBERS => connections::create;
     DescribeConnection &[NAME] => connections::describe;
@@ -98,6 +101,28 @@ impl Operation {
                 format!("Milena does not serve the operation {target:.100}"),
             )
         })
+    }
+
+    /// Carries a request out.
+    ///
+    /// # Errors
+    /// The body is no JSON; a member is missing, invalid or not supported; or the bus refuses the operation.
+    #[io::boxed]
+    pub async fn answer(
+        &self,
+        session: Session,
+        headers: HeaderMap,
+        body: &[u8],
+    ) -> Result<Response, Failure> {
+        if body.len() > BODY_BYTES_MAX {
+            return Err(Failure::invalid(format!("a request has at most {BODY_BYTES_MAX} bytes")));
+        }
+        let mut input =
+            serde_json::from_slice(if body.is_empty() { b"{}" } else { body }).map_err(|error| {
+                Failure::new("SerializationException", format!("the body is no JSON: {error}"))
+            })?;
+        Object(self.members).check(&mut input, self.name).map_err(Failure::invalid)?;
+        Ok(response(StatusCode::OK, &(self.handler)(&Call { session, headers, input }).await?))
     }
 
     /// Whether it only appends events.

@@ -4,14 +4,11 @@ use bus::{Error, Outcome, Rule, View};
 use serde_json::Value;
 
 use crate::call::Call;
-use crate::failure::{Answer, Failure};
+use crate::failure::{Answer, Failure, MANAGED};
 use crate::json::{Json, filled, note, object, set_note};
 use crate::shape::Shape::{Choice, Text};
 use crate::shape::{ARN, BUS, DESCRIPTION, Member, NAME, PATTERN};
 use crate::tags;
-
-pub(crate) const MANAGED: &str =
-    "the rule sees CloudEvents or has a condition: change it with `milena rule`, or remove it with Force";
 
 pub(crate) const PUT: &[Member] = &[
     NAME,

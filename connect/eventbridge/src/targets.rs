@@ -8,7 +8,7 @@ use crate::failure::{Answer, Failure};
 use crate::json::{Json, note, object, set_note};
 use crate::shape::ARN;
 use crate::shape::Shape::{self, Integer, List, Map, Name, Object, Text};
-use crate::uses::Services;
+use crate::uses::{Services, noted_arn};
 use crate::{rules, uses, webhook};
 
 const PARAMETER: &Shape = &Text(0, 512);
@@ -129,15 +129,6 @@ fn assign(call: &Call, services: &Services<'_>, given: &Value, target: &mut Targ
         Some(name) => Err(Error::Invalid(format!("{name} is supported only for an API destination"))),
         None => Ok(()),
     }
-}
-
-/// The ARN from `PutTargets`, unless the own routes have since aimed the target at something else.
-pub(crate) fn noted_arn(target: &Target) -> Option<&str> {
-    let note = note(&target.notes);
-    note.filled("Arn").filter(|arn| match &target.webhook {
-        Some(webhook) => note[webhook::URL] == webhook.url,
-        None => arn.rsplit([':', '/']).next() == target.topic.as_deref(),
-    })
 }
 
 fn arn(call: &Call, buses: &[BusInfo], target: &Target) -> String {

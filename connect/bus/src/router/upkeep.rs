@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use client::admin::{Admin, CommittedOffsets, Effect, NewTopic};
 use client::{Clock, ErrorCode, TopicPartition};
-use connector::clients::default_replicas;
 use connector::{Fault, Positions};
 use tokio::time::Instant;
 
@@ -78,25 +77,26 @@ pub(super) async fn resume(
             input.0.seek_in_epoch(partition, offset, epoch)?;
         }
     }
-    create(admin, &[names::dead_letters(&bus.name)], 1, 14).await?;
+    create(admin, bus, &[names::dead_letters(&bus.name)], 1, 14).await?;
     let retries = names::retries(&bus.name);
-    create(admin, std::slice::from_ref(&retries), RETRY_STEPS, 7).await?;
+    create(admin, bus, std::slice::from_ref(&retries), RETRY_STEPS, 7).await?;
     // Those of removed targets are known only by their offsets.
     let read = committed.keys().map(|it| &*it.topic).filter(|topic| names::is_queue(&bus.name, topic));
     let mut queues = BTreeMap::from_iter(read.chain([&*retries]).map(|topic| (topic, Route::default())));
     queues.extend(bus.queues());
-    Ok((topic, input, open(admin, queues, &committed, ledger).await?))
+    Ok((topic, input, open(admin, bus, queues, &committed, ledger).await?))
 }
 
 async fn open(
     admin: &Admin,
+    bus: &BusState,
     queues: BTreeMap<&str, Route>,
     committed: &CommittedOffsets,
     ledger: &mut Ledger,
 ) -> Result<Positions, Fault> {
     let (names, mut starts) =
         (Vec::from_iter(queues.keys().map(|topic| topic.to_string())), Positions::new());
-    create(admin, &names, 1, 7).await?;
+    create(admin, bus, &names, 1, 7).await?;
     for (extent, route) in topics::await_extents(admin, &names).await?.iter().zip(queues.values()) {
         starts.extend(ledger.begin(extent, extent.position(committed, &Mark::default()).offsets, route));
     }
@@ -106,6 +106,7 @@ async fn open(
 /// Creates those that are missing. No default of the cluster may delete their records early.
 async fn create(
     admin: &Admin,
+    bus: &BusState,
     names: &[String],
     partitions: usize,
     retention_days: i64,
@@ -123,16 +124,20 @@ async fn create(
     ];
     let template = NewTopic {
         partitions: Some(partitions as i32),
-        replication_factor: Some(default_replicas(admin).await?),
+        replication_factor: topics::replicas(admin, &bus.name).await?,
         configs: configs.map(|(key, value)| (key.to_owned(), value)).into(),
         ..NewTopic::default()
     };
     let missing = names.iter().filter(|name| !present.contains_key(*name));
     let topics = Vec::from_iter(missing.map(|name| NewTopic { name: name.clone(), ..template.clone() }));
     let mut errors = admin.create_topics(&topics, Effect::Apply).await?.into_values().filter_map(Result::err);
-    errors
-        .find(|error| error.code() != Some(ErrorCode::TopicAlreadyExists))
-        .map_or(Ok(()), |it| Err(it.into()))
+    match errors.find(|error| error.code() != Some(ErrorCode::TopicAlreadyExists)) {
+        // The bus has that many replicas, so brokers are only away.
+        Some(error) if error.code() == Some(ErrorCode::InvalidReplicationFactor) => {
+            Err(Fault::temporary(error))
+        }
+        error => error.map_or(Ok(()), |error| Err(error.into())),
+    }
 }
 
 impl Router<'_> {
@@ -170,7 +175,7 @@ impl Router<'_> {
             (BTreeMap::from_iter(bus.queues().filter(|(topic, _)| !is_known(topic))), Positions::new());
         if !new.is_empty() {
             new.values().for_each(|route| self.ledger.set_trouble(route, None));
-            starts = open(&self.admin, new, &CommittedOffsets::new(), &mut self.ledger).await?;
+            starts = open(&self.admin, &bus, new, &CommittedOffsets::new(), &mut self.ledger).await?;
         }
         self.roster.send_modify(|roster| {
             roster.bus = bus.clone();

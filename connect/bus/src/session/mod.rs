@@ -86,7 +86,7 @@ pub struct Session {
 }
 
 impl Buses {
-    /// `client` is that of the worker. No bus or target can be one of the `worker_topics`.
+    /// `client` is that of the worker. No bus or target can be one of the `worker_topics`, of which that for settings is the first.
     pub fn new(
         settings: Arc<BusSettings>,
         client: ClientConfig,
@@ -106,7 +106,7 @@ impl Buses {
                 Err(fault) => tracing::warn!(cause = fault.cause, "the topics of the buses are read again"),
             }
         }
-        Ok(slot.insert(Arc::new(Box::pin(Store::open(&self.client)).await?)).clone())
+        Ok(slot.insert(Arc::new(Box::pin(Store::open(&self.client, &self.worker_topics[0])).await?)).clone())
     }
 }
 

@@ -18,6 +18,7 @@ use types::Mutex;
 
 use crate::error::{Error, Outcome};
 use crate::names::{RULES_TOPIC, STATUS_TOPIC, random};
+use crate::topics;
 pub(crate) use rules::{BusState, Rules, StoredRule};
 pub(crate) use statuses::{BusStatus, Statuses};
 
@@ -36,11 +37,14 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    pub async fn open(client: &ClientConfig) -> Result<Self, Fault> {
+    /// New topics get as many replicas as the topic `model`.
+    pub async fn open(client: &ClientConfig, model: &str) -> Result<Self, Fault> {
         let (admin, mut readers) = (Admin::new(NetworkClient::new(client.clone())), Readers::new());
+        let replication_factor = topics::replicas(&admin, model).await?;
         let topic = |name: &str| NewTopic {
             name: name.into(),
             partitions: Some(1),
+            replication_factor,
             configs: [
                 ("cleanup.policy", "compact"),
                 ("segment.bytes", "16777216"),

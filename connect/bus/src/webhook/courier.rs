@@ -15,9 +15,8 @@ use types::Mutex;
 
 use super::endpoint::Endpoint;
 use super::lane::{Lane, Work};
-use super::window::{Answer, Exit};
-use crate::event::Event;
-use crate::model::{Route, Trouble};
+use super::outbox::Outbox;
+use super::window::Answer;
 use crate::names;
 use crate::reader::Reader;
 use crate::settings::{BusSettings, RETRY_STEPS};
@@ -26,7 +25,6 @@ use crate::store::{BusState, BusStatus};
 const WINDOW_BYTES_MAX: usize = 8 << 20;
 /// For all windows of a bus. Each can exceed its share by one poll.
 const WINDOWS_BYTES_MAX: usize = 128 << 20;
-const OUTBOX_BYTES_MAX: usize = 8 << 20;
 /// A queue that is new or no longer full waits for the Fetch request of the others.
 const FETCH_WAIT_MS: i64 = 100;
 
@@ -36,22 +34,6 @@ pub(crate) struct Roster {
     pub bus: Arc<BusState>,
     /// Where reading began. The events in a queue that the bus no longer has become dead letters.
     pub starts: Positions,
-}
-
-/// The positions may be committed only together with the exits.
-#[derive(Default)]
-pub(crate) struct Outbox {
-    pub exits: Vec<(Exit, Event)>,
-    pub positions: Positions,
-    pub troubles: BTreeMap<Route, Option<Trouble>>,
-    bytes: usize,
-}
-
-impl Outbox {
-    pub(super) fn push(&mut self, exit: (Exit, Event)) {
-        self.bytes += exit.1.message.size_bytes();
-        self.exits.push(exit);
-    }
 }
 
 type Answered = (Arc<Endpoint>, i64, Answer);
@@ -86,7 +68,7 @@ impl Courier {
     pub async fn run(mut self, mut rosters: watch::Receiver<Roster>) -> Result<(), Fault> {
         rosters.mark_changed();
         loop {
-            let has_room = self.outbox.lock().bytes < OUTBOX_BYTES_MAX;
+            let has_room = self.outbox.lock().has_room();
             let timer = self.timers.first().map(|(at, _)| *at);
             let wake_at = timer.into_iter().chain((!has_room).then(|| self.now() + FETCH_WAIT_MS)).min();
             let deadline = self.began + Duration::from_millis(wake_at.unwrap_or(0) as u64);

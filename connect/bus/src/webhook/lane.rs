@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use client::{Clock, Offset};
 
-use super::courier::Outbox;
 use super::endpoint::Endpoint;
+use super::outbox::Outbox;
 use super::window::{Answer, Exit, Window};
 use crate::event::{Event, Failure};
 use crate::model::{Trouble, TroubleKind};

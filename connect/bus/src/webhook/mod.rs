@@ -6,9 +6,11 @@ mod courier;
 mod endpoint;
 mod form;
 mod lane;
+mod outbox;
 pub(crate) mod signature;
 mod window;
 
-pub(crate) use courier::{Courier, Outbox, Roster};
+pub(crate) use courier::{Courier, Roster};
 pub(crate) use form::Form;
+pub(crate) use outbox::Outbox;
 pub(crate) use window::Exit;

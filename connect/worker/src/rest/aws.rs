@@ -1,6 +1,6 @@
 //! The API of Amazon EventBridge. It has the sessions of the event bus, and its own forms of logins and errors.
 
-use eventbridge::{Call, Failure, Operation};
+use eventbridge::{Failure, Operation};
 use web_api::{Request, Response};
 
 use super::Api;
@@ -11,8 +11,9 @@ impl Api {
         let operation = Operation::of(request)?;
         let session = self.session(Some(eventbridge::credentials(request)), request.client).await?;
         let body = request.whole_body().await?;
-        let call = Call::new(operation, session, std::mem::take(&mut request.headers), &body)?;
-        Ok(self.carry_out(!operation.publishes(), async move { call.answer().await }).await?)
+        let headers = std::mem::take(&mut request.headers);
+        self.carry_out(!operation.publishes(), async move { operation.answer(session, headers, &body).await })
+            .await?
     }
 }
 
