@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use types::base64;
 use types::calendar::DateTime;
 
-use crate::json::{self, push_quoted};
+use crate::json::{self, Reader, push_quoted};
 
 /// A record with its place.
 #[derive(Clone, Copy, Debug)]
@@ -29,7 +29,7 @@ impl Record<'_> {
     ///
     /// | the record has | the event is |
     /// |---|---|
-    /// | a `content-type` that begins with `application/cloudevents`, and a JSON object as its value | that value |
+    /// | a `content-type` that begins with `application/cloudevents`, and a JSON object as its value | that value; JSON in `data_base64` becomes `data` |
     /// | the header `ce_specversion` | its headers `ce_NAME` as `NAME`, and its value as `data` |
     /// | neither | its topic as `source` and `type`, its place as `id`, its `time`, and its value as `data` |
     ///
@@ -39,9 +39,9 @@ impl Record<'_> {
         let content_type = self.header(b"content-type");
         let media_type = content_type.as_deref().map(media_type);
         if media_type.as_ref().is_some_and(|it| it.starts_with("application/cloudevents"))
-            && let Some(text) = self.text().filter(|text| json::is_object(text))
+            && let Some(event) = self.text().and_then(structured)
         {
-            return text.into();
+            return event;
         }
         let mut attributes = self.header(b"ce_specversion").map_or_else(|| self.own(), |_| self.of_headers());
         attributes.extend(content_type.map(|it| ("datacontenttype", it)));
@@ -53,10 +53,7 @@ impl Record<'_> {
             event.extend([if event.is_empty() { "{\"" } else { ",\"" }, name, "\":"]);
             push_quoted(&mut event, &value);
         }
-        self.push_data(
-            &mut event,
-            media_type.is_none_or(|it| it.ends_with("/json") || it.ends_with("+json")),
-        );
+        self.push_data(&mut event, media_type.is_none_or(|it| names_json(&it)));
         event.push('}');
         event.into()
     }
@@ -112,6 +109,30 @@ impl Record<'_> {
         let mut values = self.headers.iter().filter(|(key, _)| *key == name).filter_map(|(_, value)| *value);
         values.next_back().map(String::from_utf8_lossy)
     }
+}
+
+/// `None` unless the text is one JSON object. Go's SDK writes JSON that it has got as bytes in Base64, where no pattern would see it.
+fn structured(text: &str) -> Option<Cow<'_, str>> {
+    let (mut reader, mut encoded, mut is_json, mut has_data) = (Reader::new(text), None, false, false);
+    let read = reader.object(|reader, name, start| {
+        match (&*name, reader.peek()) {
+            ("datacontenttype", b'"') => is_json = names_json(&media_type(&reader.text()?)),
+            ("data_base64", b'"') => encoded = Some((start, reader.text()?, reader.position)),
+            ("data", _) => has_data = reader.skip().map(|()| true)?,
+            _ => reader.skip()?,
+        }
+        Ok(())
+    });
+    read.and_then(|()| reader.end()).ok()?;
+    let decoded = encoded.filter(|_| is_json && !has_data).and_then(|(start, encoded, end)| {
+        let data = String::from_utf8(base64::decode(&encoded)?).ok()?;
+        json::fits_into_object(&data).then(|| format!("{}\"data\":{data}{}", &text[..start], &text[end..]))
+    });
+    Some(decoded.map_or(text.into(), Cow::Owned))
+}
+
+fn names_json(media_type: &str) -> bool {
+    media_type.ends_with("/json") || media_type.ends_with("+json")
 }
 
 /// In lower case, and without parameters.

@@ -52,6 +52,22 @@ fn cloud_events_are_read_in_both_modes() {
 }
 
 #[test]
+fn only_declared_and_whole_json_is_taken_out_of_base64() {
+    let with = |kind: &str, data: &[u8]| json!({"data_base64": types::base64::encode(data), "datacontenttype": kind, "type": "a"});
+    let read =
+        |it: &Value| event(it.to_string().as_bytes(), &[("content-type", "application/cloudevents+json")]);
+    assert_eq!(
+        read(&with("text/json", b"[1]")),
+        json!({"data": [1], "datacontenttype": "text/json", "type": "a"})
+    );
+    for kept in
+        [with("text/plain", b"[1]"), with("text/json", br#"1,"source":"b""#), with("text/json", b"\xff")]
+    {
+        assert_eq!(read(&kept), kept);
+    }
+}
+
+#[test]
 fn a_condition_compares_fields_of_the_event() {
     let condition = Condition::parse("has(event.data) && event.data.paid < event.data.total").unwrap();
     assert_eq!(condition.holds(r#"{"data": {"paid": 1, "total": 2.5}}"#), Ok(true));

@@ -250,12 +250,6 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Whether a text is one JSON object.
-pub(crate) fn is_object(text: &str) -> bool {
-    let mut reader = Reader::new(text);
-    reader.peek() == b'{' && reader.skip().is_ok() && reader.is_at_end()
-}
-
 /// Whether a text is one JSON value that can also be read as a member of an object.
 pub(crate) fn fits_into_object(text: &str) -> bool {
     let mut reader = Reader { depth: 1, ..Reader::new(text) };
