@@ -172,7 +172,7 @@ impl Printer {
         let (key, value) = (key.as_deref().map(str::as_bytes), value.as_deref().map(str::as_bytes));
         let record = &RecordView { key: key.or(record.key), value: value.or(record.value), ..*record };
         match &self.selection {
-            Some(selection) if !selection.wants(partition, record)? => Ok(()),
+            Some(selection) if !selection.wants(partition, record, value.is_some())? => Ok(()),
             _ => self.write(partition, batch, record),
         }
     }

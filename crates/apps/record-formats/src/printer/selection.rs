@@ -1,37 +1,66 @@
 //! `--pattern` and `--condition`: which records are printed, judged as events.
 
+use std::cell::LazyCell;
 use std::fmt::Display;
 
 use event_rules::{Condition, Matcher, Pattern, Record, TooCostly};
 use record::RecordView;
+use registry_client::{Encoded, JsonStyle, Part, RegistryClient};
 use terminal::failure::Failure;
+use tokio::runtime::Handle;
 use types::TopicPartition;
 
 use crate::filter::check_headers;
+use crate::registry;
+
+const CONTENT_TYPE: &[u8] = b"content-type";
+
+type Connected = Result<RegistryClient, Failure>;
+type Connect = Box<dyn FnOnce() -> Connected + Send>;
 
 /// A pattern, and a condition for the events that match it.
 pub struct Selection {
     matcher: Matcher,
     condition: Option<Condition>,
+    registry: Option<(LazyCell<Connected, Connect>, Handle)>,
 }
 
 impl Selection {
     /// `None` without both.
     pub fn of(pattern: Option<Pattern>, condition: Option<Condition>) -> Option<Self> {
-        (pattern.is_some() || condition.is_some())
-            .then(|| Self { matcher: Matcher::new([&pattern.unwrap_or_default()]), condition })
+        (pattern.is_some() || condition.is_some()).then(|| Self {
+            matcher: Matcher::new([&pattern.unwrap_or_default()]),
+            condition,
+            registry: None,
+        })
+    }
+
+    /// Judges a value with a schema by its JSON, also if its bytes are printed. `connect` is called at the first schema id.
+    pub fn decoding(self, connect: Connect, runtime: Handle) -> Self {
+        Self { registry: Some((LazyCell::new(connect), runtime)), ..self }
     }
 
     /// Fails for a record that cannot be judged, because the output would look complete without it.
-    pub(super) fn wants(&self, place: &TopicPartition, record: &RecordView<'_>) -> Result<bool, Failure> {
+    pub(super) fn wants(
+        &self,
+        place: &TopicPartition,
+        record: &RecordView<'_>,
+        is_decoded: bool,
+    ) -> Result<bool, Failure> {
         let (topic, partition, offset) = (&*place.topic, place.partition.0, record.offset.0);
         let failed = |reason: &dyn Display| {
             Failure::runtime("rule", reason).about(format!("offset {offset} of {place}"))
         };
         check_headers(partition, record)?;
-        let headers = &Vec::from_iter(record.headers.iter().map(|header| (header.key, header.value)));
+        let json = if is_decoded { None } else { self.json(place, record)? };
+        let mut headers = Vec::from_iter(record.headers.iter().map(|header| (header.key, header.value)));
+        if is_decoded || json.is_some() {
+            headers.retain(|(key, _)| *key != CONTENT_TYPE);
+            headers.push((CONTENT_TYPE, Some(b"application/json")));
+        }
         let RecordView { timestamp: timestamp_ms, key, value, .. } = *record;
-        let record = Record { topic, partition, offset, timestamp_ms, key, value, headers };
+        let value = json.as_deref().map(str::as_bytes).or(value);
+        let record = Record { topic, partition, offset, timestamp_ms, key, value, headers: &headers };
         let event = record.event();
         let found = self.matcher.find(&event).map_err(|error| failed(&error))?;
         match &self.condition {
@@ -42,5 +71,22 @@ impl Selection {
             }),
             _ => Ok(!found.matched.is_empty()),
         }
+    }
+
+    /// `None` for a value without a schema id.
+    fn json(&self, place: &TopicPartition, record: &RecordView<'_>) -> Result<Option<String>, Failure> {
+        let encoded = Encoded::of(&place.topic, Part::Value, record).filter(|it| it.id().is_some());
+        let Some((encoded, (client, runtime))) = encoded.zip(self.registry.as_ref()) else { return Ok(None) };
+        let client = client.as_ref().map_err(Failure::clone)?;
+        let failure = match client.decode_blocking(runtime, encoded, JsonStyle::Plain) {
+            Ok(decoded) => return Ok(Some(decoded.json)),
+            Err(error) if error.is_about_record() => {
+                Failure::runtime("not-decoded", error).with("--decode warns and goes on")
+            }
+            Err(error) => registry::failure(error),
+        };
+        let subject =
+            format!("the value at offset {} of {place} cannot be judged without its schema", record.offset);
+        Err(failure.about(subject).with("--raw judges its bytes"))
     }
 }
