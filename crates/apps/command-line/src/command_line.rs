@@ -3,6 +3,7 @@
 use clap::{Parser, Subcommand};
 use commands::acl::AclVerb;
 use commands::balance::BalanceArguments;
+use commands::bus::BusVerb;
 use commands::cluster::ClusterVerb;
 use commands::config::ConfigVerb;
 use commands::connector::ConnectorVerb;
@@ -97,7 +98,13 @@ pub enum Command {
         #[command(subcommand)]
         verb: ConnectorVerb,
     },
-    /// Rules that select events and transform them
+    /// Event buses, their sources and replays
+    Bus {
+        /// The verb.
+        #[command(subcommand)]
+        verb: BusVerb,
+    },
+    /// Rules that send the events of a bus to webhooks and topics
     Rule {
         /// The verb.
         #[command(subcommand)]

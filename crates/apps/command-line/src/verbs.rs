@@ -3,8 +3,8 @@
 use clap::CommandFactory;
 use commands::caller::Caller;
 use commands::{
-    acl, balance, cluster, config, connector, consume, ctx, feature, group, node, partition, perf, produce,
-    quota, rule, schema, security, top, topic, txn, user, why,
+    acl, balance, bus, cluster, config, connector, consume, ctx, feature, group, node, partition, perf,
+    produce, quota, rule, schema, security, top, topic, txn, user, why,
 };
 use terminal::failure::Failure;
 
@@ -30,7 +30,8 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Feature { verb } => feature::perform(&verb, &Caller::Shell),
         Command::Schema { verb } => schema::perform(&verb, &Caller::Shell),
         Command::Connector { verb } => connector::perform(&verb, &Caller::Shell),
-        Command::Rule { verb } => rule::perform(&verb),
+        Command::Bus { verb } => bus::perform(&verb, &Caller::Shell),
+        Command::Rule { verb } => rule::perform(&verb, &Caller::Shell),
         Command::Quota { verb } => quota::perform(&verb, &Caller::Shell),
         Command::User { verb } => user::perform(&verb, &Caller::Shell),
         Command::Acl { verb } => acl::perform(&verb, &Caller::Shell),

@@ -13,6 +13,7 @@ pub mod acl;
 pub mod any_group;
 pub mod arguments;
 pub mod balance;
+pub mod bus;
 mod by_broker;
 pub mod caller;
 pub mod checks;

@@ -89,6 +89,12 @@ pub(crate) async fn proven_on_cluster(admin: &Admin, right: Right, subject: &str
     right.check(Some(allowed), subject.to_owned(), ErrorCode::ClusterAuthorizationFailed)
 }
 
+/// The same for the topic of this name, which need not exist.
+pub(crate) async fn proven_on_name(admin: &Admin, name: &str, right: Right) -> Result<(), ClientError> {
+    let allowed = admin.authorized_operations_on_names(&[name.to_owned()]).await?.remove(name).unwrap_or(0);
+    right.check(Some(allowed), format!("topic {name}"), ErrorCode::TopicAuthorizationFailed)
+}
+
 /// Asks the controller to move no partition, which needs ALTER on the cluster.
 async fn is_alter_denied(admin: &Admin) -> bool {
     let answer = admin.alter_reassignments(&BTreeMap::new()).await;

@@ -96,6 +96,10 @@ impl SinkArguments {
     async fn resolve(self, session: &Session<'_>) -> Result<LetterArguments, Failure> {
         let Self { name, letters, from } = self;
         let connector = session.connector(&name).await?;
+        if let Some(bus) = connector.bus() {
+            let message = format!("{name} routes a bus: see milena rule dead-letters --all --bus {bus}");
+            return Err(Failure::usage("dead-letters", message));
+        }
         let from = from.or(connector.dead_letter_topic().map(str::to_owned));
         let Some(group) = connector.group().filter(|_| from.is_some()) else {
             let message = format!(

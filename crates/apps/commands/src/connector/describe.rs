@@ -53,13 +53,16 @@ fn report(connector: &Connector, lag: Option<i64>, topics: Option<Vec<String>>) 
         ("trace", trace(&status.connector)),
         ("topics", topics.map(Value::list).into()),
         ("group", connector.group().into()),
+        ("bus", connector.bus().into()),
         ("dead_letter_topic", connector.dead_letter_topic().into()),
         ("tasks", Value::List(status.tasks.iter().map(task).collect())),
         ("config", Value::Object(shown.map(|(key, value)| (key, value.into())).collect())),
     ];
     let page = Report::one(list::item(connector, lag, &fields), PAGE).render(&Format::Table)?;
     let traces = status.failed().map(|part| format!("{} has failed:\n{}", part.name(), part.trace));
-    let texts = [page.trim_end().to_owned()].into_iter().chain(traces).collect();
+    let bus =
+        connector.bus().map(|bus| format!("It routes a bus: see milena bus describe {}", bus.escape_debug()));
+    let texts = [page.trim_end().to_owned()].into_iter().chain(bus).chain(traces).collect();
     // Programs get the settings only as `config`.
     Ok(Report::one(list::item(connector, lag, &fields[1..]), View::Texts(texts)))
 }

@@ -1,27 +1,40 @@
-//! How far sinks are behind. Without the brokers the lag is unknown, and the commands still work.
+//! How far sinks and routers are behind. Without the brokers the lag is unknown, and the commands still work.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::admin::{Admin, FencedBrokers, OffsetSpec};
 use client::consumer::IsolationLevel;
+use schemas::json::Json;
 use terminal::failure::{Failure, FailureClass};
 use types::{ColdCollect, ErrorCode, TopicPartition};
 
 use super::session::Session;
 use crate::connect::with_short_timeouts;
-use crate::workers::Worker;
 use crate::workers::connector::Connector;
+use crate::workers::{Worker, segment};
 
-/// The lag of each of the connectors of one Connect cluster, in offsets. Warns if that of a sink cannot be read.
+/// The lag of each of the connectors of one Connect cluster, in offsets. Warns if one cannot be read.
 pub(crate) async fn of_all(session: &Session<'_>, connectors: &[Connector]) -> Vec<Option<i64>> {
     let mut lags = vec![None; connectors.len()];
+    for (connector, lag) in connectors.iter().zip(&mut lags) {
+        let Some(name) = connector.bus() else { continue };
+        match connector.worker.get(&format!("/buses/{}", segment(name))).await {
+            Ok(report) => *lag = report.get("lag").and_then(Json::as_i64),
+            Err(failure) => {
+                session.caller.warn(format!("the lag of a router is not known: {}", failure.each()[0].1));
+                if failure.is_of_silent_cluster() {
+                    break;
+                }
+            }
+        }
+    }
     let Some(sink) = connectors.iter().find(|it| it.group().is_some()) else { return lags };
     let admin = with_short_timeouts(&session.admin);
     let mut failure = check_cluster(&admin, &sink.worker).await.err();
     if failure.is_none() {
         for (connector, lag) in connectors.iter().zip(&mut lags) {
             match of_one(&admin, connector).await {
-                Ok(found) => *lag = found,
+                Ok(found) => *lag = found.or(*lag),
                 Err(last) => failure = Some(last),
             }
             if failure.as_ref().is_some_and(Failure::is_of_silent_cluster) {

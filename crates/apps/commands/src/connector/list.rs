@@ -67,7 +67,7 @@ pub(super) fn item(connector: &Connector, lag: Option<i64>, more: &[(&str, Value
     let running = status.tasks.iter().filter(|task| task.state == RUNNING).count();
     let fields = [
         ("name", Value::from(name.as_str()).in_words(shortened(name))),
-        ("type", connector.kind.as_str().into()),
+        ("type", connector.bus().map_or(connector.kind.as_str(), |_| "router").into()),
         ("state", status.state().into()),
         ("connector_state", status.connector.state.as_str().into()),
         ("running_tasks", Value::from(running).in_words(format!("{running}/{}", status.tasks.len()))),

@@ -93,6 +93,12 @@ async fn check(
     new: Option<&Connector>,
     to: &Worker,
 ) -> Result<Stage, Failure> {
+    if old.bus().is_some() {
+        return Err(refusal(
+            old,
+            "it routes a bus, which belongs to the Connect cluster that has created it",
+        ));
+    }
     if old.worker.kafka_cluster_id().await? != to.kafka_cluster_id().await? {
         return Err(refusal(
             old,

@@ -24,9 +24,9 @@ pub(super) const OUTCOME: View = View::Sentences("connector {name} {outcome}");
 
 pub(crate) struct Session<'a> {
     /// At least one.
-    pub(super) workers: Vec<Worker>,
-    pub(super) admin: Admin,
-    pub(super) caller: &'a Caller<'a>,
+    pub(crate) workers: Vec<Worker>,
+    pub(crate) admin: Admin,
+    pub(crate) caller: &'a Caller<'a>,
     ask: &'a AskArguments,
     access: Access,
 }
@@ -37,7 +37,8 @@ enum Access {
     Change,
 }
 
-type Verb<'a, 'b> = &'b dyn Fn(Session<'a>) -> Pin<Box<dyn Future<Output = Result<(), Failure>> + 'a>>;
+pub(crate) type Verb<'a, 'b> =
+    &'b dyn Fn(Session<'a>) -> Pin<Box<dyn Future<Output = Result<(), Failure>> + 'a>>;
 
 /// Runs a verb that changes no connector.
 pub(crate) fn read<'a>(
@@ -50,7 +51,7 @@ pub(crate) fn read<'a>(
 }
 
 /// Runs any other verb.
-pub(super) fn change<'a>(
+pub(crate) fn change<'a>(
     caller: &'a Caller<'a>,
     ask: &'a AskArguments,
     workers: &WorkerArguments,
@@ -72,7 +73,7 @@ fn run<'a>(
         // Java's workers check no rights, so a program must not lend its way to them to each of its users.
         if let Caller::Program(_) = caller {
             let right = if access == Access::Read { rights::DESCRIBE } else { rights::ALTER };
-            rights::proven_on_cluster(admin, right, "connectors").await?;
+            rights::proven_on_cluster(admin, right, "connectors and buses").await?;
         }
         verb(session).await
     })
@@ -83,6 +84,14 @@ pub(super) fn parse_name(name: &str) -> Result<String, &'static str> {
     match name.trim() {
         "" | "." | ".." => Err("the name of a connector cannot be empty, . or .."),
         name => Ok(name.to_owned()),
+    }
+}
+
+/// The text of a file; for a program, its input.
+pub(crate) fn text_of(caller: &Caller<'_>, path: &Path) -> Result<String, Failure> {
+    match caller {
+        Caller::Shell => input::whole_text(path, FILE_BYTES_MAX),
+        Caller::Program(program) => Ok(program.input.to_owned()),
     }
 }
 
@@ -144,11 +153,8 @@ impl Session<'_> {
         Failure::not_found("no-connector", format!("there is no connector {name}{meant}"))
     }
 
-    pub(super) fn text_of(&self, path: &Path) -> Result<String, Failure> {
-        match self.caller {
-            Caller::Shell => input::whole_text(path, FILE_BYTES_MAX),
-            Caller::Program(program) => Ok(program.input.to_owned()),
-        }
+    pub(crate) fn text_of(&self, path: &Path) -> Result<String, Failure> {
+        text_of(self.caller, path)
     }
 
     pub(super) fn definition(&self, path: &Path) -> Result<Definition, Failure> {

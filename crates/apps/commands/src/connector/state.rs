@@ -99,9 +99,12 @@ async fn for_one(
         }
         Action::Restart(arguments) => restart(arguments, &connector).await?,
         Action::Delete(_) => {
-            session.caller.warn(format!(
-                "this deletes the settings of {name}; its offsets stay, and a new connector with this name continues there"
-            ));
+            session.caller.warn(match connector.bus() {
+                Some(bus) => format!("the bus {bus} stays, but is not routed until milena bus create {bus} adds a router"),
+                None => format!(
+                    "this deletes the settings of {name}; its offsets stay, and a new connector with this name continues there"
+                ),
+            });
             if !change.dry_run {
                 connector.call(Method::DELETE, "", None).await?;
             }

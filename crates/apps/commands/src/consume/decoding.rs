@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 use std::sync::Arc;
 use std::time::Duration;
 
-use record_formats::printer::{Decoder, Layout, Undecoded};
+use record_formats::printer::{Decoder, Layout, Selection, Undecoded};
 use registry_client::{JsonStyle, RegistryClient};
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
@@ -38,6 +38,20 @@ pub(super) fn decoder(
         impatient(&arguments).inspect_err(|failure| tracing::warn!(%failure, "records are not decoded")).ok()
     };
     Ok(Some(Decoder::optional(Box::new(connect), runtime)))
+}
+
+/// The same records are selected wherever the output goes, and whatever its layout is.
+pub(super) fn for_selection(
+    selection: Selection,
+    arguments: &ConsumeArguments,
+    runtime: &Handle,
+) -> Selection {
+    if arguments.raw || arguments.decode {
+        return selection;
+    }
+    let arguments = arguments.clone();
+    let connect = move || arguments.registry.find(&arguments.cluster, &arguments.settings)?.client();
+    selection.decoding(Box::new(connect), runtime.clone())
 }
 
 fn impatient(arguments: &ConsumeArguments) -> Result<RegistryClient, Failure> {

@@ -21,6 +21,7 @@ use terminal::logging;
 use terminal::logging::LogArguments;
 
 use super::arguments::ClusterArguments;
+use super::caller::Caller;
 use super::offset_argument::OffsetArgument;
 use super::registry::RegistryArguments;
 use super::rule::SelectionArguments;
@@ -142,7 +143,7 @@ pub struct ConsumeArguments {
     #[arg(long, requires = "decode", help_heading = "Output")]
     pub avro_json: bool,
 
-    /// Decode nothing, also at a terminal.
+    /// Decode nothing, also at a terminal or for --pattern and --condition.
     #[arg(long, conflicts_with = "decode", help_heading = "Output")]
     pub raw: bool,
 
@@ -232,12 +233,15 @@ impl ConsumeArguments {
 /// Runs the command.
 pub fn consume(arguments: &ConsumeArguments) -> Result<(), Failure> {
     logging::start(&arguments.log, "warn")?;
-    let (pattern, condition) = arguments.selection.read()?;
+    let (pattern, condition) = arguments.selection.read(&Caller::Shell)?;
     let (runtime, undecoded) = (connection::runtime()?, Arc::<Undecoded>::default());
     let decoder = decoding::decoder(arguments, runtime.handle().clone(), undecoded.clone())?;
     let mut printer = Printer::new(arguments.layout(), arguments.key.clone(), arguments.count)
         .with_decoder(decoder)
-        .with_selection(Selection::of(pattern, condition));
+        .with_selection(
+            Selection::of(pattern, condition)
+                .map(|it| decoding::for_selection(it, arguments, runtime.handle())),
+        );
     let ended = connection::block_on(&runtime, async {
         if let Some(group) = &arguments.share {
             return share::print_records(arguments, group, printer).await;

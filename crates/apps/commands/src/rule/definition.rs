@@ -1,4 +1,4 @@
-//! The options that define a rule. A text that begins with `@` names a file.
+//! The options for patterns, conditions and transforms. A text that begins with `@` names a file.
 
 use std::path::Path;
 
@@ -7,6 +7,7 @@ use event_rules::{Condition, Pattern, Transform};
 use record_formats::input;
 use terminal::failure::Failure;
 
+use crate::caller::Caller;
 use crate::key_value;
 
 /// Leaves room for the indentation of the longest pattern.
@@ -43,44 +44,77 @@ pub(super) struct TransformArguments {
     #[arg(long, value_name = "TEXT", group = "transform")]
     template: Option<String>,
 
-    /// A variable of the template and its part of the event, such as 'total=$.data.total'; may be repeated.
-    #[arg(long = "variable", value_name = "NAME=PATH", value_parser = key_value::parse, requires = "template")]
-    variables: Vec<(String, String)>,
+    /// A variable of the template, or of a webhook's URL and headers, and its part of the event, such as 'total=$.data.total'; may be repeated.
+    #[arg(long = "variable", value_name = "NAME=PATH", value_parser = key_value::parse)]
+    pub(super) variables: Vec<(String, String)>,
 }
 
 impl SelectionArguments {
-    pub(crate) fn read(&self) -> Result<(Option<Pattern>, Option<Condition>), Failure> {
-        let pattern = text(self.pattern.as_deref())?.map(|text| Pattern::parse(&text));
-        let condition = text(self.condition.as_deref())?.map(|text| Condition::parse(&text));
+    pub(crate) fn read(&self, caller: &Caller<'_>) -> Result<(Option<Pattern>, Option<Condition>), Failure> {
+        let [pattern, condition] = self.texts(caller)?;
         Ok((
-            pattern.transpose().map_err(|error| Failure::usage("rule", error).about("the pattern"))?,
-            condition.transpose().map_err(|error| Failure::usage("rule", error).about("the condition"))?,
+            pattern.as_deref().map(parse_pattern).transpose()?,
+            condition.as_deref().map(parse_condition).transpose()?,
         ))
+    }
+
+    /// A valid pattern, and a valid condition.
+    pub(super) fn texts(&self, caller: &Caller<'_>) -> Result<[Option<String>; 2], Failure> {
+        let (pattern, condition) =
+            (pattern_text(self.pattern.as_deref(), caller)?, text(self.condition.as_deref(), caller)?);
+        condition.as_deref().map(parse_condition).transpose()?;
+        Ok([pattern, condition])
     }
 }
 
 impl TransformArguments {
-    pub(super) fn read(&self) -> Result<Option<Transform>, Failure> {
+    pub(super) fn read(&self, caller: &Caller<'_>) -> Result<Option<Transform>, Failure> {
         let variables =
             Vec::from_iter(self.variables.iter().map(|(name, path)| (name.as_str(), path.as_str())));
-        let transform =
-            match (text(self.input.as_deref())?, &self.input_path, text(self.template.as_deref())?) {
-                (Some(json), ..) => Transform::constant(&json),
-                (_, Some(path), _) => Transform::part(path),
-                (.., Some(template)) => Transform::template(&template, &variables),
-                (None, None, None) => return Ok(None),
-            };
+        let transform = match self.texts(caller)? {
+            [.., Some(template)] => Transform::template(&template, &variables),
+            _ if !variables.is_empty() => return Err(Failure::unparsed("--variable needs --template")),
+            [Some(json), ..] => Transform::constant(&json),
+            [_, Some(path), _] => Transform::part(&path),
+            [None, None, None] => return Ok(None),
+        };
         transform.map(Some).map_err(|error| Failure::usage("rule", error))
+    }
+
+    /// The input, the path and the template.
+    pub(super) fn texts(&self, caller: &Caller<'_>) -> Result<[Option<String>; 3], Failure> {
+        Ok([
+            text(self.input.as_deref(), caller)?,
+            self.input_path.clone(),
+            text(self.template.as_deref(), caller)?,
+        ])
     }
 }
 
-/// The line break at the end of a file is not part of the text.
-fn text(argument: Option<&str>) -> Result<Option<String>, Failure> {
-    let read = |argument: &str| match argument.strip_prefix('@') {
-        Some(path) => {
-            Ok(input::whole_text(Path::new(path), FILE_BYTES_MAX)?.trim_end_matches(['\r', '\n']).into())
+/// The text of a valid pattern.
+pub(crate) fn pattern_text(argument: Option<&str>, caller: &Caller<'_>) -> Result<Option<String>, Failure> {
+    let text = text(argument, caller)?;
+    text.as_deref().map(parse_pattern).transpose()?;
+    Ok(text)
+}
+
+fn parse_pattern(text: &str) -> Result<Pattern, Failure> {
+    Pattern::parse(text).map_err(|error| Failure::usage("rule", error).about("the pattern"))
+}
+
+fn parse_condition(text: &str) -> Result<Condition, Failure> {
+    Condition::parse(text).map_err(|error| Failure::usage("rule", error).about("the condition"))
+}
+
+/// The line break at the end of a file is not part of the text. For the user of a program, no file is read.
+fn text(argument: Option<&str>, caller: &Caller<'_>) -> Result<Option<String>, Failure> {
+    match (argument.and_then(|it| it.strip_prefix('@')), caller) {
+        (None, _) => Ok(argument.map(str::to_owned)),
+        (Some(_), Caller::Program(_)) => {
+            Err(Failure::usage("rule", "a pattern, a condition or a template cannot begin with @"))
         }
-        None => Ok(argument.to_owned()),
-    };
-    argument.map(read).transpose()
+        (Some(path), Caller::Shell) => Ok(Some(
+            input::whole_text(Path::new(path), FILE_BYTES_MAX)?.trim_end_matches(['\r', '\n']).into(),
+        )),
+    }
 }

@@ -1,23 +1,103 @@
-//! `milena rule`: rules that select events and transform them.
+//! `milena rule`: the rules of [`crate::bus`], which select events, transform them, and send them to targets.
+//!
+//! | file beside the verbs | content |
+//! |---|---|
+//! | `saved` | which bus has a rule, and what the worker says about it |
+//! | `definition`, `webhook` | the options for patterns and transforms, and those for webhooks |
+//! | `options` | all options that define a rule |
+//! | `edit` | what these options do to a rule: pure |
 
 mod definition;
+mod edit;
+#[cfg(test)]
+mod edit_test;
+mod letters;
+mod list;
+mod options;
+mod preview;
+mod save;
+pub(crate) mod saved;
+mod state;
 mod test;
+mod webhook;
 
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use terminal::failure::Failure;
 
-pub(crate) use definition::SelectionArguments;
+pub(crate) use self::definition::{SelectionArguments, pattern_text};
+use self::letters::Fate;
+use self::saved::NameArguments;
+use crate::bus::Reading;
+use crate::caller::Caller;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum RuleVerb {
-    /// Tell whether an event matches a pattern, and why not; show what a transform makes of it
-    Test(test::TestArguments),
+    /// List rules with their targets, and what waits
+    #[command(visible_alias = "ls")]
+    List(list::ListArguments),
+    /// Show a rule, and the state, lag and dead letters of each target
+    #[command(alias = "get")]
+    Describe(RuleArguments),
+    /// Create a rule, and print the secrets of its webhooks
+    Create(Box<save::CreateArguments>),
+    /// Change a rule; what is not named stays
+    Set(Box<save::SetArguments>),
+    /// Let later events match a rule, and resume its paused webhooks
+    Enable(state::StateArguments),
+    /// Let no later event match a rule
+    Disable(state::StateArguments),
+    /// Delete a rule
+    #[command(visible_alias = "rm")]
+    Delete(state::DeleteArguments),
+    /// Tell whether an event matches a rule or a pattern, and why not; show what a transform makes of it
+    Test(Box<test::TestArguments>),
+    /// Try a rule on the latest events of a bus; nothing is saved or sent
+    Preview(Box<preview::PreviewArguments>),
+    /// Give a webhook a new secret; the former one signs, too, for a day
+    RotateSecret(state::RotateArguments),
+    /// List the events that targets have not taken
+    DeadLetters(letters::ListArguments),
+    /// Give dead letters to their targets again
+    SendBack(letters::SettleArguments),
+    /// Give up dead letters
+    Discard(letters::SettleArguments),
+}
+
+/// Options of a verb that reads one rule.
+#[derive(Args, Clone, Debug)]
+pub struct RuleArguments {
+    #[command(flatten)]
+    pub(crate) which: NameArguments,
+
+    #[command(flatten)]
+    pub(crate) how: Reading,
 }
 
 /// Runs the command.
-pub fn perform(verb: &RuleVerb) -> Result<(), Failure> {
+pub fn perform(verb: &RuleVerb, caller: &Caller<'_>) -> Result<(), Failure> {
     match verb {
-        RuleVerb::Test(arguments) => test::test(arguments),
+        RuleVerb::List(it) => it.how.run(caller, &|at| Box::pin(list::list(it, at))),
+        RuleVerb::Describe(it) => it.how.run(caller, &|at| Box::pin(list::describe(it, at))),
+        RuleVerb::Create(it) => {
+            let edit = &it.definition.read(&[], caller)?;
+            it.how.run(caller, &|at| Box::pin(save::create(it, edit, at)))
+        }
+        RuleVerb::Set(it) => {
+            let edit = &it.changes.read(caller)?;
+            it.how.run(caller, &|at| Box::pin(save::set(it, edit, at)))
+        }
+        RuleVerb::Enable(it) => it.how.run(caller, &|at| Box::pin(state::switch(it, "enable", at))),
+        RuleVerb::Disable(it) => it.how.run(caller, &|at| Box::pin(state::switch(it, "disable", at))),
+        RuleVerb::Delete(it) => it.rule.how.run(caller, &|at| Box::pin(state::delete(it, at))),
+        RuleVerb::Test(it) => test::test(it, caller),
+        RuleVerb::Preview(it) => {
+            let edit = &it.changes.read(caller)?;
+            it.how.run(caller, &|at| Box::pin(preview::preview(it, edit, at)))
+        }
+        RuleVerb::RotateSecret(it) => it.rule.how.run(caller, &|at| Box::pin(state::rotate(it, at))),
+        RuleVerb::DeadLetters(it) => it.how.run(caller, &|at| Box::pin(letters::list(it, at))),
+        RuleVerb::SendBack(it) => it.how.run(caller, &|at| Box::pin(letters::settle(it, Fate::SendBack, at))),
+        RuleVerb::Discard(it) => it.how.run(caller, &|at| Box::pin(letters::settle(it, Fate::Discard, at))),
     }
 }

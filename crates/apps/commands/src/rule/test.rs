@@ -1,24 +1,42 @@
-//! `milena rule test`. It needs no cluster.
+//! `milena rule test`. The worker judges by a saved rule; options need no cluster.
 
-use std::path::PathBuf;
+use std::io::IsTerminal;
+use std::path::{Path, PathBuf};
 
 use clap::{ArgGroup, Args, ValueHint};
 use event_rules::{Condition, Mismatch, Pattern, Trigger, Verdict};
-use record_formats::input;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
+use web::client::Method;
 
 use super::definition::{SelectionArguments, TransformArguments};
-use crate::arguments::OutputArguments;
+use super::preview::{errors, reasons};
+use crate::bus::Reading;
+use crate::bus::client::parse_name;
+use crate::bus::json::{is, line, member};
+use crate::caller::Caller;
+use crate::connector::session::{Session, text_of};
+use crate::workers::{items, text};
 
-const EVENT_BYTES_MAX: usize = 16 << 20;
+const PARTS: [&str; 5] = ["pattern", "condition", "input", "input_path", "template"];
 
 #[derive(Args, Clone, Debug)]
-#[command(group(ArgGroup::new("rule").multiple(true).required(true).args(["pattern", "condition", "input", "input_path", "template"])))]
+#[command(
+    group(ArgGroup::new("rule").multiple(true).required(true).arg("file").args(PARTS)),
+    override_usage = "milena rule test [OPTIONS] <NAME> <FILE>\n       milena rule test [OPTIONS] <FILE> --pattern <JSON>"
+)]
 pub struct TestArguments {
+    /// A saved rule. Leave it out to try a pattern, a condition or a transform, which needs no cluster.
+    #[arg(value_name = "NAME", value_hint = ValueHint::FilePath)]
+    first: PathBuf,
+
     /// The file with the event, which is a JSON object; - is standard input.
-    #[arg(value_hint = ValueHint::FilePath)]
-    file: PathBuf,
+    #[arg(value_hint = ValueHint::FilePath, conflicts_with_all = PARTS, conflicts_with = "variables")]
+    file: Option<PathBuf>,
+
+    /// The bus of the rule [default: the only one that has a rule of this name].
+    #[arg(long, value_parser = parse_name, conflicts_with_all = PARTS)]
+    bus: Option<String>,
 
     #[command(flatten)]
     selection: SelectionArguments,
@@ -27,12 +45,45 @@ pub struct TestArguments {
     transform: TransformArguments,
 
     #[command(flatten)]
-    output: OutputArguments,
+    how: Reading,
 }
 
-pub(super) fn test(arguments: &TestArguments) -> Result<(), Failure> {
-    let ((pattern, condition), transform) = (arguments.selection.read()?, arguments.transform.read()?);
-    let (event, file) = (input::whole_text(&arguments.file, EVENT_BYTES_MAX)?, arguments.file.display());
+pub(super) fn test(arguments: &TestArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    match &arguments.file {
+        Some(file) => arguments.how.run(caller, &|at| Box::pin(by_rule(arguments, file, at))),
+        None => by_options(arguments, caller),
+    }
+}
+
+async fn by_rule(arguments: &TestArguments, file: &Path, session: Session<'_>) -> Result<(), Failure> {
+    let name = parse_name(&arguments.first.to_string_lossy())
+        .map_err(|it| Failure::unparsed(it).about("the rule"))?;
+    let (event, file) = (session.text_of(file)?, file.display().to_string());
+    let (bus, _) = session.rule(&name, arguments.bus.as_deref()).await?;
+    let trial = bus.send(Method::POST, &format!("/rules/{name}/test"), event).await?;
+    if !is(&trial, "enabled") {
+        session.caller.warn(format!("the rule {name} is disabled, so its targets get no event"));
+    }
+    let mut shown = if is(&trial, "matches") { format!("{file} matches") } else { String::new() };
+    for target in items(&trial, "targets") {
+        if let Some(body) = member(target, "body").as_str() {
+            shown += &format!("\ntarget {} gets {}", line(text(target, "id")), line(body.trim_end()));
+        }
+    }
+    session
+        .show(Report::one(bus.item(&trial, &[("name", file.as_str().into())]), View::Texts(vec![shown])))?;
+    let mut failures = Vec::new();
+    reasons(&trial)
+        .iter()
+        .for_each(|reason| failures.push(Failure::runtime("no-match", reason).about(&file)));
+    errors(&trial).iter().for_each(|error| failures.push(Failure::runtime("rule", error).about(&file)));
+    Failure::of_all(failures)
+}
+
+fn by_options(arguments: &TestArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let ((pattern, condition), transform) =
+        (arguments.selection.read(caller)?, arguments.transform.read(caller)?);
+    let (event, file) = (text_of(caller, &arguments.first)?, arguments.first.display());
     let (mismatches, reasons) = judge(pattern, condition, &event).map_err(|failure| failure.about(&file))?;
     let trigger = Trigger { rule_name: "test", rule_arn: "test", ingested_ms: io::Clock::System.now_ms() };
     let body =
@@ -45,10 +96,14 @@ pub(super) fn test(arguments: &TestArguments) -> Result<(), Failure> {
         ("mismatches", Value::list(mismatches.iter().map(as_value))),
         ("body", body.as_deref().into()),
     ]);
-    let text = body.map_or_else(|| format!("{file} matches"), String::from);
+    let text = match body {
+        Some(body) if std::io::stdout().is_terminal() => Vec::from_iter(body.lines().map(line)).join("\n"),
+        Some(body) => body.into(),
+        None => format!("{file} matches"),
+    };
     let shown = Report::one(item, View::Texts(Vec::from_iter(reasons.is_empty().then_some(text))));
-    let failures = reasons.iter().map(|reason| Failure::runtime("no-match", reason).about(&file));
-    shown.print(&arguments.output.output).and(Failure::of_all(failures))
+    let failures = reasons.iter().map(|reason| Failure::runtime("no-match", line(reason)).about(&file));
+    caller.show(&arguments.how.ask, shown).and(Failure::of_all(failures))
 }
 
 /// The fields that do not match, and all reasons against the event in words.

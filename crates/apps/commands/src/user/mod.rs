@@ -2,7 +2,7 @@
 
 mod delete;
 mod list;
-mod password;
+pub(crate) mod password;
 mod set;
 
 use clap::Subcommand;

@@ -16,7 +16,7 @@ use tokio::sync::oneshot;
 const BYTES_MAX: u64 = 4096;
 
 /// The first line of the file or of standard input. On a terminal, it is asked for and not shown.
-pub(super) fn read(file: Option<&Path>, user: &str) -> Result<Secret, Failure> {
+pub(crate) fn read(file: Option<&Path>, user: &str) -> Result<Secret, Failure> {
     let line = match file {
         Some(path) => File::open(path).and_then(|file| first_line(BufReader::new(file))),
         None if io::stdin().is_terminal() => typed(user),

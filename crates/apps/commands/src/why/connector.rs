@@ -4,7 +4,9 @@ use terminal::failure::Failure;
 use terminal::output::words;
 use waits::{Explanation, Report as Waits};
 
+use super::bus::behind_router;
 use super::report;
+use crate::bus::client::Bus;
 use crate::caller::Caller;
 use crate::checks::named;
 use crate::connector::session::{Session, read};
@@ -24,7 +26,18 @@ pub(crate) fn connector(arguments: &NameArguments, caller: &Caller<'_>) -> Resul
 async fn answer(arguments: &NameArguments, session: Session<'_>) -> Result<(), Failure> {
     let connector = session.connector(&arguments.name).await?;
     let lag = lag::of_all(&session, std::slice::from_ref(&connector)).await[0];
-    session.show(report("connector", &connector.name, &explain(&connector, lag)))
+    let mut answer = explain(&connector, lag);
+    let asked = match connector.bus() {
+        Some(name) => {
+            behind_router(&mut answer, &Bus { worker: &connector.worker, name: name.into() }, &session).await
+        }
+        None => Ok(()),
+    };
+    // Without the targets, nobody can say that nothing waits.
+    if asked.is_ok() || !answer.waits.is_empty() {
+        session.show(report("connector", &connector.name, &answer))?;
+    }
+    asked
 }
 
 fn explain(connector: &Connector, lag: Option<i64>) -> Waits {

@@ -1,5 +1,6 @@
 //! `milena why`: what something waits for, the evidence, and what ends the wait. Of all brokers, only Milena's can answer this.
 
+mod bus;
 mod connector;
 mod group;
 mod partition;
@@ -10,8 +11,10 @@ use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use waits::{Explanation, FactValue, Report as Waits};
 
+use crate::bus::BusArguments;
 use crate::caller::Caller;
 use crate::connector::NameArguments;
+use crate::rule::RuleArguments;
 
 /// The subjects.
 #[derive(Clone, Debug, Subcommand)]
@@ -25,6 +28,10 @@ pub enum WhyVerb {
     Txn(txn::TxnArguments),
     /// Show why a connector copies nothing: failed tasks with their causes, missing workers, lag
     Connector(NameArguments),
+    /// Show what holds the events of a bus back: its router, rules and targets
+    Bus(BusArguments),
+    /// Show which target of a rule is stuck, the cause, and the remedy
+    Rule(RuleArguments),
 }
 
 /// Runs the command.
@@ -34,6 +41,8 @@ pub fn perform(verb: &WhyVerb, caller: &Caller<'_>) -> Result<(), Failure> {
         WhyVerb::Partition(arguments) => partition::partition(arguments, caller),
         WhyVerb::Txn(arguments) => txn::txn(arguments, caller),
         WhyVerb::Connector(arguments) => connector::connector(arguments, caller),
+        WhyVerb::Bus(it) => it.how.run(caller, &|at| Box::pin(bus::bus(it, at))),
+        WhyVerb::Rule(it) => it.how.run(caller, &|at| Box::pin(bus::rule(it, at))),
     }
 }
 

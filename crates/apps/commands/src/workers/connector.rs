@@ -9,7 +9,7 @@ use web::client::Method;
 use super::offsets::Offsets;
 use super::status::{Status, Target};
 use super::worker::{PAUSE, Worker, if_found, segment};
-use super::{Config, items, json_of, object, text};
+use super::{CLASS, Config, items, json_of, object, text};
 
 /// A connector in one Connect cluster.
 pub(crate) struct Connector {
@@ -95,6 +95,11 @@ impl Connector {
     pub(crate) fn group(&self) -> Option<String> {
         let own = self.setting("consumer.override.group.id").map(str::to_owned);
         (self.kind == "sink").then(|| own.unwrap_or_else(|| format!("connect-{}", self.name)))
+    }
+
+    /// The name of its bus, if this is a router.
+    pub(crate) fn bus(&self) -> Option<&str> {
+        self.name.strip_prefix("bus-").filter(|_| self.setting(CLASS) == Some("milena.bus.RouterConnector"))
     }
 
     pub(crate) fn dead_letter_topic(&self) -> Option<&str> {

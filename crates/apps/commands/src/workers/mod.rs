@@ -34,6 +34,7 @@ pub use self::definition::Definition;
 pub use self::secrets::{Secrets, has_placeholder};
 pub use self::topics::without_secrets;
 pub use self::worker::Worker;
+pub(crate) use self::worker::{MEDIA_TYPE, PAUSE, if_found, segment};
 
 /// The settings of a connector, with their secrets.
 pub type Config = BTreeMap<String, String>;
@@ -42,16 +43,16 @@ pub type Config = BTreeMap<String, String>;
 pub const CLASS: &str = "connector.class";
 
 /// A member of an object; empty unless it is a string.
-fn text<'a>(json: &'a Json, name: &str) -> &'a str {
+pub(crate) fn text<'a>(json: &'a Json, name: &str) -> &'a str {
     json.get(name).and_then(Json::as_str).unwrap_or_default()
 }
 
 /// A member of an object; empty unless it is an array.
-fn items<'a>(json: &'a Json, name: &str) -> &'a [Json] {
+pub(crate) fn items<'a>(json: &'a Json, name: &str) -> &'a [Json] {
     json.get(name).and_then(Json::as_array).unwrap_or_default()
 }
 
-fn object(members: &[(&str, Json)]) -> Json {
+pub(crate) fn object(members: &[(&str, Json)]) -> Json {
     Json::Object(members.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect())
 }
 

@@ -18,9 +18,9 @@ use super::text;
 use crate::registry::Registry;
 
 /// The time between two requests for the same thing.
-pub(super) const PAUSE: Duration = Duration::from_millis(200);
+pub(crate) const PAUSE: Duration = Duration::from_millis(200);
 
-const MEDIA_TYPE: &str = "application/json";
+pub(crate) const MEDIA_TYPE: &str = "application/json";
 const OF_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 
 /// A client of one Connect cluster. Clones share their connections.
@@ -31,7 +31,7 @@ pub struct Worker {
     pub(crate) login: Option<Login>,
     takes_cluster_login: bool,
     /// Limits an answer, the retries of a request, and a wait for a state.
-    pub(super) timeout: Duration,
+    pub(crate) timeout: Duration,
     /// What is hidden in the worker's texts.
     pub(crate) secrets: Arc<Secrets>,
 }
@@ -72,22 +72,35 @@ impl Worker {
         }
     }
 
-    pub(super) async fn get(&self, path: &str) -> Result<Json, Failure> {
+    pub(crate) async fn get(&self, path: &str) -> Result<Json, Failure> {
         self.call(Method::GET, path, None).await
     }
 
     /// The body of a successful answer; null if it is empty.
     #[io::boxed]
     pub(super) async fn call(&self, method: Method, path: &str, body: Option<Json>) -> Result<Json, Failure> {
-        let (began, body) = (Instant::now(), Bytes::from(body.map(|it| it.to_string()).unwrap_or_default()));
+        let (status, json) =
+            self.insist(&method, path, body.map(|it| it.to_string()).unwrap_or_default()).await?;
+        match status.is_success() {
+            true => json.ok_or_else(|| self.unexpected()),
+            false => Err(self.refusal(status, json.as_ref().map_or("", |json| text(json, "message")))),
+        }
+    }
+
+    /// The first answer that is no temporary refusal.
+    #[io::boxed]
+    pub(crate) async fn insist(
+        &self,
+        method: &Method,
+        path: &str,
+        body: String,
+    ) -> Result<(StatusCode, Option<Json>), Failure> {
+        let (began, body) = (Instant::now(), Bytes::from(body));
         loop {
-            let (status, json) = self.exchange(&method, path, body.clone()).await?;
-            if status.is_success() {
-                return json.ok_or_else(|| self.unexpected());
-            }
+            let (status, json) = self.exchange(method, path, MEDIA_TYPE, body.clone()).await?;
             let message = json.as_ref().map_or("", |json| text(json, "message"));
             if !is_temporary(status, message) {
-                return Err(self.refusal(status, message));
+                return Ok((status, json));
             }
             if began.elapsed() + PAUSE >= self.timeout {
                 return Err(self.refusal(status, message).with("a longer --timeout keeps trying"));
@@ -97,17 +110,20 @@ impl Worker {
         }
     }
 
-    async fn exchange(
+    /// One request. The body of the answer is `None` unless it is JSON or empty.
+    #[io::boxed]
+    pub(crate) async fn exchange(
         &self,
         method: &Method,
         path: &str,
+        media_type: &str,
         body: Bytes,
     ) -> Result<(StatusCode, Option<Json>), Failure> {
         let mut request = Request::builder()
             .method(method)
             .uri(format!("{}{path}", self.url))
             .header(header::ACCEPT, MEDIA_TYPE)
-            .header(header::CONTENT_TYPE, MEDIA_TYPE);
+            .header(header::CONTENT_TYPE, media_type);
         if let Some(login) = &self.login {
             let value = login.header().await.map_err(|error| match error {
                 RegistryError::Login(reason) => self.failure(FailureClass::Denied, &reason),
@@ -133,7 +149,7 @@ impl Worker {
         Ok((head.status, json))
     }
 
-    fn refusal(&self, status: StatusCode, message: &str) -> Failure {
+    pub(crate) fn refusal(&self, status: StatusCode, message: &str) -> Failure {
         let said = match message {
             "" => format!("it answers with {status}"),
             message => self.secrets.in_line(message),
@@ -155,7 +171,7 @@ impl Worker {
     }
 
     /// The error for an answer without the expected members.
-    pub(super) fn unexpected(&self) -> Failure {
+    pub(crate) fn unexpected(&self) -> Failure {
         self.failure(FailureClass::Failed, &"its answer is not that of a worker")
     }
 
@@ -176,12 +192,12 @@ fn is_temporary(status: StatusCode, message: &str) -> bool {
 }
 
 /// A name as a part of a path.
-pub(super) fn segment(name: &str) -> impl Display {
+pub(crate) fn segment(name: &str) -> impl Display {
     utf8_percent_encode(name, OF_SEGMENT)
 }
 
 /// `None` for what the worker does not have.
-pub(super) fn if_found(answer: Result<Json, Failure>) -> Result<Option<Json>, Failure> {
+pub(crate) fn if_found(answer: Result<Json, Failure>) -> Result<Option<Json>, Failure> {
     match answer {
         Err(failure) if failure.is_not_found() => Ok(None),
         answer => answer.map(Some),

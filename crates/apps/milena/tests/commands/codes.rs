@@ -11,6 +11,7 @@ use crate::commands::ports;
 /// The tests that provoke the other codes.
 const ELSEWHERE: &[(&str, &[&str])] = &[
     ("access.rs", &["tls"]),
+    ("buses.rs", &["bus", "incomplete-replay", "no-bus"]),
     ("connectors", &["connect", "connector", "connector-failed", "no-connector"]),
     ("moves.rs", &["move-ended"]),
     ("pipes.rs", &["output"]),

@@ -4,6 +4,7 @@
 mod absent_nodes;
 mod access;
 mod admin;
+mod buses;
 mod clusters;
 mod codes;
 mod connectors;

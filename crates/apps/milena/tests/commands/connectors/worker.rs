@@ -28,6 +28,8 @@ pub(crate) struct State {
     /// The request that takes effect, but gets no answer: its method and the end of its path.
     pub(crate) unanswered: Option<(&'static str, &'static str)>,
     pub(crate) has_seen_login: bool,
+    /// Answers that are given once, in place of all others: `METHOD PATH`, the status and the body.
+    pub(crate) script: Vec<(&'static str, u16, Value)>,
 }
 
 impl Worker {
@@ -62,6 +64,11 @@ impl State {
     }
 
     fn answer(&mut self, method: &str, path: &str, body: &Value, id: &str) -> (u16, Value) {
+        if let Some(at) = self.script.iter().position(|(request, ..)| *request == format!("{method} {path}"))
+        {
+            let (_, status, json) = self.script.remove(at);
+            return (status, json);
+        }
         if method != "GET" && self.conflicts > 0 {
             self.conflicts -= 1;
             return (409, json!({"message": "the group rebalances"}));

@@ -41,6 +41,27 @@ fn every_format_sees_json_and_pipes_keep_their_bytes() {
 }
 
 #[test]
+fn patterns_and_conditions_see_the_fields_of_values_with_schemas() {
+    let (site, select) = (with_a_record(), r#"consume t -e --pattern {"data":{"id":[7,9]}}"#);
+    site.produce("t --schema -H content-type=application/avro", "{\"id\":8}\n{\"id\":9}\n");
+    assert_eq!(
+        site.done(&format!("{select} --decode")),
+        "{\"id\":7,\"zip\":\"a\"}\n{\"id\":9,\"zip\":null}\n"
+    );
+    assert_eq!(site.done(&format!("{select} -c 1")), site.done("consume t -c 1 -e"), "a pipe gets the bytes");
+    site.produce("t", r#"{"id":9}"#);
+    assert_eq!(site.done(&format!("{select} -f %o")), "023");
+    assert_eq!(site.done("consume t -e --condition event.data.id==8 -f %o"), "1");
+    assert_eq!(site.done(&format!("{select} --raw -f %o")), "3");
+
+    let without = format!("{select} --registry {} -X schema.registry.max.retries=0", ports::reserve());
+    site.ends(&without, 6, "offset 0 of t-0 cannot be judged");
+    assert_eq!(site.done(&format!("{without} -o 3 -f %o")), "3");
+    site.produce("t --raw", "\0\0\0\0\u{9}unknown\n");
+    site.ends(select, 1, "error[not-decoded]: the value at offset 4 of t-0 cannot be judged");
+}
+
+#[test]
 fn a_record_that_is_not_decoded_is_printed_and_told() {
     let site = with_a_record();
     let others = "plain\n\0\0\0\0\u{9}unknown\n\0\0\0\0\u{1}\n";

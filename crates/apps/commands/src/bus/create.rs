@@ -1,0 +1,76 @@
+//! `milena bus create`.
+
+use std::time::Duration;
+
+use clap::Args;
+use record_formats::duration;
+use schemas::json::Json;
+use terminal::failure::Failure;
+use web::client::Method;
+
+use super::Changing;
+use super::client::{Bus, judged, parse_name, refused};
+use super::json::{member, milliseconds};
+use crate::connector::session::Session;
+use crate::workers::{MEDIA_TYPE, object};
+
+#[derive(Args, Clone, Debug)]
+pub struct CreateArguments {
+    /// The bus, and its topic.
+    #[arg(value_parser = parse_name)]
+    bus: String,
+
+    /// The partitions of a new topic [default: that of the brokers].
+    #[arg(short, long, value_name = "NUMBER")]
+    partitions: Option<i64>,
+
+    /// How long a new topic keeps events for replays, such as 30d [default: that of the brokers].
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    retention: Option<Duration>,
+
+    /// A text for people.
+    #[arg(long, value_name = "TEXT")]
+    description: Option<String>,
+
+    /// Report no error if the bus exists.
+    #[arg(long)]
+    if_not_exists: bool,
+
+    #[command(flatten)]
+    pub(super) how: Changing,
+}
+
+pub(super) async fn create(arguments: &CreateArguments, session: Session<'_>) -> Result<(), Failure> {
+    let (name, change, survey) = (&arguments.bus, &arguments.how.change, session.survey().await?);
+    Failure::of_all(survey.failures)?;
+    // For a bus without a router, the worker creates the router.
+    let known =
+        survey.buses.iter().find(|(bus, it)| bus.name == *name && *member(it, "router") != Json::Null);
+    if let Some((bus, _)) = known {
+        return match arguments.if_not_exists {
+            true => session.show(bus.outcome(["bus", name, "exists"], &Json::Null, "")),
+            false => Err(refused(format!("the bus {name} exists already"))),
+        };
+    }
+    let [worker] = survey.workers[..] else {
+        return Err(Failure::usage("connect", "several workers serve buses: choose one with --connect"));
+    };
+    let mut done = change.done("created");
+    if !change.dry_run {
+        let body = object(&[
+            ("name", name.as_str().into()),
+            ("description", arguments.description.as_deref().unwrap_or_default().into()),
+            ("partitions", arguments.partitions.map_or(Json::Null, Json::from)),
+            ("retention_ms", arguments.retention.map_or(Json::Null, milliseconds)),
+        ]);
+        let (status, json) =
+            worker.exchange(&Method::POST, "/buses", MEDIA_TYPE, body.to_string().into()).await?;
+        match judged(worker, status, json) {
+            Err(it) if arguments.if_not_exists && it.each()[0].1.ends_with("exists already") => {
+                done = "exists".into()
+            }
+            answer => drop(answer?),
+        }
+    }
+    session.show(Bus { worker, name: name.clone() }.outcome(["bus", name, &done], &Json::Null, ""))
+}

@@ -1,0 +1,109 @@
+//! `milena rule create` and `set`. In a dry run, the worker checks the rule as that of a preview.
+
+use clap::Args;
+use schemas::json::Json;
+use terminal::failure::Failure;
+use web::client::Method;
+
+use super::edit::Edit;
+use super::options::{DefinitionArguments, EditArguments};
+use super::saved::{NameArguments, outcome, warn_of_losses};
+use crate::bus::Changing;
+use crate::bus::client::{Bus, DEFAULT, parse_name, refused};
+use crate::bus::json::member;
+use crate::connector::session::Session;
+use crate::workers::items;
+
+#[derive(Args, Clone, Debug)]
+pub struct CreateArguments {
+    /// The rule.
+    #[arg(value_parser = parse_name)]
+    name: String,
+
+    /// Its bus.
+    #[arg(long, default_value = DEFAULT, value_parser = parse_name)]
+    bus: String,
+
+    /// Report no error if the rule exists; it stays as it is.
+    #[arg(long)]
+    if_not_exists: bool,
+
+    #[command(flatten)]
+    pub(super) definition: DefinitionArguments,
+
+    #[command(flatten)]
+    pub(super) how: Changing,
+}
+
+#[derive(Args, Clone, Debug)]
+pub struct SetArguments {
+    #[command(flatten)]
+    which: NameArguments,
+
+    #[command(flatten)]
+    pub(super) changes: EditArguments,
+
+    #[command(flatten)]
+    pub(super) how: Changing,
+}
+
+pub(super) async fn create(
+    arguments: &CreateArguments,
+    edit: &Edit,
+    session: Session<'_>,
+) -> Result<(), Failure> {
+    let CreateArguments { name, how, .. } = arguments;
+    let rule = edit.apply(&Json::Null).map_err(|reason| Failure::usage("rule", reason))?;
+    if items(&rule, "targets").is_empty() && *member(&rule, "schedule") == Json::Null {
+        return Err(Failure::usage("rule", "the rule has no target: name a URL or a topic with --to"));
+    }
+    let bus = session.bus(&arguments.bus).await?;
+    if bus.find(&format!("/rules/{name}")).await?.is_some() {
+        return match arguments.if_not_exists {
+            true => session.show(outcome(&bus, name, "exists", &Json::Null)),
+            false => Err(refused(format!("the rule {name} exists already; milena rule set changes it"))),
+        };
+    }
+    session.show(outcome(
+        &bus,
+        name,
+        &how.change.done("created"),
+        &save(&bus, Method::POST, name, &rule, how).await?,
+    ))
+}
+
+pub(super) async fn set(arguments: &SetArguments, edit: &Edit, session: Session<'_>) -> Result<(), Failure> {
+    let SetArguments { which: NameArguments { name, bus }, how, .. } = arguments;
+    if *edit == Edit::default() {
+        return Err(Failure::usage("rule", "name a change, such as --pattern or --to"));
+    }
+    let (bus, report) = session.rule(name, bus.as_deref()).await?;
+    let rule = edit.apply(member(&report, "rule")).map_err(|reason| Failure::usage("rule", reason))?;
+    let selects =
+        |rule: &Json| *member(rule, "pattern") != Json::Null || *member(rule, "schedule") != Json::Null;
+    if selects(member(&report, "rule")) && !selects(&rule) {
+        session
+            .caller
+            .warn("without a pattern and a schedule, the rule applies to every event of the bus".into());
+    }
+    warn_of_losses(session.caller, &report, &rule);
+    session.show(outcome(
+        &bus,
+        name,
+        &how.change.done("changed"),
+        &save(&bus, Method::PUT, name, &rule, how).await?,
+    ))
+}
+
+async fn save(
+    bus: &Bus<'_>,
+    method: Method,
+    name: &str,
+    rule: &Json,
+    how: &Changing,
+) -> Result<Json, Failure> {
+    match how.change.dry_run {
+        true => bus.send(Method::POST, "/preview?limit=1", rule.to_string()).await.map(|_| Json::Null),
+        false => bus.send(method, &format!("/rules/{name}"), rule.to_string()).await,
+    }
+}
