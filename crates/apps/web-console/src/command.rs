@@ -5,8 +5,8 @@ use client::Secret;
 use client::admin::Admin;
 use commands::caller::{Caller, Program};
 use commands::{
-    acl, balance, cluster, config, connector, feature, group, node, partition, quota, schema, topic, txn,
-    user, why,
+    acl, balance, bus, cluster, config, connector, feature, group, node, partition, quota, rule, schema,
+    topic, txn, user, why,
 };
 use terminal::failure::Failure;
 use terminal::output::{Report, Value};
@@ -23,6 +23,8 @@ enum Noun {
     Acl(acl::AclVerb),
     Balance(balance::BalanceArguments),
     #[command(subcommand)]
+    Bus(bus::BusVerb),
+    #[command(subcommand)]
     Cluster(cluster::ClusterVerb),
     #[command(subcommand)]
     Config(config::ConfigVerb),
@@ -38,6 +40,8 @@ enum Noun {
     Partition(partition::PartitionVerb),
     #[command(subcommand)]
     Quota(quota::QuotaVerb),
+    #[command(subcommand)]
+    Rule(rule::RuleVerb),
     #[command(subcommand)]
     Schema(schema::SchemaVerb),
     #[command(subcommand)]
@@ -121,12 +125,17 @@ impl Command {
 
     /// Adds the file `-`, which has this content.
     pub(crate) fn with_schema(self, text: &str) -> Self {
-        Self { input: Some(text.to_owned()), ..self.argument("-") }
+        self.argument("-").with_input(text)
+    }
+
+    /// Gives the command this standard input.
+    pub(crate) fn with_input(self, text: &str) -> Self {
+        Self { input: Some(text.to_owned()), ..self }
     }
 
     /// Adds the option `--file=-`, for a file with this content.
     pub(crate) fn with_file(self, text: &str) -> Self {
-        Self { input: Some(text.to_owned()), ..self.option("file", ["-"]) }
+        self.option("file", ["-"]).with_input(text)
     }
 
     /// Returns a copy of this command with `--dry-run` added. The copy only shows what would change.
@@ -182,6 +191,7 @@ impl Command {
         let ended = self.parse().and_then(|noun| match &noun {
             Noun::Acl(verb) => acl::perform(verb, caller),
             Noun::Balance(arguments) => balance::balance(arguments, caller),
+            Noun::Bus(verb) => bus::perform(verb, caller),
             Noun::Cluster(verb) => cluster::perform(verb, caller),
             Noun::Config(verb) => config::perform(verb, caller),
             Noun::Connector(verb) => connector::perform(verb, caller),
@@ -190,6 +200,7 @@ impl Command {
             Noun::Node(verb) => node::perform(verb, caller),
             Noun::Partition(verb) => partition::perform(verb, caller),
             Noun::Quota(verb) => quota::perform(verb, caller),
+            Noun::Rule(verb) => rule::perform(verb, caller),
             Noun::Schema(verb) => schema::perform(verb, caller),
             Noun::Topic(verb) => topic::perform(verb, caller),
             Noun::Txn(verb) => txn::perform(verb, caller),

@@ -3,8 +3,8 @@
 use serde_json::{Map, Value, json};
 use web::site::{Response, StatusCode};
 
-use crate::changes::{CHANGES, CONNECTOR_CHANGES, Change, Kind, SCHEMA_CHANGES};
-use crate::routes::{CONNECTOR_ROUTES, ROUTES, Route, SCHEMA_ROUTES, Show};
+use crate::changes::{BUS_CHANGES, CHANGES, CONNECTOR_CHANGES, Change, Kind, RULE_CHANGES, SCHEMA_CHANGES};
+use crate::routes::{BUS_ROUTES, CONNECTOR_ROUTES, ROUTES, Route, SCHEMA_ROUTES, Show};
 use crate::{Console, response};
 
 const JSON: &str = "application/json";
@@ -33,6 +33,8 @@ pub(crate) fn describe(console: &Console) -> Response {
         paths.extend(
             CONNECTOR_ROUTES.iter().filter_map(reading).chain(CONNECTOR_CHANGES.iter().map(changing)),
         );
+        paths.extend(BUS_ROUTES.iter().filter_map(reading).chain(BUS_CHANGES.iter().map(changing)));
+        paths.extend(RULE_CHANGES.iter().map(changing));
     }
     let error = json!({"type": "object", "required": ["code", "message"],
         "properties": {"code": {"type": "string"}, "message": {"type": "string"}}});

@@ -9,8 +9,8 @@ use web::site::Response;
 
 use crate::html::Page;
 use crate::pages::{
-    access, analysis, connector, connectors, export, groups, moves, nodes, overview, queue, record, records,
-    streams, subject, subjects, tail, topic, topics, transactions,
+    access, analysis, bus, bus_letters, connector, connectors, export, groups, moves, nodes, overview, queue,
+    record, records, rule, streams, subject, subjects, tail, topic, topics, transactions,
 };
 use crate::query::Query;
 use crate::visit::Visit;
@@ -148,9 +148,27 @@ pub(crate) const CONNECTOR_ROUTES: &[Route] = &[
     page("/connector-plugin", "The settings that a plug-in defines", &[("name", "The class."), CONNECT, FIND], connectors::plugin),
 ];
 
+const BUS: (&str, &str) = ("bus", "The bus.");
+const RULE: (&str, &str) = ("rule", "The rule.");
+const FROM: (&str, &str) = ("from", "Where to continue: the field next of the page before.");
+
+/// The same for event buses.
+#[rustfmt::skip]
+pub(crate) const BUS_ROUTES: &[Route] = &[
+    page("/buses", "The event buses with their routers, and what waits", &[], bus::all),
+    page("/bus", "The rules of a bus, and what holds its events back", &[BUS, CONNECT, FIND], bus::rules),
+    page("/bus/targets", "The targets of all rules with state, lag and dead letters", &[BUS, CONNECT], bus::targets),
+    page("/bus/dead-letters", "The oldest dead letters of a bus", &[BUS, CONNECT, FROM], bus_letters::of_bus),
+    page("/bus/sources", "The addresses at which a bus takes signed webhooks", &[BUS, CONNECT], bus::sources),
+    page("/bus/replays", "The replays of a bus, and what they lack", &[BUS, CONNECT], bus::replays),
+    page("/rule", "A rule, its targets, and what they wait for", &[BUS, CONNECT, RULE], rule::show),
+    page("/rule/events", "What a rule makes of the latest events", &[BUS, CONNECT, RULE], rule::events),
+    page("/rule/dead-letters", "The oldest dead letters of a rule", &[BUS, CONNECT, RULE, FROM], bus_letters::of_rule),
+];
+
 static ROUTER: LazyLock<matchit::Router<&Route>> = LazyLock::new(|| {
     let mut router = matchit::Router::new();
-    for route in ROUTES.iter().chain(SCHEMA_ROUTES).chain(CONNECTOR_ROUTES) {
+    for route in ROUTES.iter().chain(SCHEMA_ROUTES).chain(CONNECTOR_ROUTES).chain(BUS_ROUTES) {
         router.insert(format!("/cluster{}", route.path), route).expect("each path has one route");
     }
     router

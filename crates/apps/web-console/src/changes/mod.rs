@@ -6,18 +6,23 @@
 //! | `table` | the changes |
 //! | `schemas` | the changes in a schema registry |
 //! | `connectors` | the changes of connectors |
+//! | `buses`, `rules` | the changes of event buses, and of their rules |
 //! | `send` | sending a record, the only change that does not run a command of `milena` |
 //! | `encoding` | encodes that record with the topic's schemas |
 //! | `wording` | the errors of commands in the words of a form |
 
+pub(crate) mod buses;
 pub(crate) mod connectors;
 pub(crate) mod encoding;
+pub(crate) mod rules;
 pub(crate) mod schemas;
 pub(crate) mod send;
 mod table;
 pub(crate) mod wording;
 
+pub(crate) use buses::BUS_CHANGES;
 pub(crate) use connectors::CONNECTOR_CHANGES;
+pub(crate) use rules::RULE_CHANGES;
 pub(crate) use schemas::SCHEMA_CHANGES;
 pub(crate) use table::CHANGES;
 

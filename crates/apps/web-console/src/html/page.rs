@@ -17,18 +17,20 @@ pub(crate) enum Place {
     Schemas,
     Groups,
     Connectors,
+    Buses,
     Transactions,
     Nodes,
     Access,
 }
 
 impl Place {
-    pub(super) const ALL: [Self; 8] = [
+    pub(super) const ALL: [Self; 9] = [
         Self::Overview,
         Self::Topics,
         Self::Schemas,
         Self::Groups,
         Self::Connectors,
+        Self::Buses,
         Self::Transactions,
         Self::Nodes,
         Self::Access,
@@ -38,7 +40,7 @@ impl Place {
     pub(crate) fn exists(self, visit: &Visit) -> bool {
         match self {
             Self::Schemas => visit.cluster.registry.is_some(),
-            Self::Connectors => !visit.cluster.workers.is_empty(),
+            Self::Connectors | Self::Buses => !visit.cluster.workers.is_empty(),
             _ => true,
         }
     }
@@ -50,6 +52,7 @@ impl Place {
             Self::Schemas => visit.link("Schemas", "/subjects"),
             Self::Groups => visit.link("Groups", "/groups"),
             Self::Connectors => visit.link("Connectors", "/connectors"),
+            Self::Buses => visit.link("Buses", "/buses"),
             Self::Transactions => visit.link("Transactions", "/transactions"),
             Self::Nodes => visit.link("Nodes", "/nodes"),
             Self::Access => visit.link("Access", "/acls"),
@@ -210,6 +213,21 @@ impl Page {
                 self.html(html! { p.quiet { "Only brokers of Milena can tell what something waits for." } });
             }
             (_, failure) => failure.iter().for_each(|failure| self.failure(failure)),
+        }
+    }
+
+    /// Adds only the reasons for waiting in an answer of `milena why`, and of very many the first.
+    pub(crate) fn waits(&mut self, result: &CommandResult) {
+        const WAITS_MAX: usize = 20;
+        self.failure_of(result);
+        for answer in result.items() {
+            let waits = answer.at("waits").map_or(&[][..], Value::items);
+            let (first, rest) = waits.split_at(waits.len().min(WAITS_MAX));
+            self.html(html! {
+                @if !first.is_empty() { (parts::why(&Value::object([("waits", Value::List(first.to_vec()))]))) }
+                @if !rest.is_empty() { p.finding { code { "milena why" } " shows " (rest.len()) " more." } }
+            });
+            self.data("why", answer.clone());
         }
     }
 

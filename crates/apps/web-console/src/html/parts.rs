@@ -13,7 +13,11 @@ use crate::command::CommandResult;
 use crate::visit::Visit;
 
 /// The fields whose numbers get thousands separators. Offsets and ids get no separators, because users copy these numbers.
-const AMOUNTS: [&str; 10] = [
+const AMOUNTS: [&str; 14] = [
+    "waiting",
+    "retrying",
+    "dead_letters",
+    "lost",
     "topics",
     "groups",
     "nulls",
@@ -115,9 +119,9 @@ pub(crate) fn badge(state: &str) -> Markup {
         "healthy" | "in sync" | "in service" | "online" | "voting" | "Stable" | "CompleteCommit" => "good",
         "Empty" | "Dead" | "Ongoing" | "CompleteAbort" | "unchecked" | "locked" | "sent back" => "",
         "offline" | "problem" | "not reached" | "other cluster" | "partly unavailable" | "malformed" => "bad",
-        "RUNNING" => "good",
-        "PAUSED" | "STOPPED" => "",
-        "FAILED" => "bad",
+        "RUNNING" | "ok" | "enabled" | "completed" | "matches" => "good",
+        "PAUSED" | "STOPPED" | "UNUSED" | "disabled" | "starting" | "running" | "no match" => "",
+        "FAILED" | "MISSING" | "down" | "paused" | "revoked" | "dead letter" => "bad",
         _ => "warning",
     };
     html! { span class={ "badge " (tone) } { (state) } }

@@ -27,6 +27,8 @@ pub(crate) enum Named {
     Subject,
     Connector,
     Plugin,
+    Bus,
+    Rule,
 }
 
 /// The rows and columns of a table, and the options for rendering it.
@@ -197,6 +199,8 @@ impl Named {
     pub(super) fn path(self, name: &str, row: &Value) -> Option<String> {
         let in_connect =
             || Some(Query::of("name", row.at("name")?.plain()).with("connect", row.at("connect")?.plain()));
+        let in_bus =
+            || Some(Query::of("bus", row.at("bus")?.plain()).with("connect", row.at("connect")?.plain()));
         match self {
             Self::Nothing => None,
             Self::Topic => Some(topic_path(name) + "/records"),
@@ -208,6 +212,8 @@ impl Named {
             Self::Subject => Some(subject_path(name)),
             Self::Connector => Some(format!("/connector{}", in_connect()?)),
             Self::Plugin => Some(format!("/connector-plugin{}", in_connect()?)),
+            Self::Bus => Some(format!("/bus{}", in_bus()?)),
+            Self::Rule => Some(format!("/rule{}", in_bus()?.with("rule", name))),
             Self::Node => Some(format!("/nodes/{name}")),
         }
     }

@@ -9,10 +9,13 @@ use terminal::failure::Failure;
 use terminal::output::Value;
 use web::site::Response;
 
-use super::{connector_form, list, record, schema, settings, text, topic};
+use super::{connector_form, list, record, rule_form, schema, settings, text, topic};
 use crate::changes::schemas::REGISTER;
 use crate::changes::send::{self, Draft};
-use crate::changes::{CHANGES, CONNECTOR_CHANGES, Change, Kind, SCHEMA_CHANGES, Work, encoding, wording};
+use crate::changes::{
+    BUS_CHANGES, CHANGES, CONNECTOR_CHANGES, Change, Kind, RULE_CHANGES, SCHEMA_CHANGES, Work, encoding,
+    wording,
+};
 use crate::command::{Command, Role};
 use crate::html::{Frame, Named, Page, Place, Table, form, parts};
 use crate::query::Query;
@@ -23,10 +26,9 @@ use crate::visit::{Visit, topic_path};
 const SENT_AGAIN_MAX: usize = 1 << 20;
 
 pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {
-    let mut offered = CHANGES
-        .iter()
-        .chain(SCHEMA_CHANGES)
-        .chain(CONNECTOR_CHANGES)
+    let mut offered = [CHANGES, SCHEMA_CHANGES, CONNECTOR_CHANGES, BUS_CHANGES, RULE_CHANGES]
+        .into_iter()
+        .flatten()
         .filter(|change| change.place.exists(visit));
     let named = offered.find(|change| change.name == visit.parts.text("change"));
     let change = named.ok_or_else(|| Failure::not_found("usage", "there is no such change"))?;
@@ -126,6 +128,9 @@ fn suggested(visit: &Visit, change: &Change) -> Result<Query, Failure> {
     if change.place == Place::Connectors {
         return connector_form::suggested(visit, change);
     }
+    if change.place == Place::Buses {
+        return rule_form::suggested(visit, change);
+    }
     let mut values = visit.query.clone();
     if let Some(like) = visit.query.get("like") {
         let described = topic::describe(visit, like)?;
@@ -191,7 +196,7 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
     page.html(html! {
         form.card.narrow method="post" action=(visit.here(&fixed)) {
             @for field in change.fields.iter().filter(|field| !matches!(field.kind, Kind::Password)) {
-                @if change.place == Place::Connectors { (connector_form::field(visit, field, values)) }
+                @if matches!(change.place, Place::Connectors | Place::Buses) { (connector_form::field(visit, field, values)) }
                 @else { (form::field(&encoding::offered(visit, field), values)) }
             }
             @if let Some(known) = values.get("key").and_then(|key| settings::known(values.text("resource"), key)) {
@@ -254,6 +259,7 @@ fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failu
         pre #command data-copy { (commands.join("\n")) }
         (carrying(visit, values, buttons))
     });
+    rule_form::add_trials(&mut page, visit, change, values);
     page.data("commands", Value::list(commands));
     page.data("warnings", Value::list(warnings));
     Ok(page)

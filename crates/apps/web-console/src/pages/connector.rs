@@ -6,7 +6,7 @@ use terminal::output::{Column, Value, column};
 
 use super::{list, queue, text};
 use crate::changes::connectors::{SET, SET_OFFSETS, command, identity};
-use crate::html::{Named, Page, Place, Table, parts};
+use crate::html::{Named, Page, Place, Table};
 use crate::query::Query;
 use crate::visit::Visit;
 
@@ -34,13 +34,9 @@ const LETTERS: &[Column] = &[
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let (mut page, item, own) = page(visit)?;
     page.facts(visit, "connector", FACTS, &item);
-    let why = visit.run(&command("why connector", &own));
-    page.failure_of(&why);
-    for answer in why.items() {
-        let waits = list(answer, "waits");
-        page.html(html! { @if !waits.is_empty() { (parts::why(&Value::object([("waits", Value::List(waits.to_vec()))]))) } });
-        page.data("why", answer.clone());
-    }
+    let bus = Query::of("bus", text(&item, "bus")).with("connect", own.text("connect"));
+    page.actions.extend(bus.has("bus").then(|| visit.link("Its bus", format!("/bus{bus}"))));
+    page.waits(&visit.run(&command("why connector", &own)));
     page.heading("Tasks");
     let restart = |task: &Value| {
         Vec::from_iter(visit.change(
@@ -123,7 +119,7 @@ fn page(visit: &Visit) -> Result<(Page, Value, Query), Failure> {
         ("Pause", "pause-connector", state != "PAUSED"),
         ("Stop", "stop-connector", state != "STOPPED"),
         ("Restart", "restart-connector", state != "STOPPED"),
-        ("Move", "move-connector", visit.login.workers.len() > 1),
+        ("Move", "move-connector", visit.login.workers.len() > 1 && text(&item, "bus").is_empty()),
         ("Delete", "delete-connector", true),
     ] {
         page.more_actions.extend(visit.change(title, change, &own).filter(|_| applies));

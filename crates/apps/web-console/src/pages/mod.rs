@@ -3,6 +3,8 @@
 
 pub(crate) mod access;
 pub(crate) mod analysis;
+pub(crate) mod bus;
+pub(crate) mod bus_letters;
 pub(crate) mod change;
 pub(crate) mod clusters;
 pub(crate) mod connector;
@@ -17,6 +19,8 @@ pub(crate) mod overview;
 pub(crate) mod queue;
 pub(crate) mod record;
 pub(crate) mod records;
+pub(crate) mod rule;
+mod rule_form;
 mod schema;
 mod search_form;
 mod setting_category;

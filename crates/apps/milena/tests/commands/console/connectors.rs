@@ -1,5 +1,7 @@
 //! The console with a scripted worker: typed secrets, and who may reach which worker.
 
+use serde_json::json;
+
 use super::visitor::Visitor;
 use crate::commands::connectors::secret;
 use crate::commands::connectors::worker::Worker;
@@ -59,4 +61,26 @@ fn a_visitor_needs_rights_on_the_cluster_and_cannot_name_another_worker() {
     node.done(&["acl", "allow", "ANONYMOUS", "describe", "cluster-action", "--cluster"]);
     assert!((0..1000).any(|_| create(&worker) == 403));
     assert_eq!(visitor.get("/connectors").status, 200);
+}
+
+#[test]
+fn a_visitor_of_a_bus_reads_no_file_and_needs_the_right_to_read_its_topic() {
+    let worker = Worker::start();
+    let (node, visitor) = start(&worker);
+    let file = node.directory().join("pattern");
+    std::fs::write(&file, r#"{"type":["order"]}"#).expect("written");
+    for field in ["pattern", "condition", "template"] {
+        let named = format!("@{}", file.display());
+        let fields =
+            [("bus", "shop"), ("connect", &worker.url), ("rule", "r"), ("destination", "t"), (field, &named)];
+        let page = visitor.post(&format!("{}/change/create-rule", visitor.cluster), &fields);
+        assert!(page.status == 400 && page.body.contains("cannot begin with @"), "{}", page.body);
+    }
+    let status = || {
+        worker.state.lock().script = vec![("GET /buses/shop/rules/r", 200, json!({"name": "r"}))];
+        visitor.get("/rule/events?bus=shop&rule=r").status
+    };
+    assert_eq!(status(), 200);
+    node.done(&["acl", "allow", "ANONYMOUS", "describe", "--topic", "shop"]);
+    assert!((0..1000).any(|_| status() == 403));
 }
