@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 42] = [
+const PAGES: [&str; 45] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -33,7 +33,10 @@ const PAGES: [&str; 42] = [
     "differences.md",
     "dynamic-settings.md",
     "errors.md",
+    "event-bus-reference.md",
+    "event-bus.md",
     "event-patterns.md",
+    "eventbridge.md",
     "http-confluent.md",
     "http.md",
     "install.md",

@@ -3,13 +3,14 @@
 //! | kind | held against the program |
 //! |---|---|
 //! | `console` | a transcript: `$ ` begins a command, what follows is what it prints ([`transcript`]) |
-//! | `console example=NAME` | a transcript that needs a Connect worker: [`EXAMPLES_SUITE`] runs it |
+//! | `console example=NAME` | a transcript that needs a Connect worker: one of [`EXAMPLES_SUITES`] runs it |
 //! | `sh` | a script that ends well |
 //! | `sh not-run` | calls nothing but [`NOT_RUN`], programs that change the machine or need more than Rust; and `milena`, if it is to join a cluster, asks a secured one, or needs a bucket (the suite `object-stores` runs that) |
 //! | `properties` | a server.properties that a node starts with, without a key that is unknown |
 //! | `rust` | a doctest or an example of the crate that [`RUST_PAGES`] names |
 //! | `rust no_run` | such a doctest that is only compiled |
 //! | `python`, `java`, `go`, `js` | a test of docs/testing.md, which the conformance suite `languages` runs |
+//! | `json` | valid JSON |
 //! | `toml` | dependencies on crates of this workspace |
 //! | `text` | nothing to run: no line begins like a command |
 //!
@@ -65,8 +66,12 @@ const RUST_PAGES: &[(&str, &str)] = &[
 /// The page whose tests the conformance suite `languages` runs.
 const LANGUAGES_PAGE: &str = "docs/testing.md";
 
-/// The conformance suite that runs the examples. It fails if it has left one out.
-const EXAMPLES_SUITE: &str = "conformance/suites/connect/connect_pages.py";
+/// The files of the conformance suites that run the examples.
+const EXAMPLES_SUITES: &[&str] = &[
+    "conformance/suites/connect/connect_pages.py",
+    "conformance/suites/events/aws/protocol.py",
+    "conformance/suites/events/commands/page.py",
+];
 
 #[test]
 fn every_block_says_what_it_is() {
@@ -87,9 +92,12 @@ fn every_block_says_what_it_is() {
             }
             "python" | "java" | "go" | "js" => fence.page == LANGUAGES_PAGE,
             "rust" | "rust no_run" => RUST_PAGES.iter().any(|(page, _)| *page == fence.page),
+            "json" => serde_json::from_str::<serde_json::Value>(&fence.text).is_ok(),
             "toml" => fence.text.lines().all(|line| line.starts_with('[') || is_dependency(line)),
             info => match fence.example() {
-                Some(name) => pages::read(EXAMPLES_SUITE).contains(&format!(".follow(\"{name}\"")),
+                Some(name) => EXAMPLES_SUITES
+                    .iter()
+                    .any(|suite| pages::read(suite).contains(&format!(".follow(\"{name}\""))),
                 None => info.starts_with("console ") && Session::options(info).is_some(),
             },
         };
