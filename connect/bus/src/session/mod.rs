@@ -14,6 +14,7 @@ mod trials;
 mod versions;
 
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use client::admin::Admin;
 use client::producer::Producer;
@@ -23,7 +24,7 @@ use connector::Fault;
 use io::BoxFuture;
 use serde::Serialize;
 use tokio::sync::Mutex;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use crate::error::Outcome;
 use crate::event::Account;
@@ -106,7 +107,16 @@ impl Buses {
                 Err(fault) => tracing::warn!(cause = fault.cause, "the topics of the buses are read again"),
             }
         }
-        Ok(slot.insert(Arc::new(Box::pin(Store::open(&self.client, &self.worker_topics[0])).await?)).clone())
+        // A new topic needs a moment until all brokers know it.
+        let deadline = Instant::now() + Duration::from_secs(5);
+        loop {
+            match Box::pin(Store::open(&self.client, &self.worker_topics[0])).await {
+                Err(fault) if fault.is_temporary() && Instant::now() < deadline => {
+                    sleep(Duration::from_millis(100)).await
+                }
+                opened => return Ok(slot.insert(Arc::new(opened?)).clone()),
+            }
+        }
     }
 }
 
