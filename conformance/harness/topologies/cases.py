@@ -77,3 +77,10 @@ def windows_above(nodes: dict[str, Node], node: Node) -> list[Node]:
 def joined_windows(nodes: dict[str, Node]) -> list[Node]:
     joins = [node for node in nodes.values() if node["op"].startswith("windowed.") and node["op"].endswith("join")]
     return [each for join in joins for each in windows_above(nodes, join)]
+
+
+def suppressed_windows_of_versions(nodes: dict[str, Node]) -> list[Node]:
+    """The windowed aggregates between a versioned table and a `suppress`."""
+    suppressing = [node for node in nodes.values() if node["op"].startswith("windowed.suppress")]
+    windows = [each for node in suppressing for each in windows_above(nodes, node)]
+    return [each for each in windows if any(is_versioned(nodes, name) for name in each["from"])]

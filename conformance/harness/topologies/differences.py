@@ -5,6 +5,7 @@ must then be equal. A tolerance instead ignores one detail of the answers.
 """
 
 import functools
+import itertools
 from collections.abc import Callable
 
 from harness.topologies.cases import Answer, Case, Node, by_id, windows_above, without
@@ -69,14 +70,31 @@ def groups_that_java_refuses(java: Answer, rust: Answer) -> Answer:
 
 def order_of_colliding_topics(java: Answer, rust: Answer) -> Answer:
     """Topics of a copartition group may change places if they have the same place in Java's hash table."""
-
-    def place(topic: str) -> int:
-        code = functools.reduce(lambda code, letter: (code * 31 + ord(letter)) % 2**32, topic, 0)
-        return (code ^ code >> 16) % 16
-
     groups = lambda answer: [(set(names), [*map(place, names)]) for names in map(str.split, answer.get("copartitioned", []))]
     return {"copartitioned": rust["copartitioned"]} if groups(rust) and groups(rust) == groups(java) else {}
 
 
+def overlaps_of_colliding_topics(java: Answer, rust: Answer) -> Answer:
+    """That order also decides which of two groups a join extends. The overlapping groups must connect the same topics."""
+    theirs, ours = ([frozenset(line.split()[2:]) for line in answer.get("copartitioned", [])] for answer in (java, rust))
+    shared = [(topic, first) for first, second in itertools.permutations(theirs, 2) for topic in first & second]
+    collides = any(place(topic) == place(other) for topic, group in shared for other in group - {topic})
+    return {"copartitioned": rust["copartitioned"]} if collides and connected(theirs) == connected(ours) else {}
+
+
+def place(topic: str) -> int:
+    code = functools.reduce(lambda code, letter: (code * 31 + ord(letter)) % 2**32, topic, 0)
+    return (code ^ code >> 16) % 16
+
+
+def connected(groups: list[frozenset[str]]) -> set[frozenset[str]]:
+    """Unites the groups that overlap."""
+    united: set[frozenset[str]] = set()
+    for group in groups:
+        touched = {other for other in united if other & group}
+        united = (united - touched) | {group.union(*touched)}
+    return united
+
+
 # Each returns replacements for subjects of Java's answer.
-TOLERANCES = [groups_that_java_refuses, order_of_colliding_topics]
+TOLERANCES = [groups_that_java_refuses, order_of_colliding_topics, overlaps_of_colliding_topics]

@@ -4,7 +4,16 @@ import random
 from typing import Any
 
 from harness.topologies import steps
-from harness.topologies.cases import Case, Node, is_versioned, joined_windows, owner, result_kind, windows_above
+from harness.topologies.cases import (
+    Case,
+    Node,
+    is_versioned,
+    joined_windows,
+    owner,
+    result_kind,
+    suppressed_windows_of_versions,
+    windows_above,
+)
 from harness.topologies.operators import JOINS, OPERATORS, STORES, WINDOWS
 
 MAKERS = {"stream": ["source.stream"] * 7 + ["source.streams"], "table": ["source.table"], "global": ["source.global_table"]}
@@ -15,8 +24,8 @@ def generate(seed: int) -> Case:
     weights = [operator.weight for operator in OPERATORS.values()]
     for op in draft.random.choices(list(OPERATORS), weights, k=draft.random.choice([1, 2, 3, 4, 5, 6, 9])):
         draft.add(op)
-    # Java fails at the start if a join looks up a windowed cogroup.
-    for node in joined_windows(draft.nodes):
+    # Java fails at the start if a join looks up a windowed cogroup, or if one passes versions on to a suppress.
+    for node in joined_windows(draft.nodes) + suppressed_windows_of_versions(draft.nodes):
         node.update({"op": node["op"].replace("cogroup", "aggregate"), "from": node["from"][:1]})
     used = {name for node in draft.nodes.values() for name in node["from"]}
     for name, node in draft.nodes.items():
