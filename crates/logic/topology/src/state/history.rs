@@ -38,6 +38,9 @@ pub(crate) struct History {
 }
 
 impl History {
+    /// What the longer of an entry's two local keys has beside the key and the suffix.
+    pub const KEY_EXTRA_BYTES: usize = 2 * (1 + size_of::<i64>()) + size_of::<i32>();
+
     pub fn load(local: &mut Local) -> Result<Self, StateError> {
         let Some(bytes) = local.get(&[HEAD])? else {
             return Ok(Self { time: 0, writes: 0, first_expiry: i64::MAX });
@@ -66,11 +69,17 @@ impl History {
         if self.first_expiry.saturating_add(SWEEP_DELAY_MS_MAX.min(retention_ms / 8)) < horizon {
             self.sweep(local, horizon)?;
         }
+        self.writes += 1;
+        self.put_head(local);
+        Ok(())
+    }
+
+    /// Ends a change that does not count as a write.
+    pub fn put_head(self, local: &mut Local) {
         local.put(
             &[HEAD],
-            &[[self.time, self.writes + 1, self.first_expiry].map(i64::to_be_bytes).as_flattened()],
+            &[[self.time, self.writes, self.first_expiry].map(i64::to_be_bytes).as_flattened()],
         );
-        Ok(())
     }
 
     fn sweep(&mut self, local: &mut Local, horizon: i64) -> Result<(), StateError> {

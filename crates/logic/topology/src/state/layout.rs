@@ -26,7 +26,8 @@ pub(crate) trait Layout: Any + Debug + Send + Sync {
         self.apply(local, key, record)
     }
 
-    /// Deletes a bounded number of expired rows. Tasks and restores call it before each commit, when the cache is empty.
+    /// Writes what `apply` has held back, and deletes a bounded number of expired rows.
+    /// Tasks and restores call it before each commit, when the cache is empty.
     fn sweep(&self, _local: &mut Local) -> Result<(), StateError> {
         Ok(())
     }

@@ -7,9 +7,11 @@ use std::sync::Arc;
 
 use types::{ColdSort, Offset, Uuid, murmur2};
 
+use super::arrivals::Arrivals;
+use super::entries::{HEAD_BYTES, Head, length_of};
 use super::joined_key::with_joined;
 use super::keyspace::{Direction, KEY_BYTES_MAX, Keyspace, VALUE_BYTES_MAX, Visit};
-use super::writes::{HEAD_BYTES, Head, Writes, length_of};
+use super::writes::Writes;
 use crate::codec::Fields;
 use crate::error::StateError;
 
@@ -40,7 +42,9 @@ pub(crate) struct Local {
     pub is_foreign: bool,
     /// A copy of the stored time before which rows have expired, for a layout that needs it at each write.
     pub floor: Option<i64>,
-    /// The lengths of the key and the value that `put` has refused.
+    /// What the layout of a join has yet to turn into writes. `get` and `scan` do not see it.
+    pub arrivals: Option<Arrivals>,
+    /// The lengths of the key and the value that `admits` has refused.
     refused: Option<(usize, usize)>,
 }
 
@@ -61,6 +65,7 @@ impl Local {
             writes: Writes::new(head(prefix, DATA)),
             is_foreign: false,
             floor: None,
+            arrivals: None,
             refused: None,
             last,
         }
@@ -83,9 +88,19 @@ impl Local {
 
     /// Sets the value of a key to the concatenation of `parts`.
     pub fn put(&mut self, key: &[u8], parts: &[&[u8]]) {
-        match (HEAD_BYTES + key.len(), length_of(parts)) {
-            (..=KEY_BYTES_MAX, ..=VALUE_BYTES_MAX) => self.writes.set(key, Some(parts)),
-            lengths => self.refused = self.refused.or(Some(lengths)),
+        if self.admits(key.len(), length_of(parts)) {
+            self.writes.set(key, Some(parts));
+        }
+    }
+
+    /// Whether a row with these lengths can be stored. If not, [`Self::check_keys`] fails from now on.
+    pub fn admits(&mut self, key_bytes: usize, value_bytes: usize) -> bool {
+        match (HEAD_BYTES + key_bytes, value_bytes) {
+            (..=KEY_BYTES_MAX, ..=VALUE_BYTES_MAX) => true,
+            lengths => {
+                self.refused = self.refused.or(Some(lengths));
+                false
+            }
         }
     }
 
@@ -153,7 +168,7 @@ impl Local {
 
     /// An estimate of the memory of the uncommitted writes.
     pub fn bytes(&self) -> usize {
-        self.writes.bytes()
+        self.writes.bytes() + self.arrivals.as_ref().map_or(0, |arrivals| arrivals.bytes)
     }
 
     /// The number of keys with uncommitted writes.
@@ -183,6 +198,7 @@ impl Local {
         let keyspace = stores.first().map(|(store, _)| store.keyspace.clone());
         let mut taken = Vec::new();
         for (store, checkpoint) in stores {
+            assert!(store.arrivals.is_none(), "a store is swept before its commit");
             (store.last.found, store.floor) = (None, None);
             let writes = std::mem::replace(&mut store.writes, Writes::new(head(store.prefix, DATA)));
             let checkpoint =

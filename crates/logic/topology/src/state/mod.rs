@@ -1,6 +1,8 @@
 //! State as bytes. Nothing here knows tasks or codecs, so restores and queries can run on any thread.
 
+mod arrivals;
 mod cursor;
+mod entries;
 mod history;
 mod joined_key;
 mod keyspace;
@@ -11,6 +13,7 @@ mod sort_key;
 mod versioned;
 mod writes;
 
+pub(crate) use arrivals::{Arrivals, Rank};
 pub(crate) use cursor::{Cursor, after, after_prefix};
 pub(crate) use history::History;
 pub(crate) use joined_key::with_joined;

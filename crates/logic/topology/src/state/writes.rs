@@ -1,32 +1,20 @@
 //! The uncommitted writes of a store.
-//!
-//! All keys and values are in one buffer, so a write allocates nothing. An entry consists of three lengths, the key, and room
-//! for the value. A value that outgrows its room moves to a new entry with at least twice as much.
 
 use std::collections::BTreeMap;
 use std::hash::BuildHasher;
-use std::ops::{Bound, Range};
+use std::ops::Bound;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry as Slot;
 
-use super::keyspace::{Row, VALUE_BYTES_MAX};
+use super::entries::{Entries, Head, length_of};
+use super::keyspace::Row;
 use super::sort_key::{SortKey, words};
 
-/// The lengths of the key, the room and the value.
-const LENGTHS_BYTES: usize = 12;
-/// The length of the value of a deleted key.
-const DELETED: usize = u32::MAX as usize;
 /// Estimates for each key: the hash table with the list that a commit sorts, and the tree for scans.
 const INDEX_BYTES: usize = 48;
 const ORDER_BYTES: usize = 96;
-
-const _: () = assert!(2 * VALUE_BYTES_MAX < DELETED);
-
-/// What precedes all keys of a store in the keyspace. Entries have it, so that a commit copies nothing.
-pub(super) type Head = [u8; HEAD_BYTES];
-pub(super) const HEAD_BYTES: usize = 5;
 
 pub(super) struct Writes {
     head: Head,
@@ -41,13 +29,7 @@ pub(super) struct Writes {
 
 impl Writes {
     pub fn new(head: Head) -> Self {
-        Self {
-            head,
-            entries: Entries(Vec::new()),
-            places: HashTable::new(),
-            ordered: None,
-            long_key_bytes: 0,
-        }
+        Self { head, entries: Entries::default(), places: HashTable::new(), ordered: None, long_key_bytes: 0 }
     }
 
     /// The new value of a key, if it was written.
@@ -57,13 +39,20 @@ impl Writes {
 
     /// Sets a key to the concatenation of some parts, or deletes it. The caller checks the limits of keys and values.
     pub fn set(&mut self, key: &[u8], value: Option<&[&[u8]]>) {
+        if self.places.len() == self.places.capacity() {
+            self.grow();
+        }
         let Self { head, entries, places, ordered, long_key_bytes } = self;
-        let (length, new) = (value.map_or(0, length_of), entries.0.len());
+        let (length, new) = (value.map_or(0, length_of), entries.bytes());
         let room = match places.entry(hash(key), |at| entries.key(*at) == key, |at| hash(entries.key(*at))) {
             Slot::Occupied(at) if length <= entries.room(*at.get()).len() => {
                 return entries.set_value(*at.get(), value);
             }
-            Slot::Occupied(at) => length.max(2 * entries.room(std::mem::replace(at.into_mut(), new)).len()),
+            Slot::Occupied(at) => {
+                let old = std::mem::replace(at.into_mut(), new);
+                entries.retire(old);
+                length.max(2 * entries.room(old).len())
+            }
             Slot::Vacant(slot) => {
                 slot.insert(new);
                 *long_key_bytes += SortKey::rest(key).len();
@@ -74,6 +63,16 @@ impl Writes {
         entries.set_value(new, value);
         if let Some(ordered) = ordered {
             ordered.insert(SortKey::of(key), new);
+        }
+    }
+
+    /// Doubles the hash table. By itself, that would read the keys in the order of their hashes.
+    #[cold]
+    fn grow(&mut self) {
+        let hash_at = |at: &usize| hash(self.entries.key(*at));
+        self.places = HashTable::with_capacity(2 * self.places.len().max(1));
+        for at in self.entries.current() {
+            self.places.insert_unique(hash_at(&at), at, hash_at);
         }
     }
 
@@ -93,7 +92,8 @@ impl Writes {
             return ordered.values().map(|at| entries.row(*at)).collect();
         }
         // Few comparisons have to leave this list, and the rows then take over its memory.
-        let mut order = Vec::from_iter(self.places.iter().map(|at| (words::<3>(entries.key(*at)), *at)));
+        let mut order = Vec::with_capacity(self.len());
+        order.extend(entries.current().map(|at| (words::<3>(entries.key(at)), at)));
         order.sort_unstable_by(|a, b| a.0.cmp(&b.0).then_with(|| entries.key(a.1).cmp(entries.key(b.1))));
         order.into_iter().map(|(_, at)| entries.row(at)).collect()
     }
@@ -105,69 +105,18 @@ impl Writes {
     /// An estimate of the memory.
     pub fn bytes(&self) -> usize {
         let ordered = self.ordered.as_ref().map_or(0, |keys| keys.len() * ORDER_BYTES + self.long_key_bytes);
-        self.entries.0.len() + self.len() * INDEX_BYTES + ordered
+        self.entries.bytes() + self.len() * INDEX_BYTES + ordered
     }
-}
-
-pub(super) fn length_of(parts: &[&[u8]]) -> usize {
-    parts.iter().map(|part| part.len()).sum()
 }
 
 fn hash(key: &[u8]) -> u64 {
     FixedState::default().hash_one(key)
 }
 
-/// An argument `at` is where an entry begins.
-struct Entries(Vec<u8>);
-
-impl Entries {
-    fn push(&mut self, head: Head, key: &[u8], room: usize) {
-        let lengths = [HEAD_BYTES + key.len(), room, DELETED].map(|length| (length as u32).to_ne_bytes());
-        self.0.extend_from_slice(lengths.as_flattened());
-        self.0.extend_from_slice(&head);
-        self.0.extend_from_slice(key);
-        self.0.resize(self.0.len() + room, 0);
-    }
-
-    fn set_value(&mut self, at: usize, value: Option<&[&[u8]]>) {
-        let length = value.map_or(DELETED, length_of) as u32;
-        self.0[at..].as_chunks_mut().0[2] = length.to_ne_bytes();
-        let mut end = self.room(at).start;
-        for part in value.unwrap_or_default() {
-            self.0[end..][..part.len()].copy_from_slice(part);
-            end += part.len();
-        }
-    }
-
-    #[inline]
-    fn key(&self, at: usize) -> &[u8] {
-        &self.0[at + LENGTHS_BYTES + HEAD_BYTES..self.room(at).start]
-    }
-
-    #[inline]
-    fn row(&self, at: usize) -> Row<'_> {
-        let [key, _, value] = self.lengths(at);
-        let (key, rest) = self.0[at + LENGTHS_BYTES..].split_at(key);
-        (key, (value != DELETED).then(|| &rest[..value]))
-    }
-
-    #[inline]
-    fn room(&self, at: usize) -> Range<usize> {
-        let [key, room, _] = self.lengths(at);
-        let start = at + LENGTHS_BYTES + key;
-        start..start + room
-    }
-
-    #[inline]
-    fn lengths(&self, at: usize) -> [usize; 3] {
-        let (lengths, _) = self.0[at..][..LENGTHS_BYTES].as_chunks();
-        std::array::from_fn(|index| u32::from_ne_bytes(lengths[index]) as usize)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::state::entries::HEAD_BYTES;
 
     #[test]
     fn any_writes_agree_with_a_map_with_and_without_scans() {

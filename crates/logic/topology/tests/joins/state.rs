@@ -20,10 +20,14 @@ fn restore(
     let mut stores = topologies.iter().flat_map(|topology| &topology.describe().subtopologies[0].stores);
     let (keyspace, mut count) = (Arc::new(MemoryKeyspace::default()), 0);
     let mut restorer = stores.find(|found| found.name == store).expect(store).restorer(keyspace.clone());
+    let checkpoint = Checkpoint { topic_id: Uuid::ZERO, next_offset: Offset(0) };
     for (key, value, time) in records {
         restorer.apply(&Record::new(Some(&key), value, time))?;
+        if restorer.buffered_bytes() > 64 << 10 {
+            restorer.commit(checkpoint)?;
+        }
     }
-    restorer.commit(Checkpoint { topic_id: Uuid::ZERO, next_offset: Offset(0) })?;
+    restorer.commit(checkpoint)?;
     keyspace.scan(&[0], &[0xff; 5], Direction::Forward, &mut |_, _| {
         count += 1;
         ControlFlow::Continue(())

@@ -172,3 +172,35 @@ fn with_partitions_and_crashes_an_outer_join_equals_nested_loops() {
         assert_eq!(found, expected, "seed {seed}");
     }
 }
+
+#[test]
+fn the_order_of_partners_does_not_depend_on_which_of_them_are_committed() {
+    let topology = outer(JoinWindow::of(ms(6)).grace(ms(2)));
+    let results = |records_per_commit: i64| {
+        let (mut driver, mut dice) =
+            (TestDriver::with(&topology, TestOptions::new().manual_commits()), Dice(0));
+        for id in 1..=300 {
+            let side = ["left", "right"][dice.below(2) as usize];
+            send(&mut driver, &format!("{side} {}={id}@{}", dice.below(2), id / 4 + dice.below(18)));
+            if id % records_per_commit == 0 {
+                driver.commit().unwrap();
+            }
+        }
+        ["out", "app-j-outer-this-join-store-changelog"].map(|topic| read(&mut driver, topic))
+    };
+    let expected = results(1);
+    for records_per_commit in [5, 30, 100, 300] {
+        assert_eq!(results(records_per_commit), expected, "{records_per_commit}");
+    }
+}
+
+#[test]
+fn a_key_that_is_too_long_fails_with_its_record_and_not_at_the_commit() {
+    let topology = outer(JoinWindow::of(ms(5)));
+    let mut driver = TestDriver::with(&topology, TestOptions::new().manual_commits());
+    let longest = "k".repeat(runtime::KEY_BYTES_MAX - 35);
+    send(&mut driver, &format!("left {longest}=A@1"));
+    driver.commit().unwrap();
+    let error = driver.send_at("left", longest + "k", "B".to_owned(), 1).unwrap_err().to_string();
+    assert!(error.contains("offset 1: a key needs 65501 bytes"), "{error}");
+}

@@ -9,7 +9,7 @@ use crate::engine::{Context, DropReason};
 use crate::error::{Flow, StateError};
 use crate::graph::StoreId;
 use crate::record::{RawRecord, Timestamped};
-use crate::state::{CHANGELOG_MARGIN_MS, History, Layout, Local, split_timestamp};
+use crate::state::{Arrivals, CHANGELOG_MARGIN_MS, History, Layout, Local, Rank, split_timestamp};
 
 /// Gets the time and the value of a stored record.
 type Visit<'a> = &'a mut dyn FnMut(&mut Context<'_>, i64, &[u8]) -> Flow;
@@ -47,13 +47,43 @@ impl Retained {
         visit: Visit<'_>,
     ) -> Flow {
         let newest = cx.local(self.store, History::load)?.time;
-        let mut cursor =
-            History::entries(key, self.layout.oldest(newest).max(*times.start())..=newest.min(*times.end()));
-        while let Some((_, stored)) = cx.local(self.store, |local| cursor.next(local))? {
-            let Timestamped { value, timestamp } = cx.check(split_timestamp(&stored))?;
-            visit(cx, timestamp, value)?;
+        let (from, to) = (self.layout.oldest(newest).max(*times.start()), newest.min(*times.end()));
+        let stored_to = self.arrivals(cx).map_or(to, |arrivals| to.min(arrivals.stored_until));
+        let mut next = (from, 0);
+        if from <= stored_to {
+            let mut cursor = History::entries(key, from..=stored_to);
+            while let Some((_, stored)) = cx.local(self.store, |local| cursor.next(local))? {
+                let Timestamped { value, timestamp } = cx.check(split_timestamp(&stored))?;
+                self.each_arrival(cx, key, &mut next, timestamp.saturating_sub(1), visit)?;
+                visit(cx, timestamp, value)?;
+            }
         }
-        Ok(())
+        self.each_arrival(cx, key, &mut next, to, visit)
+    }
+
+    /// Visits the uncommitted records of a key from `next` up to the time `to`, and moves `next` past them.
+    fn each_arrival(
+        &self,
+        cx: &mut Context<'_>,
+        key: &[u8],
+        next: &mut Rank,
+        to: i64,
+        visit: Visit<'_>,
+    ) -> Flow {
+        cx.with_buffers(|cx, copy, _| {
+            while let Some(((time, number), value)) = self.arrivals(cx).and_then(|all| all.first(key, *next))
+                && time <= to
+            {
+                *next = (time, number + 1);
+                value.clone_into(copy);
+                visit(cx, time, copy)?;
+            }
+            Ok(())
+        })
+    }
+
+    fn arrivals<'a>(&self, cx: &'a mut Context<'_>) -> Option<&'a Arrivals> {
+        cx.task.stores.get(self.store).local.arrivals.as_ref()
     }
 }
 
@@ -84,13 +114,32 @@ impl Layout for RetainedLayout {
             return Err(StateError::Corrupt("a key is not from the store of a join".into()));
         };
         let mut history = History::load(local)?;
-        history.time = history.time.max(time);
-        if let Some(value) = record.value.filter(|_| time >= self.oldest(history.time)) {
-            let mut entry = History::entry_key(key, time);
-            entry.extend(history.writes.to_be_bytes());
-            history.insert(local, &entry, &[&time.to_be_bytes(), value], time);
+        let before = history.time;
+        history.time = before.max(time);
+        if let Some(value) = record.value.filter(|_| time >= self.oldest(history.time))
+            && local.admits(
+                History::KEY_EXTRA_BYTES + key.len() + size_of::<i64>(),
+                size_of::<i64>() + value.len(),
+            )
+        {
+            let arrivals = local.arrivals.get_or_insert_with(|| Arrivals::after(before));
+            arrivals.add(key, (time, history.writes), value);
         }
         history.save(local, self.retention_ms)
+    }
+
+    fn sweep(&self, local: &mut Local) -> Result<(), StateError> {
+        let Some(arrivals) = local.arrivals.take() else { return Ok(()) };
+        let mut history = History::load(local)?;
+        for (key, (time, number), value) in arrivals.all() {
+            if time >= self.oldest(history.time) {
+                let mut entry = History::entry_key(key, time);
+                entry.extend(number.to_be_bytes());
+                history.insert(local, &entry, &[&time.to_be_bytes(), value], time);
+            }
+        }
+        history.put_head(local);
+        local.check_keys()
     }
 
     /// A changelog key identifies no record, which is why the store has no cache.
