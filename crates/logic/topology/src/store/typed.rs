@@ -6,6 +6,8 @@ use crate::error::{Flow, Stage, StateError};
 use crate::graph::{StoreId, StoreNode};
 use crate::record::{Headers, RawRecord, Timestamped};
 
+type Decode<'a, V> = &'a dyn Fn(&mut Context<'_>, &[u8]) -> Flow<V>;
+
 /// Reads and writes a store by the keys of its changelog. An error of a codec stops the task: state cannot be skipped.
 pub(crate) struct TypedStore<K, V> {
     pub id: StoreId,
@@ -30,13 +32,23 @@ impl<K: 'static, V: 'static> TypedStore<K, V> {
 
     /// A null key has no value.
     pub fn get(&self, cx: &mut Context<'_>, key: &K) -> Flow<Option<Timestamped<V>>> {
+        self.get_with(cx, key, &|cx, bytes| self.decode_value(cx, bytes))
+    }
+
+    /// As [`Self::get`], with another way from the bytes to the value.
+    pub fn get_with(
+        &self,
+        cx: &mut Context<'_>,
+        key: &K,
+        decode: Decode<'_, V>,
+    ) -> Flow<Option<Timestamped<V>>> {
         if self.key.is_null(key) {
             return Ok(None);
         }
         cx.with_buffers(|cx, key_bytes, bytes| {
             self.encode_key(cx, key, key_bytes)?;
             let Some(timestamp) = cx.read(self.id, key_bytes, bytes)? else { return Ok(None) };
-            Ok(Some(Timestamped { value: self.decode_value(cx, bytes)?, timestamp }))
+            Ok(Some(Timestamped { value: decode(cx, bytes)?, timestamp }))
         })
     }
 

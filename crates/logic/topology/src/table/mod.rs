@@ -1,5 +1,6 @@
 //! Tables: the latest value of each key, as a stream of changes.
 
+mod decoded;
 mod derive;
 mod expire;
 mod filter;
@@ -148,7 +149,7 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
     pub(crate) fn lookup(&self) -> Lookup<K, V> {
         let (node, computed) = (self.node(), self.computed.clone());
         Arc::new(move |wiring| match writer::store_of::<K, V>(wiring.graph, node) {
-            Some(store) => Rc::new(move |cx, key| store.get(cx, key)),
+            Some(store) => decoded::getter(wiring, store),
             None => computed.as_ref().expect("a table that is looked up is stored or computed")(wiring),
         })
     }

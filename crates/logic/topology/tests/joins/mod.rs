@@ -2,6 +2,7 @@
 
 mod foreign_key;
 mod global;
+mod lookups;
 mod state;
 mod stream_stream;
 mod versioned;
