@@ -57,7 +57,7 @@ impl<K: Clone + 'static, A: Item> Cogrouped<K, A> {
         self
     }
 
-    /// Keeps the aggregates in one store. Each begins as `init()`.
+    /// Keeps the aggregates in one store. Each begins as `init()`. [`Grouped::cogroup`] has an example.
     #[track_caller]
     pub fn aggregate(
         self,

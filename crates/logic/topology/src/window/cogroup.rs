@@ -46,7 +46,7 @@ impl<K: Clone + 'static, A: Item> Cogrouped<K, A> {
 }
 
 impl<K: Clone + 'static, A: Item> WindowedCogroup<Windowed<K>, A> {
-    /// Keeps the aggregates in one store. Each begins as `init()`.
+    /// Keeps the aggregates in one store. Each begins as `init()`. [`Cogrouped::window`] has an example.
     #[track_caller]
     pub fn aggregate(
         self,
@@ -59,6 +59,24 @@ impl<K: Clone + 'static, A: Item> WindowedCogroup<Windowed<K>, A> {
 
 impl<K: Clone + 'static, A: Item> WindowedCogroup<Session<K>, A> {
     /// For each record, merges the sessions within its gap into `init()`, the earliest first, and then adds the record.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// let refunds = app.stream::<i32, i32>("refunds").group_by_key();
+    /// app.stream::<i32, i32>("in")
+    ///     .group_by_key()
+    ///     .cogroup(|_, paid, sum: i32| sum + paid)
+    ///     .cogroup(refunds, |_, refund, sum| sum - refund)
+    ///     .window(Sessions::with_gap(ms(10)))
+    ///     .aggregate("sums", || 0, |_, first, second| first + second)
+    ///     .to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_at("in", 7, 50, 1)?;
+    /// driver.send_at("refunds", 7, 30, 3)?;
+    /// assert_eq!(driver.read::<Session<i32>, Option<i32>>("out")?.pop(), Some((Session::new(7, 1, 3), Some(20))));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     #[track_caller]
     pub fn aggregate(
         self,
