@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use topology::StateError;
 use topology::runtime::{Keyspace, TaskId};
-use types::{ColdSort, PartitionIndex, RwLock};
+use types::{ColdSort, PartitionIndex};
 
 use crate::engine::{Engine, Space, memtable_bytes};
 use crate::error::DirectoryError;
@@ -86,7 +86,7 @@ impl Database {
         let mut spaces = self.0.spaces.lock();
         if !spaces.contains_key(name) {
             let rows = self.0.change(|| self.0.fjall.keyspace(name, tree::options))?;
-            spaces.insert(name.into(), Arc::new(Space { rows, batches: RwLock::new(Some(0)) }));
+            spaces.insert(name.into(), Space::new(rows, 0));
         }
         Ok(Arc::new(DiskKeyspace { space: spaces[name].clone(), engine: self.0.clone() }))
     }

@@ -11,6 +11,7 @@ use std::sync::{Arc, OnceLock};
 use topology::StateError;
 use types::{Mutex, RwLock};
 
+use crate::demand::Demand;
 use crate::directory::{Content, Directory};
 use crate::error::{DirectoryError, Fault};
 use crate::{chain, tree};
@@ -23,6 +24,13 @@ pub(crate) struct Space {
     /// The number of batches, or `None` after a wipe. The lock hides half-written batches. The snapshots of fjall do not:
     /// any flush publishes the sequence number of a batch that is still being written.
     pub batches: RwLock<Option<u64>>,
+    pub demand: Demand,
+}
+
+impl Space {
+    pub fn new(rows: fjall::Keyspace, batches: u64) -> Arc<Self> {
+        Arc::new(Self { rows, batches: RwLock::new(Some(batches)), demand: Demand::default() })
+    }
 }
 
 pub(crate) type Spaces = BTreeMap<String, Arc<Space>>;
@@ -138,8 +146,8 @@ fn recover(directory: &Directory, cache_bytes: usize) -> Result<(fjall::Database
         if fjall::AbstractTree::get_highest_seqno(&rows.tree) >= Some(fjall.seqno()) {
             return Err(Fault::Damaged("the journal is missing".into()));
         }
-        let batches = RwLock::new(Some(chain::length(&rows)?));
-        spaces.insert(name.to_string(), Arc::new(Space { rows, batches }));
+        let batches = chain::length(&rows)?;
+        spaces.insert(name.to_string(), Space::new(rows, batches));
     }
     if spaces.len() + 1 < tree_count {
         tracing::warn!(path = %directory.path.display(), "the incomplete local state of a task is deleted");

@@ -1,5 +1,6 @@
 //! The reads and writes of one task.
 
+use std::hint::black_box;
 use std::sync::Arc;
 
 use fjall::Slice;
@@ -15,6 +16,7 @@ use crate::{chain, tree};
 const BULK_BYTES_MIN: usize = 4 << 20;
 /// An estimate of what a memtable needs for a row, beyond its key and value.
 const ROW_BYTES: usize = 128;
+const PREFETCHED_ROWS: usize = 64;
 
 pub(crate) struct DiskKeyspace {
     pub space: Arc<Space>,
@@ -49,14 +51,14 @@ impl Keyspace for DiskKeyspace {
         }
         let mut batches = space.batches.write();
         let number = batches.ok_or_else(|| engine.error(Fault::Wiped))?;
-        let rows = batch.iter().map(|(key, value)| (Slice::new(&stored(key)), value.map(Slice::new)));
+        let rows = prefetching(batch).map(|(key, value)| (Slice::new(&stored(key)), value.map(Slice::new)));
         let rows = chain::link(&space.rows, number).chain(rows);
         engine.change(|| {
-            // The first link must not depend on a journal.
-            if is_large || number == 0 {
+            // The first link must not depend on a journal, and a journaled batch starts no compaction.
+            if is_large || number == 0 || space.demand.is_due() {
                 // Unlike a bulk load, this call reports that fjall's thread has failed.
                 engine.fjall.persist(fjall::PersistMode::Buffer)?;
-                return tree::load(&space.rows, rows);
+                return tree::load(&space.rows, rows, &space.demand);
             }
             let mut journaled = engine.fjall.batch();
             rows.for_each(|(key, value)| match value {
@@ -72,10 +74,21 @@ impl Keyspace for DiskKeyspace {
 
 impl DiskKeyspace {
     fn read<T>(&self, work: impl FnOnce(&fjall::Keyspace) -> fjall::Result<T>) -> Result<T, StateError> {
+        self.space.demand.note_read();
         let batches = self.space.batches.read();
         let result = batches.ok_or(Fault::Wiped).and_then(|_| Ok(work(&self.space.rows)?));
         result.map_err(|fault| self.engine.error(fault))
     }
+}
+
+/// Sorted rows are scattered in memory. If some are touched in a tight loop, the processor waits for all of them at once.
+fn prefetching<'a>(batch: &'a [Row<'a>]) -> impl Iterator<Item = &'a Row<'a>> {
+    batch.chunks(PREFETCHED_ROWS).flat_map(|rows| {
+        for (key, value) in rows {
+            black_box((key.first().copied(), value.and_then(<[u8]>::last).copied()));
+        }
+        rows
+    })
 }
 
 /// A key as fjall has it. A key beyond the limit, at which fjall would panic, is cut to one that still exceeds the limit,

@@ -7,6 +7,7 @@
 
 mod chain;
 mod database;
+mod demand;
 mod directory;
 mod engine;
 mod error;

@@ -7,12 +7,14 @@ use std::time::Duration;
 use fjall::config::{PartitioningPolicy, PinningPolicy};
 use fjall::{AbstractTree, Keyspace, KeyspaceCreateOptions, SeqNo, Slice};
 
+use crate::demand::Demand;
+
 /// Nobody reads old versions of a row, because a lock takes the place of snapshots.
 const KEEP_NO_VERSIONS: SeqNo = SeqNo::MAX;
 /// An estimate of what the skip list and the allocator need for a row, beyond what fjall counts.
 const NODE_BYTES: usize = 48;
 /// Each run in the first level slows reads. From 20 on, fjall stalls writers, even if its thread has failed.
-const RUNS_MAX: usize = 16;
+pub(crate) const RUNS_MAX: usize = 16;
 const COMPACTION_WAIT: Duration = Duration::from_millis(5);
 
 /// Indexes and filters go through the cache in small parts, so that they count towards its limit.
@@ -43,17 +45,27 @@ pub(crate) fn flush(keyspace: &Keyspace) -> fjall::Result<()> {
 }
 
 /// Writes sorted rows to new files, without journal and memtable. One rename adds all of them to the tree.
+///
+/// The caller keeps other writers of this tree away.
 pub(crate) fn load(
     keyspace: &Keyspace,
-    rows: impl Iterator<Item = (Slice, Option<Slice>)>,
+    mut rows: impl Iterator<Item = (Slice, Option<Slice>)>,
+    demand: &Demand,
 ) -> fjall::Result<()> {
     flush(keyspace)?;
-    let mut files = keyspace.start_ingestion()?;
-    for (key, value) in rows {
-        match value {
-            Some(value) => files.write(key, value)?,
-            None => files.write_tombstone(key)?,
-        }
+    if demand.defers(keyspace.tree.l0_run_count()) {
+        // Unlike the keyspace, the tree does not wake fjall's thread.
+        let mut files = keyspace.tree.ingestion()?;
+        rows.try_for_each(|(key, value)| match value {
+            Some(value) => files.write(key, value),
+            None => files.write_tombstone(key),
+        })?;
+        return Ok(files.finish()?);
     }
+    let mut files = keyspace.start_ingestion()?;
+    rows.try_for_each(|(key, value)| match value {
+        Some(value) => files.write(key, value),
+        None => files.write_tombstone(key),
+    })?;
     files.finish()
 }

@@ -1,6 +1,7 @@
 //! The tests of the database, on real files.
 #![allow(clippy::unwrap_used)]
 
+mod compactions;
 mod crashes;
 mod faults;
 mod model;
