@@ -13,6 +13,10 @@ const LENGTHS_BYTES: usize = 12;
 const DELETED: usize = u32::MAX as usize;
 /// The length of the value of an entry whose key has a newer one.
 const MOVED: usize = DELETED - 1;
+/// A buffer of the first size takes the second at once. An allocator maps so much by itself, and unused pages cost nothing.
+/// The holes that doubling leaves in the heap would stay resident.
+const LARGE_BYTES: usize = 2 << 20;
+const MAPPED_BYTES: usize = 32 << 20;
 
 const _: () = assert!(2 * VALUE_BYTES_MAX < DELETED);
 
@@ -26,6 +30,9 @@ pub(super) struct Entries(Vec<u8>);
 
 impl Entries {
     pub fn push(&mut self, head: Head, key: &[u8], room: usize) {
+        if (LARGE_BYTES..MAPPED_BYTES).contains(&self.0.capacity()) {
+            self.0.reserve_exact(MAPPED_BYTES - self.0.len());
+        }
         let lengths = [HEAD_BYTES + key.len(), room, DELETED].map(|length| (length as u32).to_ne_bytes());
         self.0.extend_from_slice(lengths.as_flattened());
         self.0.extend_from_slice(&head);

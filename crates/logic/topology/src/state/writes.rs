@@ -91,8 +91,8 @@ impl Writes {
         if let Some(ordered) = &self.ordered {
             return ordered.values().map(|at| entries.row(*at)).collect();
         }
-        // Few comparisons have to leave this list, and the rows then take over its memory.
-        let mut order = Vec::with_capacity(self.len());
+        // Few comparisons have to leave this list, and the rows then take over its memory, with room for a checkpoint.
+        let mut order = Vec::with_capacity(self.len() + 1);
         order.extend(entries.current().map(|at| (words::<3>(entries.key(at)), at)));
         order.sort_unstable_by(|a, b| a.0.cmp(&b.0).then_with(|| entries.key(a.1).cmp(entries.key(b.1))));
         order.into_iter().map(|(_, at)| entries.row(at)).collect()
