@@ -93,6 +93,11 @@ streams-start     exec to the first result, without and with state
 streams-restore   time, CPU time and memory for a restore of 10 million keys (--keys N)
 streams-move      the pause of a task that moves to its standby
 streams-calls     the rate of one task with 64 async calls of 50 ms at once
+bus         the next four, in a table of their own (bus_costs.py and matching_costs.py in harness/costs/connect)
+bus-matching      events of 1 KB that Milena's matcher and AWS's warm one match in a CPU second, with 10 and with 10,000 patterns
+bus-rules         a worker's CPU time and the bytes that it reads for a routed event, with 10 and with 10,000 rules
+bus-delivery      the time from publishing to a webhook, at 1,000 events a second
+bus-idle          memory and CPU for 1,000 idle webhooks
 """
 
 import argparse
@@ -131,8 +136,9 @@ from harness.costs import (
     tls_floor,
     validation_costs,
 )
-from harness.costs.connect import lake_costs, postgres_costs, stage, worker_costs
+from harness.costs.connect import bus_costs, lake_costs, matching_costs, postgres_costs, stage, worker_costs
 from harness.nodes import brokers, kafka
+from harness.rules import judges
 
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
@@ -152,8 +158,10 @@ MEASUREMENTS = [
         "clients",
         "connect",
         "streams",
+        "bus",
     ),
 ]
+BUS = ["bus-matching", *bus_costs.PARTS]
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
 SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb in throughput.VERBS for kind in throughput.KINDS}
 CONNECT: dict[str, Callable[[stage.Stage, int], Iterator[throughput.Figure]]] = {
@@ -547,6 +555,21 @@ def streams(kinds: Iterable[str], parts: Iterable[str], amounts: streams_costs.A
     table(rows, languages)
 
 
+def bus(kinds: Sequence[str], parts: Iterable[str]) -> None:
+    """Only matching has a rival."""
+    matchers = {"milena": ("milena", judges.rust), "oracle": ("event-ruler", judges.java)}
+    chosen = dict(matchers[kind] for kind in kinds)
+    rows: dict[str, tuple[str, dict[str, float]]] = {}
+    for part in parts:
+        for name, judge in chosen.items():
+            if part in bus_costs.PARTS and name != "milena":
+                continue
+            for title, figure, unit in bus_costs.PARTS[part]() if part in bus_costs.PARTS else matching_costs.measured(judge()):
+                print(f"{name}: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
+                rows.setdefault(title, (unit, {}))[1][name] = figure
+    table(rows, [*chosen])
+
+
 def table(rows, names):
     """Measured figures side by side, with the ratio of the first to the second."""
     print(f"\n| measured | {' | '.join(names)} |{' ratio |' if len(names) == 2 else ''}")
@@ -578,7 +601,7 @@ def main():
     for amount, default in streams_costs.Amounts()._asdict().items():
         parser.add_argument(f"--{amount.replace('_', '-')}", type=int, default=default)
     parser.add_argument("--only", choices=sorted(brokers.KINDS))
-    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS]
+    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS, *BUS]
     parser.add_argument("measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join(known)}")
     options = parser.parse_args()
     if unknown := set(options.measurements) - set(known):
@@ -595,6 +618,9 @@ def main():
         if measurement == "streams" or measurement in streams_costs.PARTS:
             amounts = streams_costs.Amounts(options.events, options.keys, options.warm_seconds)
             streams(names, streams_costs.PARTS if measurement == "streams" else [measurement], amounts)
+            continue
+        if measurement == "bus" or measurement in BUS:
+            bus(names, BUS if measurement == "bus" else [measurement])
             continue
         if measurement == "registry":
             registry(names, options.schemas)
