@@ -35,8 +35,11 @@ def moving(bus: Shared) -> None:
     bus.put_rule("all", bus.to(), hook.target())
     bus.send(1)
     hook.await_accepted(1)
+    with bus.leave_router().away(), bus.node.broker(3).away():
+        late = bus.listener()
+        bus.put_rule("late", late.target())
+        bus.send(2)
+        late.await_accepted(1)
+        equal((ids(bus.routed()), ids(hook.await_accepted(2))), ([1, 2], [1, 2]), "the events")
     own = [topic for name, topic in bus.topics.admin.list_topics().topics.items() if name.startswith("_bus")]
     equal({len(it.replicas) for topic in own for it in topic.partitions.values()}, {3}, "the replicas")
-    with bus.leave_router().away(), bus.node.broker(3).away():
-        bus.send(2)
-        equal((ids(bus.routed()), ids(hook.await_accepted(2))), ([1, 2], [1, 2]), "the events")
