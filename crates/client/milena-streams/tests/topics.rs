@@ -87,6 +87,25 @@ async fn an_input_that_is_created_again_is_read_from_its_start() -> Outcome {
     Ok(())
 }
 
+#[tokio::test]
+async fn an_input_that_is_created_again_after_its_task_was_revoked_is_read() -> Outcome {
+    let (fixture, app) = (Fixture::new().await?, Builder::new("app"));
+    fixture.create("single", 1).await?;
+    fixture.send("single", &["old"]).await?;
+    app.stream::<String, String>("single").to("out");
+    // Only the group notices the deletion, so the worker keeps its consumer.
+    let application = fixture.connect(app, "one")?.exactly_once().set("admin.metadata.max.age.ms", 600_000);
+    let instance = application.start().await?;
+    fixture.await_values(&instance, "old").await?;
+    until(&instance, || instance.metrics().tasks().count() == 1).await?;
+    fixture.admin.delete_topics(&["single".into()]).await?;
+    until(&instance, || instance.metrics().tasks().count() == 0).await?;
+    fixture.create("single", 1).await?;
+    fixture.send("single", &["a", "b"]).await?;
+    fixture.await_values(&instance, "old a b").await?;
+    Ok(instance.stop().await?)
+}
+
 fn counts_by_pattern() -> Builder {
     let app = Builder::new("app");
     let counts = app.stream_matching::<String, String>("in-.*").group_by_key().count("counts");
