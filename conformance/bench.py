@@ -86,7 +86,7 @@ streams     the following, in a table of their own: milena-streams beside Kafka 
             (harness/costs/streams_costs.py)
 streams-q0 to -q5, -q7, -q8, -q11, -q20
                   CPU time for a record and peak memory of one of Nexmark's queries, in rounds of 500,000 events (--events N).
-                  Java's last round begins after 45 s (--warm-seconds N), and the time of its compilers is not counted
+                  Java's last round begins after 120 s (--warm-seconds N), and the time of its compilers is not counted
 streams-q1-once, streams-q20-once
                   the same with exactly once
 streams-start     exec to the first result, without and with state

@@ -29,8 +29,8 @@ CALLS = 6400
 class Amounts(NamedTuple):
     events: int = 500_000
     keys: int = 10_000_000
-    # For so long Java repeats a query before its last round begins. Its rounds become cheaper for about 40 s.
-    warm_seconds: int = 45
+    # For so long Java repeats a query before its last round begins.
+    warm_seconds: int = 120
 
 
 def measured(part: str, language: str, amounts: Amounts) -> Iterator[Figure]:
