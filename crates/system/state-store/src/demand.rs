@@ -5,8 +5,8 @@
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::tree::RUNS_MAX;
-
+/// Each run in the first level slows reads. From 20 on, fjall stalls writers, even if its thread has failed.
+pub(crate) const RUNS_MAX: usize = 16;
 /// The rest up to [`RUNS_MAX`] lets the writer continue during the compaction.
 const UNREAD_RUNS_MAX: usize = RUNS_MAX * 3 / 4;
 

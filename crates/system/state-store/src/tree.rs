@@ -7,14 +7,12 @@ use std::time::Duration;
 use fjall::config::{PartitioningPolicy, PinningPolicy};
 use fjall::{AbstractTree, Keyspace, KeyspaceCreateOptions, SeqNo, Slice};
 
-use crate::demand::Demand;
+use crate::demand::{Demand, RUNS_MAX};
 
 /// Nobody reads old versions of a row, because a lock takes the place of snapshots.
 const KEEP_NO_VERSIONS: SeqNo = SeqNo::MAX;
 /// An estimate of what the skip list and the allocator need for a row, beyond what fjall counts.
 const NODE_BYTES: usize = 48;
-/// Each run in the first level slows reads. From 20 on, fjall stalls writers, even if its thread has failed.
-pub(crate) const RUNS_MAX: usize = 16;
 const COMPACTION_WAIT: Duration = Duration::from_millis(5);
 
 /// Indexes and filters go through the cache in small parts, so that they count towards its limit.
