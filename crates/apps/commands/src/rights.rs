@@ -89,7 +89,7 @@ pub(crate) async fn proven_on_cluster(admin: &Admin, right: Right, subject: &str
     right.check(Some(allowed), subject.to_owned(), ErrorCode::ClusterAuthorizationFailed)
 }
 
-/// The same for the topic of this name, which need not exist.
+/// Fails unless the brokers confirm the right on the topic of this name, which need not exist.
 pub(crate) async fn proven_on_name(admin: &Admin, name: &str, right: Right) -> Result<(), ClientError> {
     let allowed = admin.authorized_operations_on_names(&[name.to_owned()]).await?.remove(name).unwrap_or(0);
     right.check(Some(allowed), format!("topic {name}"), ErrorCode::TopicAuthorizationFailed)

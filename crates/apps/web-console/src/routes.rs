@@ -152,7 +152,7 @@ const BUS: (&str, &str) = ("bus", "The bus.");
 const RULE: (&str, &str) = ("rule", "The rule.");
 const FROM: (&str, &str) = ("from", "Where to continue: the field next of the page before.");
 
-/// The same for event buses.
+/// The pages for event buses, in a cluster that has Connect clusters.
 #[rustfmt::skip]
 pub(crate) const BUS_ROUTES: &[Route] = &[
     page("/buses", "The event buses with their routers, and what waits", &[], bus::all),

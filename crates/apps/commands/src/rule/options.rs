@@ -67,7 +67,7 @@ pub(super) struct DefinitionArguments {
     webhook: WebhookArguments,
 }
 
-/// The same for a rule that may exist.
+/// The options that edit a rule, which may already exist.
 #[derive(Args, Clone, Debug)]
 pub(super) struct EditArguments {
     /// Remove these parts, separated by commas.

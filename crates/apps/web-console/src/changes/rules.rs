@@ -129,7 +129,7 @@ pub(crate) fn command(verb: &'static str, values: &Query) -> Command {
     with(Command::new(verb).arguments(values.get("rule")), values, &["bus", "target", "connect"])
 }
 
-/// The same for dead letters; without a rule, for all of the bus.
+/// A command for the dead letters that `values` name; without a rule, for all letters of the bus.
 pub(crate) fn of_letters(verb: &'static str, values: &Query) -> Command {
     command(verb, values).flag_if("all", !values.has("rule") && !values.has("target"))
 }
