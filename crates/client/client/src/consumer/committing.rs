@@ -139,3 +139,7 @@ async fn told_until<T>(
     let told = timeout_at(until, outcome).await.map_err(|_| ClientError::CallTimeout { what, after })?;
     told.unwrap_or(Err(ClientError::Closed))
 }
+
+#[cfg(test)]
+#[path = "committing_test.rs"]
+mod tests;

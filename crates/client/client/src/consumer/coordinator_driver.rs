@@ -8,14 +8,15 @@ use io::TaskSet;
 use protocol::messages::offset_commit_request::OffsetCommitRequest;
 use protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use tokio::sync::mpsc;
+use types::TopicName;
 
 use crate::broker_connection::BrokerConnection;
 use crate::call::Call;
 use crate::consumer::consumer_driver::ended;
 use crate::consumer::machine::{CoordinatorCall, Event};
-use crate::consumer::topic_ids::TopicIds;
+use crate::consumer::topic_ids::{TopicIds, with_unknown_ids};
 use crate::error::ClientError;
-use crate::network_client::NetworkClient;
+use crate::network_client::{AutoCreate, NetworkClient};
 
 /// The address of the group coordinator, and a request for it.
 pub(crate) type Order = (String, CoordinatorCall);
@@ -32,7 +33,7 @@ pub(crate) async fn run(
         let order = tokio::select! {
             biased;
             Some(answered) = calls.answers.join_next() => {
-                answered.unwrap_or_else(ended);
+                answered.map_or_else(ended, |outdated| calls.refresh(outdated));
                 continue;
             }
             order = orders.recv() => order,
@@ -46,8 +47,8 @@ struct CoordinatorCalls {
     client: NetworkClient,
     time_limit: Duration,
     events: mpsc::UnboundedSender<Event>,
-    /// The tasks that wait for responses.
-    answers: TaskSet<()>,
+    /// The tasks that wait for responses. Each returns the topics whose metadata is outdated.
+    answers: TaskSet<Vec<TopicName>>,
 }
 
 impl CoordinatorCalls {
@@ -98,6 +99,19 @@ impl CoordinatorCalls {
         }
     }
 
+    /// The consumer refreshes only the topics that it reads, but `committed` can name any. If this fails, the
+    /// next attempt of that call leads here again.
+    fn refresh(&mut self, topics: Vec<TopicName>) {
+        if topics.is_empty() {
+            return;
+        }
+        let client = self.client.clone();
+        self.answers.spawn(async move {
+            drop(client.refresh_topics(&topics, AutoCreate::Forbidden).await);
+            Vec::new()
+        });
+    }
+
     /// Sends the request, and passes its response to the consumer's task when it arrives.
     async fn send<R: Call + 'static>(
         &mut self,
@@ -116,13 +130,20 @@ impl CoordinatorCalls {
             // If the consumer has ended, nobody receives the event, and the error of `send` is ignored.
             Err(error) => drop(events.send(told(Err(error)))),
             Ok(answer) => {
-                self.answers.spawn(async move {
-                    let answer = answer.await;
-                    drop(events.send(told(answer)));
-                });
+                self.answers.spawn(async move { pass_on(told(answer.await), &events) });
             }
         }
     }
+}
+
+/// Returns the topics whose metadata the event shows to be outdated.
+fn pass_on(event: Event, events: &mpsc::UnboundedSender<Event>) -> Vec<TopicName> {
+    let outdated = match &event {
+        Event::CommittedOffsets { answer: Ok(answer), .. } => with_unknown_ids(answer),
+        _ => Vec::new(),
+    };
+    drop(events.send(event));
+    outdated
 }
 
 fn newest<R: Call>(_: &R) -> i16 {

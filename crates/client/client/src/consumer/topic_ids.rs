@@ -7,8 +7,9 @@ use protocol::messages::offset_commit_request::OffsetCommitRequest;
 use protocol::messages::offset_commit_response::OffsetCommitResponse;
 use protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use protocol::messages::offset_fetch_response::OffsetFetchResponse;
-use types::Uuid;
+use types::{ErrorCode, TopicName, Uuid};
 
+use crate::error::error_code;
 use crate::metadata::ClusterMetadata;
 
 /// The last version of both APIs with topic names.
@@ -70,6 +71,17 @@ impl TopicIds {
         }
         answer
     }
+}
+
+/// The topics that were deleted or created again, in a response that has their names.
+pub(super) fn with_unknown_ids(answer: &OffsetFetchResponse) -> Vec<TopicName> {
+    let mut names = Vec::new();
+    for topic in answer.groups.iter().flat_map(|group| &group.topics) {
+        if topic.partitions.iter().any(|it| error_code(it.error_code) == ErrorCode::UnknownTopicId) {
+            names.push(topic.name.as_str().into());
+        }
+    }
+    names
 }
 
 #[cfg(test)]

@@ -26,7 +26,7 @@ pub(super) type Running = BTreeMap<TaskId, Active>;
 pub(super) struct Inputs {
     pub consumer: Arc<Consumer>,
     /// The consumer's view of the cluster.
-    pub client: NetworkClient,
+    client: NetworkClient,
     budget: Budget,
     /// The task of each partition, and the place in its list of inputs.
     routes: BTreeMap<TopicPartition, (TaskId, usize)>,

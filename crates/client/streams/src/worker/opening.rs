@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use client::NetworkClient;
 use client::consumer::Consumer;
 use tokio::sync::watch;
 use topology::runtime::TaskId;
@@ -28,18 +27,14 @@ pub(super) struct Opened {
 pub(super) async fn open(
     shared: Arc<Shared>,
     consumer: Arc<Consumer>,
-    consumer_client: NetworkClient,
     restores: Restores,
     id: TaskId,
     role: Role,
 ) -> Result<Opened, Fault> {
     let (part, mut ends) = (shared.subtopology(id), PartitionOffsets::new());
     copartition::check(&shared, part).await?;
-    let find_starts = || {
-        cluster::patiently(shared.settings.task_timeout, || {
-            starts::find(&shared, &consumer, &consumer_client, id)
-        })
-    };
+    let find_starts =
+        || cluster::patiently(shared.settings.task_timeout, || starts::find(&shared, &consumer, id));
     let restore = |ends| restores.restore(id, role, watch::channel(ends).1);
     if limits::partitions(&shared, id).is_empty() {
         let is_stateless = role == Role::Active && part.stores.is_empty();

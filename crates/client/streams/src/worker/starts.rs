@@ -1,8 +1,8 @@
 //! Which partitions a task reads, and at which offsets it begins.
 
+use client::ClientError;
 use client::admin::OffsetSpec;
 use client::consumer::{Consumer, OffsetAndMetadata, OffsetReset};
-use client::{AutoCreate, ClientError, NetworkClient};
 use topology::runtime::TaskId;
 use types::{ErrorCode, Offset, TopicPartition, Uuid};
 
@@ -22,7 +22,6 @@ pub(super) struct Start {
 pub(super) async fn find(
     shared: &Shared,
     consumer: &Consumer,
-    consumer_client: &NetworkClient,
     id: TaskId,
 ) -> Result<Vec<Start>, ClientError> {
     let known = shared.topics.refresh().await?;
@@ -34,12 +33,6 @@ pub(super) async fn find(
         let subject =
             missing.map_or_else(|| format!("the inputs of the task {id}"), |it| it.name.to_string());
         return Err(ClientError::Topic { subject, code: ErrorCode::UnknownTopicOrPartition, message: None });
-    }
-    // The consumer asks for offsets by topic id, and refreshes only the topics that it is assigned.
-    for TopicPartition { topic, .. } in &partitions {
-        if consumer_client.known_topic(topic).is_some_and(|it| it.id != known[topic].id) {
-            consumer_client.refresh(std::slice::from_ref(topic), AutoCreate::Forbidden).await?;
-        }
     }
     // The coordinator answers only when no transaction has offsets pending for the partitions (KIP-447).
     let (mut offsets, mut starts) = (consumer.committed(&partitions).await?, Vec::new());

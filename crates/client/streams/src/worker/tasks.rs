@@ -63,8 +63,8 @@ impl<'a> Tasks<'a> {
         }
         for id in to_open {
             tracing::info!(task = %id, role = ?roles[&id], "the task is opened");
-            let (consumer, client) = (self.inputs.consumer.clone(), self.inputs.client.clone());
-            let opened = opening::open(shared.clone(), consumer, client, restores.clone(), id, roles[&id]);
+            let opened =
+                opening::open(shared.clone(), self.inputs.consumer.clone(), restores.clone(), id, roles[&id]);
             self.opening.entry(id).or_default().spawn(opened);
         }
         self.roles = roles;
