@@ -18,6 +18,8 @@ fn why_answers_and_refuses_as_every_verb_does() {
         "the topic ordres does not exist; did you mean orders?",
     );
     node.refused(&["why", "partition", "orders-7"], 3, "orders has partitions 0 to 0, not 7");
+    // This waits for the coordinator. While it loads, `why` names that as the cause, and succeeds.
+    node.refused(&["group", "describe", "nobody"], 3, "nobody");
     node.refused(&["why", "group", "nobody"], 3, "the group nobody does not exist");
     node.refused(&["why", "group", "nobody", "-o", "jsn"], 2, "did you mean json?");
 }
