@@ -50,14 +50,6 @@ pub async fn cluster_id(admin: &Admin) -> Result<String, Fault> {
     Ok(admin.describe_cluster(FencedBrokers::Excluded).await?.cluster_id)
 }
 
-/// The replicas of a topic that the worker creates for itself: 3, or as many as there are brokers.
-///
-/// # Errors
-/// The cluster refuses, or does not answer.
-pub async fn default_replicas(admin: &Admin) -> Result<i16, Fault> {
-    Ok(admin.describe_cluster(FencedBrokers::Excluded).await?.nodes.len().clamp(1, 3) as i16)
-}
-
 /// Creates a topic unless it exists. An existing topic needs no right to create topics.
 ///
 /// # Errors

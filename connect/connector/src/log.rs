@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use client::admin::{Admin, ConfigResource, NewTopic, OffsetSpec, ResourceType};
+use client::admin::{Admin, ConfigResource, FencedBrokers, NewTopic, OffsetSpec, ResourceType};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, RecordView};
 use client::{AutoCreate, ClientError, ErrorCode, Offset, TopicPartition, Uuid};
 use connect_model::DataError;
@@ -11,7 +11,7 @@ use io::TaskSet;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use crate::clients::{create_missing, default_replicas};
+use crate::clients::create_missing;
 use crate::{Fault, Positions};
 
 /// How long a reader may stand still before the wait for it fails.
@@ -108,8 +108,10 @@ impl<T: Table> Log<T> {
     }
 }
 
+/// By default, a topic gets 3 replicas, or as many as there are brokers.
 async fn prepare(admin: &Admin, topic: &NewTopic) -> Result<(), Fault> {
-    let replication_factor = topic.replication_factor.or(Some(default_replicas(admin).await?));
+    let brokers = admin.describe_cluster(FencedBrokers::Excluded).await?.nodes.len();
+    let replication_factor = topic.replication_factor.or(Some(brokers.clamp(1, 3) as i16));
     create_missing(admin, &NewTopic { replication_factor, ..topic.clone() }).await?;
     let described = admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, &topic.name)]).await?;
     let entries = match described.into_values().next().transpose() {

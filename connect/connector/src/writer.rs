@@ -24,9 +24,14 @@ pub enum Unit<'a> {
 
 /// A producer with its own connections.
 pub fn new_producer((client, config): (ClientConfig, ProducerConfig)) -> Producer {
+    producer_on(NetworkClient::new(client), config)
+}
+
+/// A producer with the connections of a client.
+pub fn producer_on(client: NetworkClient, config: ProducerConfig) -> Producer {
     // The numbers only choose partitions for records without a key.
     let entropy = Entropy::from_system().unwrap_or_else(|_| Entropy::from_seed(0));
-    Producer::new(NetworkClient::new(client), config, Clock::System, entropy)
+    Producer::new(client, config, Clock::System, entropy)
 }
 
 /// Writes records, and waits until all are acknowledged.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use event_rules::{media_type, names_json};
 use serde_json::value::{RawValue, to_raw_value};
 use types::{base64, rfc3339};
 
@@ -60,7 +61,7 @@ impl<'a> Members<'a> {
             }
             (Some(_), Some(_)) => return Err("the event has both data and data_base64".into()),
             (Some(json), None) => {
-                let is_text = content_type.as_deref().is_some_and(|it| !names_json(it));
+                let is_text = content_type.as_deref().is_some_and(|it| !names_json(&media_type(it)));
                 message = message.with(CONTENT_TYPE, content_type.as_deref().unwrap_or(JSON));
                 Some(is_text.then(|| self.text("data")).flatten().unwrap_or_else(|| json.into()).into())
             }
@@ -109,15 +110,6 @@ impl Message {
         }
         Ok(self)
     }
-}
-
-pub(super) fn media_type(content_type: &str) -> String {
-    content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
-}
-
-fn names_json(content_type: &str) -> bool {
-    let media_type = media_type(content_type);
-    media_type.ends_with("/json") || media_type.ends_with("+json")
 }
 
 pub(crate) fn is_json(bytes: &[u8]) -> bool {

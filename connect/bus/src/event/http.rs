@@ -1,11 +1,11 @@
 //! CloudEvents over HTTP: binary, structured and batched. Any other body is a plain record.
 
 use bytes::Bytes;
+use event_rules::media_type;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode, percent_encode};
 use serde_json::value::RawValue;
 use web_api::HeaderMap;
 
-use super::cloud_events::media_type;
 use super::{BATCH, CONTENT_TYPE, HOPS, JSON, Members, Message, STRUCTURED, is_json};
 
 const BATCH_EVENTS_MAX: usize = 10_000;

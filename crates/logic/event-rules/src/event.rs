@@ -131,12 +131,13 @@ fn structured(text: &str) -> Option<Cow<'_, str>> {
     Some(decoded.map_or(text.into(), Cow::Owned))
 }
 
-fn names_json(media_type: &str) -> bool {
+/// Whether a result of [`media_type`] is JSON, or a format on top of it.
+pub fn names_json(media_type: &str) -> bool {
     media_type.ends_with("/json") || media_type.ends_with("+json")
 }
 
-/// In lower case, and without parameters.
-fn media_type(content_type: &str) -> String {
+/// The value of a header `content-type` in lower case, and without parameters.
+pub fn media_type(content_type: &str) -> String {
     content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }
 
