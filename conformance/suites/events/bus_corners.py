@@ -1,11 +1,11 @@
-"""A bus where it meets other features: schemas, topics that refuse records or change, transactions, and a cluster."""
+"""A bus where it meets other features: schemas, topics that refuse records or change, transactions, a cluster, and a tier."""
 
 from typing import Any
 
 from harness.connect import workers
-from harness.nodes import clusters
+from harness.nodes import clusters, tiers
 from harness.rules import buses, scenes
-from suites.events.corners import changing_topics, refusals, schemas, transactions, two_workers, validation
+from suites.events.corners import changing_topics, placement, refusals, schemas, transactions, two_workers, validation
 
 
 def run(world: Any) -> None:
@@ -17,3 +17,6 @@ def run(world: Any) -> None:
             group = [buses.worker(cluster, {"exactly.once.source.support": "enabled"}) for _ in range(2)]
             with workers.running(group):
                 scenes.play(cluster, group[0], two_workers, kind=lambda node, _, name: scenes.Shared(node, group, name))
+    if world.target == "milena" and scenes.chosen(placement):
+        with tiers.TieredCluster(["milena"] * 3) as tiered, buses.worker(tiered) as worker:
+            scenes.play(tiered, worker, placement)

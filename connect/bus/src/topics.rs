@@ -6,12 +6,12 @@ use std::time::Duration;
 use client::admin::{Admin, CommittedOffsets, ConfigResource, OffsetSpec, ResourceType};
 use client::consumer::IsolationLevel;
 use client::producer::{Producer, ProducerConfig};
-use client::{ClientConfig, Clock, Entropy, ErrorCode, NetworkClient, Offset, TopicName, TopicPartition};
+use client::{ClientConfig, ErrorCode, NetworkClient, Offset, TopicName, TopicPartition};
+use connector::writer::producer_on;
 use connector::{Fault, Positions};
 use tokio::time::sleep;
 
 use crate::model::Mark;
-use crate::names::random;
 
 /// The records that a topic has now.
 #[derive(Clone)]
@@ -126,10 +126,26 @@ pub(crate) async fn await_deletion(admin: &Admin, names: &[String]) -> Fault {
     }
 }
 
+/// Names a partition of these topics that is likely to take no records.
+pub(crate) async fn unavailable(admin: &Admin, names: &[String]) -> Option<String> {
+    let mut thin = None;
+    for (name, described) in admin.describe_topics(names).await.ok()? {
+        for it in described.into_iter().flat_map(|topic| topic.partitions) {
+            let (index, synced, all) = (it.index.0, it.in_sync_replicas.len(), it.replicas.len());
+            if it.leader.is_none() {
+                return Some(format!("{name}-{index} has no leader"));
+            }
+            if synced < all && thin.as_ref().is_none_or(|(fewest, _)| synced < *fewest) {
+                thin = Some((synced, format!("{name}-{index} has {synced} of {all} replicas in sync")));
+            }
+        }
+    }
+    thin.map(|(_, text)| text)
+}
+
 /// It never creates a topic, which would get the defaults of the cluster, and undo a deletion.
 pub(crate) fn producer(client: &ClientConfig, config: ProducerConfig) -> Producer {
-    let entropy = Entropy::from_seed(u64::from_le_bytes(random()));
-    Producer::new(NetworkClient::without_auto_creation(client.clone()), config, Clock::System, entropy)
+    producer_on(NetworkClient::without_auto_creation(client.clone()), config)
 }
 
 /// One setting of each topic whose settings the client may see.

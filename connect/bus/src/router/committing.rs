@@ -12,12 +12,12 @@ use client::producer::{
 };
 use client::{ClientConfig, ClientError};
 use connector::Fault;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use super::ledger::{Ledger, Outgoing};
 use crate::event::{Event, Failure};
 use crate::rule_set::Output;
-use crate::topics::{await_deletion, producer};
+use crate::topics::{await_deletion, producer, unavailable};
 
 /// The largest record in the topics of a router.
 pub(super) const RECORD_BYTES_MAX: usize = 16 << 20;
@@ -62,17 +62,32 @@ impl Committer {
         Ok(())
     }
 
-    pub async fn commit(&mut self, admin: &Admin, ledger: &mut Ledger) -> Result<(), Fault> {
+    /// While a partition holds the commit up, `waits` gets the cause. To end the router instead would stop its webhooks, too.
+    pub async fn commit(
+        &mut self,
+        admin: &Admin,
+        ledger: &mut Ledger,
+        waits: &(dyn Fn(Fault) + Sync),
+    ) -> Result<(), Fault> {
         self.enqueue(ledger).await?;
         self.check_topics(admin, ledger).await?;
         let (queues, results) = (std::mem::take(&mut self.queues), ledger.results.iter().map(|(it, _)| it));
         let written = BTreeSet::from_iter(results.chain(&ledger.own).map(|it| &it.topic).chain(&queues));
         let written = Vec::from_iter(written.into_iter().cloned());
+        let explain = async {
+            loop {
+                sleep(VERDICT_TIME).await;
+                if let Some(cause) = unavailable(admin, &written).await {
+                    waits(Fault::temporary(format!("all rules of the bus wait for a commit: {cause}")));
+                }
+            }
+        };
         // A producer would wait for minutes. The next router creates its own topics, and makes letters for the others.
         tokio::select! {
             biased;
             ended = self.write(ledger) => ended,
             fault = await_deletion(admin, &written) => Err(fault),
+            never = explain => never,
         }
     }
 

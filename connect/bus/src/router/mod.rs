@@ -44,6 +44,7 @@ const INPUT_BYTES_MAX: usize = 8 << 20;
 
 struct Router<'a> {
     buses: &'a Buses,
+    waits: &'a (dyn Fn(Fault) + Sync),
     store: Arc<Store>,
     admin: Admin,
     /// The topic of the bus, as it was at the start.
@@ -59,7 +60,8 @@ struct Router<'a> {
     due: upkeep::Due,
 }
 
-/// Routes the bus of a connector until `stop` is ready. `report` is called after the start and after each commit.
+/// Routes the bus of a connector until `stop` is ready. `report` is called after the start and after each commit, and `waits`
+/// with the cause while a commit cannot end.
 ///
 /// # Errors
 /// The bus does not exist, or the cluster refuses the worker or does not answer.
@@ -69,12 +71,13 @@ pub async fn route(
     connector: &str,
     stop: BoxFuture<'_, ()>,
     report: &(dyn Fn(Round) + Sync),
+    waits: &(dyn Fn(Fault) + Sync),
 ) -> Result<(), Fault> {
     let (name, mut stop) = (connector.strip_prefix(ROUTER_PREFIX).unwrap_or_default(), stop);
     let mut router = tokio::select! {
         biased;
         () = &mut stop => return Ok(()),
-        opened = Box::pin(Router::open(buses, name)) => opened?,
+        opened = Box::pin(Router::open(buses, name, waits)) => opened?,
     };
     let (status, mut tasks) = (router.store.status(&router.rules.bus), TaskSet::new());
     let courier = Courier::new(buses.settings.clone(), router.admin.client(), status, router.outbox.clone());
@@ -103,7 +106,7 @@ pub async fn route(
 
 impl<'a> Router<'a> {
     /// The order gives exactly once: fence the last router, and only then read what it has committed.
-    async fn open(buses: &'a Buses, name: &str) -> Result<Self, Fault> {
+    async fn open(buses: &'a Buses, name: &str, waits: &'a (dyn Fn(Fault) + Sync)) -> Result<Self, Fault> {
         let (store, admin) = (buses.store().await?, Admin::new(NetworkClient::new(buses.client.clone())));
         store.refresh().await?;
         // A new router is created just before its bus.
@@ -122,6 +125,7 @@ impl<'a> Router<'a> {
             rules: RuleSet::new(Arc::default(), None),
             due: upkeep::Due::now(),
             buses,
+            waits,
             store,
             admin,
             topic,
@@ -179,7 +183,7 @@ impl<'a> Router<'a> {
 
     async fn commit(&mut self) -> Result<(), Fault> {
         self.due.commit = Instant::now() + COMMIT_INTERVAL;
-        Box::pin(self.committer.commit(&self.admin, &mut self.ledger)).await
+        Box::pin(self.committer.commit(&self.admin, &mut self.ledger, self.waits)).await
     }
 }
 

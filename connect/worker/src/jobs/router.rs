@@ -21,6 +21,7 @@ pub(super) async fn run(worker: &Worker, handle: &Handle) -> Result<(), Fault> {
             &handle.job.connector,
             Box::pin(handle.wish_other_than(Wish::Run)),
             &report,
+            &|cause| handle.set_fault(&cause),
         )
         .await?;
         handle.rest_while_paused().await;
