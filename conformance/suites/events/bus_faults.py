@@ -3,7 +3,7 @@
 from typing import Any
 
 from harness.rules import buses, scenes
-from suites.events.faults import bad_targets, changes, clocks, kills, retention
+from suites.events.faults import bad_targets, changes, clocks, descriptors, kills, retention
 
 MILENA_ONLY = "the alerts need Milena's metrics"
 
@@ -11,5 +11,8 @@ MILENA_ONLY = "the alerts need Milena's metrics"
 def run(world: Any) -> None:
     with world.Node(overrides=retention.NODE) as node, buses.worker(node) as worker:
         scenes.play(node, worker, retention, changes, bad_targets, *([clocks] if clocks.can_jump(worker) else []))
+    if scenes.chosen(descriptors):
+        with world.Node() as node, descriptors.ConfinedWorker(node) as confined:
+            scenes.play(node, confined, descriptors)
     if scenes.is_named("kills"):
         kills.play(kills=world.amount(100, 6), pauses=world.amount(5, 1))

@@ -1,7 +1,7 @@
 //! The keys `milena.bus.*` of a worker.
 
 use std::net::IpAddr;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use connect_model::settings::{Problems, Settings};
@@ -11,6 +11,7 @@ use registry_client::RegistryClient;
 use security::acl::AddressRange;
 use web::client::Reach;
 
+use crate::connections::Connections;
 use crate::event::Account;
 
 /// The pause before each further attempt of an event, in milliseconds. The topic for retries has a partition for each.
@@ -23,6 +24,7 @@ const PREFIX: &str = "milena.bus.";
 /// What the operator decides for all buses of a worker.
 pub struct BusSettings {
     pub(crate) reach: Reach,
+    pub(crate) connections: Arc<Connections>,
     pub(crate) delays_ms: Delays,
     pub(crate) rights_interval: Duration,
     pub(crate) account: Account,
@@ -50,6 +52,7 @@ impl BusSettings {
         let of_tls = |reason: String| Problems::of("milena.bus.ssl.*", reason);
         let read = Self {
             reach: Reach::Public(ranges.leak()),
+            connections: Connections::of_process(),
             delays_ms,
             rights_interval: Duration::from_millis(settings.get("milena.bus.rights.interval.ms")?),
             account: Account {

@@ -19,6 +19,7 @@ use connect_model::settings::Config;
 use connect_model::transforms::Chain;
 use connect_worker::{COMMON_KEYS, NewConnector, SINK_KEYS, SOURCE_KEYS, WorkerSettings};
 use connector::Catalog;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
 use terminal::stop_signals::StopSignals;
@@ -77,6 +78,7 @@ fn main() -> ExitCode {
 
 fn run(arguments: &Arguments) -> Result<(), Failure> {
     let log = logging::start(&arguments.log, "info")?;
+    raise_limit_on_files();
     let own_files = Vec::from_iter(arguments.config.iter().chain(&arguments.connectors));
     let settings = WorkerSettings::read(&config(arguments)?, &own_files)
         .map_err(|problems| Failure::usage("setting", problems))?;
@@ -100,6 +102,12 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
     // A connector can hang in a call that blocks.
     runtime.shutdown_background();
     ended
+}
+
+/// As a JVM does, because the usual soft limit is only 1,024. If the system refuses, the worker runs with the limit that it has.
+fn raise_limit_on_files() {
+    let limit = getrlimit(Resource::Nofile);
+    _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
 }
 
 fn config(arguments: &Arguments) -> Result<Config, Failure> {

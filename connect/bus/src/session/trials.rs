@@ -89,7 +89,7 @@ fn trial(name: &str, rule: &Rule, plan: &Plan, event: &Viewed<'_>) -> Value {
             plan.targets[at]
                 .form
                 .as_ref()
-                .map(|form| form.request(&message, event.json(plan.view)?))
+                .map(|form| form.request(&message, &|| event.json(plan.view)))
                 .transpose()?;
             Ok(cut(&String::from_utf8_lossy(&message.value.unwrap_or_default())))
         });

@@ -17,6 +17,7 @@ use web::client::{Client, Full, HttpAddress, Pool, ProxySettings, Request, Reque
 use super::form::{Form, basic};
 use super::signature;
 use super::window::Answer;
+use crate::connections::Share;
 use crate::event::{Event, Failure, JSON};
 use crate::model::{Login, Route, Webhook};
 use crate::plan::Viewed;
@@ -37,6 +38,7 @@ pub(super) struct Endpoint {
     bus: String,
     pub rule: Arc<StoredRule>,
     pub route: Route,
+    pub share: Share,
     number: usize,
     pool: Mutex<Option<Arc<Pool<Full<Bytes>>>>>,
     /// The header `Authorization`, and until when it is used.
@@ -48,7 +50,8 @@ impl Endpoint {
     pub fn new(settings: Arc<BusSettings>, bus: &BusState, route: Route) -> Self {
         let (rule, (pool, token)) = (bus.rules[&route.rule].clone(), Default::default());
         let number = rule.target_number(&route.target).expect("a queue has a target");
-        Self { settings, bus: bus.name.clone(), rule, route, number, pool, token }
+        let share = Share::of(&settings.connections);
+        Self { settings, bus: bus.name.clone(), rule, route, share, number, pool, token }
     }
 
     pub fn webhook(&self) -> &Webhook {
@@ -60,12 +63,17 @@ impl Endpoint {
     }
 
     pub async fn deliver(&self, event: Event) -> Answer {
-        match self.request(&event) {
+        let _turn = self.share.turn().await;
+        let answer = match self.request(&event) {
             Ok(request) => {
                 self.send(request).await.unwrap_or_else(|it| Answer::Failed(Failure::new(it), None))
             }
             Err(reason) => Answer::Refused(Failure::new(reason)),
+        };
+        if self.share.size() == 0 {
+            self.close_connections();
         }
+        answer
     }
 
     fn form(&self) -> &Form {
@@ -75,7 +83,7 @@ impl Endpoint {
     fn request(&self, event: &Event) -> Result<Request<Bytes>, String> {
         let (plan, viewed) = (self.rule.plan(), Viewed::new(&self.bus, &self.settings.account, event, None));
         let message = plan.message(&self.route.rule, self.number, &viewed)?;
-        let mut request = self.form().request(&message, viewed.json(plan.view)?)?;
+        let mut request = self.form().request(&message, &|| viewed.json(plan.view))?;
         let (queue, now_ms) = (&self.rule.entry.queues[&self.route.target], Clock::System.now_ms());
         let (id, seconds, mut signatures) =
             (signature::delivery_id(&event.ticket), now_ms / 1000, Vec::new());

@@ -77,10 +77,14 @@ impl Form {
         split(url).0
     }
 
-    /// `event` is the JSON in which variables are looked up.
-    pub fn request(&self, message: &Message, event: &str) -> Result<Request<Bytes>, String> {
+    /// `event` gives the JSON in which variables are looked up. Most requests need none.
+    pub fn request<'a>(
+        &self,
+        message: &Message,
+        event: &dyn Fn() -> Result<&'a str, String>,
+    ) -> Result<Request<Bytes>, String> {
         self.filled(message, &|selector| {
-            let json = selector.apply(event, Trigger { rule_name: "", rule_arn: "", ingested_ms: 0 });
+            let json = selector.apply(event()?, Trigger { rule_name: "", rule_arn: "", ingested_ms: 0 });
             let json = json.map_err(|error| error.to_string())?;
             Ok(serde_json::from_str::<Option<String>>(&json)
                 .map_or_else(|_| json.to_string(), Option::unwrap_or_default))

@@ -16,8 +16,10 @@ fn form(url: &str, header: &str) -> Result<Form, String> {
 #[test]
 fn the_text_of_an_event_stays_text() {
     let event = json!({ "a": "../x?y&z#\r\nHost: <a>" }).to_string();
-    let request =
-        form("https://example.org/<a>?q=<a>", "x").unwrap().request(&Message::default(), &event).unwrap();
+    let request = form("https://example.org/<a>?q=<a>", "x")
+        .unwrap()
+        .request(&Message::default(), &|| Ok(&event))
+        .unwrap();
     let escaped = "..%2Fx%3Fy%26z%23%0D%0AHost%3A%20%3Ca%3E";
     assert_eq!(request.uri().to_string(), format!("/{escaped}?q={escaped}"));
     assert_eq!(request.headers()["x"], "by ../x?y&z#%0D%0AHost:%20<a> <b>");
@@ -27,10 +29,11 @@ fn the_text_of_an_event_stays_text() {
 fn a_variable_cannot_name_another_resource() {
     let form = form("https://example.org/users/<a>", "x").unwrap();
     for value in [json!(".."), json!("."), json!(""), json!(null), json!("a".repeat(9000))] {
-        assert!(form.request(&Message::default(), &json!({ "a": value }).to_string()).is_err(), "{value}");
+        let event = json!({ "a": value }).to_string();
+        assert!(form.request(&Message::default(), &|| Ok(&event)).is_err(), "{value}");
     }
-    assert_eq!(form.request(&Message::default(), r#"{"a": 7}"#).unwrap().uri(), "/users/7");
-    assert!(form.request(&Message::of("a\r\nb: c", ""), r#"{"a": 7}"#).is_err());
+    assert_eq!(form.request(&Message::default(), &|| Ok(r#"{"a": 7}"#)).unwrap().uri(), "/users/7");
+    assert!(form.request(&Message::of("a\r\nb: c", ""), &|| Ok(r#"{"a": 7}"#)).is_err());
 }
 
 #[test]
@@ -48,4 +51,10 @@ fn mistakes_are_refused_when_a_rule_is_saved() {
         assert!(form("https://example.org", header).is_err(), "{header}");
     }
     assert!(form("http://[::1]:81?a=1", "x").is_ok());
+}
+
+#[test]
+fn a_request_without_variables_does_not_ask_for_the_json_of_its_event() {
+    let form = Form::new(&Webhook { url: "https://example.org".into(), ..Webhook::default() }, &[].into());
+    assert!(form.unwrap().request(&Message::default(), &|| Err("asked".into())).is_ok());
 }

@@ -43,6 +43,8 @@ pub(super) struct Queue {
     pub window: Window,
     reported: Option<Trouble>,
     answered_at: Option<i64>,
+    /// By the concurrency of the webhook and its share of the connections.
+    requests_max: usize,
 }
 
 /// Starts the request for the event at an offset.
@@ -128,7 +130,14 @@ impl Queue {
             }
             return None;
         };
+        let requests_max = endpoint.share.size().clamp(1, endpoint.webhook().concurrency);
+        if requests_max < std::mem::replace(&mut self.requests_max, requests_max) {
+            endpoint.close_connections();
+        }
         let start_at = loop {
+            if self.window.in_flight() >= requests_max {
+                break None;
+            }
             match self.window.start(endpoint.webhook(), now) {
                 Ok((offset, event)) => start(endpoint.clone(), offset, event),
                 Err(time) => break time,

@@ -80,6 +80,10 @@ impl Window {
         self.slots.keys().next().copied()
     }
 
+    pub fn in_flight(&self) -> usize {
+        self.in_flight
+    }
+
     /// Whether the window holds at least a `divisor`th of what it may.
     pub fn is_filled(&self, divisor: usize) -> bool {
         self.first().is_some_and(|first| {
