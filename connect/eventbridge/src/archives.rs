@@ -62,7 +62,7 @@ pub(crate) async fn delete(call: &Call) -> Answer {
 async fn save(call: &Call, archives: &Objects<'_>, archive: &Value) -> Answer {
     archive.filled("EventPattern").map(pattern).transpose()?;
     let shown = listed(archive, &Ok(kept_days(call, archive).await?))?;
-    if archive.get(DAYS.0).is_some_and(|days| *days != shown[DAYS.0]) {
+    if call.input.get(DAYS.0).is_some_and(|days| *days != shown[DAYS.0]) {
         return Err(Failure::invalid(format!("RetentionDays: {}", shown.text("StateReason"))));
     }
     archives.store(Some(archive)).await?;

@@ -63,6 +63,8 @@ def play(node: Node, worker: Worker, aws: Any) -> None:
         ]:
             plain.milena(node, "topic", "alter", "past", "--config", setting)
             await_members(lambda: aws.describe_archive(**archive), expected, setting)
+            if "RetentionDays" in expected:
+                aws.update_archive(**archive, Description=setting)
         aws.delete_archive(**archive)
         refused("ResourceNotFound", "kept", aws.describe_archive, **archive)
         equal(len(received(node, "past", 5)), 5, "the events")
