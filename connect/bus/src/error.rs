@@ -3,6 +3,7 @@
 use client::{ClientError, ErrorCode};
 use connector::Fault;
 use connector::clients::is_about_record;
+use serde_json::{Value, json};
 
 /// The result of a request.
 pub type Outcome<T = ()> = Result<T, Error>;
@@ -31,7 +32,10 @@ pub enum Error {
     /// The present state does not allow the change.
     #[error("{0}")]
     Conflict(String),
-    /// The request can be repeated.
+    /// The API of the request cannot express the rule, and leaves it alone.
+    #[error("{0}")]
+    Managed(String),
+    /// Nothing was changed, and the request can be repeated.
     #[error("another request has made a change at the same time: try again")]
     Raced,
     /// The cluster refuses the worker, or does not answer. A change may still take effect.
@@ -51,9 +55,24 @@ impl Error {
             Self::Invalid(_) | Self::Pattern(_) | Self::Limit(_) => 400,
             Self::Forbidden(_) => 403,
             Self::NotFound(_) => 404,
-            Self::Exists(_) | Self::Conflict(_) | Self::Raced => 409,
+            Self::Exists(_) | Self::Conflict(_) | Self::Managed(_) | Self::Raced => 409,
             Self::Unavailable(_) => 503,
         }
+    }
+
+    /// The answer of the own routes. Programs decide by its `kind`, so a kind keeps its name.
+    pub fn body(&self) -> Value {
+        let kind = match self {
+            Self::Invalid(_) | Self::Pattern(_) => "invalid",
+            Self::Limit(_) => "limit",
+            Self::Forbidden(_) => "forbidden",
+            Self::NotFound(_) => "not-found",
+            Self::Exists(_) => "exists",
+            Self::Conflict(_) | Self::Managed(_) => "conflict",
+            Self::Raced => "raced",
+            Self::Unavailable(_) => "unavailable",
+        };
+        json!({ "error_code": self.status(), "kind": kind, "message": self.to_string() })
     }
 
     /// For an error of the user's own client.
@@ -61,7 +80,9 @@ impl Error {
         use ErrorCode::*;
         match error.code() {
             Some(TopicAuthorizationFailed | ClusterAuthorizationFailed) => Self::Forbidden(error.to_string()),
-            Some(InvalidRecord | InvalidConfig | InvalidPartitions | PolicyViolation) => Self::invalid(error),
+            Some(
+                InvalidRecord | InvalidConfig | InvalidPartitions | InvalidTopicException | PolicyViolation,
+            ) => Self::invalid(error),
             _ if is_about_record(&error) => Self::invalid(error),
             _ => Self::Unavailable(error.to_string()),
         }

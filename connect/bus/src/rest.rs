@@ -91,13 +91,10 @@ impl Call {
             Ok((partition, offset)) => json!({ "partition": partition, "offset": offset }),
             Err(error) => json!({ "error": error.to_string() }),
         }));
-        Ok(match results.into_iter().find_map(Result::err) {
-            None => (202, json!({ "events": events })),
-            Some(it) => (
-                it.status(),
-                json!({ "error_code": it.status(), "message": it.to_string(), "events": events }),
-            ),
-        })
+        let failure = results.into_iter().find_map(Result::err);
+        let (status, mut body) = failure.map_or((202, json!({})), |it| (it.status(), it.body()));
+        body["events"] = events;
+        Ok((status, body))
     }
 
     async fn put_rule(&self, replaces: bool) -> Answer {
@@ -106,7 +103,11 @@ impl Call {
             true => Err(Error::Exists(format!("the rule {} of the bus {}", self.name(), self.bus()))),
             false => Ok(Some(rule.clone())),
         };
-        Ok(self.saved(self.session.change_rule(self.bus(), self.name(), &change).await?))
+        Ok(self.saved(
+            self.session
+                .change_revision(self.bus(), self.name(), self.query.get("revision"), &change)
+                .await?,
+        ))
     }
 
     /// Any change also ends the pauses of the rule's webhooks.
@@ -130,7 +131,9 @@ impl Call {
     async fn change_rule(&self, change: &(dyn Fn(Rule) -> Outcome<Option<Rule>> + Sync)) -> Outcome<Saved> {
         let (bus, name) = (self.bus(), self.name());
         let missing = || Error::NotFound(format!("the rule {name} of the bus {bus}"));
-        self.session.change_rule(bus, name, &|rule| change(rule.ok_or_else(missing)?)).await
+        self.session
+            .change_revision(bus, name, self.query.get("revision"), &|rule| change(rule.ok_or_else(missing)?))
+            .await
     }
 
     /// Nothing may fail after a change, because no other answer has its secrets.

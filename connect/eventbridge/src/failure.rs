@@ -4,9 +4,6 @@ use bus::{Error, new_event_id};
 use serde_json::{Value, json};
 use web_api::{Refusal, Response, StatusCode};
 
-pub(crate) const MANAGED: &str =
-    "the rule sees CloudEvents or has a condition: change it with `milena rule`, or remove it with Force";
-
 pub(crate) const INVALID: &str = "ValidationException";
 const DENIED: &str = "AccessDeniedException";
 pub(crate) const INTERNAL: &str = "InternalException";
@@ -46,7 +43,7 @@ impl Failure {
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         let name = match &error {
-            Error::Conflict(reason) if reason == MANAGED => "ManagedRuleException",
+            Error::Managed(_) => "ManagedRuleException",
             Error::Invalid(_) | Error::Conflict(_) => INVALID,
             Error::Pattern(_) => "InvalidEventPatternException",
             Error::Limit(_) => "LimitExceededException",

@@ -99,10 +99,8 @@ impl<'a> Objects<'a> {
                 self.kind.word
             )));
         }
-        // The second is that of an attempt whose answer was lost.
-        let expected = [self.all.get(self.name()), new];
-        let change =
-            |present: Option<&Value>| expected.contains(&present).then(|| new.cloned()).ok_or(Error::Raced);
+        let known = self.all.get(self.name());
+        let change = |present: Option<&Value>| (present == known).then(|| new.cloned()).ok_or(Error::Raced);
         self.call.session.change_object(self.kind.word, self.name(), &change).await
     }
 

@@ -4,11 +4,14 @@ use bus::{Error, Outcome, Rule, View};
 use serde_json::Value;
 
 use crate::call::Call;
-use crate::failure::{Answer, Failure, MANAGED};
+use crate::failure::{Answer, Failure};
 use crate::json::{Json, filled, note, object, set_note};
 use crate::shape::Shape::{Choice, Text};
 use crate::shape::{ARN, BUS, DESCRIPTION, Member, NAME, PATTERN};
 use crate::tags;
+
+const MANAGED: &str =
+    "the rule sees CloudEvents or has a condition: change it with `milena rule`, or remove it with Force";
 
 pub(crate) const PUT: &[Member] = &[
     NAME,
@@ -95,11 +98,7 @@ pub(crate) async fn edit(
 
 /// Fails for a managed rule, unless the request has `Force`.
 pub(crate) fn protect(call: &Call, rule: &Rule) -> Outcome {
-    if is_managed(rule) && call.input["Force"] != true {
-        Err(Error::Conflict(MANAGED.into()))
-    } else {
-        Ok(())
-    }
+    if is_managed(rule) && call.input["Force"] != true { Err(Error::Managed(MANAGED.into())) } else { Ok(()) }
 }
 
 fn is_managed(rule: &Rule) -> bool {

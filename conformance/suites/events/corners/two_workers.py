@@ -2,7 +2,8 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from harness.checks import equal
+from harness.checks import equal, true
+from harness.connect.workers import Worker
 from harness.rules.buses import Bus, event
 from harness.rules.scenes import Shared, ids, scene
 
@@ -27,6 +28,25 @@ def raced(bus: Shared) -> None:
         hook.secret = next(it.json()["secrets"]["1"] for it in answers if it.status == 201)
     bus.send(1)
     equal([ids(hook.await_accepted(1)) for hook in hooks], [[1]] * len(hooks), "the events")
+
+
+@scene(
+    "two workers that fence each other count with revisions: each change that is confirmed takes effect, and no other",
+    is_alone=True,
+)
+def counted(bus: Shared) -> None:
+    def count(worker: Worker) -> int:
+        own = Bus(worker.rest, bus.name)
+        read = own.rule("n")
+        status = own.ask("PUT", f"/rules/n?revision={read['revision']}", {"notes": {"n": read["rule"]["notes"]["n"] + 1}}).status
+        true(status in (200, 409, 503), f"the status is {status}")
+        return status
+
+    bus.put_rule("n", notes={"n": 0})
+    with ThreadPoolExecutor(2) as pool:
+        statuses = list(pool.map(count, [*bus.group] * 20))
+    saved, confirmed = bus.rule("n")["rule"]["notes"]["n"], statuses.count(200)
+    true(0 < confirmed <= saved <= confirmed + statuses.count(503), f"{saved} changes after {statuses}")
 
 
 @scene("the router's topics have three replicas, and it goes on without its worker and a broker", is_alone=True, partitions=3)

@@ -45,10 +45,34 @@ def mistaken(bus: Scene) -> None:
 def implicit(bus: Scene) -> None:
     default = Bus(bus.rest, "default")
     equal(default.call("GET", "/rules"), [], "its rules")
+    refused(default.ask("PUT", "/rules/all", {"pattern": "{"}), 400, "pattern")
+    refused(default.ask("PUT", "/rules/all", {"description": "a" * 900_000}), 400, "stored form")
+    refused(default.ask("DELETE", "/rules/all"), 404, "all")
+    equal((bus.topics.names("default"), default.call("GET")["router"]), ([], None), "what refused requests have created")
     default.put_rule("all", bus.to())
     default.publish(event(1))
     equal(ids(bus.topics.await_records(bus.out, 1)), [1], "the events")
     refused(default.ask("DELETE"), 400, "default")
+
+
+@scene("a rule that is refused creates none of its topics")
+def traceless(bus: Scene) -> None:
+    refused(bus.ask("PUT", "/rules/all", {"targets": [bus.to()], "description": "a" * 900_000}), 400, "stored form")
+    bus.topics.create("traceless-a.b")
+    refused(bus.ask("PUT", "/rules/all", {"targets": [bus.to(), bus.to("a_b")]}), 400, "INVALID_TOPIC_EXCEPTION")
+    equal(bus.topics.names(bus.out), [], "the topics")
+
+
+@scene("a change for another revision is refused, and errors have their kinds")
+def revised(bus: Scene) -> None:
+    bus.put_rule("all")
+    old = f"/rules/all?revision={bus.rule('all')['revision']}"
+    bus.call("PUT", old, {"description": "first"})
+    kind = lambda method, path: bus.ask(method, path, {}).json()["kind"]
+    equal([kind("PUT", old), kind("DELETE", old), kind("POST", "/rules/all")], ["raced", "raced", "exists"], "the kinds")
+    equal(bus.rule("all")["rule"]["description"], "first", "the rule")
+    bus.call("DELETE", "/rules/all")
+    equal(kind("PUT", old), "not-found", "the kind for a deleted rule")
 
 
 @scene("a topic becomes a bus, whose earlier records only a replay routes, by their own timestamps")

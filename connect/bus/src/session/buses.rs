@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use client::admin::Admin;
 use client::admin::acls::AclOperation;
-use client::admin::{Admin, Effect, NewTopic};
 use client::{Clock, ErrorCode};
 use connect_model::topics::Encoded;
 use connector::writer::write_all;
 use serde::Serialize;
 
-use super::Session;
+use super::{Session, new_topics};
 use crate::error::{Error, Outcome};
 use crate::model::{BusEntry, Key, NewBus, Notes, StatusKey, to_json};
 use crate::names::{self, BUS_BYTES_MAX, DEFAULT_BUS, STATUS_TOPIC, router_name};
@@ -51,11 +51,14 @@ impl Session {
     }
 
     /// `retention.ms` of the topic of a bus, where −1 is for ever; `None` if the worker cannot see it, or if size or
-    /// compaction can delete events earlier. It creates the default bus.
+    /// compaction can delete events earlier. It creates the default bus if its topic is missing, whose retention is not known before.
     #[io::boxed]
     pub async fn retention_ms(&self, name: &str) -> Outcome<Option<i64>> {
-        self.used(name, AclOperation::Read).await?;
+        let bus = self.state(name, AclOperation::Read).await?;
         let (names, mut values) = ([name.to_owned()], Vec::new());
+        if !bus.exists() && topics::identities(&self.buses.admin, &names).await?.is_empty() {
+            self.established(bus).await?;
+        }
         for key in ["cleanup.policy", "retention.bytes", "retention.ms"] {
             values.push(
                 topics::setting(&self.buses.admin, &names, key).await?.remove(name).unwrap_or_default(),
@@ -90,7 +93,7 @@ impl Session {
         change: &(dyn Fn(&mut String, &mut Notes) -> Outcome + Sync),
     ) -> Outcome {
         self.require_operator().await?;
-        let bus = self.used(name, AclOperation::Describe).await?;
+        let bus = self.established(self.state(name, AclOperation::Describe).await?).await?;
         self.store
             .change(&|rules| {
                 let mut entry = rules.same_bus(&bus)?.entry.clone();
@@ -149,40 +152,21 @@ impl Session {
         Ok(all.into_iter().zip(allowed).filter_map(|(bus, is_allowed)| is_allowed.then_some(bus)).collect())
     }
 
-    /// As [`Self::state`], but it creates the default bus.
-    pub(super) async fn used(&self, name: &str, right: AclOperation) -> Outcome<Arc<BusState>> {
-        let bus = self.state(name, right).await?;
+    /// Creates the default bus at its first use. A request calls this after its checks.
+    pub(super) async fn established(&self, bus: Arc<BusState>) -> Outcome<Arc<BusState>> {
         if bus.exists() {
             return Ok(bus);
         }
-        match Box::pin(self.establish(&NewBus { name: name.into(), ..NewBus::default() }, &self.buses.admin))
-            .await
-        {
-            Ok(()) | Err(Error::Exists(_)) => self.store.bus(name).ok_or(Error::Raced),
+        let new = NewBus { name: bus.name.clone(), ..NewBus::default() };
+        match Box::pin(self.establish(&new, &self.buses.admin)).await {
+            Ok(()) | Err(Error::Exists(_)) => self.store.bus(&bus.name).ok_or(Error::Raced),
             Err(error) => Err(error),
-        }
-    }
-
-    /// Creates a topic unless it exists.
-    pub(super) async fn provide(&self, admin: &Admin, topic: NewTopic) -> Outcome {
-        let name = [topic.name.clone()];
-        if !topics::identities(&self.buses.admin, &name).await?.is_empty() {
-            return Ok(());
-        }
-        match admin.create_topics(&[topic], Effect::Apply).await?.into_values().next() {
-            Some(Err(error)) if error.code() != Some(ErrorCode::TopicAlreadyExists) => {
-                Err(Error::of_user(error))
-            }
-            _ => Ok(topics::await_extents(&self.buses.admin, &name).await.map(drop)?),
         }
     }
 
     async fn establish(&self, new: &NewBus, admin: &Admin) -> Outcome {
         let NewBus { name, description, partitions, retention_ms, notes } = new.clone();
-        let mut configs = vec![("message.timestamp.type".to_owned(), "LogAppendTime".to_owned())];
-        configs.extend(retention_ms.map(|ms| ("retention.ms".into(), ms.to_string())));
-        self.provide(admin, NewTopic { name: name.clone(), partitions, configs, ..NewTopic::default() })
-            .await?;
+        self.create_topics(admin, &self.missing(vec![new_topics::of_bus(new)]).await?).await?;
         let (since, workers) =
             (topics::extent(&self.buses.admin, &name).await?.end, self.buses.workers.clone());
         let retention =
@@ -205,7 +189,7 @@ impl Session {
         // A router waits for its bus, whereas a bus without a router would look ready.
         self.routers.create(&router_name(&name)).await?;
         self.store
-            .change(&|rules| match rules.bus(&name).filter(|bus| bus.entry.id != entry.id) {
+            .change(&|rules| match rules.bus(&name) {
                 Some(_) => Err(Error::Exists(format!("the bus {name}"))),
                 None => Ok(vec![Key::Bus(name.clone()).with(&entry)]),
             })

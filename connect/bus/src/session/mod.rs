@@ -3,6 +3,7 @@
 mod access;
 mod buses;
 mod letters;
+mod new_topics;
 mod objects;
 mod publishing;
 mod replays;

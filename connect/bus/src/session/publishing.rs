@@ -16,7 +16,7 @@ impl Session {
     #[io::boxed]
     pub async fn publish(&self, bus: &str, messages: &[Message]) -> Outcome<Vec<Outcome<(i32, i64)>>> {
         if self.store.bus(bus).is_none() {
-            self.used(bus, Write).await?;
+            self.established(self.state(bus, Write).await?).await?;
         }
         let topic = [bus.to_owned()];
         tokio::select! {

@@ -175,7 +175,7 @@ impl Session {
         self.store
             .change(&|rules| {
                 let all = &rules.same_bus(bus)?.replays;
-                if all.get(name).is_some_and(|known| known.id != entry.id) {
+                if all.contains_key(name) {
                     return Err(Error::Exists(format!("the replay {name}")));
                 }
                 let mut ended =

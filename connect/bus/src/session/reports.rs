@@ -53,7 +53,7 @@ impl Session {
                 "bus": bus.name, "name": rule.name, "author": version.author.user, "rule": secrets::shown(rule, &ownership),
                 "state": tally.trouble.as_ref().map_or(json!(if version.rule.enabled { "enabled" } else { "disabled" }), |it| json!(it.kind)),
                 "error": tally.trouble.as_ref().map(|trouble| &trouble.error),
-                "next_tick_ms": rule.next_tick_ms(tally.tick_ms),
+                "revision": rule.entry.revision, "next_tick_ms": rule.next_tick_ms(tally.tick_ms),
                 "dead_letters": status.of_rule(&rule.name).map(|(_, tally)| tally.open_letters()).sum::<u64>(),
                 "dead_letter_error": status.of_rule(&rule.name).find_map(|(_, tally)| letter_error(tally)),
                 "targets": Value::from_iter(targets),

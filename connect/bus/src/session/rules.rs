@@ -3,23 +3,23 @@
 use std::collections::BTreeMap;
 
 use client::Clock;
-use client::admin::NewTopic;
 use client::admin::acls::AclOperation::Read;
 
 use super::versions::{add_version, check_limits, records};
 use super::{Session, secrets};
 use crate::error::{Error, Outcome};
-use crate::model::{Rule, Version};
+use crate::model::{Mark, Rule, Version};
 use crate::names::{self, NAME_BYTES_MAX};
 use crate::plan::Plan;
 use crate::rights::needs;
 use crate::settings::ALLOWED;
+use crate::store::{BusState, within_limit};
 use crate::topics;
 
 const ATTEMPTS: usize = 5;
 
 /// Makes a rule of the present one, if there is one. `None` deletes the rule.
-pub(super) type Change<'a> = dyn Fn(Option<Rule>) -> Outcome<Option<Rule>> + Sync + 'a;
+pub(crate) type Change<'a> = dyn Fn(Option<Rule>) -> Outcome<Option<Rule>> + Sync + 'a;
 
 type Visit<'a> = dyn FnMut(&str, &str, Option<&str>, &Rule) + 'a;
 
@@ -57,11 +57,22 @@ impl Session {
         name: &str,
         change: &(dyn Fn(Option<Rule>) -> Outcome<Option<Rule>> + Sync),
     ) -> Outcome<Saved> {
+        self.change_revision(bus, name, None, change).await
+    }
+
+    /// As [`Self::change_rule`]. With a `revision`, the rule must exist, and any other revision fails with `Raced`.
+    pub(crate) async fn change_revision(
+        &self,
+        bus: &str,
+        name: &str,
+        revision: Option<&str>,
+        change: &Change<'_>,
+    ) -> Outcome<Saved> {
         names::check("rule", name, NAME_BYTES_MAX)?;
         let _turn = self.buses.turn.lock().await;
         for _ in 0..ATTEMPTS {
-            match self.try_change(bus, name, change).await {
-                Err(Error::Raced) => {}
+            match self.try_change(bus, name, revision, change).await {
+                Err(Error::Raced) if revision.is_none() => {}
                 saved => return saved,
             }
         }
@@ -110,8 +121,19 @@ impl Session {
         Ok(plan)
     }
 
-    async fn try_change(&self, bus: &str, name: &str, change: &Change<'_>) -> Outcome<Saved> {
-        let (bus, now_ms) = (self.used(bus, Read).await?, Clock::System.now_ms());
+    async fn try_change(
+        &self,
+        bus: &str,
+        name: &str,
+        revision: Option<&str>,
+        change: &Change<'_>,
+    ) -> Outcome<Saved> {
+        let (mut bus, now_ms) = (self.state(bus, Read).await?, Clock::System.now_ms());
+        if let Some(revision) = revision
+            && bus.rule(name)?.entry.revision != revision
+        {
+            return Err(Error::Raced);
+        }
         let present = bus.rule(name).ok().map(|rule| rule.current());
         let is_foreign = present.is_some_and(|version| version.author.user.as_deref() != self.user());
         let mut given = present.map(|version| version.rule.clone());
@@ -121,6 +143,9 @@ impl Session {
             .flat_map(Rule::webhooks_mut)
             .for_each(|(_, it)| secrets::hide_login(it));
         let changed = change(given)?;
+        if changed.is_none() && !bus.exists() {
+            return Ok(Saved::default());
+        }
         if let Some(present) = present {
             self.ownership(&bus.name).await?.require(&present.author.user, name)?;
         }
@@ -144,29 +169,39 @@ impl Session {
             }
             None => user,
         };
-        for topic in rule.targets.iter().filter(|_| rule.enabled).flat_map(|it| &it.topic).collect::<Vec<_>>()
-        {
-            self.provide(self.admin(), NewTopic { name: topic.clone(), ..NewTopic::default() }).await?;
-        }
         if present.is_none_or(|it| !it.rule.enabled || it.rule.schedule != rule.schedule) {
             entry.scheduled_ms = now_ms;
+        }
+        let decide = |bus: &BusState, (end, routed): &(Mark, Mark)| {
+            if bus.rules.get(name).map_or("", |rule| &rule.entry.revision) != known {
+                return Err(Error::Raced);
+            }
+            let (mut entry, version) =
+                (entry.clone(), Version { since: end.clone(), author: author.clone(), rule: rule.clone() });
+            add_version(&mut entry, version, routed)?;
+            check_limits(bus, name, &entry, &plan)?;
+            Ok(records(bus, name, &entry, routed))
+        };
+        let (is_new, missing) = (present.is_none(), self.missing_targets(&bus.name, &rule).await?);
+        if !bus.exists() || !missing.is_empty() {
+            // A rule that is refused must leave no topic behind.
+            decide(&bus, &self.marks(&bus).await?).and_then(within_limit)?;
+            bus = self.established(bus).await?;
+            self.create_topics(self.admin(), &missing).await?;
+        }
+        let marks = self.marks(&bus).await?;
+        self.store.change(&|rules| decide(rules.same_bus(&bus)?, &marks)).await?;
+        Ok(Saved { is_new, secrets })
+    }
+
+    /// The end of a bus, and how far it is routed.
+    async fn marks(&self, bus: &BusState) -> Outcome<(Mark, Mark)> {
+        if !bus.exists() {
+            return Ok(Default::default());
         }
         let committed = self.buses.admin.list_group_offsets(&names::group(&bus.name)).await?;
         let extent = topics::extent(&self.buses.admin, &bus.name).await?;
         let routed = extent.position(&committed, &bus.entry.since);
-        add_version(&mut entry, Version { since: extent.end, author, rule }, &routed)?;
-        self.store
-            .change(&|rules| {
-                let bus = rules.same_bus(&bus)?;
-                let revision = bus.rules.get(name).map_or("", |rule| &rule.entry.revision);
-                // The second is that of an attempt whose answer was lost.
-                if revision != known && revision != entry.revision {
-                    return Err(Error::Raced);
-                }
-                check_limits(bus, name, &entry, &plan)?;
-                Ok(records(bus, name, &entry, &routed))
-            })
-            .await?;
-        Ok(Saved { is_new: present.is_none(), secrets })
+        Ok((extent.end, routed))
     }
 }

@@ -32,16 +32,15 @@ impl Session {
             SourceKind::Github if (8..=256).contains(&secret.len()) => {}
             SourceKind::Github => return Err(Error::invalid("a secret has 8 to 256 bytes")),
         }
-        let (state, ownership) = (self.used(bus, Write).await?, self.ownership(bus).await?);
+        let (state, ownership) = (self.state(bus, Write).await?, self.ownership(bus).await?);
         let entry = SourceEntry { kind: new.kind, secret, author: self.author(&[(Write, bus)]).await? };
+        let state = self.established(state).await?;
         self.store
             .change(&|rules| {
                 let sources = &rules.same_bus(&state)?.sources;
                 match sources.get(name) {
                     // A random secret would lock the sender out.
-                    Some(known) if new.secret.is_none() && known.secret != entry.secret => {
-                        Err(Error::Exists(format!("the source {name}")))
-                    }
+                    Some(_) if new.secret.is_none() => Err(Error::Exists(format!("the source {name}"))),
                     Some(known) => ownership.require(&known.author.user, name),
                     None if sources.len() < SOURCES_MAX => Ok(()),
                     None => Err(Error::Limit(format!("a bus has at most {SOURCES_MAX} sources"))),

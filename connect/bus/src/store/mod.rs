@@ -1,5 +1,6 @@
 //! The two topics that all buses share. Each worker follows them from its first use of a bus.
 
+mod receipt;
 mod rules;
 mod statuses;
 
@@ -90,6 +91,7 @@ impl Store {
     /// Writes the records that `decide` gives, unless the table has changed in between; it then asks again. Returns when the table has them.
     pub async fn change(&self, decide: &(dyn Fn(&Rules) -> Outcome<Vec<Encoded>> + Sync)) -> Outcome {
         let mut slot = self.writer.lock().await;
+        self.rules.table.borrow().receipt.watch_for(None);
         let mut attempt = 0;
         loop {
             attempt += 1;
@@ -114,8 +116,14 @@ impl Store {
             None => Writer::open((self.client.clone(), config), Some(RULES_TOPIC.into())).await?,
         };
         self.refresh().await?;
+        // A new writer has ended the transaction of a failed attempt, so the table now tells whether that was committed.
+        if self.rules.table.borrow().receipt.has_arrived() {
+            *slot = Some(writer);
+            return Ok(Ok(()));
+        }
         let decided = decide(&self.rules.table.borrow()).and_then(within_limit);
         if let Ok(records) = &decided {
+            self.rules.table.borrow().receipt.watch_for(records.last());
             writer.begin().await?.commit_with(RULES_TOPIC, records).await?;
         }
         *slot = Some(writer);
@@ -123,7 +131,7 @@ impl Store {
     }
 }
 
-fn within_limit(records: Vec<Encoded>) -> Outcome<Vec<Encoded>> {
+pub(crate) fn within_limit(records: Vec<Encoded>) -> Outcome<Vec<Encoded>> {
     match records.iter().filter_map(|record| record.value.as_ref()).any(|it| it.len() > RECORD_BYTES_MAX) {
         true => Err(Error::Limit(format!("the stored form would have more than {RECORD_BYTES_MAX} bytes"))),
         false => Ok(records),

@@ -9,6 +9,7 @@ use connector::log::Table;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::receipt::Receipt;
 use crate::error::{Error, Outcome};
 use crate::event::Ticket;
 use crate::model::{BusEntry, Key, Queue, ReplayEntry, Route, RuleEntry, SourceEntry, Version};
@@ -20,6 +21,7 @@ pub(crate) struct Rules {
     buses: BTreeMap<String, Arc<BusState>>,
     /// By kind and name.
     pub objects: BTreeMap<(String, String), Value>,
+    pub(super) receipt: Receipt,
 }
 
 /// All that users have said about a bus. A holder notices a change by the address of the `Arc`.
@@ -62,6 +64,7 @@ impl Rules {
 
 impl Table for Rules {
     fn replay(&mut self, key: &[u8], record: &RecordView<'_>) -> Result<(), DataError> {
+        self.receipt.see(key, record.value);
         let key: Key = serde_json::from_slice(key).map_err(unreadable)?;
         let name = match &key {
             Key::Bus(bus) | Key::Rule(bus, _) | Key::Source(bus, _) | Key::Replay(bus, _) => bus,

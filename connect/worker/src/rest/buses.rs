@@ -16,9 +16,10 @@ impl Api {
         let call = Call { session, path, query, headers: std::mem::take(&mut request.headers), body };
         // Events must not wait for the turns of slow changes. The listener limits their number and their bytes.
         let takes_turn = !route.publishes;
-        match self.carry_out(takes_turn, async move { (route.handler)(&call).await }).await?? {
-            (204, _) => no_content(),
-            (status, body) => Ok(reply(status, body)),
+        match self.carry_out(takes_turn, async move { (route.handler)(&call).await }).await? {
+            Ok((204, _)) => no_content(),
+            Ok((status, body)) => Ok(reply(status, body)),
+            Err(error) => Ok(reply(error.status(), error.body())),
         }
     }
 
