@@ -3,6 +3,7 @@
 import base64
 import json
 import secrets
+from concurrent.futures import ThreadPoolExecutor
 
 from harness.checks import case, equal, search, true
 from harness.rules.buses import Bus, event
@@ -17,6 +18,7 @@ def play(shell: Shell) -> None:
     with Listener() as hook:
         with_events(shell, shell.bus("hooks"), hook)
     logins(shell, shell.bus("logins"))
+    at_once(shell, shell.bus("busy"))
 
 
 def without_events(shell: Shell) -> None:
@@ -134,3 +136,12 @@ def logins(shell: Shell, bus: Bus) -> None:
         search(b"scope=a", issuer.deliveries[0].body)
         true(password not in shell.run("rule describe guarded -o yaml"), "the password is hidden")
         shell.both("rule rotate-secret guarded", 2, "--target")
+
+
+def at_once(shell: Shell, bus: Bus) -> None:
+    with case("commands at the same time lose no change, and agree on what exists"), ThreadPoolExecutor(6) as pool:
+        six = lambda line: list(pool.map(lambda id: shell.run(f"rule {line.format(id)} --bus busy"), "abcdef"))
+        equal(sum("created" in out for out in six("create shared --to copies --if-not-exists")), 1, "the creations")
+        six("set shared --target {} --to copies")
+        equal(sorted(it["id"] for it in bus.rule("shared")["targets"]), list("1abcdef"), "the targets")
+        six("delete shared --if-exists")

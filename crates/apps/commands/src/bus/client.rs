@@ -1,6 +1,6 @@
 //! Which worker has a bus, and requests to it.
 //!
-//! *Invariant:* a change is sent once. A second attempt could publish an event twice, or miss the only answer with a secret.
+//! *Invariant:* a change is sent once, unless the worker has refused it. A second attempt could publish an event twice, or miss the only answer with a secret.
 //! *Invariant:* the user of a program reaches rules and events only with the right to read the bus, also at a worker without logins.
 
 use schemas::json::Json;
@@ -16,6 +16,11 @@ use crate::workers::{MEDIA_TYPE, Worker, if_found, segment, text};
 
 /// The bus that exists without being created.
 pub(crate) const DEFAULT: &str = "default";
+
+/// Values of `kind` in the errors of a worker.
+pub(crate) const EXISTS: &str = "exists";
+pub(crate) const RACED: &str = "raced";
+const NOT_FOUND: &str = "not-found";
 
 /// A bus at a worker. It may not exist.
 pub(crate) struct Bus<'a> {
@@ -142,6 +147,19 @@ impl Bus<'_> {
         judged(self.worker, status, json)
     }
 
+    /// As [`Self::send`], but `None` for an error of this `kind`.
+    pub(crate) async fn send_unless(
+        &self,
+        kind: &str,
+        method: Method,
+        below: &str,
+        body: String,
+    ) -> Result<Option<Json>, Failure> {
+        let (status, json) =
+            self.worker.exchange(&method, &self.path(below), MEDIA_TYPE, body.into()).await?;
+        if is_error(kind, json.as_ref()) { Ok(None) } else { judged(self.worker, status, json).map(Some) }
+    }
+
     /// An answer as an item that names this bus and its worker, with `more` fields.
     pub(crate) fn item(&self, answer: &Json, more: &[(&str, Value)]) -> Value {
         item(
@@ -158,6 +176,10 @@ impl Bus<'_> {
     }
 }
 
+pub(super) fn is_error(kind: &str, answer: Option<&Json>) -> bool {
+    answer.is_some_and(|json| text(json, "kind") == kind)
+}
+
 /// The body of a successful answer.
 pub(super) fn judged(worker: &Worker, status: StatusCode, json: Option<Json>) -> Result<Json, Failure> {
     let message = line(json.as_ref().map_or("", |json| text(json, "message")));
@@ -165,7 +187,10 @@ pub(super) fn judged(worker: &Worker, status: StatusCode, json: Option<Json>) ->
         200..300 => json.ok_or_else(|| worker.unexpected()),
         _ if message.is_empty() => Err(worker.refusal(status, "")),
         400 => Err(Failure::usage("bus", message)),
-        404 if message.ends_with("does not exist") => Err(Failure::not_found("no-bus", message)),
+        // Earlier workers name no kind.
+        404 if is_error(NOT_FOUND, json.as_ref()) || message.ends_with("does not exist") => {
+            Err(Failure::not_found("no-bus", message))
+        }
         404 => Err(without_buses(worker)),
         409 => Err(refused(message)),
         _ => Err(worker.refusal(status, &message)),

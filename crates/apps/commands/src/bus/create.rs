@@ -9,7 +9,7 @@ use terminal::failure::Failure;
 use web::client::Method;
 
 use super::Changing;
-use super::client::{Bus, judged, parse_name, refused};
+use super::client::{Bus, EXISTS, is_error, judged, parse_name, refused};
 use super::json::{member, milliseconds};
 use crate::connector::session::Session;
 use crate::workers::{MEDIA_TYPE, object};
@@ -65,11 +65,10 @@ pub(super) async fn create(arguments: &CreateArguments, session: Session<'_>) ->
         ]);
         let (status, json) =
             worker.exchange(&Method::POST, "/buses", MEDIA_TYPE, body.to_string().into()).await?;
-        match judged(worker, status, json) {
-            Err(it) if arguments.if_not_exists && it.each()[0].1.ends_with("exists already") => {
-                done = "exists".into()
-            }
-            answer => drop(answer?),
+        if arguments.if_not_exists && is_error(EXISTS, json.as_ref()) {
+            done = "exists".into();
+        } else {
+            judged(worker, status, json)?;
         }
     }
     session.show(Bus { worker, name: name.clone() }.outcome(["bus", name, &done], &Json::Null, ""))

@@ -54,15 +54,16 @@ pub(super) async fn switch(rule: &StateArguments, verb: &str, session: Session<'
 }
 
 pub(super) async fn delete(arguments: &DeleteArguments, session: Session<'_>) -> Result<(), Failure> {
-    let DeleteArguments { rule, if_exists } = arguments;
-    let (bus, report) = match session.rule(&rule.which.name, rule.which.bus.as_deref()).await {
-        Err(it) if *if_exists && it.code() == "no-bus" => {
-            return session.show(Report::many(Vec::new(), View::Table(&[])));
-        }
-        found => found?,
-    };
+    session.show(match deleted(&arguments.rule, &session).await {
+        Err(it) if arguments.if_exists && it.code() == "no-bus" => Report::many(Vec::new(), View::Table(&[])),
+        report => report?,
+    })
+}
+
+async fn deleted(rule: &StateArguments, session: &Session<'_>) -> Result<Report, Failure> {
+    let (bus, report) = session.rule(&rule.which.name, rule.which.bus.as_deref()).await?;
     warn_of_losses(session.caller, &report, &Json::Null);
-    session.show(rule.change(&bus, Method::DELETE, "", "deleted").await?)
+    rule.change(&bus, Method::DELETE, "", "deleted").await
 }
 
 pub(super) async fn rotate(arguments: &RotateArguments, session: Session<'_>) -> Result<(), Failure> {
