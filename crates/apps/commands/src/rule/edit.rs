@@ -136,6 +136,9 @@ fn set_all(json: &mut Json, members: &[(&str, Json)]) {
         if let ("headers" | "variables", Json::Object(added)) = (*name, value) {
             all = member(json, name).clone();
             for (key, value) in added {
+                if let ("headers", Json::Object(known)) = (*name, &mut all) {
+                    known.retain(|(known, _)| !known.eq_ignore_ascii_case(key));
+                }
                 set(&mut all, key, value.clone());
             }
         }

@@ -50,3 +50,9 @@ fn what_is_not_named_stays() {
     assert_eq!(edit.apply(&json(RULE)), Ok(json(&RULE.replace(r#""x":"1""#, r#""x":"1","y":"2""#))));
     assert!(Edit { only: Some("2".into()), ..edit }.apply(&json(RULE)).is_err(), "a topic has no headers");
 }
+
+#[test]
+fn a_header_replaces_one_whose_name_differs_only_in_case() {
+    let edit = Edit { of_webhooks: vec![("headers", json(r#"{"X":"2"}"#))], ..Edit::default() };
+    assert_eq!(edit.apply(&json(RULE)), Ok(json(&RULE.replace(r#""x":"1""#, r#""X":"2""#))));
+}
