@@ -4,7 +4,7 @@ from typing import Any
 
 from harness.rules import buses, scenes
 from harness.security.authority import Authority
-from suites.events.delivery import answers, guards, letters, logins, pace, requests
+from suites.events.delivery import answers, guards, letters, logins, pace, proxies, requests
 
 
 def run(world: Any) -> None:
@@ -14,4 +14,4 @@ def run(world: Any) -> None:
         authority.issue("misnamed", "subjectAltName=DNS:other.invalid")
         trust = {"milena.bus.ssl.truststore.type": "PEM", "milena.bus.ssl.truststore.location": authority.path}
         with buses.worker(node, trust) as worker:
-            scenes.play(node, worker, requests, logins, answers, pace, letters, guards)
+            scenes.play(node, worker, requests, logins, answers, pace, letters, proxies, guards)
