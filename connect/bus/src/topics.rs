@@ -68,10 +68,28 @@ pub(crate) async fn identities(
     Ok(found)
 }
 
-/// Of the topics that exist.
+/// Of the topics that exist. A router can delete a queue between the requests.
 pub(crate) async fn extents(admin: &Admin, names: &[String]) -> Result<BTreeMap<String, Extent>, Fault> {
+    let mut present = identities(admin, names).await?;
+    loop {
+        let count = present.len();
+        let fault = match measure(admin, present).await {
+            Err(fault) => fault,
+            measured => return measured,
+        };
+        present = identities(admin, names).await?;
+        if present.len() >= count {
+            return Err(fault);
+        }
+    }
+}
+
+async fn measure(
+    admin: &Admin,
+    identities: BTreeMap<String, (String, usize)>,
+) -> Result<BTreeMap<String, Extent>, Fault> {
     let mut extents = BTreeMap::new();
-    for (name, (topic_id, partitions)) in identities(admin, names).await? {
+    for (name, (topic_id, partitions)) in identities {
         let mark = Mark { topic_id, offsets: vec![0; partitions], epochs: vec![None; partitions] };
         extents.insert(name.clone(), Extent { topic: name.into(), start: mark.clone(), end: mark });
     }
