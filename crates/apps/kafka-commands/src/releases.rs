@@ -100,6 +100,12 @@ mod tests {
     fn every_supported_feature_is_listed() {
         let mut listed = [&FEATURES[..], &[MetadataVersion::FEATURE]].concat();
         listed.sort_unstable();
-        assert_eq!(listed, supported_features().keys().collect::<Vec<_>>());
+        assert_eq!(
+            listed,
+            supported_features()
+                .keys()
+                .filter(|name| !metadata::OWN_FEATURES.contains(&name.as_str()))
+                .collect::<Vec<_>>()
+        );
     }
 }

@@ -117,6 +117,7 @@ impl Controller {
             MetadataVersion::FEATURE => self.check_metadata_version(*level)?,
             _ => check_dependencies(name, *level, level_after)?,
         }
+        self.check_storage_feature(name, level_after)?;
         let record = FeatureLevelRecord { name: name.clone(), feature_level: *level, ..Default::default() };
         Ok(Some(record.into()))
     }

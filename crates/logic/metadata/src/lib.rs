@@ -35,5 +35,6 @@ pub use release_levels::{
     ELIGIBLE_LEADER_REPLICAS, FEATURE_DEPENDENCIES, feature_dependencies, release_levels,
 };
 pub use supported_features::{
-    NO_REMOTE_STORAGE, SCHEMA_VALIDATION, brokers_without_schema_validation, supported_features,
+    DISKLESS_FEATURE, NO_REMOTE_STORAGE, OWN_FEATURES, SCHEMA_VALIDATION, TIERING_FEATURE,
+    brokers_without_schema_validation, supported_features,
 };

@@ -21,8 +21,10 @@ const DEFAULT_LEVELS: &[(&str, i16, i16)] = &[
 pub const ELIGIBLE_LEADER_REPLICAS: &str = "eligible.leader.replicas.version";
 
 /// Dependencies between features: name and level, required name and level.
-pub const FEATURE_DEPENDENCIES: &[(&str, i16, &str, i16)] =
-    &[(ELIGIBLE_LEADER_REPLICAS, 1, MetadataVersion::FEATURE, 23)];
+pub const FEATURE_DEPENDENCIES: &[(&str, i16, &str, i16)] = &[
+    (ELIGIBLE_LEADER_REPLICAS, 1, MetadataVersion::FEATURE, 23),
+    (crate::DISKLESS_FEATURE, 1, crate::TIERING_FEATURE, 1),
+];
 
 /// The levels of a release, except `kraft.version`; 0 for the features that it does not have.
 pub fn release_levels(version: MetadataVersion) -> BTreeMap<String, i16> {

@@ -6,12 +6,21 @@ use types::ColdCollect;
 
 use crate::{MetadataImage, VersionRange};
 
+/// Allows compaction in remote storage, the recall of topics from there, and the deletion of the ledger's head.
+pub const TIERING_FEATURE: &str = "milena.tiering";
+/// Allows diskless topics. Needs [`TIERING_FEATURE`].
+pub const DISKLESS_FEATURE: &str = "milena.diskless";
+/// The features that Apache Kafka does not have. They are off until an operator finalizes them; then no node of Kafka can join.
+pub const OWN_FEATURES: [&str; 2] = [TIERING_FEATURE, DISKLESS_FEATURE];
+
 /// By feature.
 const SUPPORTED: &[(&str, VersionRange)] = &[
     ("eligible.leader.replicas.version", VersionRange { min: 0, max: 1 }),
     ("group.version", VersionRange { min: 0, max: 1 }),
     ("kraft.version", VersionRange { min: 0, max: 1 }),
     ("metadata.version", VersionRange { min: 7, max: 33 }),
+    (DISKLESS_FEATURE, VersionRange { min: 0, max: 1 }),
+    (TIERING_FEATURE, VersionRange { min: 0, max: 1 }),
     ("share.version", VersionRange { min: 0, max: 2 }),
     ("streams.version", VersionRange { min: 0, max: 1 }),
     ("transaction.version", VersionRange { min: 0, max: 2 }),

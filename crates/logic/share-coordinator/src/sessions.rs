@@ -126,6 +126,11 @@ impl Sessions {
             .collect()
     }
 
+    /// Whether the member has a session.
+    pub fn has(&self, member: &ShareMember) -> bool {
+        self.sessions.contains_key(member)
+    }
+
     /// Whether a member of the group has a session.
     pub fn has_group(&self, group_id: &Arc<str>) -> bool {
         let first = ShareMember { group_id: group_id.clone(), member_id: Arc::default() };

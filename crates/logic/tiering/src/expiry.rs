@@ -76,12 +76,14 @@ impl Lineage<'_> {
         }
         match entry.state {
             SegmentState::DeleteStarted | SegmentState::DeleteFinished => true,
+            // Its sources cover a cleaned copy while it is written. The next cleaning deletes the copy if it stays unfinished.
+            SegmentState::CopyStarted if segment.cleaned.is_some() => false,
             // The copying broker may still finish this copy and then rely on it. So the copy is deleted only if finished copies have all
             // its records.
             SegmentState::CopyStarted => self.covers(segment.start.max(log_start)..segment.end),
             // A finished copy stays even if another copy has the same records: an earlier leader may have seen that other copy unfinished,
-            // and may be deleting that copy now.
-            SegmentState::CopyFinished => false,
+            // and may be deleting that copy now. No leader deletes a cleaned copy in that way.
+            SegmentState::CopyFinished => self.is_outranked(segment, log_start),
         }
     }
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use types::{Offset, TopicIdPartition, Uuid};
 
+use crate::records::Remark;
 use crate::records::{Change, Event};
 use crate::segment::{RemoteSegment, SegmentState};
 
@@ -28,7 +29,7 @@ pub struct Tier {
     /// The most offsets that any segment of the partition has spanned. Bounds the search for the segments with an offset.
     longest: i64,
     /// Segments that were deleted before their copy had finished, each with the time of the deletion.
-    abandoned: Vec<(Arc<RemoteSegment>, i64)>,
+    pub(crate) abandoned: Vec<(Arc<RemoteSegment>, i64)>,
 }
 
 /// A segment that is not deleted yet.
@@ -128,6 +129,9 @@ impl Tier {
         else {
             return;
         };
+        if change.remark == Some(Remark::OnlyIfUnfinished) && entry.state != SegmentState::CopyStarted {
+            return;
+        }
         entry.state = change.state;
         entry.custom_metadata = change.custom_metadata;
         match change.state {
@@ -135,6 +139,10 @@ impl Tier {
             SegmentState::DeleteFinished => {
                 self.starts.remove(&change.id.id);
                 let unfinished = self.entries.remove(&key).filter(|entry| entry.finished.is_none());
+                if unfinished.is_some() {
+                    // A restatement repeats the deletion.
+                    self.abandoned.retain(|(segment, _)| segment.id.id != change.id.id);
+                }
                 self.abandoned.extend(unfinished.map(|entry| (entry.segment, change.at_ms)));
             }
             SegmentState::CopyStarted | SegmentState::DeleteStarted => {}

@@ -11,24 +11,29 @@
 //! | `lineage` | which segments have the records of a log, judged by leader epochs |
 //! | `copy_lag` | when a segment is copied |
 //! | `expiry` | when a segment is deleted |
+//! | `compaction` | which segments are cleaned, and when |
+//! | `restatement` | what is written again before the first records of the ledger are deleted |
 //! | `usage` | the requests to remote storage, and their cost |
 //!
 //! *Invariant:* only records of type 0 (a copy begins) and type 1 (a state changes) are written, as brokers of Apache Kafka require.
 
+mod compaction;
 mod copy_lag;
 mod expiry;
 mod ledger;
 mod lineage;
 mod records;
+mod restatement;
 mod segment;
 #[cfg(test)]
 mod tiering_test;
 mod usage;
 
+pub use compaction::CleaningPlan;
 pub use copy_lag::is_copy_due;
 pub use expiry::{Expiry, LeaderLog};
 pub use ledger::{Entry, Ledger, Tier};
 pub use lineage::{Lineage, Span};
-pub use records::{Change, Event, UnknownRecord, ledger_partition};
-pub use segment::{RemoteSegment, SegmentId, SegmentState};
+pub use records::{Change, Event, Remark, UnknownRecord, ledger_partition};
+pub use segment::{Cleaned, RemoteSegment, SegmentId, SegmentState};
 pub use usage::Requests;

@@ -33,13 +33,15 @@ pub struct Span {
 }
 
 impl Lineage<'_> {
-    /// The segment that has the record at `offset`. Among several such segments, the segment that matches the log furthest is chosen.
+    /// The segment that has the record at `offset`. Among several such segments, that of the latest cleaning is chosen, and then the segment
+    /// that matches the log furthest.
     pub fn find(&self, offset: Offset) -> Option<Span> {
         let holding = self.tier.finished_after(offset).take_while(|entry| entry.segment.start <= offset);
-        let ranked = holding.map(|entry| (self.common_end(&entry.segment), entry));
+        let ranked =
+            holding.map(|entry| (self.common_end(&entry.segment), entry)).filter(|(end, _)| *end > offset);
         // As in Kafka, a tie goes to the copy that has finished last.
-        let (end, entry) = ranked.max_by_key(|(end, entry)| (*end, entry.finished))?;
-        (end > offset).then(|| Span { segment: entry.segment.clone(), end })
+        let (end, entry) = ranked.max_by_key(|(end, entry)| (entry.segment.cleaned, *end, entry.finished))?;
+        Some(Span { segment: entry.segment.clone(), end })
     }
 
     /// The segments from `offset` on, each with the first offset to read from that segment. Gaps between segments are skipped.

@@ -1,16 +1,20 @@
 //! The records of `__remote_log_metadata`, and the partition that each record goes to.
 
 use bytes::Bytes;
+use protocol::TaggedFields;
 use protocol::records::remote_log_segment_metadata_record as started;
 use protocol::records::remote_log_segment_metadata_update_record as changed;
 use protocol::{DecodeError, Reader, Writer};
 use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, murmur2};
 
+use crate::segment::Cleaned;
 use crate::segment::{RemoteSegment, SegmentId, SegmentState};
 
 const FRAME_VERSION: u32 = 1;
 const STARTED: u32 = 0;
 const CHANGED: u32 = 1;
+/// The tagged field for [`Cleaned`] and [`Remark`]. Apache Kafka skips the field.
+const TAG: u32 = 22_000;
 
 /// An event of the ledger: the value of a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,6 +38,26 @@ pub struct Change {
     pub broker: NodeId,
     /// The time of the change, in milliseconds since 1970.
     pub at_ms: i64,
+    /// Written only with the feature `milena.tiering`.
+    pub remark: Option<Remark>,
+}
+
+/// What Milena adds to a [`Change`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Remark {
+    /// The change is ignored if the copy has finished meanwhile: the segments that the copy replaces may be deleted by then.
+    OnlyIfUnfinished,
+    /// The change is about no segment. It says that the records from this offset on list all segments.
+    CompleteFrom(Offset),
+}
+
+fn tagged(numbers: &[i64]) -> TaggedFields {
+    TaggedFields::of(TAG, &numbers.iter().flat_map(|number| number.to_be_bytes()).collect::<Vec<_>>())
+}
+
+fn tagged_numbers(fields: &TaggedFields) -> Vec<i64> {
+    let value = fields.iter().find(|(tag, _)| *tag == TAG).unwrap_or_default().1;
+    value.as_chunks().0.iter().map(|bytes| i64::from_be_bytes(*bytes)).collect()
 }
 
 /// A value that no broker of Apache Kafka 4.4 writes.
@@ -106,7 +130,11 @@ impl Event {
                 event_timestamp_ms: change.at_ms,
                 custom_metadata: change.custom_metadata.clone(),
                 remote_log_segment_state: change.state as i8,
-                ..Default::default()
+                unknown_tagged_fields: match change.remark {
+                    None => TaggedFields::default(),
+                    Some(Remark::OnlyIfUnfinished) => tagged(&[0]),
+                    Some(Remark::CompleteFrom(offset)) => tagged(&[1, offset.0]),
+                },
             }
             .encode(&mut writer, 0),
         };
@@ -154,6 +182,10 @@ fn record_of_start(segment: &RemoteSegment) -> started::RemoteLogSegmentMetadata
         segment_size_in_bytes: i32::try_from(segment.bytes).unwrap_or(i32::MAX),
         remote_log_segment_state: SegmentState::CopyStarted as i8,
         txn_index_empty: segment.has_no_aborts,
+        unknown_tagged_fields: segment
+            .cleaned
+            .map(|it| tagged(&[it.leader_epoch.0.into(), it.number.into(), it.first_dirty.0]))
+            .unwrap_or_default(),
         ..Default::default()
     }
 }
@@ -177,6 +209,15 @@ fn start_of(record: started::RemoteLogSegmentMetadataRecord) -> Option<Event> {
         has_no_aborts: record.txn_index_empty,
         broker: NodeId(record.broker_id),
         started_ms: record.event_timestamp_ms,
+        cleaned: match tagged_numbers(&record.unknown_tagged_fields)[..] {
+            [] => None,
+            [epoch, number, first_dirty] => Some(Cleaned {
+                leader_epoch: LeaderEpoch(epoch.try_into().ok()?),
+                number: number.try_into().ok()?,
+                first_dirty: Offset(first_dirty),
+            }),
+            _ => return None,
+        },
     };
     is_valid.then_some(Event::Started(segment))
 }
@@ -189,5 +230,11 @@ fn change_of(record: changed::RemoteLogSegmentMetadataUpdateRecord) -> Option<Ev
         custom_metadata: record.custom_metadata.as_deref().map(Bytes::copy_from_slice),
         broker: NodeId(record.broker_id),
         at_ms: record.event_timestamp_ms,
+        remark: match tagged_numbers(&record.unknown_tagged_fields)[..] {
+            [] => None,
+            [0] => Some(Remark::OnlyIfUnfinished),
+            [1, offset] => Some(Remark::CompleteFrom(Offset(offset))),
+            _ => return None,
+        },
     }))
 }

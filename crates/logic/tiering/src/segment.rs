@@ -36,6 +36,19 @@ pub struct RemoteSegment {
     pub broker: NodeId,
     /// When the copy began: milliseconds since 1970.
     pub started_ms: i64,
+    /// `None` unless compaction in the tier has written the segment.
+    pub cleaned: Option<Cleaned>,
+}
+
+/// The cleaning that has written a segment. The segments of a later cleaning outrank all others with the same offsets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Cleaned {
+    /// The epoch of the leader that has cleaned.
+    pub leader_epoch: LeaderEpoch,
+    /// Counts the cleanings of the partition.
+    pub number: i32,
+    /// No record of the segment is superseded by a record below this offset.
+    pub first_dirty: Offset,
 }
 
 impl RemoteSegment {

@@ -23,6 +23,7 @@ fn epochs_of(epochs: &[(i32, i64)]) -> impl Iterator<Item = (LeaderEpoch, Offset
 /// A segment of 100 bytes whose largest timestamp equals its end offset.
 fn segment(number: u8, end: i64, epochs: &[(i32, i64)]) -> RemoteSegment {
     RemoteSegment {
+        cleaned: None,
         id: SegmentId { topic: "t".into(), partition: partition(), id: Uuid::from_bytes([number; 16]) },
         start: Offset(epochs[0].1),
         end: Offset(end),
@@ -37,7 +38,7 @@ fn segment(number: u8, end: i64, epochs: &[(i32, i64)]) -> RemoteSegment {
 
 fn change(number: u8, state: SegmentState) -> Event {
     let id = segment(number, 1, &[(0, 0)]).id;
-    Event::Changed(Change { id, state, custom_metadata: None, broker: NodeId(1), at_ms: 6 })
+    Event::Changed(Change { id, state, custom_metadata: None, broker: NodeId(1), at_ms: 6, remark: None })
 }
 
 /// A ledger, and a log that ends at 1,000.
@@ -230,6 +231,6 @@ fn either_lag_makes_a_copy_due() {
 #[test]
 fn a_month_costs_what_is_stored_and_the_requests_of_thirty_days() {
     let requests = Requests { writes: 2000, reads: 1000, uploaded_bytes: 9, downloaded_bytes: 1 << 30 };
-    let prices = Prices { storage: 2.0, writes: 0.5, reads: 0.25, download: 4.0 };
+    let prices = Prices { storage: 2.0, writes: 0.5, reads: 0.25, download: 4.0, disk: 0.0, zones: 0.0 };
     assert_eq!(requests.monthly_cost(Duration::from_secs(24 * 3600), 3 << 30, prices), 6.0 + 30.0 * 5.25);
 }

@@ -27,7 +27,7 @@ use crate::replication_config::{
 };
 use crate::roles::{self, QuorumAddresses, Roles};
 use crate::share_config::{ShareConfig, share};
-use crate::tiering_config::{TieringConfig, tiering};
+use crate::tiering_config::{TieringConfig, client_zones, tiering};
 use crate::transaction_config::{TransactionConfig, transactions};
 
 /// The settings of one node. Field names are the keys', dots for underscores; times in milliseconds, sizes in bytes.
@@ -99,6 +99,8 @@ pub struct NodeConfig {
     pub share: ShareConfig,
     /// `None` without `remote.log.storage.system.enable`.
     pub tiering: Option<TieringConfig>,
+    /// `milena.diskless.zones`: each zone with a range of addresses in CIDR notation.
+    pub client_zones: Vec<(String, String)>,
     /// Metrics and health.
     pub monitoring: MonitoringConfig,
     /// The console of this node.
@@ -372,6 +374,7 @@ impl NodeConfig {
             transactions: transactions(&values),
             share: share(&values),
             tiering: tiering(&values, &properties)?,
+            client_zones: client_zones(&values)?,
             monitoring: monitoring(&values)?,
             console: console(&values)?,
             schemas_topic: values.text("milena.schema.validation.topic").unwrap_or_default(),

@@ -28,6 +28,12 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("The IP addresses of the proxies before the console, or ranges such as 10.0.0.0/8. For their requests, the limits on failed logins take the client's address from the header X-Forwarded-For."),
     implemented("milena.console.url", Text, None, Any)
         .meaning("The address of the console for browsers, if a proxy stands before it, such as https://example.com/kafka."),
+    implemented("milena.diskless.fallback.enable", Boolean, Some("true"), Any).with(&[Dynamic])
+        .meaning("Whether the batches of diskless topics are replicated whole while remote storage takes no objects. With false, producers get a retriable error."),
+    implemented("milena.diskless.linger.ms", Int, Some("250"), Valid::Between(0, 10_000)).with(&[Dynamic])
+        .meaning("How long a broker collects batches of diskless topics for one object, unless they reach 8 MiB. A shorter time lowers the latency, and costs more requests."),
+    implemented("milena.diskless.zones", List, Some(""), Any)
+        .meaning("The zones of clients by their addresses, such as eu-west-1a=10.0.0.0/20,eu-west-1b=10.0.16.0/20. A zone is a value of broker.rack, and the first matching range counts. A zone in client.id has precedence. Give all brokers the same list."),
     implemented("milena.http.listener", Text, None, Any)
         .meaning("Where the node serves the pages /metrics, /livez and /readyz: host:port, :port for every interface, or off. If not set, the node chooses a port of the loopback interface."),
     implemented("milena.log.format", Text, Some("text"), OneOf(&["text", "json"]))
@@ -58,6 +64,8 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("Where the node serves the HTTP API: host:port, or :port for every interface. If not set, the HTTP API runs only with milena start --rest, at the address in the file of milena.rest.config, or else at 127.0.0.1:8082."),
     implemented("milena.schema.validation.topic", Text, Some("_schemas"), Any)
         .meaning("The topic of the schema registry (its kafkastore.topic), in which the broker looks up ids for topics with confluent.key.schema.validation or confluent.value.schema.validation."),
+    implemented("milena.tiering.price.disk", Double, Some("0.08"), PRICE).with(&[Dynamic])
+        .meaning("What a GiB of a broker's disk costs a month. The default is that of gp3 in us-east-1, in US dollars."),
     implemented("milena.tiering.price.download", Double, Some("0"), PRICE).with(&[Dynamic])
         .meaning("What it costs to read a GiB from remote storage."),
     implemented("milena.tiering.price.reads", Double, Some("0.0004"), PRICE).with(&[Dynamic])
@@ -66,6 +74,10 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("What a GiB in remote storage costs a month. The default is that of S3 Standard in us-east-1, in US dollars."),
     implemented("milena.tiering.price.writes", Double, Some("0.005"), PRICE).with(&[Dynamic])
         .meaning("What 1,000 requests cost that write to remote storage, or list it. The default is that of S3 Standard in us-east-1, in US dollars."),
+    implemented("milena.tiering.price.zones", Double, Some("0.02"), PRICE).with(&[Dynamic])
+        .meaning("What it costs to send a GiB to another zone. The default is that of AWS in us-east-1, in US dollars."),
     implemented("milena.tiering.sweep.interval.ms", Long, Some("21600000"), AtLeast(100))
         .meaning("The time between two comparisons of the objects in remote storage with __remote_log_metadata. The first one after a start comes after a tenth of it."),
+    implemented("milena.topic.storage.default", Text, Some("local"), OneOf(&["local", "tiered", "diskless"])).with(&[Dynamic])
+        .meaning("Where new topics keep their records, unless they set remote.storage.enable or their names begin with an underscore. Set it for all brokers, or in the files of the controllers."),
 ];

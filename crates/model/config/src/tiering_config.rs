@@ -40,6 +40,10 @@ pub struct TieringConfig {
     pub custom_metadata_bytes_max: usize,
     /// `follower.fetch.last.tiered.offset.enable` (KIP-1023).
     pub follows_from_tiers_end: bool,
+    /// `milena.diskless.linger.ms`.
+    pub diskless_linger: Duration,
+    /// `milena.diskless.fallback.enable`.
+    pub diskless_fallback: bool,
     /// How `__remote_log_metadata` is created.
     pub ledger_topic: LedgerTopicConfig,
     /// `milena.tiering.price.…`.
@@ -67,6 +71,10 @@ pub struct Prices {
     pub reads: f64,
     /// A GiB that is read.
     pub download: f64,
+    /// A GiB of a broker's disk for a month.
+    pub disk: f64,
+    /// A GiB that is sent to another zone.
+    pub zones: f64,
 }
 
 /// `None` without tiered storage.
@@ -95,12 +103,16 @@ pub(crate) fn tiering(
         cache_bytes: number("remote.log.index.file.cache.total.size.bytes"),
         custom_metadata_bytes_max: count("remote.log.metadata.custom.metadata.max.bytes") as usize,
         follows_from_tiers_end: values.boolean("follower.fetch.last.tiered.offset.enable"),
+        diskless_linger: Duration::from_millis(count("milena.diskless.linger.ms").into()),
+        diskless_fallback: values.boolean("milena.diskless.fallback.enable"),
         ledger_topic: ledger_topic(values, properties)?,
         prices: Prices {
             storage: values.double("milena.tiering.price.storage"),
             writes: values.double("milena.tiering.price.writes"),
             reads: values.double("milena.tiering.price.reads"),
             download: values.double("milena.tiering.price.download"),
+            disk: values.double("milena.tiering.price.disk"),
+            zones: values.double("milena.tiering.price.zones"),
         },
     }))
 }
@@ -145,4 +157,22 @@ pub(crate) fn check_local_retention(
         return Err(ConfigError::Conflict { key: lag_key, value: lag.to_string(), rule });
     }
     Ok(())
+}
+
+/// `milena.diskless.zones`: each zone with a range of addresses.
+pub(crate) fn client_zones(values: &NodeValues) -> Result<Vec<(String, String)>, ConfigError> {
+    const KEY: &str = "milena.diskless.zones";
+    let parse = |rule: &str| {
+        let (zone, range) = rule.rsplit_once('=').filter(|(zone, _)| !zone.is_empty())?;
+        let (address, bits) = range.split_once('/')?;
+        let (address, bits): (std::net::IpAddr, u8) = (address.parse().ok()?, bits.parse().ok()?);
+        let is_valid = address == address.to_canonical() && bits <= if address.is_ipv4() { 32 } else { 128 };
+        is_valid.then(|| (zone.to_owned(), format!("{address}/{bits}")))
+    };
+    let invalid = |value| ConfigError::Invalid {
+        key: KEY.to_owned(),
+        value,
+        expected: "a zone and a range, such as a=10.0.0.0/20".to_owned(),
+    };
+    values.list(KEY).into_iter().map(|rule| parse(&rule).ok_or_else(|| invalid(rule))).collect()
 }

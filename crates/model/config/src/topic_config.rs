@@ -4,6 +4,7 @@ use types::TimestampType;
 
 use crate::replication_throttles::ThrottledReplicas;
 use crate::schema_validation::SchemaValidation;
+use crate::storage_mode::StorageMode;
 
 /// What happens to old records (`cleanup.policy`). Both may be set; neither means: keep forever (KIP-1161).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,6 +84,8 @@ pub struct TopicConfig {
     pub segment_index_bytes: i32,
     pub segment_jitter_ms: i64,
     pub segment_ms: i64,
+    /// From `remote.storage.enable` and the keys of [`StorageMode`].
+    pub storage_mode: StorageMode,
     pub unclean_leader_election_enable: bool,
 }
 
@@ -115,6 +118,9 @@ impl TopicConfig {
 
     /// How far copies to remote storage stay behind the end of the log (KIP-1241).
     pub fn remote_copy_lag(&self) -> Extent {
+        if self.storage_mode.may_have_pointers() {
+            return Extent { bytes: -1, ms: 0 };
+        }
         let (or_local, local) = (|lag, local| if lag == -1 { local } else { lag }, self.local_retention());
         Extent {
             bytes: or_local(self.remote_copy_lag_bytes, local.bytes),
@@ -159,6 +165,7 @@ impl Default for TopicConfig {
             segment_index_bytes: 10_485_760,
             segment_jitter_ms: 0,
             segment_ms: 604_800_000,
+            storage_mode: StorageMode::Local,
             unclean_leader_election_enable: false,
         }
     }

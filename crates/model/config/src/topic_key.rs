@@ -52,7 +52,7 @@ impl TopicKey {
 
     /// Kafka's keys, and then those that only Milena has.
     pub(crate) fn accepted() -> impl Iterator<Item = &'static TopicKey> {
-        Self::all().iter().chain(schema_validation::KEYS)
+        Self::all().iter().chain(schema_validation::KEYS).chain(crate::storage_mode::KEYS)
     }
 
     /// The key of this name, also if Kafka does not have it.

@@ -11,6 +11,7 @@ use crate::node_key::{KeyType, Value};
 use crate::properties::Properties;
 use crate::replication_throttles::ThrottledReplicas;
 use crate::schema_validation::SchemaValidation;
+use crate::storage_mode::StorageMode;
 use crate::tiering_config;
 use crate::topic_key::{TopicKey, TopicOverrides, shown};
 use crate::topic_keys::{FOLLOWER_THROTTLED, LEADER_THROTTLED};
@@ -116,8 +117,9 @@ impl<'a> TopicLayers<'a> {
         let policies = text("cleanup.policy");
         let has = |policy: &str| policies.split(',').any(|entry| entry == policy);
         let remote_storage_enable = boolean("remote.storage.enable");
-        // Only a change of the brokers' default can ask for both.
-        let compact = has("compact") && !remote_storage_enable;
+        let storage_mode = StorageMode::of(overrides);
+        // A change of the brokers' default does not compact a tiered topic: that needs a feature, which the controller checks.
+        let compact = has("compact") && (!remote_storage_enable || overrides.contains_key("cleanup.policy"));
         TopicConfig {
             cleanup_policy: CleanupPolicy { delete: has("delete"), compact },
             compression: match text("compression.type").as_str() {
@@ -155,7 +157,8 @@ impl<'a> TopicLayers<'a> {
             preallocate: boolean("preallocate"),
             remote_copy_lag_bytes: long("remote.copy.lag.bytes"),
             remote_copy_lag_ms: long("remote.copy.lag.ms"),
-            remote_log_copy_disable: boolean("remote.log.copy.disable"),
+            remote_log_copy_disable: boolean("remote.log.copy.disable")
+                || storage_mode == StorageMode::Recalling,
             remote_storage_enable,
             retention_bytes: long("retention.bytes"),
             retention_ms: long("retention.ms"),
@@ -167,6 +170,7 @@ impl<'a> TopicLayers<'a> {
             segment_index_bytes: int("segment.index.bytes"),
             segment_jitter_ms: long("segment.jitter.ms"),
             segment_ms: long("segment.ms"),
+            storage_mode,
             unclean_leader_election_enable: boolean("unclean.leader.election.enable"),
         }
     }
@@ -313,7 +317,9 @@ impl<'a> TopicLayers<'a> {
             return Err(TopicConfigError::TieredStorageDisabled);
         }
         let policies = self.effective(known("cleanup.policy"), overrides);
-        if matches!(policies, Some(Value::List(policies)) if policies.iter().any(|it| it == "compact")) {
+        if matches!(policies, Some(Value::List(policies)) if policies.iter().any(|it| it == "compact"))
+            && !config.cleanup_policy.compact
+        {
             return Err(TopicConfigError::TieredAndCompacted);
         }
         let (local, lag) = (config.local_retention(), config.remote_copy_lag());
@@ -328,7 +334,10 @@ impl<'a> TopicLayers<'a> {
             ("local.retention.ms", "remote.copy.lag.ms", config.retention_ms, local.ms, lag.ms),
         ] {
             tiering_config::check_local_retention([key, lag_key], whole, local, lag)?;
-            if config.remote_log_copy_disable && local != whole {
+            if config.remote_log_copy_disable
+                && config.storage_mode != StorageMode::Recalling
+                && local != whole
+            {
                 let rule =
                     format!("must be -2 or the total retention, {whole}, with remote.log.copy.disable=true");
                 return Err(conflict(key, local, rule));
@@ -373,8 +382,10 @@ pub enum TopicConfigError {
         "remote.storage.enable=true: this cluster has no remote storage (remote.log.storage.system.enable)"
     )]
     TieredStorageDisabled,
-    /// Segments in remote storage are never compacted.
-    #[error("remote.storage.enable=true: cleanup.policy has to be delete, or empty")]
+    /// Compaction in remote storage needs a feature, and the topic's own `cleanup.policy`.
+    #[error(
+        "remote.storage.enable=true: cleanup.policy has to be delete, or empty; with the feature milena.tiering, a topic can set compact itself"
+    )]
     TieredAndCompacted,
     /// Switching remote storage off must say what becomes of the data there.
     #[error(

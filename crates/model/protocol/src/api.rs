@@ -99,7 +99,7 @@ mod tests {
             assert_eq!(Api::by_name(api.name), None);
             assert!(api.key >= 22_000, "{}", api.name);
         }
-        assert_eq!(private::APIS.len(), 1);
+        assert!(private::APIS.iter().zip(private::WHY..).all(|(api, key)| api.key == key));
     }
 
     #[test]

@@ -23,6 +23,15 @@ impl Attributes {
         Codec::from_id(id).ok_or(BatchError::UnknownCodec { id })
     }
 
+    /// Whether the batch is a [`crate::Pointer`].
+    pub const fn is_pointer(self) -> bool {
+        self.0 & Self::CODEC == Self::CODEC
+    }
+
+    pub(crate) const fn of_pointer(self) -> Self {
+        Self(self.0 | Self::CODEC)
+    }
+
     /// The clock of the timestamps.
     pub const fn timestamp_type(self) -> TimestampType {
         if self.0 & Self::LOG_APPEND_TIME == 0 {

@@ -8,6 +8,7 @@
 //! | iterate over the batches of a buffer | [`Batches`] |
 //! | read one batch | [`AnyBatch`], [`RecordBatch`], [`LegacyBatch`] |
 //! | iterate over its records | [`RecordBatch::records`], [`RecordBatch::summaries`], [`RecordBatch::owned_records`] |
+//! | replace one by its place in an object store | [`Pointer`] |
 //! | write one | [`BatchBuilder`], [`control_batch`] |
 //! | validate a producer's batch before its append | [`validate::single_batch`], [`validate::validate`] |
 //!
@@ -23,6 +24,7 @@ pub mod compression;
 pub mod control_batch;
 mod error;
 mod legacy;
+mod pointer;
 mod record;
 mod records;
 pub mod validate;
@@ -36,6 +38,7 @@ pub use compression::{Codec, Compression};
 pub use control_batch::{ControlRecordType, EndTxnMarker};
 pub use error::{BatchError, RecordError};
 pub use legacy::{LegacyBatch, LegacyHeader, LegacyRecords};
+pub use pointer::{ObjectId, Pointer};
 pub use record::{Header, HeaderRef, Headers, Record, RecordSummary, RecordView};
 pub use records::{Limits, OwnedRecords, Records, RecordsPosition, Summaries};
 pub use types::TimestampType;

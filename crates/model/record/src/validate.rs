@@ -459,6 +459,19 @@ impl<'a> Tally<'a> {
 }
 
 impl ValidatedBatch {
+    /// A batch that another broker has validated, or its pointer. With LogAppendTime, the batch gets the time `now_ms`.
+    ///
+    /// # Errors
+    /// If the checksum is wrong.
+    pub fn relayed(batch: &RecordBatch, now_ms: i64) -> Result<Self, ValidateError> {
+        batch.verify_crc()?;
+        let header = match batch.header().log_append_time() {
+            Some(_) => with_timestamps(batch, TimestampType::LogAppendTime, now_ms),
+            None => *batch.header(),
+        };
+        Ok(Self { header, body: batch.body_bytes(), max_timestamp_index: None, rebuilt: false })
+    }
+
     /// The header, its offset and leader epoch not assigned yet.
     pub const fn header(&self) -> &BatchHeader {
         &self.header

@@ -15,6 +15,12 @@ pub enum TierWork {
     Removal,
     /// It compares the objects with `__remote_log_metadata`.
     Sweep,
+    /// It compacts the segments in remote storage.
+    Cleaning,
+    /// It downloads segments, because the topic becomes local.
+    Recall,
+    /// It reads the batches of pointers.
+    Fill,
 }
 
 /// What waits at a tiered partition, or blocks it.
@@ -92,6 +98,18 @@ impl From<&TierWait> for Explanation {
                     TierWork::Removal => (
                         "partition.tier-deletion-fails",
                         "old segments cannot be deleted from remote storage",
+                    ),
+                    TierWork::Cleaning => (
+                        "partition.tier-cleaning-fails",
+                        "the segments in remote storage cannot be compacted",
+                    ),
+                    TierWork::Recall => (
+                        "partition.tier-recall-fails",
+                        "segments cannot be downloaded, so the topic does not become local",
+                    ),
+                    TierWork::Fill => (
+                        "partition.diskless-fill-fails",
+                        "the batches of pointers cannot be read, so consumers wait",
                     ),
                     TierWork::Sweep => {
                         ("partition.tier-sweep-fails", "the objects in remote storage cannot be listed")

@@ -26,6 +26,7 @@ use crate::coordinators::share::{self, ShareCoordinator, ShareCoordinatorSetting
 use crate::coordinators::transactions::{self, TransactionCoordinator, TransactionsTopicSettings};
 use crate::directory_assignments_driver::DirectoryAssignments;
 use crate::directory_moves::DirectoryMoves;
+use crate::diskless::Diskless;
 use crate::fetch::FetchService;
 use crate::leaders::Leaders;
 use crate::lifecycle::BrokerLifecycle;
@@ -71,6 +72,7 @@ pub struct Broker {
     directory_moves: Arc<DirectoryMoves>,
     load_meter: Arc<LoadMeter>,
     tiered_storage: Option<Arc<TieredStorage>>,
+    diskless: Option<Arc<Diskless>>,
 }
 
 /// The broker's settings that its services need.
@@ -92,6 +94,8 @@ pub struct BrokerSettings {
     pub properties: Properties,
     /// `milena.schema.validation.topic`.
     pub schemas_topic: String,
+    /// `milena.diskless.zones`.
+    pub client_zones: Vec<(String, String)>,
     /// Groups and committed offsets.
     pub groups: GroupSettings,
     /// `group.coordinator.rebalance.protocols` contains the consumer protocol.
@@ -189,6 +193,15 @@ impl Broker {
                 LedgerTopic::new(partitions.clone(), produce.clone(), peers.apart(), store.1.ledger_topic);
             Arc::new(TieredStorage::new(store, ledger, &config, controller.clone(), ports.clone()))
         });
+        let diskless = tiered_storage.clone().map(|tier| {
+            let leaders = Leaders {
+                partitions: partitions.clone(),
+                produce: produce.clone(),
+                peers: peers.apart(),
+                client_id: "diskless",
+            };
+            Arc::new(Diskless::new(tier, leaders, &settings.client_zones, controller.clone(), ports.clone()))
+        });
         let fetch =
             FetchService::new(&settings, listeners, quotas.clone(), tiered_storage.clone(), ports.clone());
         let directory_assignments = Arc::<DirectoryAssignments>::default();
@@ -264,6 +277,7 @@ impl Broker {
             directory_assignments,
             directory_moves: Arc::new(directory_moves),
             load_meter: Arc::default(),
+            diskless,
             tiered_storage,
         }
     }
@@ -397,6 +411,11 @@ impl Broker {
     /// `None` without `remote.log.storage.system.enable`.
     pub fn tiered_storage(&self) -> Option<&Arc<TieredStorage>> {
         self.tiered_storage.as_ref()
+    }
+
+    /// `None` without `remote.log.storage.system.enable`.
+    pub fn diskless(&self) -> Option<&Arc<Diskless>> {
+        self.diskless.as_ref()
     }
 
     /// The recent rates of partitions, and the CPU time.

@@ -117,8 +117,11 @@ impl FetchService {
     }
 
     /// The follower that fetches, if it may have consumers: they wait for each move of the high watermark.
-    fn with_consumers(&self, bounds: &FetchBounds) -> Option<NodeId> {
-        bounds.replica.filter(|_| self.has_selector).map(|replica| replica.id)
+    fn with_consumers(&self, entry: &FetchEntry, bounds: &FetchBounds) -> Option<NodeId> {
+        bounds
+            .replica
+            .filter(|_| self.has_selector || entry.partition.is_diskless())
+            .map(|replica| replica.id)
     }
 
     /// The time that sessions count in: milliseconds that never decrease.
@@ -219,8 +222,9 @@ impl FetchService {
             let (fetch, watched) = (self.clone(), entries.clone());
             let check = move || {
                 let is_over = Instant::now() >= deadline;
-                let has_news =
-                    |entry| has_news(entry, &bounds) || is_awaited(entry, fetch.with_consumers(&bounds));
+                let has_news = |entry| {
+                    has_news(entry, &bounds) || is_awaited(entry, fetch.with_consumers(entry, &bounds))
+                };
                 if !is_over && !watched.iter().any(has_news) {
                     return None;
                 }
@@ -283,7 +287,7 @@ impl FetchService {
                 first_batch_always: first_batch_always && !is_held_back,
             };
             let mut result = self.read(&entry.partition, request, io_mode);
-            if let (Ok(read), Some(follower)) = (&mut result, self.with_consumers(bounds)) {
+            if let (Ok(read), Some(follower)) = (&mut result, self.with_consumers(entry, bounds)) {
                 read.is_awaited = entry.partition.is_unknown_to(follower, read.high_watermark);
             }
             if let Err(PartitionReadError::Read(ReadError::Log(LogError::NotInMemory))) = result {
@@ -351,7 +355,7 @@ impl FetchService {
 /// Whether a download is under way. An error of remote storage waits, too: another attempt may succeed, and clients ask again at once.
 fn awaits_tier(result: &FetchResult) -> bool {
     match result {
-        Ok(read) => read.source == Source::Tier && read.records.is_none(),
+        Ok(read) => matches!(read.source, Source::Tier | Source::Shared) && read.records.is_none(),
         Err(PartitionReadError::Tier(error)) => !matches!(error, TierError::NoSegment(_)),
         Err(_) => false,
     }

@@ -17,7 +17,7 @@ use crate::partition::{
     AppendError, Isolation, OffsetsRequest, Partition, PartitionAppendError, ReadFrom, SchemaError,
 };
 use crate::partitions::Partitions;
-use crate::produce::{ProduceEntry, ProduceOutcome, ProduceService};
+use crate::produce::{Appends, ProduceEntry, ProduceOutcome, ProduceService};
 
 const READ_BYTES: i32 = 1 << 20;
 const WRITE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -167,6 +167,8 @@ impl Leaders {
     pub(crate) async fn read(&self, id: TopicIdPartition, from: Offset) -> Result<Bytes, String> {
         let node = match self.of(id)? {
             Leader::Other(node) => node,
+            // Only a Fetch waits for records in remote storage.
+            Leader::Here(partition) if partition.log().is_tiered() => self.partitions.metadata().node_id(),
             Leader::Here(partition) => {
                 let (bytes_max, up_to) = (READ_BYTES as usize, ReadUpTo::HighWatermark);
                 let read = move || {
@@ -186,7 +188,8 @@ impl Leaders {
             ..Default::default()
         }];
         let topics = vec![FetchTopic { topic_id: id.topic_id, partitions, ..Default::default() }];
-        let response = self.call(node, 13, &FetchRequest { topics, ..Default::default() }).await?;
+        let response =
+            self.call(node, 13, &FetchRequest { topics, min_bytes: 1, ..Default::default() }).await?;
         checked(response.error_code)?;
         let data = only(response.responses.into_iter().flat_map(|topic| topic.partitions))?;
         checked(data.error_code)?;
@@ -224,7 +227,49 @@ impl Leaders {
             }
         };
         let appends =
-            self.produce.append(vec![ProduceEntry { partition, records, guard: None }], -1).finished().await;
+            self.produce.append(vec![ProduceEntry::new(partition, records, None)], -1).finished().await;
+        self.committed(appends).await
+    }
+
+    /// Like [`Self::append`] on this broker, but only if the log ends at `offset`. Returns whether it did.
+    pub(crate) async fn append_at(
+        &self,
+        partition: &Arc<Partition>,
+        offset: Offset,
+        records: Bytes,
+    ) -> Result<bool, String> {
+        let (produce, partition, now_ms) =
+            (self.produce.clone(), partition.clone(), self.partitions.clock().now_ms());
+        let appends = self
+            .partitions
+            .blocking()
+            .run(move || {
+                let (mut appends, bytes) = (Appends::default(), records.len());
+                let mut checked = partition
+                    .check(records, -1, now_ms, None, None)
+                    .transpose()
+                    .expect("there is no limit on time");
+                checked.iter_mut().for_each(|checked| checked.batch.only_at = Some(offset));
+                produce.append_to(&mut appends, (partition, None), (checked, bytes), -1);
+                appends
+            })
+            .await;
+        if let [
+            ProduceOutcome::Refused {
+                error: PartitionAppendError::Append(AppendError::UnexpectedOffset { .. }),
+                ..
+            },
+        ] = appends.outcomes[..]
+        {
+            return Ok(false);
+        }
+        let committed = self.committed(appends).await;
+        committed
+            .map(|()| true)
+            .map_err(|(WriteFailure::Refused(reason) | WriteFailure::Temporary(reason))| reason)
+    }
+
+    async fn committed(&self, appends: Appends) -> Result<(), WriteFailure> {
         if let ProduceOutcome::Refused { error, .. } = only(appends.outcomes)? {
             return Err(match error {
                 PartitionAppendError::Append(

@@ -14,6 +14,7 @@
 //! | [`replica_fetcher::ReplicaFetcherManager`] | copies of partitions that other brokers lead |
 //! | [`directory_moves::DirectoryMoves`] | moves of replicas between data directories |
 //! | [`tiered_storage::TieredStorage`] | old segments in an object store |
+//! | [`diskless::Diskless`] | batches that go to the object store at once |
 //! | [`load_meter::LoadMeter`] | the recent load, for balancing |
 //! | [`ClientQuotas`] | how much clients may produce, fetch and request |
 //! | [`ClientTelemetry`] | the metrics that clients report |
@@ -41,6 +42,7 @@ pub mod coordinators;
 pub mod directory_assignments_driver;
 pub mod directory_moves;
 pub mod directory_watch_driver;
+pub mod diskless;
 mod dynamic_config;
 mod fenced_lately;
 pub mod fetch;

@@ -29,6 +29,11 @@ impl Peers {
         Self::new(self.settings.clone(), self.listener.clone())
     }
 
+    /// `inter.broker.listener.name`.
+    pub fn listener(&self) -> &str {
+        &self.listener
+    }
+
     /// The settings of connections, for callers that open their own.
     pub fn settings(&self) -> &ApiConnectionSettings {
         &self.settings

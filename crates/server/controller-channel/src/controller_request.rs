@@ -12,6 +12,7 @@ use protocol::messages::create_topics_request::CreateTopicsRequest;
 use protocol::messages::describe_quorum_request::DescribeQuorumRequest;
 use protocol::messages::elect_leaders_request::ElectLeadersRequest;
 use protocol::messages::envelope_request::EnvelopeRequest;
+use protocol::private_messages::finish_switch_request::FinishSwitchRequest;
 use types::ErrorCode;
 
 /// A request to the active controller, whose response shows whether another controller is active.
@@ -49,6 +50,7 @@ controller_requests! {
     ControllerRegistrationRequest,
     ElectLeadersRequest,
     EnvelopeRequest,
+    FinishSwitchRequest,
 }
 
 /// Each topic has its own error.

@@ -8,7 +8,10 @@ use protocol::records::default_principal_data::DefaultPrincipalData;
 use protocol::{EncodeError, Writer};
 
 /// Packs a request with the principal and the address of its client.
-pub(crate) fn pack(request: &net::Request) -> Result<EnvelopeRequest, EncodeError> {
+///
+/// # Errors
+/// If the client id or the principal is too long.
+pub fn pack(request: &net::Request) -> Result<EnvelopeRequest, EncodeError> {
     let mut data = Writer::with_capacity(request.body.len() + 64);
     encode_request_header(&mut data, &request.header)?;
     data.raw(&request.body);

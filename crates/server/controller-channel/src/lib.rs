@@ -16,4 +16,5 @@ mod messages;
 
 pub use channel::{ChannelError, ControllerChannel};
 pub use controller_request::ControllerRequest;
+pub use envelope::pack as pack_envelope;
 pub use local::LocalController;

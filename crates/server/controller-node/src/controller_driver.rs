@@ -403,7 +403,7 @@ impl ControllerDriver {
         // A session is valid to the end of its last millisecond.
         let of_session = |at| self.context.started_at + at + Duration::from_millis(1);
         let session = controller.next_session_check().map(of_session);
-        let idle = self.idle_records.due_at(&controller.image().cluster);
+        let idle = self.idle_records.due_at(controller.image());
         session.into_iter().chain(idle).min()
     }
 

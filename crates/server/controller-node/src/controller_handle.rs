@@ -455,6 +455,19 @@ impl ControllerHandle {
         self.decide(move |context| context.controller().decide_allocate_producer_ids(broker, epoch)).await
     }
 
+    /// Ends the switch of a topic to another storage mode.
+    ///
+    /// # Errors
+    /// If the topic is not switching, or its partitions no longer have these epochs.
+    pub async fn finish_switch(
+        &self,
+        topic_id: types::Uuid,
+        partition_epochs: Vec<i32>,
+    ) -> Result<(), CallError> {
+        self.decide(move |context| context.controller().decide_finish_switch(topic_id, &partition_epochs))
+            .await
+    }
+
     /// Elections of a leader that may lack records, since this controller was loaded.
     ///
     /// # Errors

@@ -56,6 +56,10 @@ pub(crate) fn handle(
     // The features that this node stores in metadata. The list of APIs shows what it serves. Clients before v4 misread a
     // supported range that begins at 0.
     let supported = supported_features().into_iter().filter(|(_, range)| version >= 4 || range.min > 0);
+    // Until an operator asks for a feature of Milena, tools see Kafka's list.
+    let supported = supported.filter(|(name, _)| {
+        !metadata::OWN_FEATURES.contains(&name.as_str()) || image.features.level(name) > 0
+    });
     let response = ApiVersionsResponse {
         api_keys: api_keys(broker, image),
         supported_features: supported

@@ -126,6 +126,9 @@ impl Node {
         }
         self.tasks.spawn(broker.share_coordinator().clone().run());
         self.tasks.spawn(broker.share_groups().clone().run());
+        if let Some(diskless) = broker.diskless() {
+            self.tasks.spawn(broker::diskless::run(diskless.clone(), Arc::new(self.handlers.clone())));
+        }
         self.tasks.spawn(txn_markers::run(broker.transaction_markers().clone()));
         self.tasks.spawn(txn_markers::run_hanging(broker.transaction_markers().clone()));
         let found = metadata_applier::adopt(broker, broker.metadata().committed().borrow().clone())?;
@@ -254,6 +257,9 @@ impl Node {
     #[io::boxed]
     pub async fn stop(mut self) -> Result<(), NodeError> {
         let broker = self.handlers.broker.clone();
+        if let Some(diskless) = broker.diskless() {
+            diskless.drain().await;
+        }
         self.release_waits();
         self.shut_down_in_order().await;
         if let Some(watch) = &self.directory_watch {

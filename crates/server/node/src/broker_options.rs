@@ -147,6 +147,7 @@ pub(crate) fn broker_settings(config: &NodeConfig) -> BrokerSettings {
         },
         share_coordinator: share_coordinator_settings(&config.share),
         schemas_topic: config.schemas_topic.clone(),
+        client_zones: config.client_zones.clone(),
         share_sessions_max: usize::try_from(config.share.max_share_sessions).unwrap_or(0),
         transactions: transaction_settings(&config.transactions),
         transaction_coordinator: CoordinatorSettings {

@@ -73,7 +73,7 @@ async fn node_with(disk: &SimulatedDisk, batch: Bytes) -> Node {
     let unacknowledged = node
         .broker()
         .produce()
-        .append(vec![ProduceEntry { partition, records: batch, guard: None }], 1)
+        .append(vec![ProduceEntry::new(partition, batch, None)], 1)
         .finished()
         .await
         .unacknowledged;

@@ -35,7 +35,7 @@ async fn produce(
     records: usize,
     acks: i16,
 ) -> Option<Result<(), AcknowledgementError>> {
-    let entry = ProduceEntry { partition: partition.clone(), records: batch(records), guard: None };
+    let entry = ProduceEntry::new(partition.clone(), batch(records), None);
     let unacknowledged = node.broker().produce().append(vec![entry], acks).finished().await.unacknowledged;
     let waiting =
         node.broker().produce().acknowledge(unacknowledged, Duration::from_secs(1), WaitingClient::default());
@@ -86,7 +86,7 @@ async fn records_that_nobody_wants_acknowledged_are_flushed_and_shown_all_the_sa
         .delayed()
         .wait([id], deadline, move || (seen.log().high_watermark() == Offset(1)).then_some(()));
     // As in the handler of Produce with acks=0: the future is dropped.
-    let entry = ProduceEntry { partition: partition.clone(), records: batch(1), guard: None };
+    let entry = ProduceEntry::new(partition.clone(), batch(1), None);
     let unacknowledged = broker.produce().append(vec![entry], 0).finished().await.unacknowledged;
     drop(broker.produce().acknowledge(unacknowledged, Duration::from_secs(1), WaitingClient::default()));
     assert!(shown.await.is_ok(), "the high watermark moves without anybody asking");

@@ -389,7 +389,7 @@ async fn a_follower_is_answered_while_the_disk_holds_an_append_up() {
     let broker = leader.node.broker().clone();
     let partition = broker.partitions().all().into_iter().find(|it| it.id().topic_id == leader.topic_id);
     let partition = partition.expect("it is led here");
-    let entry = ProduceEntry { partition: partition.clone(), records: batch(), guard: None };
+    let entry = ProduceEntry::new(partition.clone(), batch(), None);
     let held = disk.hold_writes();
     let appending =
         broker.partitions().blocking().spawn(move || broker.produce().append(vec![entry], 1).finished());

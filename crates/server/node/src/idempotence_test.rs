@@ -49,7 +49,7 @@ fn batch(sequence: i32) -> Bytes {
 /// The offset of the batch, and the log's end after it.
 async fn produce(node: &Node, sequence: i32) -> Result<(Offset, Offset), PartitionAppendError> {
     let partition = node.broker().partitions().all().pop().expect("there is one");
-    let entry = ProduceEntry { partition: partition.clone(), records: batch(sequence), guard: None };
+    let entry = ProduceEntry::new(partition.clone(), batch(sequence), None);
     match node.broker().produce().append(vec![entry], -1).finished().await.outcomes.pop().expect("one") {
         ProduceOutcome::Appended(appended) => {
             Ok((appended.info.first_offset, partition.log().offsets().high_watermark))

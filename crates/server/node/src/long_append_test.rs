@@ -35,7 +35,7 @@ fn batch(codec: Codec, size: usize) -> Bytes {
 }
 
 fn entry(partition: &Arc<Partition>, records: Bytes) -> ProduceEntry {
-    ProduceEntry { partition: partition.clone(), records, guard: None }
+    ProduceEntry::new(partition.clone(), records, None)
 }
 
 #[tokio::test(start_paused = true)]

@@ -234,7 +234,7 @@ async fn produce(node: &Node, producer: Producer, joining: Joining) -> Result<()
     let asked = [ToVerify { partition: partition.clone(), sequence: 0 }];
     let mut verified = node.broker().transaction_verifier().verify(ID, producer, &asked, joining).await;
     let guard = verified.pop().expect("one")?;
-    let entry = ProduceEntry { partition, records: records(producer), guard };
+    let entry = ProduceEntry::new(partition, records(producer), guard);
     drop(node.broker().produce().append(vec![entry], -1).finished().await);
     Ok(())
 }

@@ -166,7 +166,7 @@ async fn produce(
     let mut verified =
         node.broker().transaction_verifier().verify(ID, producer, &asked, Joining::ByWriting).await;
     let guard = verified.pop().expect("one")?;
-    let entry = ProduceEntry { partition, records: records(producer, sequence), guard };
+    let entry = ProduceEntry::new(partition, records(producer, sequence), guard);
     Ok(node.broker().produce().append(vec![entry], -1).finished().await.outcomes.pop().expect("one"))
 }
 
@@ -341,7 +341,7 @@ async fn a_produce_that_was_delayed_does_not_land_after_the_end_of_its_transacti
     // Now its thread sleeps, while the transaction ends and its marker is written.
     end(&node, producer, Decision::Abort).await;
     until_settled(&node).await;
-    let entry = ProduceEntry { partition, records: records(producer, 0), guard };
+    let entry = ProduceEntry::new(partition, records(producer, 0), guard);
     let outcome =
         node.broker().produce().append(vec![entry], -1).finished().await.outcomes.pop().expect("one");
     let ProduceOutcome::Refused { error: PartitionAppendError::Append(error), .. } = outcome else {
@@ -536,7 +536,7 @@ async fn verification_is_switched_off_and_on_while_the_node_runs() {
         assert_eq!(verify().await, expected, "{is_on}");
     }
     verification(&node, "false").await;
-    let entry = ProduceEntry { partition: partition(&node), records: records(producer, 0), guard: None };
+    let entry = ProduceEntry::new(partition(&node), records(producer, 0), None);
     let outcome = node.broker().produce().append(vec![entry], -1).finished().await.outcomes.pop();
     assert!(matches!(outcome, Some(ProduceOutcome::Appended(_))), "{outcome:?}");
 }

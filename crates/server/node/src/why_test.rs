@@ -434,7 +434,7 @@ async fn a_disk_that_does_not_flush_holds_the_high_watermark_and_the_producer() 
     let unacknowledged = node
         .broker()
         .produce()
-        .append(vec![ProduceEntry { partition: partition(&node), records, guard: None }], -1)
+        .append(vec![ProduceEntry::new(partition(&node), records, None)], -1)
         .finished()
         .await
         .unacknowledged;
@@ -503,7 +503,7 @@ async fn a_replica_that_does_not_fetch_holds_the_high_watermark_and_the_producer
     let unacknowledged = node
         .broker()
         .produce()
-        .append(vec![ProduceEntry { partition: partition(&node), records, guard: None }], -1)
+        .append(vec![ProduceEntry::new(partition(&node), records, None)], -1)
         .finished()
         .await
         .unacknowledged;

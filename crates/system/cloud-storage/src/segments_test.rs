@@ -42,6 +42,7 @@ fn segment() -> Arc<RemoteSegment> {
     let topic_id = "lZ6vvmajTWKDBUTV6SQAtQ".parse().expect("an id");
     let partition = TopicIdPartition { topic_id, partition: PartitionIndex(42) };
     Arc::new(RemoteSegment {
+        cleaned: None,
         id: SegmentId {
             topic: "topic1".into(),
             partition,

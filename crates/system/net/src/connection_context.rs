@@ -33,6 +33,7 @@ pub struct ConnectionContext {
     authentication: Option<Box<Authentication>>,
     /// A broker that copies partitions: its Fetch requests are counted apart from those of consumers.
     is_follower: AtomicBool,
+    has_long_pipeline: AtomicBool,
     is_forwarded: AtomicBool,
     opened_at: Instant,
     /// Milliseconds after `opened_at`, before which no request starts; 0: none waits.
@@ -77,6 +78,7 @@ impl ConnectionContext {
             tls_session: OnceLock::new(),
             authentication: None,
             is_follower: AtomicBool::new(false),
+            has_long_pipeline: AtomicBool::new(false),
             is_forwarded: AtomicBool::new(false),
             opened_at: Instant::now(),
             paused_until_ms: AtomicU64::new(0),
@@ -150,6 +152,16 @@ impl ConnectionContext {
     /// Whether a broker uses this connection to copy partitions.
     pub(crate) fn is_follower(&self) -> bool {
         self.is_follower.load(Ordering::Relaxed)
+    }
+
+    /// Lets 1,024 requests wait for their answers. A producer of a diskless topic needs many, because each waits for an upload.
+    pub fn allow_long_pipeline(&self) {
+        self.has_long_pipeline.store(true, Ordering::Relaxed);
+    }
+
+    /// How many requests may wait for their answers, where other connections have the limit `usual`.
+    pub(crate) fn pipelined_requests_max(&self, usual: usize) -> usize {
+        usual.max(if self.has_long_pipeline.load(Ordering::Relaxed) { 1024 } else { 1 })
     }
 
     /// Lets the next request wait: the client exceeds a quota.

@@ -27,7 +27,9 @@ mod store_test;
 pub use directory::Directory;
 pub use error::{Cause, StoreError};
 pub use key::Key;
-pub use segments::{Index, Keyring, Listed, Meter, NewSegment, OpenSegment, RemoteSegments};
+pub use segments::{
+    Index, Keyring, Listed, Meter, NewSegment, OpenSegment, PackedObject, RemoteSegments, SharedObjects,
+};
 pub use settings::{SettingError, StoreSettings};
 pub use simulated::{Fault, Operation, SimulatedStore};
 pub use store::{Object, ObjectStore, Page, Pieces, READ_BYTES_MAX, Upload};

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use config::{CompressionSetting, SchemaValidation, TimestampType, TopicConfig};
+use record::Pointer;
 use record::validate::{self, Inspector, ValidateError, ValidatedBatch};
 use record::{Batches, Compression, RecordBatch};
 use replication::producer_state::{
@@ -100,6 +101,9 @@ pub enum AppendError {
         /// Offset of the next record, or the one after the previous batch.
         expected: Offset,
     },
+    /// The topic is not diskless, or the pointer's object is so old that it may be deleted. The whole batch can be appended instead.
+    #[error("the log does not take this pointer")]
+    PointerRefused,
     /// The disk failed, now or earlier.
     #[error(transparent)]
     Log(#[from] LogError),
@@ -111,9 +115,16 @@ pub struct CheckedBatch {
     batch: ValidatedBatch,
     /// The settings with which it was checked.
     config: Arc<TopicConfig>,
+    /// If set, the batch is appended only at this offset; otherwise the error is [`AppendError::UnexpectedOffset`].
+    pub only_at: Option<Offset>,
 }
 
 impl CheckedBatch {
+    /// A copy of the batch, for [`Log::check_relayed`] at the leader.
+    pub fn into_bytes(self) -> Bytes {
+        self.batch.assign(Offset(0), LeaderEpoch::NONE).to_bytes()
+    }
+
     /// The header, without its final offset and leader epoch.
     pub const fn header(&self) -> &record::BatchHeader {
         self.batch.header()
@@ -125,6 +136,8 @@ struct Ready {
     chunks: SmallVec<[Bytes; 2]>,
     headers: SmallVec<[BatchHeader; 1]>,
     producers: SmallVec<[ProducerBatch; 1]>,
+    /// Their size, in which pointers count as their batches.
+    data_bytes: u64,
 }
 
 impl Log {
@@ -154,7 +167,7 @@ impl Log {
     ) -> Result<AppendInfo, AppendError> {
         let config = self.config.load_full();
         let batch = validate::validate(batch, &validation_rules(&config, context))?;
-        self.append_checked(CheckedBatch { batch, config }, context)
+        self.append_checked(CheckedBatch { batch, config, only_at: None }, context)
     }
 
     /// Checks the one batch in `records`, and recompresses it if the topic requires it, without a lock. `None` if this
@@ -172,7 +185,16 @@ impl Log {
         let config = self.config.load_full();
         let (batch, rules) = (validate::single_batch(records)?, validation_rules(&config, context));
         let checked = validate::validate_inspected(&batch, &rules, time_max, inspector)?;
-        Ok(checked.map(|batch| CheckedBatch { batch, config }))
+        Ok(checked.map(|batch| CheckedBatch { batch, config, only_at: None }))
+    }
+
+    /// Takes a batch that a replica has checked, or its pointer, without reading its records again.
+    ///
+    /// # Errors
+    /// [`AppendError::Invalid`].
+    pub fn check_relayed(&self, batch: Bytes, now_ms: i64) -> Result<CheckedBatch, AppendError> {
+        let batch = ValidatedBatch::relayed(&validate::single_batch(batch)?, now_ms)?;
+        Ok(CheckedBatch { batch, config: self.config.load_full(), only_at: None })
     }
 
     /// Which parts of records need a schema id. The log does not check that itself.
@@ -199,10 +221,21 @@ impl Log {
         checked: CheckedBatch,
         context: AppendContext,
     ) -> Result<AppendInfo, AppendError> {
-        let CheckedBatch { batch, config } = checked;
+        let CheckedBatch { batch, config, only_at } = checked;
         let mut state = self.lock();
         let batch = batch.assign(self.log_end_offset(), context.leader_epoch);
-        let log_append_time_ms = match config.message_timestamp_type {
+        if let Some(first) = only_at.filter(|offset| *offset != batch.header.base_offset) {
+            return Err(AppendError::UnexpectedOffset { first, expected: batch.header.base_offset });
+        }
+        let data_bytes = match batch.header.attributes.is_pointer() {
+            true => Pointer::parse(&batch.to_bytes())
+                .filter(|it| self.takes_pointer(&state, it))
+                .ok_or(AppendError::PointerRefused)?
+                .bytes
+                .into(),
+            false => batch.size() as u64,
+        };
+        let log_append_time_ms = match batch.header.attributes.timestamp_type() {
             TimestampType::LogAppendTime => context.now_ms,
             TimestampType::CreateTime => -1,
         };
@@ -210,7 +243,12 @@ impl Log {
         let chunks = SmallVec::from(batch.chunks());
         let header = parse_v2(&chunks[0])?;
         let producers = producer_batch(&header, || control::end_transaction_marker(batch.to_bytes()));
-        let ready = Ready { chunks, headers: smallvec![header], producers: producers.into_iter().collect() };
+        let ready = Ready {
+            chunks,
+            headers: smallvec![header],
+            producers: producers.into_iter().collect(),
+            data_bytes,
+        };
         let info = self.write(&mut state, ready, context, &config)?;
         if info.is_duplicate {
             return Ok(info);
@@ -232,8 +270,21 @@ impl Log {
     ) -> Result<AppendInfo, AppendError> {
         let is_ahead =
             |header: &BatchHeader| header.leader_epoch != -1 && header.leader_epoch > leader_epoch.0;
-        let ready = ready(records, is_ahead)?;
-        self.append_numbered(ready, AppendContext::of(AppendOrigin::Replication, leader_epoch, now_ms))
+        let context = AppendContext::of(AppendOrigin::Replication, leader_epoch, now_ms);
+        let first = self.append_numbered(ready(records.clone(), is_ahead)?, context)?;
+        let pointers = ready(records.slice(first.bytes as usize..), is_ahead);
+        // After an error, the next fetch brings the pointers again, and their append reports the error.
+        let appended = pointers
+            .ok()
+            .filter(|it| !it.headers.is_empty())
+            .and_then(|it| self.append_numbered(it, context).ok());
+        Ok(appended.map_or(first, |last| AppendInfo {
+            first_offset: first.first_offset,
+            max_timestamp_ms: first.max_timestamp_ms.max(last.max_timestamp_ms),
+            bytes: first.bytes + last.bytes,
+            has_rolled: first.has_rolled || last.has_rolled,
+            ..last
+        }))
     }
 
     fn append_as_raft_leader(
@@ -298,16 +349,20 @@ impl Log {
         let size: u64 = ready.headers.iter().map(|header| header.size).sum();
         let limit = u64::from(config.segment_bytes.unsigned_abs());
         // Followers accept every batch that the leader has appended: `segment.bytes` may have been lowered since.
-        if size > limit && context.origin != AppendOrigin::Replication {
-            return Err(AppendError::SegmentTooSmall { size, limit });
+        if ready.data_bytes > limit && context.origin != AppendOrigin::Replication {
+            return Err(AppendError::SegmentTooSmall { size: ready.data_bytes, limit });
         }
         for header in &ready.headers {
             self.note_epoch(state, header);
         }
         let (first, last) = (ready.headers[0], ready.headers[ready.headers.len() - 1]);
         let max_timestamp_ms = ready.headers.iter().map(|header| header.max_timestamp_ms).max().unwrap_or(-1);
-        let incoming =
-            crate::segment::Incoming { bytes: size, max_timestamp_ms, last_offset: last.last_offset };
+        let incoming = crate::segment::Incoming {
+            bytes: ready.data_bytes,
+            begins_with_pointer: first.is_pointer(),
+            max_timestamp_ms,
+            last_offset: last.last_offset,
+        };
         let rolled = self.roll_for(state, config, incoming, first.base_offset, context.now_ms)?;
         let segment = self.view().active().clone();
         let interval = u64::from(config.index_interval_bytes.unsigned_abs());
@@ -373,14 +428,21 @@ impl Log {
 }
 
 /// The batches of `records` that are whole, each with a correct checksum and ascending offsets, up to the first for
-/// which `stops` is true.
+/// which `stops` is true. Unless they begin with a pointer, they end before the first pointer, which may need a new segment.
 fn ready(records: Bytes, stops: impl Fn(&BatchHeader) -> bool) -> Result<Ready, AppendError> {
-    let mut ready = Ready { chunks: SmallVec::new(), headers: SmallVec::new(), producers: SmallVec::new() };
+    let mut ready = Ready {
+        chunks: SmallVec::new(),
+        headers: SmallVec::new(),
+        producers: SmallVec::new(),
+        data_bytes: 0,
+    };
     let mut length = 0;
     for batch in Batches::new(records.clone()) {
         let batch = batch.map_err(ValidateError::from)?;
         let header = parse(batch.bytes())?;
-        if stops(&header) {
+        if stops(&header)
+            || header.is_pointer() && ready.headers.first().is_some_and(|first| !first.is_pointer())
+        {
             break;
         }
         batch.verify_crc().map_err(ValidateError::from)?;
@@ -391,6 +453,13 @@ fn ready(records: Bytes, stops: impl Fn(&BatchHeader) -> bool) -> Result<Ready, 
             return Err(AppendError::UnexpectedOffset { first: header.base_offset, expected });
         }
         length += batch.size();
+        ready.data_bytes += match header.is_pointer() {
+            true => Pointer::parse(batch.bytes())
+                .ok_or_else(|| invalid("a pointer of an unknown version"))?
+                .bytes
+                .into(),
+            false => header.size,
+        };
         ready
             .producers
             .extend(producer_batch(&header, || control::end_transaction_marker(batch.bytes().clone())));

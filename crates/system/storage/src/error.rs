@@ -31,6 +31,9 @@ pub enum LogError {
     /// The data is not in memory, and the reader does not wait for the disk ([`crate::IoMode::NonBlocking`]).
     #[error("what is to be read is not in memory")]
     NotInMemory,
+    /// The log has a pointer at this offset, and the batch is not on the disk yet ([`crate::Log::unfilled`]).
+    #[error("the batch at offset {0} has to be read from remote storage first")]
+    NotFilled(types::Offset),
     /// `leader-epoch-checkpoint` or `partition.metadata` cannot be read or written.
     #[error(transparent)]
     Checkpoint(#[from] CheckpointError),

@@ -56,7 +56,8 @@ pub use read::{ReadError, ReadRequest, ReadSlice, ReadUpTo};
 pub use replication::producer_state::{AppendOrigin, ProducerEntry, ProducerStateError, VerificationGuard};
 pub use switch::Switch;
 pub use tier::{
-    ClosedSegment, SegmentCopy, SegmentIndexes, SparseIndex, TierStart, Window, WindowFile, copied,
+    ClosedSegment, Fills, ScratchUse, SegmentCopy, SegmentIndexes, SparseIndex, TierStart, Unfilled, Window,
+    WindowFile, copied,
 };
 pub use timestamps::{FoundOffset, OffsetQuery};
 pub use view::LogOffsets;

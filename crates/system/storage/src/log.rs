@@ -106,6 +106,8 @@ pub(crate) struct State {
     pub(crate) first_dirty: Option<Offset>,
     /// The number of truncations and renames: a cleaning that began before one must not replace any segment.
     pub(crate) cuts: u64,
+    /// Pointers to older objects are refused: see [`Log::pointer_floor`].
+    pub(crate) generation_min: i64,
     /// A write left files in an unknown state, or the log was deleted: it accepts no more writes.
     pub(crate) has_failed: bool,
 }

@@ -114,6 +114,10 @@ impl OpenFiles {
         self.shared.open.fetch_sub(1, Ordering::Relaxed);
     }
 
+    pub(crate) fn max(&self) -> usize {
+        self.shared.max
+    }
+
     fn turns(&self) -> MutexGuard<'_, VecDeque<Weak<SegmentFile>>> {
         self.shared.turns.lock()
     }

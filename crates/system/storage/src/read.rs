@@ -1,11 +1,14 @@
 //! Reading: a range of bytes of one segment file, in whole batches from the one with the requested offset.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use ::io::FileRegion;
 use types::Offset;
 
 use crate::index::AbortedTransaction;
+use crate::segment::Segment;
+use crate::segment::pointers::{Placed, Pointers};
 use crate::transactions::collect_aborted;
 use crate::view::{LogOffsets, View};
 use crate::{IoMode, Log, LogError};
@@ -13,7 +16,7 @@ use crate::{IoMode, Log, LogError};
 /// Up to which offset a reader may read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadUpTo {
-    /// The log's end: for replicas.
+    /// The log's end: for replicas. Only they get pointers; other readers get the batches, or [`LogError::NotFilled`].
     LogEnd,
     /// The high watermark: for read_uncommitted consumers.
     HighWatermark,
@@ -144,6 +147,22 @@ pub(crate) fn read(view: &View, request: ReadRequest, io_mode: IoMode) -> Result
         slice.first_offset = batch.header.base_offset;
         slice.segment_base_offset = segment.base_offset;
         slice.is_first_batch_incomplete = bytes_max < batch.header.size;
+        if let Some(pointers) = segment.pointers().filter(|_| request.up_to != ReadUpTo::LogEnd) {
+            let (region, first_bytes, until) = read_filled(
+                segment,
+                &pointers,
+                from..upper_bound.min(view.end_of_segment(index)),
+                request,
+                io_mode,
+            )?;
+            slice.is_first_batch_incomplete =
+                !request.whole_first_batch && (request.bytes_max as u64) < first_bytes;
+            slice.region = region;
+            if request.up_to == ReadUpTo::LastStable {
+                slice.aborted_transactions = Some(collect_aborted(view, index, from, until, io_mode)?);
+            }
+            return Ok(slice);
+        }
         if length > 0 {
             let length = usize::try_from(length).unwrap_or(usize::MAX);
             slice.region =
@@ -157,6 +176,31 @@ pub(crate) fn read(view: &View, request: ReadRequest, io_mode: IoMode) -> Result
         return Ok(slice);
     }
     Ok(slice)
+}
+
+/// Reads from the scratch file of a segment, up to the next batch that is not filled. Returns the bytes, the size of the first batch, and the
+/// offset after the last batch.
+fn read_filled(
+    segment: &Segment,
+    pointers: &Pointers,
+    offsets: Range<Offset>,
+    request: ReadRequest,
+    io_mode: IoMode,
+) -> Result<(Option<FileRegion>, u64, Offset), LogError> {
+    let mut walk = pointers.walk(segment, offsets.start, io_mode);
+    let is_visible = |placed: &Placed| placed.header.last_offset < offsets.end;
+    let Some(first) = walk.next()?.filter(is_visible) else { return Ok((None, 0, offsets.start)) };
+    if first.header.size > request.bytes_max as u64 && !request.whole_first_batch {
+        return Ok((None, first.header.size, offsets.start));
+    }
+    let filled = pointers.filled_from(&first)?;
+    let (mut length, mut until) = (first.header.size as usize, first.header.next_offset());
+    while let Some(Placed { header, .. }) = walk.next()?.filter(is_visible)
+        && length + header.size as usize <= filled.length.min(request.bytes_max)
+    {
+        (length, until) = (length + header.size as usize, header.next_offset());
+    }
+    Ok((Some(FileRegion { length, ..filled }), first.header.size, until))
 }
 
 fn nothing(view: &View, from: Offset, up_to: ReadUpTo) -> ReadSlice {

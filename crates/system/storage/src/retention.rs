@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use config::Extent;
+use config::StorageMode;
 use types::Offset;
 
 use crate::log::{DeletedFile, State};
@@ -69,9 +70,9 @@ impl Log {
         let flushed = self.local_retention(settings).map_or(Ok(()), |_| self.flush_copied());
         let mut state = self.lock();
         self.check_not_failed(&state)?;
-        let log_start = self.log_start_offset();
+        let needed_from = self.needed_from(settings);
         let mut deleted = self.delete_while(&mut state, settings, now_ms, |_, next| {
-            Ok(next.is_some_and(|next| next.base_offset <= log_start))
+            Ok(next.is_some_and(|next| next.base_offset <= needed_from))
         })?;
         let kept = self.local_retention(settings).unwrap_or(settings.retention);
         if let Ok(retention_bytes) = u64::try_from(kept.bytes)
@@ -163,6 +164,24 @@ impl Log {
         let latest = state.snapshots.latest().unwrap_or(Offset(0));
         state.snapshots.set_last_offset(latest);
         Ok(count)
+    }
+
+    /// Whether [`Log::delete_old_segments`] would remove a segment whatever its age: remote storage has taken its place.
+    pub fn has_needless_segment(&self) -> bool {
+        self.view()
+            .segments
+            .get(1)
+            .is_some_and(|second| second.base_offset <= self.needed_from(self.removal_settings()))
+    }
+
+    /// The offset below which no segment has to stay on the disk.
+    fn needed_from(&self, settings: RemovalSettings) -> Offset {
+        let view = self.view();
+        match self.local_retention(settings) {
+            Some(_) if self.config.load().storage_mode == StorageMode::Diskless => view.copied_end(),
+            Some(_) => view.local_start(),
+            None => view.log_start,
+        }
     }
 
     fn local_retention(&self, settings: RemovalSettings) -> Option<Extent> {

@@ -9,6 +9,9 @@ use crate::log::State;
 use crate::segment::{Incoming, RollRules, Segment};
 use crate::{Log, LogError};
 
+/// Bounds the scratch file of a segment with pointers.
+const DISKLESS_SEGMENT_BYTES_MAX: u64 = 256 << 20;
+
 impl Log {
     /// Begins a new segment independently of the rules, for retention and tests. Returns its base offset.
     ///
@@ -22,6 +25,19 @@ impl Log {
         Ok(self.view().active().base_offset)
     }
 
+    /// Begins a new segment if the active one has batches, and is older than `age_max_ms` or than the settings allow. Returns whether it did.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn roll_if_older(&self, age_max_ms: i64, now_ms: i64) -> Result<bool, LogError> {
+        let active = self.view().active().clone();
+        // The clock of another broker may be ahead.
+        let age_ms = now_ms.saturating_sub(active.begun_ms()).saturating_abs();
+        Ok(active.size() > 0
+            && age_ms >= age_max_ms.min(segment_ms(&self.config.load()))
+            && self.roll(now_ms).map(|_| true)?)
+    }
+
     /// Begins a new segment if `incoming` does not belong into the active one. Returns whether it did.
     pub(crate) fn roll_for(
         &self,
@@ -31,8 +47,10 @@ impl Log {
         first_offset: Offset,
         now_ms: i64,
     ) -> Result<bool, LogError> {
+        let bytes_max =
+            if config.storage_mode.may_have_pointers() { DISKLESS_SEGMENT_BYTES_MAX } else { u64::MAX };
         let rules = RollRules {
-            segment_bytes: u64::from(config.segment_bytes.unsigned_abs()),
+            segment_bytes: u64::from(config.segment_bytes.unsigned_abs()).min(bytes_max),
             segment_ms: segment_ms(config),
             index_bytes: config.segment_index_bytes.unsigned_abs() as usize,
             now_ms,

@@ -3,6 +3,7 @@
 use record::{AnyBatch, Limits, RecordError};
 use types::{LeaderEpoch, Offset};
 
+use crate::index::TimestampOffset;
 use crate::read::ReadError;
 use crate::segment::scan::{HeaderScan, LOOKUP_BYTES, ScannedFile};
 use crate::segment::{BatchPosition, Segment};
@@ -84,8 +85,9 @@ impl Log {
 }
 
 fn find_max_timestamp(view: &View) -> Result<Option<FoundOffset>, LogError> {
-    let segments = &view.segments[view.floor(view.log_start).unwrap_or(0)..];
-    let mut largest = (segments[0].max_timestamp()?, &segments[0]);
+    let start = view.local_start();
+    let segments = &view.segments[view.floor(start).unwrap_or(0)..];
+    let mut largest = (max_timestamp_from(&segments[0], start)?, &segments[0]);
     for segment in &segments[1..] {
         let candidate = segment.max_timestamp()?;
         if candidate.timestamp_ms > largest.0.timestamp_ms {
@@ -93,6 +95,9 @@ fn find_max_timestamp(view: &View) -> Result<Option<FoundOffset>, LogError> {
         }
     }
     let (wanted, segment) = largest;
+    if segment.pointers().is_some() {
+        return find_in(segment, start, wanted.timestamp_ms);
+    }
     let from = segment.offset_index.lookup(wanted.offset, IoMode::Blocking)?;
     let mut scan = segment.scan(from.position, LOOKUP_BYTES);
     while let Some(located) = scan.next()? {
@@ -105,15 +110,27 @@ fn find_max_timestamp(view: &View) -> Result<Option<FoundOffset>, LogError> {
     Ok(None)
 }
 
+/// As in Kafka, the whole segment counts. But pointers below `start` do not, because their batches may be deleted.
+fn max_timestamp_from(segment: &Segment, start: Offset) -> Result<TimestampOffset, LogError> {
+    let Some(pointers) = segment.pointers().filter(|_| start > segment.base_offset) else {
+        return segment.max_timestamp();
+    };
+    let (mut walk, mut timestamp_ms) = (pointers.walk(segment, start, IoMode::Blocking), -1);
+    while let Some(placed) = walk.next()? {
+        timestamp_ms = timestamp_ms.max(placed.header.max_timestamp_ms);
+    }
+    Ok(TimestampOffset { timestamp_ms, offset: start })
+}
+
 /// The first record whose timestamp in milliseconds is not below this one.
 pub(crate) fn find_at_or_after(view: &View, timestamp_ms: i64) -> Result<Option<FoundOffset>, LogError> {
     // Segments that DeleteRecords has emptied are skipped even before they are deleted.
-    for segment in &view.segments[view.floor(view.log_start).unwrap_or(0)..] {
+    for segment in &view.segments[view.floor(view.local_start()).unwrap_or(0)..] {
         if segment.largest_timestamp_ms()? < timestamp_ms {
             continue;
         }
         let was_open = segment.is_open();
-        let found = find_in(segment, view.log_start, timestamp_ms);
+        let found = find_in(segment, view.local_start(), timestamp_ms);
         if !was_open {
             // Many clients may search for different times, each in a segment without other readers.
             segment.close_files();
@@ -138,7 +155,7 @@ pub(crate) fn find_from(
     timestamp_ms: i64,
 ) -> Result<Option<FoundOffset>, LogError> {
     while let Some(located) = scan.next()? {
-        if located.header.max_timestamp_ms < timestamp_ms {
+        if located.header.max_timestamp_ms < timestamp_ms || located.header.last_offset < log_start {
             continue;
         }
         let is_wanted = |timestamp, offset| timestamp >= timestamp_ms && offset >= log_start;
@@ -156,6 +173,16 @@ fn find_record(
     is_wanted: impl Fn(i64, Offset) -> bool,
 ) -> Result<Option<FoundOffset>, LogError> {
     let corrupt = |reason| LogError::corrupt(segment.path(), batch.position, reason);
+    if let ScannedFile::Segment(logged) = segment
+        && let Some(pointers) = logged.pointers().filter(|_| batch.header.is_pointer())
+    {
+        let Some(placed) = pointers.walk(logged, batch.header.base_offset, IoMode::Blocking).next()? else {
+            return Ok(None);
+        };
+        let filled = pointers.filled_from(&placed)?;
+        let batch = BatchPosition { header: placed.header, position: filled.position };
+        return find_record(ScannedFile::Other(&filled.file, &segment.path()), batch, is_wanted);
+    }
     let mut bytes =
         vec![0; usize::try_from(batch.header.size).map_err(|_| corrupt("a batch too large to read"))?];
     segment

@@ -15,6 +15,9 @@ pub(crate) struct View {
     pub(crate) log_start: Offset,
     /// The records from the local start up to here are in remote storage, too; `None` if none are known to be there.
     pub(crate) tiered_end: Option<Offset>,
+    /// The copied records below are read from remote storage, even if the segments are still here: the objects of their pointers may be
+    /// deleted, or the copy is compacted.
+    pub(crate) superseded_end: Offset,
     pub(crate) end: LogEnd,
     pub(crate) high_watermark: Offset,
     /// First offset of a transaction that is open or whose end is not below the high watermark.
@@ -59,7 +62,7 @@ impl View {
 
     /// The first offset that can be read from the segments.
     pub(crate) fn local_start(&self) -> Offset {
-        self.log_start.max(self.segments[0].base_offset)
+        self.log_start.max(self.segments[0].base_offset).max(self.superseded_end.min(self.copied_end()))
     }
 
     /// The first offset that still has to be copied to remote storage.

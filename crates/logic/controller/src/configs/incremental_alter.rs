@@ -72,7 +72,8 @@ impl Controller {
             let result = match result {
                 Ok(altered) => {
                     minimums.extend(altered.iter().filter(|it| it.name == MIN_INSYNC_REPLICAS).cloned());
-                    records.add(altered.into_iter().map(MetadataRecord::from))?;
+                    let new_epoch = self.epoch_of_switch(&altered);
+                    records.add(altered.into_iter().map(MetadataRecord::from).chain(new_epoch))?;
                     Ok(())
                 }
                 Err(error) => Err(error),
@@ -144,6 +145,7 @@ impl Controller {
     ) -> Result<(), ControllerError> {
         self.topic_layers().validate_change(name, after, before)?;
         self.check_schema_validation(after, before)?;
+        self.check_storage_mode(name, after, before)?;
         match self.image().topics.by_name(name) {
             Some(topic) if self.is_tiered(name, after) && !self.is_tiered(name, before) => {
                 self.check_remote_storage(&mut topic.partitions.values().map(AsRef::as_ref))

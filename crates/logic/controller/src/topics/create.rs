@@ -194,9 +194,11 @@ impl Controller {
         if !null.is_empty() {
             return Err(ControllerError::NullTopicConfigs { names: null.join(",") });
         }
+        self.add_default_storage(&topic.name, &mut overrides);
         crate::configs::check_value_sizes(&overrides)?;
         self.topic_layers().validate(&overrides, &TopicOverrides::new())?;
         self.check_schema_validation(&overrides, &TopicOverrides::new())?;
+        self.check_storage_mode(&topic.name, &overrides, &TopicOverrides::new())?;
         Ok(overrides)
     }
 

@@ -5,6 +5,7 @@ pub mod create_partitions;
 pub mod delete;
 pub mod name_rules;
 pub mod partition_budget;
+mod storage_modes;
 mod tiered;
 mod validated;
 

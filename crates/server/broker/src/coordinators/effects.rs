@@ -168,6 +168,7 @@ where
 fn failure(error: &PartitionAppendError) -> AppendFailure {
     match error {
         PartitionAppendError::NotEnoughReplicas { .. }
+        | PartitionAppendError::NoRoomForFallback
         | PartitionAppendError::Append(AppendError::Producer(_)) => AppendFailure::NotNow,
         PartitionAppendError::Append(
             AppendError::Invalid(ValidateError::TooLarge { .. }) | AppendError::SegmentTooSmall { .. },

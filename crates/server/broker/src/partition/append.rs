@@ -122,6 +122,21 @@ impl Partition {
         self.check_from(AppendOrigin::Client, records, acks, now_ms, time_max, inspector)
     }
 
+    /// Takes a producer's batch that a replica has checked, or its pointer.
+    pub(crate) fn check_relayed(
+        &self,
+        batch: Bytes,
+        acks: i16,
+        now_ms: i64,
+    ) -> Result<CheckedAppend, PartitionAppendError> {
+        Ok(CheckedAppend {
+            batch: self.log.check_relayed(batch, now_ms)?,
+            origin: AppendOrigin::Client,
+            acks,
+            now_ms,
+        })
+    }
+
     /// Appends a batch that was checked; otherwise as [`Partition::append`].
     ///
     /// # Errors
@@ -182,7 +197,11 @@ impl Partition {
         time_max: Option<Duration>,
         inspector: Option<Inspector<'_>>,
     ) -> Result<Option<CheckedAppend>, PartitionAppendError> {
-        let leader_epoch = self.check_for_append(acks)?;
+        let leader_epoch = match self.check_for_append(acks) {
+            // A follower checks the batches that it passes on to the leader.
+            Err(PartitionAppendError::Leadership(_)) if self.is_diskless() => self.leader_epoch(),
+            checked => checked?,
+        };
         let batch =
             self.log.check(records, AppendContext::of(origin, leader_epoch, now_ms), time_max, inspector)?;
         Ok(batch.map(|batch| CheckedAppend { batch, origin, acks, now_ms }))

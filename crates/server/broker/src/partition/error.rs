@@ -56,6 +56,9 @@ pub enum PartitionAppendError {
     /// The records were appended and could not be flushed.
     #[error(transparent)]
     Flush(#[from] LogError),
+    /// The batch of a diskless topic is not in remote storage, and the disk has too little room for whole batches.
+    #[error("remote storage takes no objects, and the leader's disk is nearly full")]
+    NoRoomForFallback,
     /// The topic validates schema ids, and the batch has not passed.
     #[error(transparent)]
     Schema(#[from] SchemaError),
@@ -116,6 +119,12 @@ pub enum TierError {
 
 impl From<LogError> for TierError {
     fn from(error: LogError) -> Self {
+        Self::Disk(error.to_string())
+    }
+}
+
+impl From<storage::cleaner::CleanError> for TierError {
+    fn from(error: storage::cleaner::CleanError) -> Self {
         Self::Disk(error.to_string())
     }
 }

@@ -179,7 +179,10 @@ impl Partition {
         Ok(())
     }
 
-    fn truncate<T>(&self, change: impl FnOnce(&LogDirs) -> Result<T, LogError>) -> Result<T, LogError> {
+    pub(super) fn truncate<T>(
+        &self,
+        change: impl FnOnce(&LogDirs) -> Result<T, LogError>,
+    ) -> Result<T, LogError> {
         self.is_truncation_incomplete.store(true, Ordering::Release);
         let done = change(&self.context.log_dirs)?;
         self.is_truncation_incomplete.store(false, Ordering::Release);

@@ -8,6 +8,7 @@
 mod append;
 mod context;
 mod delete_records;
+mod diskless;
 mod error;
 mod follower;
 mod high_watermark;
@@ -24,12 +25,12 @@ mod turnstile;
 mod written;
 
 use std::hint::spin_loop;
-use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock, RwLockReadGuard, RwLockWriteGuard, Weak};
 
 use ::replication::Leadership;
 use ::replication::leadership::{BrokerState, Conditions, LeaderLog};
-use config::TopicConfig;
+use config::{StorageMode, TopicConfig};
 use storage::{Log, LogOffsets};
 use types::{LeaderEpoch, NodeId, Offset, RwLock, TopicIdPartition, TopicPartition};
 
@@ -40,13 +41,16 @@ pub use ::replication::producer_state::{ProducerEntry, ProducerStateError};
 pub use append::{Appended, CheckedAppend, TransactionTerms};
 pub use context::{IsrChanges, PartitionContext};
 pub use delete_records::DeleteRecordsError;
+pub(crate) use diskless::BufferedBatch;
 pub use error::{LeadershipError, PartitionAppendError, PartitionReadError, SchemaError, TierError};
 pub(crate) use follower::{Fetched, FollowError};
 pub use high_watermark::Advance;
 pub use leading::{Acknowledgement, FetchingReplica, ReplicationProgress};
 pub use list_offsets::{ListOffsetsError, OffsetsRequest};
 pub use read::{FetchResult, Isolation, PartitionRead, ReadFrom, ReadRequest, Source};
-pub use storage::{AbortedTransaction, AppendError, FoundOffset, OffsetQuery, ReadError, VerificationGuard};
+pub use storage::{
+    AbortedTransaction, AppendError, FoundOffset, LogError, OffsetQuery, ReadError, VerificationGuard,
+};
 pub use tier::{Amount, TierSummary};
 pub(crate) use tier::{Findings, TierStatus};
 pub use traffic::{Traffic, TrafficCounts};
@@ -71,6 +75,9 @@ pub struct Partition {
     is_sync_due: AtomicBool,
     /// The disk has refused to sync the log: what is not acknowledged yet never will be.
     has_sync_failed: AtomicBool,
+    /// Read by each request, so it is kept outside the log's settings.
+    is_diskless: AtomicBool,
+    buffered: AtomicU32,
     refusals: Refusals,
     traffic: Traffic,
     pub(crate) turnstile: Turnstile,
@@ -97,6 +104,8 @@ impl Partition {
             context,
             id,
             name,
+            is_diskless: AtomicBool::new(log.config().storage_mode == StorageMode::Diskless),
+            buffered: AtomicU32::new(0),
             log,
             writing: RwLock::default(),
             leadership,
@@ -172,6 +181,9 @@ impl Partition {
         new: LeadershipChange,
         alone: Option<RwLockWriteGuard<'_, ()>>,
     ) -> ReplicationProgress {
+        if self.leader_epoch() == LeaderEpoch::NONE {
+            self.cut_outdated_pointers(&new);
+        }
         let is_to_lead = new.leader == self.context.local;
         let leads_anew = alone.is_some() && is_to_lead;
         if leads_anew && self.log.config().flush_messages == 1 {
@@ -216,6 +228,7 @@ impl Partition {
 
     /// Changes the topic's settings for appends from now on. With a smaller `min.insync.replicas`, earlier records may be committed.
     pub fn apply_config(&self, config: Arc<TopicConfig>) -> ReplicationProgress {
+        self.is_diskless.store(config.storage_mode == StorageMode::Diskless, Ordering::Relaxed);
         self.log.update_config(config);
         ReplicationProgress::of(self.hurry_high_watermark())
     }

@@ -119,6 +119,8 @@ pub enum Source {
     Tier,
     /// The same for a replica, which does not get them: it has to begin after them.
     MovedToTier,
+    /// In a shared object of a diskless topic. After their fill, they are local.
+    Shared,
 }
 
 /// The result of reading one partition.
@@ -188,6 +190,9 @@ impl Partition {
             Err(ReadError::InTier) => {
                 read.source = if request.replica.is_some() { Source::MovedToTier } else { Source::Tier };
                 return Ok(read);
+            }
+            Err(ReadError::Log(storage::LogError::NotFilled(_))) => {
+                return Ok(PartitionRead { source: Source::Shared, ..read });
             }
             slice => slice?,
         };

@@ -120,7 +120,10 @@ impl TierStatus {
 
     /// This broker does not lead the partition, or it is not tiered.
     pub(crate) fn clear(&self) {
-        *self.lock() = State::default();
+        let mut state = self.lock();
+        // Followers do this work, too.
+        state.failures.retain(|work, _| matches!(work, TierWork::Recall | TierWork::Fill));
+        *state = State { failures: std::mem::take(&mut state.failures), ..State::default() };
     }
 }
 

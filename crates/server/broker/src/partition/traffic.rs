@@ -140,12 +140,15 @@ fn is_too_large(error: &PartitionAppendError) -> bool {
 fn is_expected(error: &PartitionAppendError) -> bool {
     match error {
         PartitionAppendError::Leadership(_) | PartitionAppendError::Flush(_) => true,
-        PartitionAppendError::NotEnoughReplicas { .. } | PartitionAppendError::Schema(_) => false,
+        PartitionAppendError::NotEnoughReplicas { .. }
+        | PartitionAppendError::NoRoomForFallback
+        | PartitionAppendError::Schema(_) => false,
         PartitionAppendError::Append(error) => matches!(
             error,
             AppendError::Invalid(ValidateError::TooLarge { .. } | ValidateError::Corrupt(_))
                 | AppendError::SegmentTooSmall { .. }
                 | AppendError::Log(_)
+                | AppendError::PointerRefused
         ),
     }
 }

@@ -19,11 +19,14 @@ impl Partition {
         let from = offset.max(offsets.log_start);
         let written_ms = if from < offsets.local_start {
             tier?.written_ms(self, from)?
+        } else if from >= offsets.high_watermark {
+            return None;
         } else {
+            // A pointer has the time of its batch.
             let request = ReadRequest {
                 from,
                 bytes_max: HEADER_SIZE,
-                up_to: ReadUpTo::HighWatermark,
+                up_to: ReadUpTo::LogEnd,
                 whole_first_batch: true,
             };
             Self::batch_time_ms(self.log().read_with(request, IoMode::Blocking).ok()?.region?)?

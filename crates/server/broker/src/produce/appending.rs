@@ -12,7 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 
 use super::{ProduceEntry, ProduceOutcome, ProduceService, Unacknowledged};
-use crate::partition::{CheckedAppend, PartitionAppendError, TransactionTerms};
+use crate::partition::{CheckedAppend, Partition, PartitionAppendError, TransactionTerms, VerificationGuard};
 use crate::schema_validation::{Attempt, ReadOutcome, Unfinished};
 
 /// How long the thread of the connection may work on a request. Passing work to another thread costs a twentieth of it.
@@ -189,10 +189,26 @@ impl ProduceService {
         checked: Result<CheckedAppend, PartitionAppendError>,
         acks: i16,
     ) {
-        let ProduceEntry { partition, records, guard } = entry;
+        let ProduceEntry { partition, records, guard, is_buffered } = entry;
+        match checked {
+            Ok(checked) if is_buffered => {
+                appends.outcomes.push(ProduceOutcome::Checked(partition, checked.batch.into_bytes()))
+            }
+            checked => self.append_to(appends, (partition, guard), (checked, records.len()), acks),
+        }
+    }
+
+    /// Appends a batch for which the producer has sent so many `bytes`, or notes its refusal.
+    pub(crate) fn append_to(
+        &self,
+        appends: &mut Appends,
+        (partition, guard): (Arc<Partition>, Option<VerificationGuard>),
+        (checked, bytes): (Result<CheckedAppend, PartitionAppendError>, usize),
+        acks: i16,
+    ) {
         let terms = TransactionTerms { guard, ..TransactionTerms::default() };
         let appended = checked.and_then(|checked| partition.append_checked(checked, terms));
-        partition.traffic().note_append(records.len(), &appended);
+        partition.traffic().note_append(bytes, &appended);
         let outcome = match appended {
             Ok(appended) => {
                 self.listeners.after_append(&partition, &appended);

@@ -45,6 +45,15 @@ pub struct ProduceEntry {
     pub records: Bytes,
     /// Shown with the first records of a transaction.
     pub guard: Option<VerificationGuard>,
+    /// The batch is only checked, because it goes through [`crate::diskless::Diskless::buffer`].
+    pub is_buffered: bool,
+}
+
+impl ProduceEntry {
+    /// A batch to append.
+    pub fn new(partition: Arc<Partition>, records: Bytes, guard: Option<VerificationGuard>) -> Self {
+        Self { partition, records, guard, is_buffered: false }
+    }
 }
 
 /// The outcome for an entry.
@@ -52,6 +61,8 @@ pub struct ProduceEntry {
 pub enum ProduceOutcome {
     /// The records are in the log.
     Appended(Appended),
+    /// The batch of a buffered entry is valid. This is a copy in its final form.
+    Checked(Arc<Partition>, Bytes),
     /// Nothing was appended.
     Refused {
         /// Why.
@@ -85,8 +96,29 @@ impl Unacknowledged {
         acks: i16,
     ) -> Option<Self> {
         let (end, leader_epoch) = (appended.info.last_offset.plus(1), appended.leader_epoch);
+        Self::new(index, partition, (end, leader_epoch), acks, appended.is_acknowledged)
+    }
+
+    /// An earlier append that ended at `end` in `leader_epoch`, if it still has to wait.
+    pub fn again(
+        index: usize,
+        partition: Arc<Partition>,
+        end: Offset,
+        leader_epoch: LeaderEpoch,
+        acks: i16,
+    ) -> Option<Self> {
+        Self::new(index, partition, (end, leader_epoch), acks, false)
+    }
+
+    fn new(
+        index: usize,
+        partition: Arc<Partition>,
+        (end, leader_epoch): (Offset, LeaderEpoch),
+        acks: i16,
+        is_acknowledged: bool,
+    ) -> Option<Self> {
         let is_pending = acks == -1
-            && !appended.is_acknowledged
+            && !is_acknowledged
             && partition.acknowledgement(end, leader_epoch) != Ok(Acknowledgement::Given);
         let is_flush_due = partition.is_flush_due(end);
         (is_pending || is_flush_due).then_some(Self {

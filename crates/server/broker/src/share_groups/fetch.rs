@@ -45,9 +45,10 @@ pub struct ShareRead {
     pub records: FileRegion,
     /// The offset ranges within `records` that are locked for the member.
     pub acquired: Vec<AcquiredRecords>,
-    source: Source,
-    partition: Arc<Partition>,
-    share_partition: Arc<LedSharePartition>,
+    pub(super) source: Source,
+    pub(super) partition: Arc<Partition>,
+    /// `None` if another broker has the locks.
+    pub(super) share_partition: Option<Arc<LedSharePartition>>,
 }
 
 /// Why a ShareFetch fails for one partition.
@@ -59,9 +60,12 @@ pub enum ShareFetchError {
     /// The share coordinator has refused to read or to write the state of the share partition.
     #[error("the state of the share partition is not available: {0}")]
     State(ErrorCode),
+    /// This broker stands in for the leader, which has refused or has not answered.
+    #[error("the leader of the partition: {0}")]
+    OfLeader(ErrorCode),
 }
 
-type Results = Vec<(TopicIdPartition, Result<ShareRead, ShareFetchError>)>;
+pub(super) type Results = Vec<(TopicIdPartition, Result<ShareRead, ShareFetchError>)>;
 
 /// A fetch that is not answered yet.
 struct PendingFetch {
@@ -146,8 +150,9 @@ impl ShareGroups {
 
     /// Unlocks records that were acquired but will not be sent, and restores their delivery counts.
     pub(super) fn give_back(&self, member: &ShareMember, read: &ShareRead) {
-        read.share_partition.change(|partition| partition.give_back(&member.member_id, &read.acquired));
-        self.wake_fetches(&read.share_partition);
+        let Some(share_partition) = &read.share_partition else { return };
+        share_partition.change(|partition| partition.give_back(&member.member_id, &read.acquired));
+        self.wake_fetches(share_partition);
     }
 }
 
@@ -287,7 +292,7 @@ impl PendingFetch {
                     acquired,
                     source: read.source,
                     partition: partition.clone(),
-                    share_partition: share_partition.clone(),
+                    share_partition: Some(share_partition.clone()),
                 }));
             }
         }

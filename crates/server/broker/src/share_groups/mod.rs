@@ -6,6 +6,7 @@
 //! | `requests` | the order of acknowledging, fetching and releasing records in ShareAcknowledge and ShareFetch |
 //! | `sessions` | share sessions, acknowledgements, and which share partitions are in memory |
 //! | `fetch` | ShareFetch: reads the log, locks records, and waits for new records |
+//! | `stand_in` | members at a follower of a diskless partition |
 //! | `led_share_partition` | the state of a share partition that this broker leads |
 //! | `partition_driver` | the task of each share partition: loads the state, writes changes, and expires locks |
 //! | `dead_letters` | records that cannot be delivered (KIP-1191) |
@@ -22,6 +23,7 @@ mod partition_driver;
 mod persister;
 mod requests;
 mod sessions;
+mod stand_in;
 
 use std::pin::Pin;
 use std::sync::{Arc, MutexGuard};

@@ -105,6 +105,9 @@ impl ShareGroups {
             OffsetReset::ByDuration(age_ms) => self.parts.ports.clock.now_ms().saturating_sub(age_ms).max(0),
         };
         let end = find(OffsetQuery::Latest).await?;
+        if let Some(tier) = self.parts.fetch.tiered_storage() {
+            tier.fill_for_search(&partition, OffsetQuery::AtOrAfter(timestamp_ms)).await;
+        }
         let local = find(OffsetQuery::AtOrAfter(timestamp_ms)).await?;
         let offsets = partition.log().offsets();
         let remote =

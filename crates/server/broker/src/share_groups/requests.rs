@@ -9,6 +9,7 @@
 //!
 //! If the client disconnects, the future is dropped. Steps 1 and 2 stay in effect.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,6 +22,7 @@ use super::ShareGroups;
 use super::fetch::{ShareFetch, ShareFetchError, ShareRead};
 use super::sessions::AcknowledgeFailure;
 use crate::FetchDecision;
+use crate::diskless::ClientZone;
 
 /// The acknowledgements of a ShareAcknowledge or ShareFetch request.
 #[derive(Clone, Debug)]
@@ -31,6 +33,8 @@ pub struct ShareAcknowledge {
     pub partitions: Vec<(TopicIdPartition, Vec<Acknowledgement>)>,
     /// Whether the request closes the member's share session.
     pub closes_session: bool,
+    /// Where the member is, for diskless partitions.
+    pub zone: Option<ClientZone>,
 }
 
 /// For each partition of a [`ShareAcknowledge`], whether the partition's acknowledgements are durable.
@@ -53,10 +57,19 @@ pub struct ShareFetchOutcome {
 impl ShareGroups {
     /// ShareAcknowledge: applies the acknowledgements before returning. The returned future waits until the acknowledgements are durable.
     pub fn acknowledge(&self, request: &ShareAcknowledge) -> BoxFuture<'static, AcknowledgeResults> {
-        let mut applied = Vec::new();
-        for (id, acknowledgements) in &request.partitions {
-            applied.push((*id, self.acknowledge_partition(&request.member, *id, acknowledgements)));
+        let (mut applied, mut of_leaders) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+        for partition @ (id, acknowledgements) in &request.partitions {
+            match request.zone.as_ref().and_then(|zone| zone.leader_of(*id)) {
+                Some(leader) => of_leaders.entry(leader).or_default().push(partition),
+                None => {
+                    applied.push((*id, self.acknowledge_partition(&request.member, *id, acknowledgements)))
+                }
+            }
         }
+        let passed_on: Vec<_> = of_leaders
+            .iter()
+            .map(|(leader, all)| self.acknowledge_at(*leader, &request.member, all))
+            .collect();
         if request.closes_session {
             self.close_session(&request.member);
         }
@@ -65,8 +78,19 @@ impl ShareGroups {
             for (id, durable) in applied {
                 results.push((id, durable.await));
             }
+            for answered in passed_on {
+                results.extend(answered.await);
+            }
             results
         })
+    }
+
+    /// Locks the records that are available now, for a member to which another broker sends them.
+    pub fn lock(
+        self: &Arc<Self>,
+        fetch: ShareFetch,
+    ) -> BoxFuture<'static, Vec<(TopicIdPartition, Result<ShareRead, ShareFetchError>)>> {
+        Box::pin(self.clone().fetch(fetch))
     }
 
     /// ShareFetch: applies the acknowledgements before returning. The returned future waits until the acknowledgements are durable, and
@@ -79,12 +103,20 @@ impl ShareGroups {
     ) -> BoxFuture<'static, ShareFetchOutcome> {
         let durable = self.acknowledge(acknowledge);
         let service = self.clone();
+        let zone = acknowledge
+            .zone
+            .clone()
+            .filter(|zone| fetch.partitions.iter().any(|partition| zone.stands_in(partition)));
         Box::pin(async move {
             let acknowledged = durable.await;
             let member = fetch.member.clone();
             let asks_for_records =
                 !fetch.partitions.is_empty() && fetch.acquire.records_max > 0 && fetch.max_bytes > 0;
-            let mut fetched = if asks_for_records { service.clone().fetch(fetch).await } else { Vec::new() };
+            let mut fetched = match zone {
+                _ if !asks_for_records => Vec::new(),
+                Some(zone) => service.clone().fetch_standing_in(fetch, zone).await,
+                None => service.clone().fetch(fetch).await,
+            };
             let reads = || fetched.iter().flat_map(|(_, result)| result);
             let throttle_time = match charge_quota(reads().map(|read| read.records.length).sum()) {
                 FetchDecision::Send { wait } => {
@@ -93,7 +125,10 @@ impl ShareGroups {
                 }
                 FetchDecision::Withhold { wait } => {
                     reads().for_each(|read| service.give_back(&member, read));
-                    fetched.retain(|(_, result)| result.is_err());
+                    // Records that another broker has locked are sent all the same.
+                    fetched.retain(|(_, result)| {
+                        !result.as_ref().is_ok_and(|read| read.share_partition.is_some())
+                    });
                     wait
                 }
             };

@@ -17,6 +17,7 @@ use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
 
 use super::ShareGroups;
 use super::led_share_partition::LedSharePartition;
+use crate::Peers;
 
 /// How long an acknowledgement waits for the share coordinator's write. The timeout is longer than a failover of the coordinator, and
 /// shorter than the request timeout of clients.
@@ -30,6 +31,8 @@ pub(super) struct Registry {
     /// The ids of the connections that have opened a session. For each connection, a background job waits until the connection closes, and
     /// then ends the connection's sessions.
     watched_connections: BTreeSet<u64>,
+    /// The connections to the leaders, for the members that take this broker for one.
+    peers: BTreeMap<ShareMember, Arc<Peers>>,
 }
 
 impl Registry {
@@ -38,6 +41,7 @@ impl Registry {
             sessions: Sessions::new(sessions_max),
             share_partitions: BTreeMap::new(),
             watched_connections: BTreeSet::new(),
+            peers: BTreeMap::new(),
         }
     }
 
@@ -74,6 +78,9 @@ pub enum AcknowledgeFailure {
     /// The write to the share coordinator has failed or timed out. The acknowledgements may take effect anyway.
     #[error("the share coordinator has not written the acknowledgements: {0}")]
     NotWritten(ErrorCode),
+    /// This broker stands in for the leader, which has refused or has not answered.
+    #[error("the leader of the partition: {0}")]
+    OfLeader(ErrorCode),
 }
 
 impl ShareGroups {
@@ -122,6 +129,16 @@ impl ShareGroups {
         self.registry().sessions.acknowledge(member, epoch)
     }
 
+    /// The connections of a member to other brokers. They stay open while it has a session here.
+    pub(super) fn peers_of(&self, member: &ShareMember) -> Arc<Peers> {
+        let (mut registry, new) = (self.registry(), || Arc::new(self.parts.leaders.peers.apart()));
+        if registry.sessions.has(member) {
+            registry.peers.entry(member.clone()).or_insert_with(new).clone()
+        } else {
+            new()
+        }
+    }
+
     /// Ends the session of a member, and releases the records that the member holds.
     pub(super) fn close_session(&self, member: &ShareMember) {
         self.close_in(&mut self.registry(), member);
@@ -129,6 +146,7 @@ impl ShareGroups {
 
     fn close_in(&self, registry: &mut Registry, member: &ShareMember) {
         registry.sessions.close(member);
+        registry.peers.remove(member);
         let limits = self.limits(&member.group_id);
         for share_partition in
             registry.share_partitions.get(&member.group_id).into_iter().flat_map(BTreeMap::values)

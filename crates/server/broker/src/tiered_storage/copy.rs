@@ -7,7 +7,7 @@ use std::sync::Arc;
 use io::FileRegion;
 use remote_storage::{Cause, Index, NewSegment};
 use storage::{ClosedSegment, SegmentCopy, SegmentIndexes};
-use tiering::{Change, Event, RemoteSegment, SegmentId, SegmentState};
+use tiering::{Change, Cleaned, Event, RemoteSegment, SegmentId, SegmentState};
 use types::{ColdCollect, LeaderEpoch};
 
 use super::inspection::{is_due, update_tiered_end};
@@ -28,7 +28,7 @@ impl Read for Batches {
     }
 }
 
-fn may_copy(partition: &Partition, epoch: LeaderEpoch) -> bool {
+pub(super) fn may_copy(partition: &Partition, epoch: LeaderEpoch) -> bool {
     let log = partition.log();
     partition.led_epoch() == Some(epoch) && log.is_tiered() && !log.config().remote_log_copy_disable
 }
@@ -47,7 +47,7 @@ impl TieredStorage {
             let read = shard.clone();
             let now_ms = self.ports.clock.now_ms();
             let next = self.ports.blocking.run(move || {
-                update_tiered_end(&inspected, &read);
+                update_tiered_end(&inspected, &read, now_ms);
                 inspected.log().segments_to_copy()
             });
             let next = next.await?.first().copied().filter(|first| is_due(partition.log(), first, now_ms));
@@ -87,20 +87,31 @@ impl TieredStorage {
         shard: &Arc<Shard>,
         closed: ClosedSegment,
     ) -> Result<(), TierError> {
+        self.fill_offsets(partition, closed.start..closed.end).await?;
         let log = partition.log().clone();
-        let topic = &partition.name().topic;
         let copy = self.ports.blocking.run(move || log.segment_copy(closed)).await?;
-        let Some(SegmentCopy { batches, is_compressed, epochs, indexes }) =
-            copy.filter(|_| may_copy(partition, epoch))
-        else {
-            return Ok(());
-        };
+        let Some(copy) = copy.filter(|_| may_copy(partition, epoch)) else { return Ok(()) };
+        self.upload(partition, shard, copy, None, &|| may_copy(partition, epoch)).await.map(drop)
+    }
+
+    /// Adds a segment to the ledger and the store, as long as `may_copy` holds. Returns whether the ledger has it as finished.
+    pub(super) async fn upload(
+        &self,
+        partition: &Partition,
+        shard: &Arc<Shard>,
+        copy: SegmentCopy,
+        cleaned: Option<Cleaned>,
+        may_copy: &(dyn Fn() -> bool + Sync),
+    ) -> Result<bool, TierError> {
+        let topic = &partition.name().topic;
+        let SegmentCopy { offsets, max_timestamp_ms, batches, is_compressed, epochs, indexes } = copy;
         let segment = Arc::new(RemoteSegment {
             id: SegmentId { topic: topic.clone(), partition: partition.id(), id: self.ports.new_id() },
-            start: closed.start,
-            end: closed.end,
+            start: offsets.start,
+            end: offsets.end,
+            cleaned,
             bytes: batches.length as u64,
-            max_timestamp_ms: closed.max_timestamp_ms,
+            max_timestamp_ms,
             epochs,
             has_no_aborts: indexes.transactions.is_none(),
             broker: self.partitions.metadata().node_id(),
@@ -108,9 +119,8 @@ impl TieredStorage {
         });
         self.counts.add(topic, Counted::Copies, 1);
         self.ledger.write(shard, vec![Event::Started(RemoteSegment::clone(&segment))]).await?;
-        let check_may_copy = || {
-            may_copy(partition, epoch).then_some(()).ok_or_else(|| Cause::Other.because("it was given up"))
-        };
+        let check_may_copy =
+            || may_copy().then_some(()).ok_or_else(|| Cause::Other.because("it was given up"));
         let rate = || self.config().copy_rate.min(self.segments.settings().upload_rate.unwrap_or(u64::MAX));
         let admit = |bytes: usize| async move {
             self.copies.throttle(bytes as u64, rate).await;
@@ -133,8 +143,8 @@ impl TieredStorage {
             };
         let change = Change { custom_metadata, ..self.change(&segment, state) };
         let written = self.ledger.write(shard, vec![Event::Changed(change)]).await;
-        let is_known = shard.state().ledger.tier(&partition.id()).entry(segment.id.id).is_some();
-        if !is_known {
+        let listed = shard.state().ledger.tier(&partition.id()).entry(segment.id.id).map(|entry| entry.state);
+        if listed.is_none() {
             // The segment was deleted from the ledger during the upload. That deletion has missed any objects that were written after it,
             // so the objects are deleted here.
             self.segments.delete(std::slice::from_ref(&segment)).await?;
@@ -146,7 +156,7 @@ impl TieredStorage {
             Counted::CopiedBytes,
             if state == SegmentState::CopyFinished { segment.bytes } else { 0 },
         );
-        Ok(())
+        Ok(listed == Some(SegmentState::CopyFinished))
     }
 }
 

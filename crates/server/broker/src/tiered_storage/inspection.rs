@@ -1,10 +1,11 @@
 //! Compares a partition's log with the ledger, the list of remote segments. The inspection finds how far the log is copied, which segments
 //! retention removes, and which work is due.
 
+use std::cell::Cell;
 use std::sync::Arc;
 
 use storage::{ClosedSegment, Log};
-use tiering::{Expiry, LeaderLog, Lineage, RemoteSegment, is_copy_due};
+use tiering::{Expiry, LeaderLog, Lineage, RemoteSegment, SegmentState, Tier, is_copy_due};
 use types::LeaderEpoch;
 use waits::TierWait;
 
@@ -19,6 +20,7 @@ const FREE_PERCENT_MIN: u64 = 15;
 #[derive(Debug, Default)]
 pub(super) struct DueWork {
     pub(super) copies: bool,
+    pub(super) cleans: bool,
     /// The segments to delete.
     pub(super) removals: Vec<Arc<RemoteSegment>>,
     /// Whether the segments in `removals` are deleted because remote storage was switched off for the topic.
@@ -27,13 +29,37 @@ pub(super) struct DueWork {
     pub(super) has_new_start: bool,
 }
 
-/// Updates the log's tiered end: the offset up to which the records are in remote storage. May block on disk IO.
-pub(super) fn update_tiered_end(partition: &Partition, shard: &Shard) {
-    partition.log().update_tiered_end(|epochs, offsets| {
+/// Updates the log's tiered end: the offset up to which the records are in remote storage. Removes copied pointers. May block on disk IO.
+pub(super) fn update_tiered_end(partition: &Partition, shard: &Shard, now_ms: i64) {
+    let (log, clean_end) = (partition.log(), Cell::new(None));
+    log.update_tiered_end(|epochs, offsets| {
         let state = shard.state();
         let lineage = Lineage { tier: state.ledger.tier(&partition.id()), epochs, log_end: offsets.log_end };
+        clean_end.set(lineage.clean_end(offsets.log_start));
         lineage.tiered_end(offsets.log_start, offsets.local_start)
     });
+    log.update_superseded_end(clean_end.get());
+    // Other logs wait for the next check of retention, as in Kafka.
+    let is_urgent = log.config().storage_mode.may_have_pointers() || log.pointers_start().is_some();
+    if is_urgent
+        && log.has_needless_segment()
+        && let Err(error) = log.delete_old_segments(now_ms)
+    {
+        tracing::warn!(partition = %partition.name(), %error, "copied segments stay on the disk");
+    }
+}
+
+/// Whether the disk of a log can take `bytes` that need not be there. 15 % of the disk stay free, but at most 10 GiB.
+pub(crate) fn has_room(log: &Log, bytes: u64) -> bool {
+    log.space()
+        .is_none_or(|space| space.usable >= bytes + (space.total / 100 * FREE_PERCENT_MIN).min(10 << 30))
+}
+
+/// The segments that cleanings of this leader and of earlier ones have begun, and not finished.
+pub(super) fn unfinished_cleanings(tier: &Tier, epoch: LeaderEpoch) -> impl Iterator<Item = &RemoteSegment> {
+    let started =
+        tier.entries().filter(|entry| entry.state == SegmentState::CopyStarted).map(|entry| &*entry.segment);
+    started.filter(move |segment| segment.cleaned.is_some_and(|cleaned| cleaned.leader_epoch <= epoch))
 }
 
 /// Whether `segment` has to be copied now. `segment` is the first segment that remote storage lacks.
@@ -71,13 +97,15 @@ impl TieredStorage {
         let state = shard.state();
         let tier = state.ledger.tier(&partition.id());
         let lineage = Lineage { tier, epochs: &epochs, log_end: offsets.log_end };
-        let Expiry { log_start, segments } = lineage.expiry(&leader, !state.has_unknown, now_ms);
+        let Expiry { log_start, segments } = lineage.expiry(&leader, !state.has_unknown(), now_ms);
         let unlisted = state
-            .has_unknown
+            .has_unknown()
             .then(|| lineage.covered_until(log_start))
             .filter(|end| *end < offsets.local_start);
         let stored: Amount =
             tier.entries().filter(|it| it.finished.is_some()).map(|it| it.segment.bytes).sum();
+        let cleans = lineage.cleaning(log_start..offsets.last_stable, &config, now_ms).is_some()
+            || unfinished_cleanings(tier, epoch).next().is_some();
         drop(state);
         let has_new_start = log_start > offsets.log_start;
         if has_new_start {
@@ -106,7 +134,7 @@ impl TieredStorage {
             monthly_cost: (monthly_cost * 1e6).round() as u64,
             waits,
         });
-        Ok(DueWork { copies, removals: segments, is_switched_off: false, has_new_start })
+        Ok(DueWork { copies, cleans, removals: segments, is_switched_off: false, has_new_start })
     }
 
     /// The waits that `milena why` shows for the closed segments that are not copied yet. `first` is the oldest of these segments.

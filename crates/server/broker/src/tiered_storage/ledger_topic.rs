@@ -9,7 +9,7 @@ use config::LedgerTopicConfig;
 use futures_util::future::join_all;
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use record::{AnyBatch, BatchBuilder, BatchOptions};
-use tiering::{Event, Ledger, ledger_partition};
+use tiering::{Change, Event, Ledger, Remark, ledger_partition};
 use types::{
     ColdCollect, ErrorCode, Mutex, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, RwLock,
     TopicIdPartition,
@@ -44,9 +44,12 @@ pub(super) struct ShardState {
     pub(super) ledger: Ledger,
     /// Whether the shard has been read to its end at least once.
     pub(super) is_loaded: bool,
-    /// Whether a record was skipped because it was deleted or could not be decoded. If so, `ledger` may lack segments.
-    pub(super) has_unknown: bool,
-    next: Offset,
+    has_undecodable: bool,
+    /// After records were skipped: the offset from which all are read, and the ledger of those alone. That ledger takes the place of `ledger`
+    /// when a restatement shows that it is complete.
+    rebuilt: Option<(Offset, Ledger)>,
+    /// The first offset that is not applied.
+    pub(super) next: Offset,
 }
 
 impl Shard {
@@ -58,7 +61,7 @@ impl Shard {
         self.state.write()
     }
 
-    fn failed(&self, reason: String) -> TierError {
+    pub(super) fn failed(&self, reason: String) -> TierError {
         TierError::Ledger(format!("partition {}: {reason}", self.id.partition))
     }
 }
@@ -74,10 +77,10 @@ impl Replayed for Shard {
             batch,
             state.next,
             &mut |record| match Event::decode(Bytes::copy_from_slice(record.value.unwrap_or_default())) {
-                Ok(event) => state.ledger.apply(event),
-                Err(_) if state.has_unknown => {}
+                Ok(event) => state.apply(event),
+                Err(_) if state.has_undecodable => {}
                 Err(error) => {
-                    state.has_unknown = true;
+                    state.has_undecodable = true;
                     let (partition, offset) = (self.id.partition, record.offset);
                     tracing::warn!(code = "remote-storage", %partition, %offset, %error, "unknown records of __remote_log_metadata are skipped");
                 }
@@ -87,9 +90,26 @@ impl Replayed for Shard {
     }
 
     fn skip_to(&self, start: Offset) {
-        tracing::warn!(code = "remote-storage", partition = %self.id.partition, %start, "the first records of __remote_log_metadata are missing, and are not restored if that topic was tiered: the segments that they list stay in remote storage, but cannot be read; `milena doctor` names the partitions");
         let mut state = self.state_mut();
-        (state.next, state.has_unknown) = (start, true);
+        (state.next, state.rebuilt) = (start, Some((start, Ledger::default())));
+    }
+}
+
+impl ShardState {
+    /// Whether `ledger` may lack segments, because a record was deleted or could not be decoded.
+    pub(super) fn has_unknown(&self) -> bool {
+        self.has_undecodable || self.rebuilt.is_some()
+    }
+
+    fn apply(&mut self, event: Event) {
+        if let Event::Changed(Change { remark: Some(Remark::CompleteFrom(from)), .. }) = event {
+            if let Some((_, rebuilt)) = self.rebuilt.take_if(|(start, _)| *start <= from) {
+                self.ledger = rebuilt;
+            }
+            return;
+        }
+        self.rebuilt.iter_mut().for_each(|(_, rebuilt)| rebuilt.apply(event.clone()));
+        self.ledger.apply(event);
     }
 }
 
@@ -214,15 +234,34 @@ impl LedgerTopic {
         Ok(all.into_values().collect())
     }
 
-    async fn read_to_end(&self, shard: &Arc<Shard>) -> Result<(), TierError> {
+    pub(super) async fn read_to_end(&self, shard: &Arc<Shard>) -> Result<(), TierError> {
         let _reading = shard.reading.lock().await;
-        read_to_end(&self.leaders, shard.id, shard.clone()).await.map_err(|reason| shard.failed(reason))?;
+        let skipped_to = || shard.state().rebuilt.as_ref().map(|(start, _)| *start);
+        let read = || read_to_end(&self.leaders, shard.id, shard.clone());
+        let known = skipped_to().filter(|_| shard.state().is_loaded);
+        read().await.map_err(|reason| shard.failed(reason))?;
+        if skipped_to() != known {
+            // The restatement may have ended after this read had begun.
+            read().await.map_err(|reason| shard.failed(reason))?;
+            if let Some(start) = skipped_to() {
+                tracing::warn!(code = "remote-storage", partition = %shard.id.partition, %start, "the first records of __remote_log_metadata are missing, and are not restored if that topic was tiered: the segments that they list stay in remote storage, but cannot be read; `milena doctor` names the partitions");
+            }
+        }
         shard.state_mut().is_loaded = true;
         Ok(())
     }
 
     /// Appends events, and reads the shard to its end. After an error, the events may have been appended anyway.
     pub(super) async fn write(&self, shard: &Arc<Shard>, events: Vec<Event>) -> Result<(), TierError> {
+        if let Some(batch) = self.batch(shard, &events)? {
+            self.leaders.append(shard.id, batch).await.map_err(|reason| shard.failed(reason))?;
+            self.read_to_end(shard).await?;
+        }
+        Ok(())
+    }
+
+    /// `None` without events.
+    pub(super) fn batch(&self, shard: &Shard, events: &[Event]) -> Result<Option<Bytes>, TierError> {
         let now_ms = self.partitions().clock().now_ms();
         let batch = || {
             let mut batch = BatchBuilder::new(BatchOptions::default())?;
@@ -231,10 +270,6 @@ impl LedgerTopic {
                 .try_for_each(|event| batch.append(now_ms, None, Some(&event.encode()), &[]).map(drop))?;
             batch.build()
         };
-        if let Some(batch) = batch().map_err(|error| shard.failed(error.to_string()))? {
-            self.leaders.append(shard.id, batch).await.map_err(|reason| shard.failed(reason))?;
-            self.read_to_end(shard).await?;
-        }
-        Ok(())
+        batch().map_err(|error| shard.failed(error.to_string()))
     }
 }

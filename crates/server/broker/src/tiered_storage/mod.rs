@@ -6,6 +6,9 @@
 //! | `ledger_topic` | reads and writes the *ledger*: the list of remote segments in the topic `__remote_log_metadata` |
 //! | `rounds_driver`, `inspection` | inspects every tiered partition periodically, and starts the work that is due |
 //! | `copy`, `removal`, `sweep` | copies segments, deletes segments, and compares the store with the ledger |
+//! | `cleaning`, `recall` | compacts the segments in the store, and brings them back to the local disks |
+//! | `ledger_head` | deletes the first records of the ledger |
+//! | `shared` | reads the batches of diskless topics from shared objects |
 //! | `cold` | Fetch and ListOffsets below the local log start offset |
 //! | `follower` | finds the offset at which a follower continues if the leader no longer has the follower's next records on disk |
 //! | `limits`, `backoff` | concurrency, byte rates, and the backoff after a failure |
@@ -17,15 +20,19 @@
 //! partition's leader.
 
 mod backoff;
+mod cleaning;
 mod cold;
 mod copy;
 mod counts;
 mod follower;
 mod inspection;
+mod ledger_head;
 mod ledger_topic;
 mod limits;
+mod recall;
 mod removal;
 mod rounds_driver;
+mod shared;
 mod sweep;
 
 use std::sync::Arc;
@@ -44,9 +51,11 @@ use cold::ColdReads;
 pub use cold::run as run_reads;
 pub(crate) use counts::Counted;
 use counts::Counts;
+pub(crate) use inspection::has_room;
 pub(crate) use ledger_topic::LedgerTopic;
 use limits::Limits;
 pub use rounds_driver::run;
+pub(crate) use shared::{memory_budget, run as run_fills};
 
 /// The tiered storage of a broker.
 #[derive(Debug)]
@@ -62,6 +71,10 @@ pub struct TieredStorage {
     removals: Limits,
     reads: Limits,
     cold: ColdReads,
+    shared: shared::Shared,
+    /// Held during a cleaning, which takes the memory of `log.cleaner.dedupe.buffer.size`.
+    cleaner_turn: tokio::sync::Mutex<()>,
+    round_wanted: tokio::sync::Notify,
     counts: Counts,
     ports: Ports,
 }
@@ -76,6 +89,9 @@ impl TieredStorage {
     ) -> Self {
         let partitions = ledger.partitions().clone();
         Self {
+            shared: shared::Shared::new(ledger.leaders.peers.apart(), ports.blocking),
+            cleaner_turn: tokio::sync::Mutex::default(),
+            round_wanted: tokio::sync::Notify::new(),
             segments,
             ledger,
             partitions,
@@ -93,6 +109,11 @@ impl TieredStorage {
     /// The current settings.
     pub fn config(&self) -> TieringConfig {
         self.config.1.borrow().as_ref().and_then(|node| node.tiering).unwrap_or(self.config.0)
+    }
+
+    /// Begins the next round soon, because a segment should be copied now.
+    pub(crate) fn hurry(&self) {
+        self.round_wanted.notify_one();
     }
 
     pub(crate) fn counts(&self) -> &Counts {

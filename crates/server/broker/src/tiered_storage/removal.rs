@@ -145,6 +145,6 @@ impl TieredStorage {
     pub(super) fn change(&self, segment: &RemoteSegment, state: SegmentState) -> Change {
         let broker = self.partitions.metadata().node_id();
         let at_ms = self.ports.clock.now_ms();
-        Change { id: segment.id.clone(), state, custom_metadata: None, broker, at_ms }
+        Change { id: segment.id.clone(), state, custom_metadata: None, broker, at_ms, remark: None }
     }
 }

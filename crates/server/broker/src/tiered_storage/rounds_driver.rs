@@ -1,7 +1,7 @@
 //! The periodic task of tiered storage. Each run, called a *round*, reads the *ledger*: the list of remote segments in
 //! `__remote_log_metadata`. The round then inspects every partition, and starts the work that is due.
 //!
-//! There are three kinds of work: copying segments, deleting segments, and *sweeping*, which compares the store's objects with the ledger.
+//! The kinds of work are copying, cleaning, recalling and deleting segments, and *sweeping*, which compares the store's objects with the ledger.
 //! The work runs in separate tasks. A partition has at most one running task of each kind.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use io::TaskSet;
-use metadata::MetadataImage;
+use metadata::{MetadataImage, TIERING_FEATURE};
 use tiering::ledger_partition;
 use tokio::time::{Instant, sleep};
 use types::{ColdCollect, LeaderEpoch, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition};
@@ -18,6 +18,7 @@ use waits::TierWork;
 use super::TieredStorage;
 use super::inspection::{DueWork, update_tiered_end};
 use super::ledger_topic::Shard;
+use super::recall;
 use crate::TopicCreation;
 use crate::partition::{Partition, TierError};
 
@@ -65,9 +66,13 @@ pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
         let image = metadata.image();
         let is_complete = rounds.round(&creation).await;
         sleep(PAUSE.min(config.interval)).await;
-        if is_complete {
+        if is_complete && !diskless::storage_modes(&image).any(|(_, mode)| mode.is_switching()) {
             let changed = metadata.until(|| has_changed(&image, &metadata.image()));
-            _ = tokio::time::timeout(config.interval.saturating_sub(PAUSE), changed).await;
+            tokio::select! {
+                biased;
+                _ = tokio::time::timeout(config.interval.saturating_sub(PAUSE), changed) => {}
+                () = rounds.tier.round_wanted.notified() => {}
+            }
         }
     }
 }
@@ -109,6 +114,10 @@ impl Rounds {
         }
         let current: Vec<Arc<Shard>> = shards.iter().flatten().flatten().cloned().collect();
         self.remove_due_orphans(&current, is_sweep_due);
+        if tier.partitions.metadata().image().features.level(TIERING_FEATURE) > 0 {
+            self.begin_recalls(&hosted);
+            self.begin_trims(&current);
+        }
         self.led = hosted
             .iter()
             .filter(|(_, epoch)| epoch.is_some())
@@ -140,6 +149,7 @@ impl Rounds {
         for (work, is_due) in [
             (TierWork::Copy, due.copies),
             (TierWork::Removal, !due.removals.is_empty()),
+            (TierWork::Cleaning, due.cleans),
             (TierWork::Sweep, sweeps),
         ] {
             if !is_due {
@@ -162,9 +172,35 @@ impl Rounds {
                         tier.remove_switched_off(&partition, epoch, &shard, &removals).await
                     }
                     TierWork::Removal => tier.remove(&shard, &removals, meter).await,
+                    TierWork::Cleaning => tier.clean(&partition, epoch).await,
                     _ => tier.sweep(&partition).await,
                 };
                 TieredStorage::report(&partition, work, &outcome);
+            });
+        }
+    }
+
+    /// Each replica of a topic that becomes local downloads its own segments.
+    fn begin_recalls(&mut self, hosted: &[Hosted]) {
+        for (partition, _) in hosted {
+            if recall::is_due(partition.log()) {
+                let (tier, partition) = (self.tier.clone(), partition.clone());
+                self.begin(partition.id(), TierWork::Recall, async move {
+                    TieredStorage::report(&partition, TierWork::Recall, &tier.recall(&partition).await);
+                });
+            } else if let Some(status) = partition.known_tier() {
+                status.note(TierWork::Recall, None);
+            }
+        }
+    }
+
+    fn begin_trims(&mut self, shards: &[Arc<Shard>]) {
+        for shard in shards {
+            let (tier, shard) = (self.tier.clone(), shard.clone());
+            self.begin(shard.id, TierWork::Ledger, async move {
+                if let Err(error) = tier.trim_ledger(&shard).await {
+                    tracing::info!(%error, "the first records of the ledger are not deleted yet");
+                }
             });
         }
     }
@@ -230,7 +266,7 @@ impl TieredStorage {
             let shard = shard_in(shards, partition.id());
             let is_tiered = partition.log().is_tiered();
             if let Ok(shard) = &shard {
-                update_tiered_end(&partition, shard);
+                update_tiered_end(&partition, shard, self.ports.clock.now_ms());
             }
             let due = match (epoch, &shard) {
                 (Some(epoch), Ok(shard)) if !is_tiered => {

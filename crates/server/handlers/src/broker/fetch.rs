@@ -14,7 +14,7 @@
 //! and at the end of its wait gets REPLICA_NOT_AVAILABLE if the list of remote segments cannot be read, or UNKNOWN_SERVER_ERROR if the store fails.
 //!
 //! Since v11 a follower answers consumers, up to the high watermark that it knows. With `replica.selector.class`, the leader sends
-//! a consumer to the follower in its rack, at once and without records.
+//! a consumer to the follower in its rack, at once and without records. For a diskless partition it does so without that setting.
 //!
 //! A replica reads up to the end of the log, and its fetch offset reports its position: see `broker::partition`. A replica that
 //! the leader does not know yet receives UNKNOWN_LEADER_EPOCH, and one whose broker has restarted since receives
@@ -25,12 +25,15 @@ mod answer;
 mod bounds;
 mod outcome;
 mod session;
+mod stand_in;
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use broker::diskless::Diskless;
 use broker::fetch::{FetchEntry, FetchService};
 use broker::fetch_sessions::FetchContext;
+use broker::partition::ReadFrom;
 use broker::{ClientQuotas, Partitions};
 use net::{Answer, Request};
 use protocol::messages::fetch_request::FetchRequest;
@@ -52,6 +55,7 @@ pub(crate) fn handle(
     partitions: &Arc<Partitions>,
     fetch: &Arc<FetchService>,
     quotas: &Arc<ClientQuotas>,
+    diskless: Option<&Arc<Diskless>>,
     authorizer: &Authorizer,
     request: &Request,
 ) -> Handled {
@@ -64,7 +68,11 @@ pub(crate) fn handle(
     }
     let mut bounds = bounds::bounds(fetch.max_bytes(), &body, version, replica);
     let rack = Some(std::mem::take(&mut body.rack_id)).filter(|rack| !rack.is_empty());
-    let rack = rack.filter(|_| replica.is_none() && fetch.has_selector());
+    let rack = rack.filter(|_| replica.is_none());
+    let zone = diskless.filter(|_| replica.is_none()).and_then(|diskless| diskless.client_zone(request));
+    if zone.is_some() {
+        bounds.from = ReadFrom::AnyReplica;
+    }
     let context = session::begin(partitions.metadata(), fetch, body, version, replica.is_some());
     let quota = ConsumerQuota::of(quotas, request).filter(|_| replica.is_none());
     if let Some(bytes_max) = quota.as_ref().and_then(ConsumerQuota::bytes_max) {
@@ -73,6 +81,7 @@ pub(crate) fn handle(
     }
     let mut call = Call {
         follower: replica.map(|replica| replica.id),
+        has_zone: zone.is_some(),
         context,
         quota,
         occupied: Duration::ZERO,
@@ -80,7 +89,12 @@ pub(crate) fn handle(
         entries: Vec::new(),
     };
     for partition in call.context.partitions() {
-        match admit(partitions, authorizer, request, partition, replica.is_some()) {
+        let mut admitted = admit(partitions, authorizer, request, partition, replica.is_some());
+        // A leader may have sent a consumer with a rack here.
+        if let Some(zone) = zone.as_ref().filter(|_| rack.is_none()) {
+            admitted = admitted.and_then(|entry| stand_in::admit(zone, entry));
+        }
+        match admitted {
             Ok(entry) => {
                 call.entries.push(entry);
                 call.refusals.push(None);
@@ -90,7 +104,7 @@ pub(crate) fn handle(
     }
     if let Some(rack) = rack {
         let (image, place) = (partitions.metadata().image(), (rack.as_str(), &*request.connection.listener));
-        for entry in &mut call.entries {
+        for entry in call.entries.iter_mut().filter(|it| fetch.has_selector() || it.partition.is_diskless()) {
             entry.nearest = entry.partition.nearest_follower(&image, place, entry.request.fetch_offset);
         }
     }
@@ -107,8 +121,10 @@ pub(crate) fn handle(
     let header = request.header.clone();
     let listener = request.connection.listener.clone();
     call.occupied = started_at.map_or(Duration::ZERO, |started_at| started_at.elapsed());
+    let is_in_doubt = call.has_zone
+        && call.entries.iter().zip(seen.iter().flatten()).any(|(entry, it)| stand_in::is_ahead(entry, it));
     match seen {
-        Some(results) if FetchService::is_answer(&results, &bounds) => {
+        Some(results) if FetchService::is_answer(&results, &bounds) && !is_in_doubt => {
             let entries = std::mem::take(&mut call.entries);
             Ok(Answer::Now(call.respond(
                 partitions.metadata(),
@@ -120,10 +136,14 @@ pub(crate) fn handle(
         }
         seen => {
             let client = peer::waiting_client(request);
+            let diskless = diskless.filter(|_| call.has_zone).cloned();
             let (metadata, fetch) = (partitions.metadata().clone(), fetch.clone());
             Ok(Answer::Later(Box::pin(async move {
                 let entries = std::mem::take(&mut call.entries);
-                let (entries, results) = fetch.clone().read_later(entries, bounds, seen, client).await;
+                let (entries, mut results) = fetch.clone().read_later(entries, bounds, seen, client).await;
+                if let Some(diskless) = diskless {
+                    Box::pin(stand_in::confirm(&diskless, &entries, &mut results)).await;
+                }
                 call.respond(&metadata, &fetch, &header, &listener, (&entries, results))
             })))
         }
@@ -134,6 +154,8 @@ pub(crate) fn handle(
 struct Call {
     /// `None` for a consumer. Replicas know the leader's endpoint from the metadata, and receive only its id.
     follower: Option<NodeId>,
+    /// Such a consumer is not told the leader: it asks for metadata, which may name a follower.
+    has_zone: bool,
     context: FetchContext,
     /// That of a consumer, if there are quotas.
     quota: Option<ConsumerQuota>,

@@ -92,6 +92,18 @@ pub(crate) fn handle(
     let timeout = u64::try_from(body.timeout_ms).ok().filter(|ms| *ms > 0).map(Duration::from_millis);
     let tier = tier.cloned();
     Ok(Answer::Later(Box::pin(async move {
+        if let Some(tier) = &tier {
+            let fills: Vec<_> = call
+                .searches
+                .iter()
+                .map(|(_, it)| tier.fill_for_search(&it.partition, it.request.query))
+                .collect();
+            _ = tokio::time::timeout(
+                timeout.unwrap_or(tier.config().list_offsets_timeout),
+                futures_util::future::join_all(fills),
+            )
+            .await;
+        }
         let for_times = tier.clone();
         let mut call = blocking.run(move || call.searched(for_times.as_deref())).await;
         if let Some(tier) = tier {

@@ -8,6 +8,8 @@
 //! A topic that does not exist is created if the request and `auto.create.topics.enable` allow it. Brokers are listed by their
 //! endpoint on the listener of the request.
 //!
+//! For a diskless partition, a client with a zone is told that the in-sync replica in its zone leads (`broker::diskless::ClientZone`).
+//!
 //! If the leader of a requested partition has just died, the answer waits up to 300 ms for the next one. It still lists the
 //! dead broker: librdkafka would end its connection to it, and forget the new leader of the partitions it had there until it
 //! asks again a second later.
@@ -15,6 +17,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use broker::diskless::ClientZone;
 use broker::replica_fetcher::LostLeaders;
 use broker::{AppliedMetadata, TopicCreation};
 use metadata::{BrokerRegistration, MetadataImage, TopicImage};
@@ -41,6 +44,7 @@ pub(crate) async fn handle(
     metadata: &AppliedMetadata,
     creation: &TopicCreation,
     lost_leaders: &LostLeaders,
+    zone: Option<ClientZone>,
     authorizer: &Authorizer,
     request: &Request,
 ) -> Handled {
@@ -68,7 +72,7 @@ pub(crate) async fn handle(
     let names_topics = !matches!(requested, RequestedTopics::All);
     let is_listed =
         |broker: &BrokerRegistration| !broker.fenced || names_topics && metadata.is_fenced_lately(broker.id);
-    let mut call = Call { image: &image, authorizer, request, body: &body, topics: Vec::new() };
+    let mut call = Call { image: &image, zone, authorizer, request, body: &body, topics: Vec::new() };
     match requested {
         RequestedTopics::All => {
             image.topics.iter().for_each(|topic| call.add_topic(topic, DeniedTopic::Omit))
@@ -183,6 +187,7 @@ enum DeniedTopic {
 
 struct Call<'a> {
     image: &'a MetadataImage,
+    zone: Option<ClientZone>,
     authorizer: &'a Authorizer,
     request: &'a Request,
     body: &'a MetadataRequest,
@@ -232,10 +237,12 @@ impl Call<'_> {
                 ErrorCode::None if is_incomplete => ErrorCode::ReplicaNotAvailable,
                 error => error,
             };
+            let stand_in =
+                self.zone.as_ref().and_then(|zone| zone.stand_in(self.image, &topic.name, partition));
             MetadataResponsePartition {
                 error_code: error.code(),
                 partition_index: index.0,
-                leader_id: view.leader().map_or(-1, |leader| leader.0),
+                leader_id: view.leader().map_or(-1, |leader| stand_in.unwrap_or(leader).0),
                 leader_epoch: partition.leader_epoch.0,
                 replica_nodes,
                 isr_nodes,

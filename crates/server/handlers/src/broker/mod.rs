@@ -17,6 +17,7 @@ pub(crate) mod describe_cluster;
 pub(crate) mod describe_groups;
 pub(crate) mod describe_log_dirs;
 pub(crate) mod describe_producers;
+pub(crate) mod describe_replicas;
 pub(crate) mod describe_share_group_offsets;
 pub(crate) mod describe_topic_partitions;
 pub(crate) mod describe_transactions;
@@ -41,12 +42,16 @@ pub(crate) mod offset_fetch;
 pub(crate) mod offset_for_leader_epoch;
 pub(crate) mod produce;
 pub(crate) mod push_telemetry;
+pub(crate) mod read_object;
 pub(crate) mod read_share_group_state;
 pub(crate) mod read_share_group_state_summary;
+pub(crate) mod relay;
+pub(crate) mod sequence;
 pub(crate) mod share_acknowledge;
 pub(crate) mod share_fetch;
 pub(crate) mod share_group_describe;
 pub(crate) mod share_group_heartbeat;
+pub(crate) mod share_locks;
 pub(crate) mod streams_group_describe;
 pub(crate) mod streams_group_heartbeat;
 pub(crate) mod streams_group_topology_description_update;
@@ -58,13 +63,16 @@ pub(crate) mod write_txn_markers;
 
 use std::sync::Arc;
 
+use broker::diskless::Diskless;
 use broker::{Broker, loggers};
 use io::BoxFuture;
 use net::{Answer, Request, Service};
 use protocol::api::{self, Api};
+use types::ErrorCode;
 
 use self::common::share_members::ShareCall;
 use self::produce::Handling;
+use crate::authorizer::{Operation, Resource};
 use crate::common::described_settings::DescribedSettings;
 use crate::exchange::Handled;
 use crate::routes::{self, Side};
@@ -91,14 +99,31 @@ impl Service for Handlers {
     }
 }
 
+impl Handlers {
+    /// The service of diskless topics, if another broker has sent the request.
+    fn diskless_for_broker(&self, request: &Request) -> Result<&Arc<Diskless>, ErrorCode> {
+        let is_allowed =
+            self.authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster);
+        if !is_allowed || *request.connection.listener != *self.broker.peers().listener() {
+            return Err(ErrorCode::ClusterAuthorizationFailed);
+        }
+        let is_on = self.broker.metadata().image().features.level(::metadata::TIERING_FEATURE) > 0;
+        self.broker.diskless().filter(|_| is_on).ok_or(ErrorCode::UnsupportedVersion)
+    }
+}
+
 /// Sends a request to its handler.
 #[allow(clippy::result_large_err, reason = "an answer that takes the place of the handler's is moved once")]
 pub(crate) async fn dispatch(handlers: &Handlers, request: Request) -> Answer {
     let checked = routes::check(Side::Broker, &request).and_then(|()| sasl::check(&request).map_err(Err));
-    routes::answered(match checked {
+    let answer = routes::answered(match checked {
         Ok(()) => route(handlers, &request).await,
         Err(instead) => instead,
-    })
+    });
+    match handlers.broker.diskless() {
+        Some(diskless) => common::stand_in::completed(diskless, request, answer),
+        None => answer,
+    }
 }
 
 /// Handlers that wait are boxed: the future of a call is as large as the largest future in it, and most calls do not wait.
@@ -107,23 +132,32 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
     let (controller, config, metadata) = (broker.controller(), broker.config(), broker.metadata());
     let (partitions, groups, transactions) = (broker.partitions(), broker.groups(), broker.transactions());
     let (share_groups, share_coordinator) = (broker.share_groups(), broker.share_coordinator());
-    let share_call = ShareCall { partitions, share_groups, authorizer, request };
+    let share_call = ShareCall { partitions, diskless: broker.diskless(), share_groups, authorizer, request };
     match request.header.api_key {
         api::PRODUCE => match produce::handle(
             partitions,
             broker.produce(),
             broker.transaction_verifier(),
+            broker.diskless(),
             authorizer,
             request,
         ) {
             Handling::Done(handled) => handled,
             Handling::Pending(handled) => handled.await,
         },
-        api::FETCH => fetch::handle(partitions, broker.fetch(), broker.client_quotas(), authorizer, request),
+        api::FETCH => fetch::handle(
+            partitions,
+            broker.fetch(),
+            broker.client_quotas(),
+            broker.diskless(),
+            authorizer,
+            request,
+        ),
         api::LIST_OFFSETS => list_offsets::handle(partitions, broker.tiered_storage(), authorizer, request),
         api::METADATA => {
             let (creation, lost) = (broker.topic_creation(), broker.replica_fetchers().lost_leaders());
-            Box::pin(metadata::handle(metadata, creation, lost, authorizer, request)).await
+            let zone = broker.diskless().and_then(|diskless| diskless.client_zone(request));
+            Box::pin(metadata::handle(metadata, creation, lost, zone, authorizer, request)).await
         }
         api::OFFSET_COMMIT => offset_commit::handle(metadata, groups, authorizer, request),
         api::OFFSET_FETCH => offset_fetch::handle(metadata, groups, authorizer, request),
@@ -254,6 +288,11 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
             let blocking = partitions.blocking();
             Box::pin(push_telemetry::handle(broker.client_telemetry(), blocking, request)).await
         }
+        api::private::SEQUENCE => Box::pin(sequence::handle(handlers, request)).await,
+        api::private::READ_OBJECT => read_object::handle(handlers, request),
+        api::private::DESCRIBE_REPLICAS => describe_replicas::handle(handlers, request),
+        api::private::RELAY => relay::handle(handlers, request).await,
+        api::private::SHARE_LOCKS => share_locks::handle(handlers, request),
         api::private::WHY => {
             why::handle(controller, partitions, groups, share_groups, transactions, authorizer, request)
         }

@@ -19,18 +19,22 @@
 //!
 //! Unlike in Kafka, a topic can require schema ids (`broker::schema_validation`). Errors: INVALID_RECORD with the indexes of the records,
 //! and NOT_ENOUGH_REPLICAS if the ids cannot be looked up.
+//!
+//! The batch of a diskless topic is only checked here, also at a follower in the client's zone. It reaches the leader after its upload
+//! (`broker::diskless`, and the handler `sequence`).
 
 mod admission;
 mod answer;
-mod verification;
+pub(super) mod verification;
 
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use broker::Partitions;
+use broker::diskless::{ClientZone, Diskless, ProduceTerms, Sequencing};
 use broker::fetch_sessions::TopicKey;
-use broker::produce::{Appending, InTransaction, ProduceEntry, ProduceService};
+use broker::produce::{Appending, InTransaction, ProduceEntry, ProduceOutcome, ProduceService};
 use broker::transaction_verification::TransactionVerifier;
 use net::Request;
 use protocol::messages::produce_request::{ProduceRequest, TopicProduceData};
@@ -58,6 +62,7 @@ pub(crate) fn handle<'a>(
     partitions: &'a Arc<Partitions>,
     produce: &'a Arc<ProduceService>,
     verifier: &'a TransactionVerifier,
+    diskless: Option<&'a Arc<Diskless>>,
     authorizer: &Authorizer,
     request: &'a Request,
 ) -> Handling<'a> {
@@ -69,6 +74,8 @@ pub(crate) fn handle<'a>(
         partitions,
         produce,
         request,
+        zone: diskless.and_then(|diskless| diskless.client_zone(request)),
+        buffered: Vec::new(),
         acks: body.acks,
         timeout: Duration::from_millis(u64::try_from(body.timeout_ms).unwrap_or(0)),
         places: Vec::new(),
@@ -103,6 +110,16 @@ pub(crate) fn handle<'a>(
         return Handling::Done(call.refuse(topics, ErrorCode::InvalidProducerIdMapping));
     }
     let producer = call.transactions.iter().flatten().next().map(|one| one.producer);
+    if let Some(diskless) = diskless.filter(|_| call.entries.iter().any(|entry| entry.is_buffered)) {
+        return Handling::Pending(Box::pin(async move {
+            if let Some((transactional_id, producer)) = transactional_id.as_ref().zip(producer) {
+                call.verify(verifier, transactional_id, producer).await;
+            }
+            let appends = call.append().finished().await;
+            call.buffer(diskless, &appends.outcomes, transactional_id).await;
+            call.answer(appends)
+        }));
+    }
     match transactional_id.zip(producer) {
         None => match call.append() {
             Appending::Done(appends) => Handling::Done(call.answer(appends)),
@@ -164,6 +181,9 @@ struct Call<'a> {
     entries: Vec<ProduceEntry>,
     /// For each entry: the transaction of its records.
     transactions: Vec<Option<InTransaction>>,
+    zone: Option<ClientZone>,
+    /// The entries that are on their way through remote storage.
+    buffered: Vec<(usize, Sequencing)>,
 }
 
 impl Call<'_> {
@@ -184,6 +204,29 @@ impl Call<'_> {
                 self.places.push(place);
             }
             Err(refusal) => self.refuse_one(place, refusal),
+        }
+    }
+
+    /// Passes on the checked batches of diskless partitions.
+    async fn buffer(
+        &mut self,
+        diskless: &Diskless,
+        outcomes: &[ProduceOutcome],
+        transactional_id: Option<String>,
+    ) {
+        let (connection, version) = (self.request.connection.clone(), self.request.header.api_version);
+        let terms = Arc::new(ProduceTerms {
+            connection,
+            version,
+            acks: self.acks,
+            transactional_id,
+            timeout: self.timeout,
+        });
+        for (entry, outcome) in outcomes.iter().enumerate() {
+            if let ProduceOutcome::Checked(partition, batch) = outcome {
+                self.buffered
+                    .push((entry, diskless.buffer(partition.clone(), batch.clone(), terms.clone()).await));
+            }
         }
     }
 

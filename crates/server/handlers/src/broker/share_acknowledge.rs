@@ -12,6 +12,7 @@
 use std::collections::BTreeMap;
 
 use broker::AppliedMetadata;
+use broker::diskless::ClientZone;
 use protocol::messages::share_acknowledge_request::ShareAcknowledgeRequest;
 use protocol::messages::share_acknowledge_response::{
     LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareAcknowledgeResponse, ShareAcknowledgeTopicResponse,
@@ -62,7 +63,12 @@ pub(crate) fn handle(call: ShareCall<'_>) -> Handled {
     shard_replies::answer_later(&request.header, async move {
         ShareAcknowledgeResponse {
             acquisition_lock_timeout_ms,
-            ..to_response(merge_results(refused, results.await), &metadata, &listener)
+            ..to_response(
+                merge_results(refused, results.await),
+                &metadata,
+                &listener,
+                acknowledge.zone.as_ref(),
+            )
         }
     })
 }
@@ -71,12 +77,13 @@ fn to_response(
     results: Acknowledged,
     metadata: &AppliedMetadata,
     listener: &str,
+    zone: Option<&ClientZone>,
 ) -> ShareAcknowledgeResponse {
     let mut topics = BTreeMap::<Uuid, Vec<_>>::new();
     let mut leaders = ShareLeaders::default();
     for (id, result) in results {
         let (error, error_message) = result.err().unwrap_or((ErrorCode::None, None));
-        let (leader_id, leader_epoch) = leaders.after(error, id, metadata, listener);
+        let (leader_id, leader_epoch) = leaders.after(error, id, metadata, listener, zone);
         topics.entry(id.topic_id).or_default().push(PartitionData {
             partition_index: id.partition.0,
             error_code: error.code(),

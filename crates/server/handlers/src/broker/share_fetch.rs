@@ -89,7 +89,7 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
                 }
             }
         }
-        let response = outcomes.into_response(&header, &metadata, &listener);
+        let response = outcomes.into_response(&header, &metadata, &listener, acknowledge.zone.as_ref());
         match quota {
             Some(quota) => quota.delayed(response, served.throttle_time, Duration::ZERO),
             None => response,

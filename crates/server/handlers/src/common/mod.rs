@@ -6,6 +6,7 @@ pub(crate) mod controlled;
 pub(crate) mod cordoned;
 pub(crate) mod delayed;
 pub(crate) mod described_settings;
+pub(crate) mod enveloped;
 pub(crate) mod internal_topics;
 pub(crate) mod partition_view;
 pub(crate) mod thread_time;

@@ -25,6 +25,7 @@ mod end_quorum_epoch;
 pub(crate) mod envelope;
 pub(crate) mod fetch;
 pub(crate) mod fetch_snapshot;
+mod finish_switch;
 #[cfg(test)]
 mod following_test;
 pub(crate) mod incremental_alter_configs;
@@ -150,6 +151,7 @@ async fn route(handlers: &ControllerHandlers, request: &Request) -> Handled {
         api::ALLOCATE_PRODUCER_IDS => {
             Box::pin(allocate_producer_ids::handle(controller, authorizer, request)).await
         }
+        api::private::FINISH_SWITCH => Box::pin(finish_switch::handle(controller, authorizer, request)).await,
         api::CONTROLLER_REGISTRATION => {
             Box::pin(controller_registration::handle(controller, authorizer, request)).await
         }

@@ -247,7 +247,10 @@ impl ApiConnection {
     pub fn version_of(&self, request: &RequestType, newest: i16) -> Result<i16, CallError> {
         let unsupported = || CallError::UnsupportedApi { address: self.address.clone(), api: request.api };
         let stable = Api::by_key(request.api_key).map_or(request.max_version, |api| api.stable_max_version);
-        let (oldest_served, newest_served) = *self.versions.get(&request.api_key).ok_or_else(unsupported)?;
+        // No node advertises our own APIs. Their callers know from a feature level that the node serves them.
+        let private = (request.api_key >= protocol::api::private::WHY).then_some(&(0, 0));
+        let (oldest_served, newest_served) =
+            *self.versions.get(&request.api_key).or(private).ok_or_else(unsupported)?;
         let version = newest.min(stable).min(newest_served);
         if version < oldest_served.max(request.min_version) {
             return Err(unsupported());

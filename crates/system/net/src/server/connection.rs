@@ -341,7 +341,7 @@ impl<T: Transport> Connection<T> {
     fn may_start(&self) -> bool {
         let settings = &self.server.settings;
         self.held.is_none()
-            && self.answers.len() < settings.pipelined_requests_max.max(1)
+            && self.answers.len() < self.context.pipelined_requests_max(settings.pipelined_requests_max)
             && self.writer.unwritten() + self.answers.ready_bytes() <= settings.unwritten_bytes_max
     }
 

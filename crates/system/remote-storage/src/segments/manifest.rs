@@ -93,7 +93,7 @@ pub(super) fn describe(segment: &RemoteSegment) -> Value {
     let (id, partition) = (&segment.id, segment.id.partition);
     let epochs: BTreeMap<i32, i64> =
         segment.epochs.iter().map(|(epoch, start)| (epoch.0, start.0)).cold_collect();
-    json!({
+    let mut described = json!({
         "remoteLogSegmentId": {
             "topicIdPartition": {
                 "topicId": partition.topic_id.to_string(),
@@ -107,5 +107,9 @@ pub(super) fn describe(segment: &RemoteSegment) -> Value {
         "brokerId": segment.broker.0,
         "eventTimestampMs": segment.started_ms,
         "segmentLeaderEpochs": epochs,
-    })
+    });
+    if let Some(cleaned) = segment.cleaned {
+        described["milenaCleaned"] = json!({ "leaderEpoch": cleaned.leader_epoch.0, "number": cleaned.number, "firstDirtyOffset": cleaned.first_dirty.0 });
+    }
+    described
 }

@@ -6,6 +6,7 @@
 //! | `copy`, `read` | from a segment to its objects, and back |
 //! | `manifest`, `chunks` | what Aiven's plug-in writes down about them |
 //! | `transform`, `keyring` | its compression and encryption |
+//! | `shared` | the objects of diskless topics, which have batches of many partitions |
 //! | `meter` | counts the requests |
 //!
 //! *Invariant:* the object that is written last, and deleted first, tells that the others are complete.
@@ -17,6 +18,7 @@ mod manifest;
 mod meter;
 mod names;
 mod read;
+mod shared;
 mod transform;
 
 use std::collections::BTreeMap;
@@ -31,6 +33,7 @@ pub use copy::NewSegment;
 pub use keyring::Keyring;
 pub use meter::Meter;
 pub use read::OpenSegment;
+pub use shared::{PackedObject, SharedObjects};
 
 /// The segments in a store. Each method fails with the first [`StoreError`] of the store.
 #[derive(Debug)]

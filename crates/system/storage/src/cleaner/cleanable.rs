@@ -60,7 +60,11 @@ impl Log {
     /// settings, the records that it would remove may be there to stay.
     pub(super) fn check_up_to_date(&self, state: &State, range: &Cleanable) -> Result<(), CleanError> {
         let settings = self.removal_settings();
-        if state.cuts == range.cuts && settings == range.settings && settings.cleanup_policy.compact {
+        if state.cuts == range.cuts
+            && settings == range.settings
+            && settings.cleanup_policy.compact
+            && !self.is_tiered()
+        {
             return Ok(());
         }
         Err(CleanError::Overtaken)

@@ -1,9 +1,11 @@
 //! One cleaning of one log, in steps of limited reading and writing, so that its driver can throttle and stop it.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use record::Limits;
 use record::{AnyBatch, RecordError};
 use types::{ColdCollect, Offset, ProducerId};
 
@@ -14,6 +16,7 @@ use super::replace::Replacement;
 use super::retention::{LastOfProducer, Retention};
 use super::transactions::CleanedTransactions;
 use super::{CleanError, Cleanable};
+use crate::log::State;
 use crate::segment::Segment;
 use crate::transactions::collect_aborted;
 use crate::view::View;
@@ -110,22 +113,8 @@ impl Log {
         }
         let state = self.lock();
         let view = self.view.load_full();
-        let producers = state.producers.producers().map(|producer| {
-            let last = match producer.last_batch() {
-                Some(batch) => LastOfProducer::Data(batch.last_offset),
-                None => LastOfProducer::Marker(producer.producer_epoch),
-            };
-            (producer.producer_id, last)
-        });
-        let producers = producers.cold_collect();
+        let producers = last_of_producers(&state);
         drop(state);
-        let offsets = range.first_uncleanable.0.saturating_sub(range.first_dirty.0).max(0).cast_unsigned();
-        let bounds = MapBounds {
-            bytes_max: settings.map_bytes_max,
-            load_factor: settings.map_load_factor,
-            keys: offsets,
-        };
-        let secret = [self.entropy.next_u64(), self.entropy.next_u64()];
         Some(Cleaning {
             settings,
             now_ms,
@@ -133,7 +122,7 @@ impl Log {
             view,
             producers,
             transactions: CleanedTransactions::default(),
-            map: OffsetMap::new(bounds, secret, Offset(range.first_dirty.0 - 1)),
+            map: new_map(self, settings, range.first_dirty..range.first_uncleanable),
             phase: Phase::Flush,
             cleaned: Cleaned { first_dirty: range.first_dirty, bytes_before: 0, bytes_after: 0 },
             log: self.clone(),
@@ -223,7 +212,9 @@ impl Cleaning {
         }
         let mut reached = position;
         for piece in batches(&segment, position, self.settings.read_bytes)? {
-            let has_room = self.learn(&piece.batch);
+            let limits = limits::of_stored(&self.log.config());
+            let has_room =
+                learn(&mut self.map, &mut self.transactions, &piece.batch, self.range.first_dirty, limits);
             if !has_room.map_err(|error| unreadable(&segment, piece.position, error))? {
                 return self.begin_copy();
             }
@@ -240,30 +231,6 @@ impl Cleaning {
             self.phase = Phase::Map { segment: number, position: reached };
         }
         Ok(Progress::More { bytes: reached - position })
-    }
-
-    /// Adds a batch's keys to the map. Returns whether there was space for all of them.
-    fn learn(&mut self, batch: &AnyBatch) -> Result<bool, RecordError> {
-        if let AnyBatch::Batch(current) = batch {
-            if current.header().attributes.is_control() {
-                let key = control_key(current)?;
-                self.transactions.on_control(current, key.as_deref());
-                return Ok(true);
-            }
-            if self.transactions.on_data(current) {
-                return Ok(true);
-            }
-        }
-        let mut records = batch.records(limits::of_stored(&self.log.config()))?;
-        while let Some(record) = records.next()? {
-            if let Some(key) = record.key
-                && record.offset >= self.range.first_dirty
-                && !self.map.put(key, record.offset)
-            {
-                return Ok(false);
-            }
-        }
-        Ok(true)
     }
 
     fn begin_copy(&mut self) -> Result<Progress, CleanError> {
@@ -313,7 +280,8 @@ impl Cleaning {
             return Ok(Progress::More { bytes });
         }
         let GroupCopy { replacement, transactions, .. } = *copy;
-        let after = replacement.complete(&sources, &self.range, self.now_ms)?;
+        let after = replacement
+            .complete(&sources, self.now_ms, |state| self.log.check_up_to_date(state, &self.range))?;
         self.transactions = transactions;
         self.cleaned.bytes_before += sources.iter().map(|source| source.size()).sum::<u64>();
         self.cleaned.bytes_after += after;
@@ -380,6 +348,54 @@ impl Cleaning {
             }
         }
     }
+}
+
+/// Adds a batch's keys from `first_dirty` on to the map. Returns whether there was space for all of them.
+pub(super) fn learn(
+    map: &mut OffsetMap,
+    transactions: &mut CleanedTransactions,
+    batch: &AnyBatch,
+    first_dirty: Offset,
+    limits: Limits,
+) -> Result<bool, RecordError> {
+    if let AnyBatch::Batch(current) = batch {
+        if current.header().attributes.is_control() {
+            let key = control_key(current)?;
+            transactions.on_control(current, key.as_deref());
+            return Ok(true);
+        }
+        if transactions.on_data(current) {
+            return Ok(true);
+        }
+    }
+    let mut records = batch.records(limits)?;
+    while let Some(record) = records.next()? {
+        if let Some(key) = record.key
+            && record.offset >= first_dirty
+            && !map.put(key, record.offset)
+        {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+pub(super) fn last_of_producers(state: &State) -> BTreeMap<ProducerId, LastOfProducer> {
+    let producers = state.producers.producers().map(|producer| {
+        let last = match producer.last_batch() {
+            Some(batch) => LastOfProducer::Data(batch.last_offset),
+            None => LastOfProducer::Marker(producer.producer_epoch),
+        };
+        (producer.producer_id, last)
+    });
+    producers.cold_collect()
+}
+
+/// An empty map for the keys at the offsets `dirty`.
+pub(super) fn new_map(log: &Log, settings: CleanerSettings, dirty: Range<Offset>) -> OffsetMap {
+    let keys = dirty.end.0.saturating_sub(dirty.start.0).max(0).cast_unsigned();
+    let bounds = MapBounds { bytes_max: settings.map_bytes_max, load_factor: settings.map_load_factor, keys };
+    OffsetMap::new(bounds, [log.entropy.next_u64(), log.entropy.next_u64()], Offset(dirty.start.0 - 1))
 }
 
 const _: () = {

@@ -10,6 +10,8 @@
 //! 4. `replace` activates it: `.cleaned`, `.swap`, live. A start after a crash in between completes or undoes it.
 //! 5. The first dirty offset moves, and is checkpointed.
 //!
+//! A tiered log is cleaned in remote storage instead (`in_tier`). `recall` brings segments back from there.
+//!
 //! *Invariants:* offsets never change; the last record of each key stays, except for tombstones whose delete horizon
 //! has passed (KIP-534); each known producer's last batch stays, empty if necessary, so that its next sequence is
 //! known.
@@ -21,8 +23,10 @@ mod cleanable;
 mod cleaning;
 mod error;
 mod group;
+mod in_tier;
 mod offset_map;
 mod read;
+mod recall;
 mod replace;
 mod retention;
 mod transactions;
@@ -30,6 +34,8 @@ mod transactions;
 pub use cleanable::Cleanable;
 pub use cleaning::{Cleaned, CleanerSettings, Cleaning, Progress};
 pub use error::CleanError;
+pub use in_tier::{CleanedSegment, TierCleaning};
+pub use recall::RecalledSegment;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

@@ -14,9 +14,10 @@ use std::sync::Arc;
 
 use types::Offset;
 
-use super::{CleanError, Cleanable};
+use super::CleanError;
 use crate::files::{CLEANED, FileKind, LogDirectory, SWAP};
 use crate::log::DeletedFile;
+use crate::log::State;
 use crate::segment::Segment;
 use crate::segment::header::{BatchHeader, Parsed};
 use crate::{Log, LogError};
@@ -76,12 +77,12 @@ impl Replacement {
     /// Makes it durable and replaces `sources` with it. Returns its size.
     ///
     /// # Errors
-    /// [`CleanError::Overtaken`] if the sources no longer belong to the log, or `range` is outdated.
+    /// [`CleanError::Overtaken`] if the sources no longer belong to the log, or the error of `check`.
     pub(super) fn complete(
         mut self,
         sources: &[Arc<Segment>],
-        range: &Cleanable,
         now_ms: i64,
+        check: impl FnOnce(&mut State) -> Result<(), CleanError>,
     ) -> Result<u64, CleanError> {
         self.segment.become_inactive()?;
         self.segment.sync()?;
@@ -94,10 +95,10 @@ impl Replacement {
         // Truncation and retention wait here. Appends do not.
         let _turn = log.flush_turn.lock();
         {
-            let state = log.lock();
+            let mut state = log.lock();
             log.check_not_failed(&state)?;
-            log.check_up_to_date(&state, range)?;
-            if !log.has_all(sources) {
+            check(&mut state)?;
+            if !sources.is_empty() && !log.has_all(sources) {
                 return Err(CleanError::Overtaken);
             }
         }
@@ -160,7 +161,7 @@ impl Log {
         let segment = Segment::renamed(cleaned, &self.directory, now_ms);
         state.unsynced_indexes.retain(|known| !sources.iter().any(|source| Arc::ptr_eq(source, known)));
         let view = self.view();
-        let first = view.segments.partition_point(|segment| segment.base_offset < sources[0].base_offset);
+        let first = view.segments.partition_point(|segment| segment.base_offset < base_offset);
         let (before, rest) = view.segments.split_at(first);
         let after = &rest[sources.len()..];
         let segments =

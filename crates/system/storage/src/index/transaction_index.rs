@@ -121,6 +121,11 @@ impl TransactionIndex {
         (entries > 0).then(|| self.file.beginning(entries * ENTRY)).transpose()
     }
 
+    /// The content of a file with these entries.
+    pub(crate) fn encode_all(entries: &[AbortedTransaction]) -> Vec<u8> {
+        entries.iter().flat_map(encode).collect()
+    }
+
     /// The entries of a whole file; `None` if it has other bytes.
     pub(crate) fn decode_all(content: &[u8]) -> Option<Vec<AbortedTransaction>> {
         let (entries, []) = content.as_chunks::<ENTRY>() else { return None };

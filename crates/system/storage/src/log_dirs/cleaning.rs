@@ -25,7 +25,8 @@ impl LogDirs {
     /// or have waited for `max.compaction.lag.ms`. Logs that are being cleaned, or cannot be, are skipped. After a
     /// failed attempt, another log is preferred once: with the next call, the log is considered again.
     pub fn next_to_clean(&self, now_ms: i64) -> Option<DirtyLog> {
-        let compacted = self.all().into_iter().filter(|(_, log)| log.config().cleanup_policy.compact);
+        let compacted =
+            self.all().into_iter().filter(|(_, log)| log.config().cleanup_policy.compact && !log.is_tiered());
         let fit = compacted.filter(|(_, log)| log.cleaner.is_free() && !log.has_failed());
         let due = fit.filter_map(|(partition, log)| {
             let range = log.cleanable(now_ms).inspect_err(|error| {

@@ -131,6 +131,7 @@ impl Log {
             deleted: Vec::new(),
             first_dirty: options.first_dirty,
             cuts: 0,
+            generation_min: 0,
             has_failed: false,
         };
         let mut segments = segments::open(&directory, files, &options)?;
@@ -217,6 +218,9 @@ impl Log {
             let first = segments.partition_point(|segment| segment.base_offset <= recovery_point);
             segments[first.saturating_sub(1)..].iter().try_for_each(|segment| segment.hold_until_synced())?;
         }
+        if options.settings.has_remote_storage {
+            segments.iter().try_for_each(|segment| segment.load_pointers())?;
+        }
         // Most logs are not used immediately.
         segments.iter().for_each(|segment| segment.close_files());
         let active = &segments[segments.len() - 1];
@@ -227,6 +231,7 @@ impl Log {
             log_start,
             end,
             tiered_end: None,
+            superseded_end: Offset(0),
             high_watermark: local_start,
             first_unstable,
             recovery_point,

@@ -26,7 +26,9 @@ pub(crate) struct RollRules {
 /// The batches of an append.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Incoming {
+    /// Pointers count with the sizes of their batches.
     pub(crate) bytes: u64,
+    pub(crate) begins_with_pointer: bool,
     pub(crate) max_timestamp_ms: i64,
     pub(crate) last_offset: Offset,
 }
@@ -34,8 +36,9 @@ pub(crate) struct Incoming {
 impl Segment {
     /// Whether `incoming` belongs into a new segment.
     pub(crate) fn should_roll(&self, rules: RollRules, incoming: Incoming) -> Result<bool, LogError> {
-        let size = self.size();
+        let size = self.data_bytes();
         Ok(size + incoming.bytes > rules.segment_bytes
+            || (size > 0 && incoming.begins_with_pointer && self.pointers().is_none())
             || (size > 0 && self.has_waited(rules, incoming)?)
             || self.offset_index.is_full(rules.index_bytes)?
             || self.time_index.is_full(rules.index_bytes)?
@@ -94,7 +97,8 @@ impl Segment {
         let mut progress = self.progress();
         progress.unsynced = Some(file);
         self.set_size(start + chunks.iter().map(|chunk| chunk.len() as u64).sum::<u64>());
-        Ok(())
+        drop(progress);
+        self.note_pointers(headers.first()).map_err(|_| LogError::Failed { path: self.path() })
     }
 
     /// Entries are at the same positions as Apache Kafka's: before a batch, if more than the interval was appended

@@ -132,6 +132,10 @@ impl BatchHeader {
         self.attributes & 0x07 != 0
     }
 
+    pub(crate) fn is_pointer(&self) -> bool {
+        self.magic >= 2 && record::Attributes(self.attributes).is_pointer()
+    }
+
     pub(crate) fn is_transactional(&self) -> bool {
         self.magic >= 2 && self.attributes & 0x10 != 0
     }

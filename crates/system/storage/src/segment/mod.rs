@@ -3,15 +3,18 @@
 mod append;
 mod checksum;
 pub(crate) mod header;
+pub(crate) mod pointers;
 mod read;
 mod recover;
 pub(crate) mod scan;
+mod scratch;
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, MutexGuard};
 
 use ::io::DiskFile;
+use arc_swap::ArcSwapOption;
 use types::{Mutex, Offset};
 
 use crate::files::{DELETED, FileKind, LogDirectory};
@@ -37,6 +40,7 @@ pub(crate) struct Segment {
     pub(crate) offset_index: OffsetIndex,
     pub(crate) time_index: TimeIndex,
     pub(crate) transaction_index: TransactionIndex,
+    pointers: ArcSwapOption<pointers::Pointers>,
     progress: Mutex<Progress>,
 }
 
@@ -158,6 +162,7 @@ impl Segment {
             offset_index: OffsetIndex::new(directory.clone(), base_offset),
             time_index: TimeIndex::new(directory.clone(), base_offset),
             transaction_index: TransactionIndex::new(directory.clone(), base_offset, has_transaction_index),
+            pointers: ArcSwapOption::empty(),
             progress: Mutex::new(Progress {
                 unsynced: None,
                 max_timestamp: None,

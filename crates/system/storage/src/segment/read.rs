@@ -80,6 +80,9 @@ impl Segment {
         if new_size < size {
             self.file(IoMode::Blocking)?.set_len(new_size).map_err(LogError::io(self.path()))?;
         }
+        if self.pointers().is_some() {
+            self.load_pointers()?;
+        }
         let largest =
             if self.max_timestamp()?.timestamp_ms >= 0 { Some(self.read_largest_timestamp()?) } else { None };
         let mut progress = self.progress();

@@ -1,15 +1,20 @@
 //! The segments that can be copied to remote storage, and what a copy consists of.
 
+use std::ops::Range;
+
 use ::io::FileRegion;
 use replication::ProducerState;
 use types::{LeaderEpoch, Offset};
 
+use super::rewritten::Indexer;
 use crate::checkpoint::LeaderEpochCheckpoint;
 use crate::epochs::entries;
+use crate::index::TransactionIndex;
 use crate::open::replay_segment;
 use crate::producer_snapshot::{decode, encode};
 use crate::segment::Segment;
-use crate::segment::scan::CHECK_BYTES;
+use crate::segment::pointers::Pointers;
+use crate::segment::scan::{CHECK_BYTES, HeaderScan, ScannedFile};
 use crate::view::View;
 use crate::{IoMode, Log, LogError};
 
@@ -28,9 +33,15 @@ pub struct ClosedSegment {
     pub max_timestamp_ms: i64,
 }
 
+type EpochStarts = Vec<(LeaderEpoch, Offset)>;
+
 /// All that remote storage gets of a segment.
 #[derive(Debug)]
 pub struct SegmentCopy {
+    /// From its base offset to that of the next segment.
+    pub offsets: Range<Offset>,
+    /// See [`ClosedSegment::max_timestamp_ms`].
+    pub max_timestamp_ms: i64,
     /// Its batches, whose checksums are right.
     pub batches: FileRegion,
     /// Whether the first batch is compressed.
@@ -63,9 +74,9 @@ impl Log {
     /// If an index cannot be read.
     pub fn segments_to_copy(&self) -> Result<Vec<ClosedSegment>, LogError> {
         let view = self.view();
-        let (from, mut newer_bytes, mut closed) = (view.copied_end(), view.size(), Vec::new());
+        let (from, mut newer_bytes, mut closed) = (view.copied_end(), self.data_bytes(), Vec::new());
         for pair in view.segments.windows(2).take_while(|pair| pair[1].base_offset <= view.last_stable()) {
-            let (start, end, bytes) = (pair[0].base_offset, pair[1].base_offset, pair[0].size());
+            let (start, end, bytes) = (pair[0].base_offset, pair[1].base_offset, pair[0].data_bytes());
             newer_bytes = newer_bytes.saturating_sub(bytes);
             if end > from {
                 let max_timestamp_ms = pair[0].largest_timestamp_ms()?;
@@ -80,14 +91,14 @@ impl Log {
         let view = self.view();
         let only_local =
             view.segments.iter().filter(|it| view.tiered_end.is_none_or(|end| it.base_offset >= end));
-        only_local.map(|segment| segment.size()).sum()
+        only_local.map(|segment| segment.data_bytes()).sum()
     }
 
     /// Reads and verifies a segment for its copy; `None` if the log no longer has it. Waits for the disk.
     ///
     /// # Errors
     /// If the disk fails; [`LogError::Corrupt`] for a damaged batch, and for records without leader epochs, which remote storage cannot
-    /// take.
+    /// take; [`LogError::NotFilled`].
     pub fn segment_copy(&self, closed: ClosedSegment) -> Result<Option<SegmentCopy>, LogError> {
         let view = self.view();
         let is_it = |number: &usize| {
@@ -98,18 +109,18 @@ impl Log {
             return Ok(None);
         };
         let segment = &view.segments[number];
-        let mut lineage = self.leader_epochs();
-        lineage.truncate_from_end(closed.end);
-        let all_epochs = LeaderEpochCheckpoint::encode(&entries(&lineage)).into_bytes();
-        lineage.truncate_from_start(closed.start);
-        if lineage.latest().is_none() {
-            return Err(LogError::corrupt(segment.path(), 0, "records without leader epochs"));
+        let producers = self.producers_at(&view, closed.end)?;
+        if let Some(pointers) = segment.pointers() {
+            // The objects of the pointers that an earlier leader has copied may be deleted.
+            let from = view.local_start().max(closed.start);
+            return self.filled_copy(segment, &pointers, ClosedSegment { start: from, ..closed }, producers);
         }
-        verify(segment)?;
+        let (epochs, all_epochs) = self.copied_epochs(closed.start..closed.end)?;
+        let is_compressed = verify(ScannedFile::Segment(segment), 0..segment.size())?;
         let indexes = SegmentIndexes {
             offsets: segment.offset_index.content()?,
             times: segment.time_index.content()?,
-            producers: self.producers_at(&view, closed.end)?,
+            producers,
             epochs: all_epochs,
             transactions: segment.transaction_index.content()?,
         };
@@ -118,9 +129,75 @@ impl Log {
             position: 0,
             length: segment.size() as usize,
         };
-        let is_compressed = segment.first_batch()?.is_some_and(|first| first.header.is_compressed());
         segment.close_files();
-        Ok(Some(SegmentCopy { batches, is_compressed, epochs: lineage.entries().collect(), indexes }))
+        Ok(Some(SegmentCopy {
+            offsets: closed.start..closed.end,
+            max_timestamp_ms: closed.max_timestamp_ms,
+            batches,
+            is_compressed,
+            epochs,
+            indexes,
+        }))
+    }
+
+    /// The copy of a segment with pointers from `part.start` on: its scratch file.
+    fn filled_copy(
+        &self,
+        segment: &Segment,
+        pointers: &Pointers,
+        part: ClosedSegment,
+        producers: Vec<u8>,
+    ) -> Result<Option<SegmentCopy>, LogError> {
+        let mut walk = pointers.walk(segment, part.start, IoMode::Blocking);
+        let Some(first) = walk.next()? else { return Ok(None) };
+        let batches = pointers.filled_from(&first)?;
+        let mut indexer = Indexer::new(part.start, self.config.load().index_interval_bytes);
+        indexer.add(&first.header);
+        while let Some(placed) = walk.next()? {
+            if indexer.bytes >= batches.length as u64 {
+                return Err(LogError::NotFilled(placed.header.base_offset));
+            }
+            indexer.add(&placed.header);
+        }
+        let aborted = TransactionIndex::decode_all(&segment.transaction_index.content()?.unwrap_or_default());
+        indexer.aborted =
+            aborted.ok_or_else(|| LogError::corrupt(segment.path(), 0, "a damaged index of transactions"))?;
+        indexer.aborted.retain(|it| it.last_offset >= part.start);
+        // The next attempt fills the file anew.
+        self.rewritten_copy(batches, indexer, part, producers)
+            .map(Some)
+            .inspect_err(|_| *pointers.scratch.lock() = None)
+    }
+
+    /// The copy of `batches`, which `indexer` has seen, and which take the place of the segment `of`.
+    pub(crate) fn rewritten_copy(
+        &self,
+        batches: FileRegion,
+        indexer: Indexer,
+        of: ClosedSegment,
+        producers: Vec<u8>,
+    ) -> Result<SegmentCopy, LogError> {
+        let (path, range) = (self.path(), batches.position..batches.position + batches.length as u64);
+        let is_compressed = verify(ScannedFile::Other(&batches.file, &path), range)?;
+        let max_timestamp_ms =
+            Some(indexer.largest.timestamp_ms).filter(|ms| *ms >= 0).unwrap_or(of.max_timestamp_ms);
+        let spanned = indexer.start..of.end;
+        let (epochs, all_epochs) = self.copied_epochs(spanned.clone())?;
+        let (offsets, times, transactions) = indexer.finish();
+        let indexes = SegmentIndexes { offsets, times, producers, epochs: all_epochs, transactions };
+        Ok(SegmentCopy { offsets: spanned, max_timestamp_ms, batches, is_compressed, epochs, indexes })
+    }
+
+    /// [`SegmentCopy::epochs`] and [`SegmentIndexes::epochs`] for a copy of these offsets.
+    fn copied_epochs(&self, offsets: Range<Offset>) -> Result<(EpochStarts, Vec<u8>), LogError> {
+        let mut lineage = self.leader_epochs();
+        lineage.truncate_from_end(offsets.end);
+        let all_epochs = LeaderEpochCheckpoint::encode(&entries(&lineage)).into_bytes();
+        lineage.truncate_from_start(offsets.start);
+        if lineage.latest().is_none() {
+            return Err(LogError::corrupt(self.path(), 0, "records without leader epochs"));
+        }
+        Ok((lineage.entries().collect(), all_epochs))
     }
 
     /// The snapshot at the start of a segment. If it is missing or damaged, it is made from an older one and the batches since.
@@ -146,17 +223,20 @@ impl Log {
     }
 }
 
-/// The copy takes the place of all replicas, of which the others may be intact.
-fn verify(segment: &Segment) -> Result<(), LogError> {
-    let (mut scan, mut end) = (segment.scan(0, CHECK_BYTES), 0);
+/// Verifies the batches of a copy, which takes the place of all replicas, of which the others may be intact. Returns whether the first
+/// batch is compressed.
+fn verify(file: ScannedFile<'_>, range: Range<u64>) -> Result<bool, LogError> {
+    let (mut scan, mut end, mut first) =
+        (HeaderScan::new(file, range.start, range.end, CHECK_BYTES), range.start, None);
     while let Some(located) = scan.next()?
         && scan.is_intact(&located)?
+        && !located.header.is_pointer()
     {
+        first.get_or_insert(located.header);
         end = located.position + located.header.size;
     }
-    if end == segment.size() {
-        Ok(())
-    } else {
-        Err(LogError::corrupt(segment.path(), end, "a damaged batch"))
+    if end < range.end {
+        return Err(LogError::corrupt(file.path(), end, "a damaged batch"));
     }
+    Ok(first.is_some_and(|header| header.is_compressed()))
 }

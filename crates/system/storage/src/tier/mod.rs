@@ -5,6 +5,8 @@
 //! | `closed` | the segments that can be copied, and what a copy consists of |
 //! | `start` | a replica that begins where remote storage ends |
 //! | `copied` | the indexes of a copy |
+//! | `pointers`, `fill` | the pointers of a diskless topic, and their batches |
+//! | `rewritten` | the indexes of a copy that differs from the local segment |
 //! | `window` | a downloaded part of a copy |
 //!
 //! *Invariant:* a segment above the log start is removed only if remote storage has its records, and all before them on this disk.
@@ -12,6 +14,9 @@
 
 mod closed;
 pub mod copied;
+mod fill;
+mod pointers;
+pub(crate) mod rewritten;
 mod start;
 mod window;
 
@@ -26,6 +31,7 @@ use crate::view::View;
 use crate::{IoMode, Log, LogError, LogOffsets, ReadError};
 pub use closed::{ClosedSegment, SegmentCopy, SegmentIndexes};
 pub use copied::SparseIndex;
+pub use fill::{Fills, ScratchUse, Unfilled};
 pub use start::TierStart;
 pub use window::{Window, WindowFile};
 
@@ -58,6 +64,21 @@ impl Log {
             let state = self.lock();
             let tiered_end = found();
             self.publish(&state, |view| view.tiered_end = tiered_end);
+        }
+    }
+
+    /// Notes that remote storage has the records below `clean_end` in a compacted form. From now on, these records and those of copied
+    /// pointers are read from there. May wait for the disk.
+    pub fn update_superseded_end(&self, clean_end: Option<Offset>) {
+        let found = |view: &View| {
+            let last = view.segments.iter().rposition(|segment| segment.pointers().is_some());
+            let end = last
+                .map(|number| view.end_of_segment(number))
+                .max(clean_end.filter(|_| !self.config.load().remote_log_copy_disable));
+            end.min(view.tiered_end).unwrap_or(Offset(0))
+        };
+        if found(&self.view()) != self.view().superseded_end {
+            self.publish(&self.lock(), |view| view.superseded_end = found(view));
         }
     }
 

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use ::io::{DiskFile, FileRegion};
 use bytes::Bytes;
 use record::checksum::Checksum;
+use record::{AnyBatch, Batches};
 use types::{LeaderEpoch, Offset};
 
 use crate::files::DELETED;
@@ -110,6 +111,11 @@ impl WindowFile {
         Ok(Window { file: self, marks, whole_end, offsets, surprises })
     }
 
+    /// All its content.
+    pub fn into_region(self) -> FileRegion {
+        FileRegion { file: self.file, position: self.start, length: (self.end - self.start) as usize }
+    }
+
     fn scan(&self, range: Range<u64>, read_bytes: usize) -> HeaderScan<'_> {
         HeaderScan::new(ScannedFile::Other(&self.file, &self.path), range.start, range.end, read_bytes)
     }
@@ -186,6 +192,31 @@ impl Window {
     /// If the disk fails, or the records of a batch are broken.
     pub fn find_timestamp(&self, from: Offset, timestamp_ms: i64) -> Result<Option<FoundOffset>, LogError> {
         find_from(&mut self.scan_from(from), from, timestamp_ms)
+    }
+
+    /// Calls `visit` for the batches that end at these offsets, until it returns `false`. Returns whether it has seen all.
+    pub(crate) fn each_batch<E: From<LogError>>(
+        &self,
+        offsets: Range<Offset>,
+        visit: &mut dyn FnMut(AnyBatch) -> Result<bool, E>,
+    ) -> Result<bool, E> {
+        let (mut from, path) = (offsets.start, &self.file.path);
+        while let Some(region) = self.read(from..offsets.end, (CHECK_BYTES, true), IoMode::Blocking)? {
+            let before = from;
+            for batch in Batches::new(region.read().map_err(LogError::io(path))?)
+                .map_while(Result::ok)
+                .take_while(|it| it.verify_crc().is_ok())
+            {
+                from = batch.last_offset().plus(1);
+                if !visit(batch)? {
+                    return Ok(false);
+                }
+            }
+            if from <= before {
+                return Err(LogError::corrupt(path, region.position, "a damaged batch").into());
+            }
+        }
+        Ok(true)
     }
 
     /// The first batch that ends at or after `offset`.

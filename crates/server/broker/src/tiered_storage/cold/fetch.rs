@@ -23,6 +23,11 @@ impl TieredStorage {
     ) -> FetchResult {
         loop {
             let mut read = partition.read(&request, io_mode)?;
+            if read.source == Source::Shared {
+                let offset = request.partition.fetch_offset;
+                self.request_fill(partition.id(), offset);
+                return self.lost_object(partition, offset).map_or(Ok(read), |error| Err(error.into()));
+            }
             if read.source != Source::Tier || request.max_bytes == 0 && !request.first_batch_always {
                 return Ok(read);
             }

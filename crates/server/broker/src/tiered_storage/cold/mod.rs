@@ -10,6 +10,7 @@
 //! | `prefetch` | downloads a second range at the same time, for a fast reader |
 //! | `aborted` | finds the aborted transactions of a remote segment |
 //! | `by_time` | ListOffsets by timestamp |
+//! | `whole` | all batches of a segment, for cleanings and recalls |
 //! | `written` | the time of the record at an offset, for the lag of groups |
 
 mod aborted;
@@ -18,6 +19,7 @@ mod cache;
 mod download;
 mod fetch;
 mod prefetch;
+mod whole;
 mod written;
 
 use std::sync::{Arc, MutexGuard};
@@ -25,6 +27,7 @@ use std::time::Duration;
 
 use futures_util::future::join;
 use io::TaskSet;
+use remote_storage::Cause;
 use tiering::{Lineage, Span};
 use tokio::sync::Notify;
 use tokio::time::{MissedTickBehavior, interval};
@@ -108,7 +111,7 @@ impl TieredStorage {
 
     async fn load_window(&self, request: DownloadRequest, window_bytes: u64) {
         let DownloadRequest { partition, offset, .. } = &request;
-        let outcome = async {
+        let load = || async {
             let span = self.span(partition, *offset).await?;
             if !self.cold.cache().has_window(&span.segment, *offset) {
                 self.read_with_backoff(
@@ -123,16 +126,30 @@ impl TieredStorage {
             }
             Ok(())
         };
+        let mut outcome = load().await;
+        if matches!(&outcome, Err(TierError::Store(error)) if error.cause == Cause::NotFound)
+            && self.is_replaced(partition, *offset).await
+        {
+            outcome = load().await;
+        }
         // A failure is ignored if `offset` is now below the log start offset, because retention may have deleted the segment during the
         // download.
         let outcome = outcome
-            .await
             .or_else(|error| if *offset < partition.log().log_start_offset() { Ok(()) } else { Err(error) });
         self.counts.add(&partition.name().topic, Counted::Reads, 1);
         self.counts.add(&partition.name().topic, Counted::FailedReads, outcome.is_err().into());
         Self::report(partition, TierWork::Read, &outcome);
         self.cold.cache().finish_download(&request, outcome);
         self.partitions.listeners().delayed_fetches().touch(&partition.id());
+    }
+
+    /// Whether the current ledger has a cleaned segment for `offset`. A cleaning deletes the segments that it has replaced.
+    async fn is_replaced(&self, partition: &Partition, offset: Offset) -> bool {
+        let shard = self.ledger.current(partition.id()).await;
+        shard
+            .ok()
+            .and_then(|shard| span_of(partition, &shard, offset))
+            .is_some_and(|span| span.segment.cleaned.is_some())
     }
 
     /// Like [`span_of`], but if the segment is not found, reads the ledger to its end and searches again.

@@ -82,6 +82,9 @@ fn log_read_error(error: &broker::partition::ReadError) -> ErrorCode {
     match error {
         broker::partition::ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
         broker::partition::ReadError::InTier => ErrorCode::OffsetMovedToTieredStorage,
+        broker::partition::ReadError::Log(broker::partition::LogError::NotFilled(_)) => {
+            ErrorCode::LeaderNotAvailable
+        }
         broker::partition::ReadError::Log(error) => {
             tracing::error!(code = "disk-error", %error, "a log could not be read");
             ErrorCode::KafkaStorageError
@@ -207,6 +210,7 @@ pub(crate) fn session_error(error: &SessionError) -> ErrorCode {
 
 pub(crate) fn acknowledge_failure(error: &AcknowledgeFailure) -> ErrorCode {
     match error {
+        AcknowledgeFailure::OfLeader(error) => *error,
         AcknowledgeFailure::NotLoaded => ErrorCode::UnknownTopicOrPartition,
         AcknowledgeFailure::Refused(AcknowledgeError::NotDelivered) => ErrorCode::InvalidRequest,
         AcknowledgeFailure::Refused(AcknowledgeError::NotAcquired | AcknowledgeError::RenewalIsOff) => {
@@ -226,6 +230,7 @@ pub(crate) fn share_fetch_error(error: &ShareFetchError) -> ErrorCode {
             ErrorCode::OffsetOutOfRange | ErrorCode::RequestTimedOut => ErrorCode::UnknownServerError,
             error => error,
         },
+        ShareFetchError::OfLeader(error) => *error,
         ShareFetchError::State(error) => share_state_error(*error),
     }
 }
@@ -293,6 +298,10 @@ pub(crate) fn append_error(error: &PartitionAppendError) -> AppendRefusal {
     let (code, reached_log) = match error {
         PartitionAppendError::Leadership(error) => is_quiet(leadership_error(error)),
         PartitionAppendError::NotEnoughReplicas { .. } => (ErrorCode::NotEnoughReplicas, true),
+        PartitionAppendError::NoRoomForFallback => {
+            refusal.message = Some(error.to_string());
+            (ErrorCode::NotEnoughReplicas, true)
+        }
         PartitionAppendError::Flush(_) => is_quiet(ErrorCode::KafkaStorageError),
         PartitionAppendError::Schema(error) => {
             refusal.message = Some(error.to_string());
@@ -327,9 +336,9 @@ pub(crate) fn append_error(error: &PartitionAppendError) -> AppendRefusal {
             AppendError::Invalid(ValidateError::ZstdTooEarly { .. }) => {
                 (ErrorCode::UnsupportedCompressionType, true)
             }
-            AppendError::Invalid(ValidateError::Rebuild(_)) | AppendError::UnexpectedOffset { .. } => {
-                (ErrorCode::UnknownServerError, true)
-            }
+            AppendError::Invalid(ValidateError::Rebuild(_))
+            | AppendError::UnexpectedOffset { .. }
+            | AppendError::PointerRefused => (ErrorCode::UnknownServerError, true),
             AppendError::SegmentTooSmall { .. } => is_quiet(ErrorCode::RecordListTooLarge),
             AppendError::Producer(error) => (producer_state_error(error), true),
             AppendError::Log(error) => {

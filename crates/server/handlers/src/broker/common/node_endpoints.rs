@@ -60,13 +60,17 @@ impl ShareLeaders {
         id: TopicIdPartition,
         metadata: &AppliedMetadata,
         listener: &str,
+        zone: Option<&broker::diskless::ClientZone>,
     ) -> (i32, i32) {
         if !matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch) {
             return (0, 0);
         }
         let image = metadata.image();
         let Some(partition) = image.topics.partition(id.topic_id, id.partition) else { return (-1, -1) };
-        let leader = partition.leader.unwrap_or(NodeId::NONE);
+        let stand_in = zone
+            .zip(image.topics.by_id(id.topic_id))
+            .and_then(|(zone, topic)| zone.stand_in(&image, &topic.name, partition));
+        let leader = stand_in.or(partition.leader).unwrap_or(NodeId::NONE);
         self.0.extend(metadata.endpoint(leader, listener).map(|endpoint| (leader.0, endpoint)));
         (leader.0, partition.leader_epoch.0)
     }

@@ -30,6 +30,7 @@ pub(crate) type Acknowledged = BTreeMap<TopicIdPartition, Result<(), Refusal>>;
 pub(crate) struct ShareCall<'a> {
     pub(crate) partitions: &'a Partitions,
     pub(crate) share_groups: &'a Arc<ShareGroups>,
+    pub(crate) diskless: Option<&'a Arc<broker::diskless::Diskless>>,
     pub(crate) authorizer: &'a Authorizer,
     pub(crate) request: &'a Request,
 }
@@ -80,7 +81,8 @@ impl ShareCall<'_> {
                 Err(refusal) => _ = refused.insert(id, Err(refusal)),
             }
         }
-        (ShareAcknowledge { member, partitions, closes_session: session_epoch == CLOSE_EPOCH }, refused)
+        let zone = self.diskless.and_then(|diskless| diskless.client_zone(self.request));
+        (ShareAcknowledge { member, zone, partitions, closes_session: session_epoch == CLOSE_EPOCH }, refused)
     }
 }
 

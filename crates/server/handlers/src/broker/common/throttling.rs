@@ -11,9 +11,13 @@ use crate::common::{delayed, thread_time};
 /// Handles a request, and delays its client if necessary.
 pub(crate) async fn dispatch(handlers: &Handlers, request: Request) -> Answer {
     let quotas = handlers.broker.client_quotas();
-    // Fetch measures itself, because only it knows whether a consumer asks, and brokers that write markers or the state of share partitions are not limited.
-    let is_exempt =
-        matches!(request.header.api_key, api::FETCH | api::WRITE_TXN_MARKERS | api::WRITE_SHARE_GROUP_STATE);
+    // Fetch measures itself, because only it knows whether a consumer asks, and brokers that write markers, the state of share partitions or
+    // diskless topics are not limited.
+    let is_exempt = matches!(
+        request.header.api_key,
+        api::FETCH | api::WRITE_TXN_MARKERS | api::WRITE_SHARE_GROUP_STATE | api::private::SEQUENCE
+            ..=api::private::SHARE_LOCKS
+    );
     if is_exempt || !quotas.is_limited() {
         return crate::broker::dispatch(handlers, request).await;
     }

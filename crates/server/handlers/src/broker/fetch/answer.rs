@@ -65,6 +65,9 @@ impl Call {
                 ),
             })
             .collect();
+        if self.has_zone {
+            outcomes.iter_mut().for_each(|outcome| outcome.leader = None);
+        }
         let summaries: Vec<ResultSummary> = outcomes.iter().map(PartitionOutcome::summary).collect();
         let session = fetch.sessions().finish(&self.context, &summaries, fetch.uptime_ms());
         let mut response = FetchResponse {

@@ -17,9 +17,9 @@ pub(super) struct Admitted {
 }
 
 /// Why an entry is not even tried.
-pub(super) struct Refusal {
-    pub(super) error: ErrorCode,
-    pub(super) message: Option<String>,
+pub(crate) struct Refusal {
+    pub(crate) error: ErrorCode,
+    pub(crate) message: Option<String>,
     pub(super) leader: Option<(NodeId, LeaderEpoch)>,
 }
 
@@ -69,6 +69,10 @@ impl Call<'_> {
             },
             RecordsError::UnsupportedCompression => ErrorCode::UnsupportedCompressionType.into(),
         })?;
-        Ok(Admitted { entry: ProduceEntry { partition, records, guard: None }, transaction })
+        // After a switch, a batch must not overtake those that are still buffered.
+        let is_buffered = (partition.is_diskless() || partition.buffered_batches() > 0)
+            && (partition.led_epoch().is_some()
+                || self.zone.as_ref().is_some_and(|zone| zone.stands_in(&partition)));
+        Ok(Admitted { entry: ProduceEntry { partition, records, guard: None, is_buffered }, transaction })
     }
 }

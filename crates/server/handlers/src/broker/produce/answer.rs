@@ -57,12 +57,13 @@ impl Call<'_> {
                 Some(error) => Err(refused_unanswered(error)),
             };
         }
-        if unacknowledged.is_empty() {
+        if unacknowledged.is_empty() && self.buffered.is_empty() {
             return exchange::answer(&self.request.header, &self.response);
         }
         let acknowledged = self.produce.acknowledge(unacknowledged, self.timeout, client());
         let header = self.request.header.clone();
-        let (mut response, places) = (self.response, self.places);
+        let tells_leaders = self.tells_leaders();
+        let (mut response, places, buffered) = (self.response, self.places, self.buffered);
         let (metadata, listener) =
             (self.partitions.metadata().clone(), self.request.connection.listener.clone());
         Ok(Answer::Later(Box::pin(async move {
@@ -70,11 +71,19 @@ impl Call<'_> {
                 let Err(error) = result else { continue };
                 fail(&mut response, places[index], error);
                 if let AcknowledgementError::Leadership(error) = error
-                    && header.api_version >= LEADERS_SINCE
+                    && tells_leaders
                 {
                     let leader = errors::known_leader(&error);
                     tell_leader(&metadata, &listener, &mut response, places[index], leader);
                 }
+            }
+            for (index, sequencing) in buffered {
+                let (result, (topic, partition)) = (sequencing.result().await, places[index]);
+                let partition = &mut response.responses[topic].partition_responses[partition];
+                (partition.error_code, partition.error_message) = (result.error_code, result.error_message);
+                (partition.base_offset, partition.log_start_offset) =
+                    (result.base_offset, result.log_start_offset);
+                partition.log_append_time_ms = result.log_append_time_ms;
             }
             answer_later(&header, &response)
         })))
@@ -90,6 +99,7 @@ impl Call<'_> {
                 partition.log_append_time_ms = appended.info.log_append_time_ms;
                 partition.log_start_offset = appended.info.log_start_offset.0;
             }
+            ProduceOutcome::Checked(..) => {}
             ProduceOutcome::Refused { error, log_start } => {
                 let refused = errors::append_error(&error);
                 partition.error_code = refused.error.code();
@@ -111,7 +121,7 @@ impl Call<'_> {
 
     /// Adds the current leader, for clients that sent their request to another node (KIP-951).
     fn tell_leader(&mut self, place: (usize, usize), leader: Option<(NodeId, LeaderEpoch)>) {
-        if self.request.header.api_version >= LEADERS_SINCE {
+        if self.tells_leaders() {
             tell_leader(
                 self.partitions.metadata(),
                 &self.request.connection.listener,
@@ -120,6 +130,11 @@ impl Call<'_> {
                 leader,
             );
         }
+    }
+
+    /// A client with a zone asks for metadata instead, which may name a follower.
+    fn tells_leaders(&self) -> bool {
+        self.request.header.api_version >= LEADERS_SINCE && self.zone.is_none()
     }
 
     fn first_error(&self) -> Option<ErrorCode> {

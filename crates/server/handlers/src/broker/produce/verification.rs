@@ -22,15 +22,19 @@ impl Call<'_> {
         producer: Producer,
     ) {
         let version = self.request.header.api_version;
-        let joining = if version >= JOINS_SINCE { Joining::ByWriting } else { Joining::Never };
-        let asked: Vec<usize> =
-            (0..self.entries.len()).filter(|at| self.transactions[*at].is_some()).collect();
+
+        let asked: Vec<usize> = (0..self.entries.len())
+            .filter(|at| self.transactions[*at].is_some() && !self.entries[*at].is_buffered)
+            .collect();
+        if asked.is_empty() {
+            return;
+        }
         let to_verify = |at: &usize| ToVerify {
             partition: self.entries[*at].partition.clone(),
             sequence: self.transactions[*at].map_or(-1, |transaction| transaction.sequence),
         };
         let to_verify: Vec<ToVerify> = asked.iter().map(to_verify).collect();
-        let verified = verifier.verify(transactional_id, producer, &to_verify, joining).await;
+        let verified = verifier.verify(transactional_id, producer, &to_verify, joining(version)).await;
         let mut refusals = vec![None; self.entries.len()];
         for (at, verified) in asked.into_iter().zip(verified) {
             match verified {
@@ -52,8 +56,13 @@ impl Call<'_> {
     }
 }
 
+/// What a Produce request of this version does to its transaction.
+pub(crate) fn joining(version: i16) -> Joining {
+    if version >= JOINS_SINCE { Joining::ByWriting } else { Joining::Never }
+}
+
 /// The response for a partition that is not known to be in the transaction of its records.
-fn unverified(error: &VerificationError, version: i16) -> Refusal {
+pub(crate) fn unverified(error: &VerificationError, version: i16) -> Refusal {
     let code = errors::verification_error(error, version >= ABORTABLE_SINCE);
     let is_to_be_tried_again = match code {
         ErrorCode::CoordinatorLoadInProgress

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use broker::AppliedMetadata;
+use broker::diskless::ClientZone;
 use broker::share_groups::ShareRead;
 use io::FileRegion;
 use net::{RequestHeader, Response};
@@ -64,12 +65,13 @@ impl Outcomes {
         header: &RequestHeader,
         metadata: &AppliedMetadata,
         listener: &str,
+        zone: Option<&ClientZone>,
     ) -> Response {
         let mut topics = BTreeMap::<Uuid, Vec<_>>::new();
         let mut leaders = ShareLeaders::default();
         for (id, data) in self.partitions {
             let error = ErrorCode::from_code(data.error_code).unwrap_or(ErrorCode::None);
-            let (leader_id, leader_epoch) = leaders.after(error, id, metadata, listener);
+            let (leader_id, leader_epoch) = leaders.after(error, id, metadata, listener, zone);
             let current_leader = LeaderIdAndEpoch { leader_id, leader_epoch, ..Default::default() };
             topics.entry(id.topic_id).or_default().push(PartitionData { current_leader, ..data });
         }

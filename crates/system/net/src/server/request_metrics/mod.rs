@@ -28,12 +28,13 @@ use crate::ConnectionContext;
 
 /// Keys of APIs below this have their own counters.
 const KEYS: usize = 96;
-/// The place of our own APIs.
-const PRIVATE: usize = KEYS;
+
 /// Fetch requests are counted here. The page has their sum, too.
 const FETCH_CONSUMER: usize = KEYS + 1;
 const FETCH_FOLLOWER: usize = KEYS + 2;
-const PLACES: usize = KEYS + 3;
+/// The place of the first of our own APIs.
+const PRIVATE: usize = KEYS + 3;
+const PLACES: usize = PRIVATE + api::private::APIS.len();
 
 const FETCH: usize = api::FETCH as usize;
 
@@ -274,7 +275,10 @@ fn place(api_key: i16, is_follower: bool) -> usize {
         Ok(FETCH) if is_follower => FETCH_FOLLOWER,
         Ok(FETCH) => FETCH_CONSUMER,
         Ok(key) if key < KEYS => key,
-        _ => PRIVATE,
+        key => api::private::APIS
+            .iter()
+            .position(|api| Ok(api.key as usize) == key)
+            .map_or(KEYS, |index| PRIVATE + index),
     }
 }
 
@@ -284,7 +288,8 @@ fn name(place: usize) -> String {
     match place {
         FETCH_CONSUMER => "FetchConsumer".to_owned(),
         FETCH_FOLLOWER => "FetchFollower".to_owned(),
-        PRIVATE => "Why".to_owned(),
+        KEYS => "Unknown".to_owned(),
+        PRIVATE.. => api::private::APIS[place - PRIVATE].name.to_owned(),
         _ => Api::by_key(key).map_or_else(|| key.to_string(), |api| api.name.to_owned()),
     }
 }

@@ -1,0 +1,55 @@
+//! A partition of a diskless topic: batches that wait for their upload, and pointers that are outdated.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use replication::LeadershipChange;
+
+use super::Partition;
+
+/// Counts a batch while it is on its way from this broker to the leader.
+#[derive(Debug)]
+pub(crate) struct BufferedBatch(pub(crate) Arc<Partition>);
+
+impl BufferedBatch {
+    pub(crate) fn new(partition: Arc<Partition>) -> Self {
+        partition.buffered.fetch_add(1, Ordering::AcqRel);
+        Self(partition)
+    }
+}
+
+impl Drop for BufferedBatch {
+    fn drop(&mut self) {
+        self.0.buffered.fetch_sub(1, Ordering::AcqRel);
+    }
+}
+
+impl Partition {
+    /// Whether new batches go to remote storage at once.
+    pub fn is_diskless(&self) -> bool {
+        self.is_diskless.load(Ordering::Relaxed)
+    }
+
+    /// The batches that this broker has taken, and that the leader has not appended yet.
+    pub fn buffered_batches(&self) -> u32 {
+        self.buffered.load(Ordering::Acquire)
+    }
+
+    /// Removes the pointers of a log that has just been opened, if the topic became local while this broker was away and was no replica.
+    /// Their objects are deleted, and the leader has the records.
+    pub(super) fn cut_outdated_pointers(&self, first: &LeadershipChange) {
+        let is_outdated = !self.log.is_tiered()
+            && first.leader != self.context.local
+            && !first.isr.contains(&self.context.local);
+        let Some(offset) = self.log.pointers_start().filter(|_| is_outdated) else { return };
+        let partition = &self.name;
+        match self.truncate(|dirs| dirs.truncate_to(partition, offset, 0)) {
+            Ok(_) => {
+                tracing::warn!(%partition, %offset, "the topic is no longer diskless: its records are copied from the leader again")
+            }
+            Err(error) => {
+                tracing::error!(code = "disk-error", %partition, %error, "outdated pointers cannot be removed")
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! ShareLocks (key 22006), version 0: a follower of diskless partitions acknowledges and locks records for a member of a share group.
+//!
+//! Milena's own. The listener for brokers; needs CLUSTER_ACTION. The follower has authorized the member, and sends it the records. The
+//! member's session here lasts as long as the connection. Errors: those of ShareFetch and ShareAcknowledge.
+
+use std::time::Duration;
+
+use broker::share_groups::{ShareAcknowledge, ShareFetch};
+use net::Request;
+use protocol::private_messages::share_locks_request::{AcknowledgedRange, ShareLocksRequest};
+use protocol::private_messages::share_locks_response::{LockedPartition, LockedRange, ShareLocksResponse};
+use share_coordinator::{AcknowledgeType, Acknowledgement, AcquireRequest, OPEN_EPOCH, ShareMember};
+use types::{PartitionIndex, TopicIdPartition};
+
+use super::Handlers;
+use super::common::{errors, shard_replies};
+use crate::exchange::{self, Handled};
+
+pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
+    let body: ShareLocksRequest = exchange::decode(request)?;
+    let (share_groups, id) = (handlers.broker.share_groups(), |topic_id, index| TopicIdPartition {
+        topic_id,
+        partition: PartitionIndex(index),
+    });
+    let member = ShareMember { group_id: body.group_id.into(), member_id: body.member_id.into() };
+    let open = |_| {
+        share_groups
+            .continue_fetching(&member, (OPEN_EPOCH, &request.connection), &[], &[])
+            .map_err(|error| errors::session_error(&error))
+    };
+    if let Err(error) = handlers.diskless_for_broker(request).and_then(open) {
+        return exchange::answer(
+            &request.header,
+            &ShareLocksResponse { error_code: error.code(), ..Default::default() },
+        );
+    }
+    let partitions = body
+        .acknowledged
+        .iter()
+        .map(|it| (id(it.topic_id, it.partition), it.ranges.iter().filter_map(acknowledgement).collect()));
+    let acknowledged = share_groups.acknowledge(&ShareAcknowledge {
+        member: member.clone(),
+        partitions: partitions.collect(),
+        closes_session: false,
+        zone: None,
+    });
+    let locked = share_groups.lock(ShareFetch {
+        acquire: AcquireRequest {
+            member: member.member_id.clone(),
+            records_max: body.max_records,
+            batch_records: body.batch_records,
+            is_exact: body.is_exact,
+        },
+        member,
+        partitions: body
+            .wanted
+            .iter()
+            .filter_map(|it| handlers.broker.partitions().get(&id(it.topic_id, it.partition)))
+            .collect(),
+        max_bytes: usize::try_from(body.max_bytes).unwrap_or(0),
+        min_bytes: 0,
+        max_wait: Duration::ZERO,
+    });
+    shard_replies::answer_later(&request.header, async move {
+        let codes = acknowledged
+            .await
+            .into_iter()
+            .map(|(_, result)| result.err().map_or(0, |error| errors::acknowledge_failure(&error).code()));
+        let mut response = ShareLocksResponse { acknowledge_errors: codes.collect(), ..Default::default() };
+        for (id, result) in locked.await {
+            let error_code = result.as_ref().err().map_or(0, |error| errors::share_fetch_error(error).code());
+            let ranges = result.iter().flat_map(|read| &read.acquired).map(|it| LockedRange {
+                first_offset: it.offsets.start,
+                end_offset: it.offsets.end,
+                delivery_count: it.delivery_count,
+                ..Default::default()
+            });
+            response.locked.push(LockedPartition {
+                topic_id: id.topic_id,
+                partition: id.partition.0,
+                error_code,
+                ranges: ranges.collect(),
+                ..Default::default()
+            });
+        }
+        response
+    })
+}
+
+fn acknowledgement(range: &AcknowledgedRange) -> Option<Acknowledgement> {
+    let kind = *AcknowledgeType::ALL.get(usize::try_from(range.kind).ok()?)?;
+    (range.first_offset <= range.last_offset)
+        .then_some(Acknowledgement { offsets: range.first_offset..=range.last_offset, kind })
+}
