@@ -15,7 +15,8 @@ use protocol::private_messages::share_locks_request::{
 };
 use protocol::private_messages::share_locks_response::{LockedPartition, ShareLocksResponse};
 use record::Batches;
-use share_coordinator::{Acknowledgement, AcquiredRecords, ShareMember};
+use share_coordinator::partition::{Acknowledgement, AcquiredRecords};
+use share_coordinator::sessions::ShareMember;
 use storage::IoMode;
 use tokio::time::Instant;
 use types::{ErrorCode, NodeId, Offset, PartitionIndex, TopicIdPartition};

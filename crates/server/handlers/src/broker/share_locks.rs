@@ -9,7 +9,8 @@ use broker::share_groups::{ShareAcknowledge, ShareFetch};
 use net::Request;
 use protocol::private_messages::share_locks_request::{AcknowledgedRange, ShareLocksRequest};
 use protocol::private_messages::share_locks_response::{LockedPartition, LockedRange, ShareLocksResponse};
-use share_coordinator::{AcknowledgeType, Acknowledgement, AcquireRequest, OPEN_EPOCH, ShareMember};
+use share_coordinator::partition::{AcknowledgeType, Acknowledgement, AcquireRequest};
+use share_coordinator::sessions::{OPEN_EPOCH, ShareMember};
 use types::{PartitionIndex, TopicIdPartition};
 
 use super::Handlers;
