@@ -234,3 +234,86 @@ fn a_month_costs_what_is_stored_and_the_requests_of_thirty_days() {
     let prices = Prices { storage: 2.0, writes: 0.5, reads: 0.25, download: 4.0, disk: 0.0, zones: 0.0 };
     assert_eq!(requests.monthly_cost(Duration::from_secs(24 * 3600), 3 << 30, prices), 6.0 + 30.0 * 5.25);
 }
+
+fn cleaned(number: u8, offsets: std::ops::Range<i64>, epoch: i32, first_dirty: i64) -> Event {
+    let cleaned =
+        Some(Cleaned { leader_epoch: LeaderEpoch(epoch), number: 0, first_dirty: Offset(first_dirty) });
+    let event =
+        Event::Started(RemoteSegment { cleaned, ..segment(number, offsets.end, &[(0, offsets.start)]) });
+    Event::decode(event.encode()).expect("decoded")
+}
+
+#[test]
+fn a_cleaned_segment_replaces_its_sources_once_it_is_finished_and_a_former_leader_cannot_take_it_away() {
+    let mut world = World::three();
+    world.0.apply(cleaned(4, 0..20, 2, 30));
+    assert_eq!((world.found(0), world.expiry([0, 30], FOREVER).1), (Some((1, 10)), vec![]));
+    world.0.apply(change(4, CopyFinished));
+    let Event::Changed(deletion) = change(4, DeleteStarted) else { unreachable!() };
+    let deletion = Event::Changed(Change { remark: Some(Remark::OnlyIfUnfinished), ..deletion });
+    for late in [
+        Event::decode(deletion.encode()).expect("decoded"),
+        cleaned(5, 0..10, 1, 10),
+        change(5, CopyFinished),
+    ] {
+        world.0.apply(late);
+    }
+    assert_eq!((world.found(0), world.expiry([0, 30], FOREVER).1), (Some((4, 20)), vec![1, 5, 2]));
+    assert_eq!(
+        world.lineage().clean_end(Offset(0)),
+        Some(Offset(20)),
+        "the cleaning has not reached the third segment"
+    );
+}
+
+#[test]
+fn a_cleaning_takes_stable_segments_that_are_old_enough() {
+    let mut config = config::TopicConfig::default();
+    config.cleanup_policy.compact = true;
+    let groups = |last_stable, min_compaction_lag_ms| {
+        let config = config::TopicConfig { min_compaction_lag_ms, ..config.clone() };
+        let plan = World::three().lineage().cleaning(Offset(0)..Offset(last_stable), &config, 100)?;
+        Some(plan.groups(Offset(30), 200).iter().map(|group| group.len()).collect::<Vec<_>>())
+    };
+    assert_eq!(
+        [groups(30, 0), groups(29, 0), groups(30, 85), groups(30, 95)],
+        [Some(vec![2, 1]), Some(vec![2]), Some(vec![1]), None]
+    );
+}
+
+#[test]
+fn old_and_new_readers_agree_after_a_restatement_that_other_events_interrupt() {
+    let listed = |ledger: &Ledger| {
+        let tier = ledger.tier(&partition());
+        let entries: Vec<_> =
+            tier.entries().map(|it| (it.segment.clone(), it.state, it.finished.is_some())).collect();
+        (entries, tier.abandoned().cloned().collect::<Vec<_>>())
+    };
+    for interrupted_at in 0..5 {
+        let (mut old, mut new) = (World::three().0, Ledger::default());
+        for event in [
+            cleaned(4, 0..20, 1, 20),
+            cleaned(5, 0..20, 1, 20),
+            change(5, DeleteStarted),
+            change(5, DeleteFinished),
+        ] {
+            old.apply(event);
+        }
+        assert_eq!(old.to_restate(100), None);
+        for (place, id) in old.to_restate(1000).expect("due").into_iter().enumerate() {
+            let mut events = old.restatement(id);
+            if place == interrupted_at {
+                events.extend([
+                    change(4, CopyFinished),
+                    change(1, DeleteStarted),
+                    change(2, DeleteStarted),
+                    change(2, DeleteFinished),
+                ]);
+            }
+            events.iter().for_each(|event| {
+                [&mut old, &mut new].into_iter().for_each(|ledger| ledger.apply(event.clone()))
+            });
+        }
+        assert_eq!((listed(&new), listed(&old).0.len()), (listed(&old), 3));
+    }
+}

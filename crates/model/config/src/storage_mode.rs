@@ -2,14 +2,16 @@
 //! topics that set them.
 
 use crate::TopicOverrides;
-use crate::node_key::KeyType::Boolean;
-use crate::node_key::Valid::Any;
+use crate::node_key::KeyType::{Boolean, Long};
+use crate::node_key::Valid::{Any, AtLeast};
 use crate::topic_key::{TopicKey, topic_key};
 
 #[rustfmt::skip]
 pub(crate) const KEYS: &[TopicKey] = &[
     topic_key(StorageMode::DISKLESS_KEY, Boolean, Some("false"), Any, &[],
         "Whether brokers put new batches into remote storage at once, and replicate only pointers. After a change to false, the cluster removes the setting when no disk has a pointer. Apache Kafka does not have this setting.").internal(),
+    topic_key(StorageMode::SKIP_LOST_KEY, Long, Some("-1"), AtLeast(-1), &[],
+        "The generation up to which records are given up if remote storage has lost or damaged their shared object. Consumers then skip their offsets. Apache Kafka does not have this setting.").internal(),
     topic_key(StorageMode::RECALL_KEY, Boolean, Some("false"), Any, &[],
         "Whether the replicas download all records from remote storage. The cluster then switches remote storage off for the topic, deletes its objects, and removes the setting. Apache Kafka does not have this setting.").internal(),
 ];
@@ -37,6 +39,8 @@ impl StorageMode {
     pub const DISKLESS_KEY: &str = "milena.diskless.enable";
     /// `true` for [`Self::Recalling`]. A topic that is draining begins its recall afterwards.
     pub const RECALL_KEY: &str = "milena.recall.enable";
+    /// An operator's consent to the loss of shared objects.
+    pub const SKIP_LOST_KEY: &str = "milena.diskless.skip.lost.generation";
 
     /// The mode of a topic with these settings of its own.
     pub fn of(overrides: &TopicOverrides) -> Self {

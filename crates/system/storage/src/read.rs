@@ -194,7 +194,7 @@ fn read_filled(
         return Ok((None, first.header.size, offsets.start));
     }
     let filled = pointers.filled_from(&first)?;
-    let (mut length, mut until) = (first.header.size as usize, first.header.next_offset());
+    let (mut length, mut until) = (filled.length.min(first.header.size as usize), first.header.next_offset());
     while let Some(Placed { header, .. }) = walk.next()?.filter(is_visible)
         && length + header.size as usize <= filled.length.min(request.bytes_max)
     {

@@ -180,7 +180,8 @@ fn find_record(
             return Ok(None);
         };
         let filled = pointers.filled_from(&placed)?;
-        let batch = BatchPosition { header: placed.header, position: filled.position };
+        let mut batch = BatchPosition { header: placed.header, position: filled.position };
+        batch.header.size = batch.header.size.min(filled.length as u64);
         return find_record(ScannedFile::Other(&filled.file, &segment.path()), batch, is_wanted);
     }
     let mut bytes =

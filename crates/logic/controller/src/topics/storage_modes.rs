@@ -15,6 +15,7 @@ use crate::{Controller, ControllerError, Decision};
 const TIERED: &str = StorageMode::TIERED_KEY;
 const DISKLESS: &str = StorageMode::DISKLESS_KEY;
 const RECALL: &str = StorageMode::RECALL_KEY;
+const SKIP_LOST: &str = StorageMode::SKIP_LOST_KEY;
 const COPY_DISABLE: &str = "remote.log.copy.disable";
 const DEFAULT_MODE: &str = "milena.topic.storage.default";
 const IDLE_INTERVAL: &str = "metadata.max.idle.interval.ms";
@@ -34,7 +35,7 @@ impl Controller {
         let overrides = self.image().configs.of(&resource);
         let is_unchanged = topic.partitions.values().map(|it| &it.partition_epoch).eq(partition_epochs);
         let removed: &[&str] = match StorageMode::of(overrides) {
-            StorageMode::Draining if is_unchanged => &[DISKLESS],
+            StorageMode::Draining if is_unchanged => &[DISKLESS, SKIP_LOST],
             StorageMode::Recalling if is_unchanged => &[RECALL, TIERED, COPY_DISABLE],
             _ => return Err(invalid("the topic has changed since its replicas were asked".to_owned())),
         };
@@ -58,7 +59,7 @@ impl Controller {
             .iter()
             .find(|it| it.resource_type == of_topic && [DISKLESS, RECALL].contains(&&*it.name))?;
         let topic_id = self.image().topics.id_of(&change.resource_name)?;
-        Some(PartitionChangeRecord { topic_id, ..Default::default() }.into())
+        Some(PartitionChangeRecord { topic_id, partition_id: 0, ..Default::default() }.into())
     }
 
     /// Gives a new topic the settings for `milena.topic.storage.default`.
@@ -103,6 +104,9 @@ impl Controller {
             if after.contains_key(key) && !self.is_tiered(name, after) {
                 return Err(invalid(format!("{key} needs {TIERED}=true, and a topic that is not internal")));
             }
+        }
+        if after.contains_key(SKIP_LOST) && !mode.may_have_pointers() {
+            return Err(invalid(format!("{SKIP_LOST} is only for diskless topics")));
         }
         if mode.may_have_pointers() && is_on(COPY_DISABLE) {
             return Err(invalid(format!("{COPY_DISABLE}=true cannot be combined with {DISKLESS}")));
@@ -154,4 +158,85 @@ impl Controller {
 
 fn invalid(reason: String) -> ControllerError {
     ControllerError::InvalidConfig { reason }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::configs::ResourceSettings;
+    use crate::fixture::Cluster;
+    use crate::update_features::{FeatureUpdate, UpgradeType};
+
+    const ON: [(&str, &str); 2] = [(TIERED, "true"), (DISKLESS, "true")];
+    const COMPACTED: [(&str, &str); 2] = [(TIERED, "true"), ("cleanup.policy", "compact")];
+
+    fn cluster() -> (Cluster, Uuid) {
+        let mut cluster = Cluster::of(1);
+        cluster.controller.settings.properties.set("remote.log.storage.system.enable", "true");
+        let id = cluster.create("t", 1, 1);
+        (cluster, id)
+    }
+
+    fn sets_level(cluster: &mut Cluster, name: &str, level: i16) -> bool {
+        let upgrade_type = Some(if level > 0 { UpgradeType::Upgrade } else { UpgradeType::SafeDowngrade });
+        let decided = cluster.controller.decide_update_features(
+            &[FeatureUpdate { name: name.to_owned(), level, upgrade_type }],
+            0,
+            false,
+        );
+        decided.map(|decided| cluster.append(&decided.records)).is_ok()
+    }
+
+    fn takes(cluster: &mut Cluster, settings: &[(&str, &str)]) -> bool {
+        let settings =
+            settings.iter().map(|(key, value)| ((*key).to_owned(), Some((*value).to_owned()))).collect();
+        let asked = ResourceSettings { resource: ConfigResource::topic("t"), settings };
+        let decided = cluster.controller.decide_alter_configs(&[asked], false).expect("decided");
+        cluster.append(&decided.records);
+        decided.response[0].1.is_ok()
+    }
+
+    fn mode(cluster: &Cluster, topic: &str) -> StorageMode {
+        StorageMode::of(cluster.controller.image().configs.of(&ConfigResource::topic(topic)))
+    }
+
+    #[test]
+    fn a_feature_is_on_as_long_as_a_topic_uses_it() {
+        let cluster = &mut cluster().0;
+        assert!(
+            !takes(cluster, &ON) && !takes(cluster, &COMPACTED) && !sets_level(cluster, DISKLESS_FEATURE, 1)
+        );
+        assert!(sets_level(cluster, TIERING_FEATURE, 1) && takes(cluster, &COMPACTED));
+        assert!(!sets_level(cluster, TIERING_FEATURE, 0));
+        assert!(sets_level(cluster, DISKLESS_FEATURE, 1) && takes(cluster, &ON));
+        assert!(!sets_level(cluster, DISKLESS_FEATURE, 0) && !sets_level(cluster, TIERING_FEATURE, 0));
+        assert!(!takes(cluster, &ON[..1]) && !takes(cluster, &[("remote.log.delete.on.disable", "true")]));
+
+        cluster.controller.settings.properties.set(DEFAULT_MODE, "diskless");
+        for (topic, expected) in [("new", StorageMode::Diskless), ("_schemas", StorageMode::Local)] {
+            cluster.create(topic, 1, 1);
+            assert_eq!(mode(cluster, topic), expected);
+        }
+    }
+
+    #[test]
+    fn a_switch_is_not_finished_by_answers_to_an_earlier_one() {
+        let (mut cluster, id) = cluster();
+        let (cluster, to_local) = (&mut cluster, [(TIERED, "true"), (DISKLESS, "false"), (RECALL, "true")]);
+        assert!(
+            sets_level(cluster, TIERING_FEATURE, 1)
+                && sets_level(cluster, DISKLESS_FEATURE, 1)
+                && takes(cluster, &to_local)
+        );
+        let mut earlier = cluster.partition("t", 0).partition_epoch;
+        assert!(takes(cluster, &ON) && takes(cluster, &to_local));
+        for next in [StorageMode::Recalling, StorageMode::Local] {
+            assert!(cluster.controller.decide_finish_switch(id, &[earlier]).is_err());
+            earlier = cluster.partition("t", 0).partition_epoch;
+            let decided = cluster.controller.decide_finish_switch(id, &[earlier]).expect("finished");
+            cluster.append(&decided.records);
+            assert_eq!(mode(cluster, "t"), next);
+        }
+        assert!(sets_level(cluster, DISKLESS_FEATURE, 0) && sets_level(cluster, TIERING_FEATURE, 0));
+    }
 }

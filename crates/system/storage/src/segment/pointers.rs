@@ -125,18 +125,13 @@ impl Pointers {
         self.layout.lock().marks_from(from).iter().map(|mark| mark.oldest_generation).min()
     }
 
-    /// The filled bytes of the scratch file, from a batch up to the next hole.
+    /// The filled bytes of the scratch file, from a batch up to the next hole. They are fewer than the size of the batch if it was skipped.
     pub(crate) fn filled_from(&self, first: &Placed) -> Result<FileRegion, LogError> {
         let (scratch, position) = (self.scratch.lock().clone(), first.place.data);
         self.is_used.store(true, Ordering::Relaxed);
-        let region = |it: Arc<Scratch>| {
-            Some(FileRegion {
-                length: (it.run_end(position)?.position - position) as usize,
-                file: it.file.clone(),
-                position,
-            })
-        };
-        scratch.and_then(region).ok_or(LogError::NotFilled(first.header.base_offset))
+        scratch
+            .and_then(|scratch| scratch.region(position))
+            .ok_or(LogError::NotFilled(first.header.base_offset))
     }
 
     /// The scratch file, which is created if there is none. Waits for the disk.

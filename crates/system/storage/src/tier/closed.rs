@@ -149,16 +149,23 @@ impl Log {
         producers: Vec<u8>,
     ) -> Result<Option<SegmentCopy>, LogError> {
         let mut walk = pointers.walk(segment, part.start, IoMode::Blocking);
-        let Some(first) = walk.next()? else { return Ok(None) };
-        let batches = pointers.filled_from(&first)?;
-        let mut indexer = Indexer::new(part.start, self.config.load().index_interval_bytes);
-        indexer.add(&first.header);
-        while let Some(placed) = walk.next()? {
-            if indexer.bytes >= batches.length as u64 {
-                return Err(LogError::NotFilled(placed.header.base_offset));
-            }
+        let (mut indexer, mut pieces) =
+            (Indexer::new(part.start, self.config.load().index_interval_bytes), Vec::<FileRegion>::new());
+        while let Some(mut placed) = walk.next()? {
+            let mut batch = pointers.filled_from(&placed)?;
+            batch.length = batch.length.min(placed.header.size as usize);
+            placed.header.size = batch.length as u64;
             indexer.add(&placed.header);
+            match pieces.last_mut().filter(|last| last.position + last.length as u64 == batch.position) {
+                Some(last) => last.length += batch.length,
+                None => pieces.push(batch),
+            }
         }
+        let batches = match &pieces[..] {
+            [] => return Ok(None),
+            [all] => all.clone(),
+            _ => self.joined(&pieces)?,
+        };
         let aborted = TransactionIndex::decode_all(&segment.transaction_index.content()?.unwrap_or_default());
         indexer.aborted =
             aborted.ok_or_else(|| LogError::corrupt(segment.path(), 0, "a damaged index of transactions"))?;
@@ -167,6 +174,22 @@ impl Log {
         self.rewritten_copy(batches, indexer, part, producers)
             .map(Some)
             .inspect_err(|_| *pointers.scratch.lock() = None)
+    }
+
+    /// A file with the parts of a scratch file between its skipped batches.
+    fn joined(&self, pieces: &[FileRegion]) -> Result<FileRegion, LogError> {
+        let mut file = self.window_file(0)?;
+        for piece in pieces {
+            for start in (0..piece.length).step_by(CHECK_BYTES) {
+                let part = FileRegion {
+                    position: piece.position + start as u64,
+                    length: CHECK_BYTES.min(piece.length - start),
+                    ..piece.clone()
+                };
+                file.append(&[part.read().map_err(LogError::io(self.path()))?])?;
+            }
+        }
+        Ok(file.into_region())
     }
 
     /// The copy of `batches`, which `indexer` has seen, and which take the place of the segment `of`.

@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 
 use ::io::FileRegion;
 use bytes::Bytes;
-use record::{AnyBatch, Pointer};
+use record::{AnyBatch, Codec, HEADER_SIZE, Pointer};
 use types::Offset;
 
 use crate::segment::Segment;
@@ -60,11 +60,39 @@ impl Unfilled {
         self.pointers.scratch.lock().as_ref().is_some_and(|scratch| scratch.run_end(self.position).is_some())
     }
 
+    /// Gives up the records. Readers and the copy get a batch without records, as after a compaction. Waits for the disk.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn skip(&self) -> Result<(), LogError> {
+        if self.is_filled() {
+            return Ok(());
+        }
+        let (attributes, length) = (
+            self.logged.attributes.with_codec(Codec::None),
+            self.logged.length - (Pointer::SIZE - HEADER_SIZE) as i32,
+        );
+        let mut header = record::BatchHeader { attributes, length, count: 0, ..self.logged };
+        header.crc = header.compute_crc(&[]);
+        let scratch = self.pointers.scratch_of(&self.segment)?;
+        scratch
+            .file
+            .append(&mut [IoSlice::new(&header.to_bytes())], self.position)
+            .map_err(LogError::io(self.segment.path()))?;
+        scratch.skipped.lock().insert(self.position);
+        scratch
+            .note_filled(self.position..self.position + u64::from(self.pointer.bytes), header.next_offset());
+        Ok(())
+    }
+
     /// Writes the batch. Returns `false` if `stored` is damaged, or is another batch. Waits for the disk.
     ///
     /// # Errors
     /// If the disk fails.
     pub fn fill(&self, stored: Bytes) -> Result<bool, LogError> {
+        if self.is_filled() {
+            return Ok(true);
+        }
         let Some((header, body)) = self.pointer.resolve(&self.logged, stored) else { return Ok(false) };
         write(&self.segment, &self.pointers, self.position, [&header.to_bytes(), &body], header.next_offset())
             .map(|()| true)
@@ -165,6 +193,15 @@ impl Log {
             sum.is_used |= pointers.is_some_and(|pointers| pointers.is_used.swap(false, Ordering::Relaxed));
         }
         sum
+    }
+
+    /// What the scratch files take of the disk. Unlike [`Log::scratch_use`], this changes nothing.
+    pub fn scratch_bytes(&self) -> u64 {
+        self.view()
+            .segments
+            .iter()
+            .filter_map(|it| Some(it.pointers()?.scratch.lock().as_ref()?.filled_bytes()))
+            .sum()
     }
 
     /// How many scratch files all logs of the node may have open: half as many as their other files.

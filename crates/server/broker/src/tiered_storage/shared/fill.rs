@@ -1,6 +1,6 @@
 //! Gets the batches of pointers. The sources of an object are tried in turn, until each batch has the checksum that its pointer names.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,15 +10,15 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use protocol::private_messages::read_object_request::{ObjectRange, ReadObjectRequest};
 use record::ObjectId;
 use remote_storage::{Cause, SharedObjects};
-use storage::{LogError, OffsetQuery, ReadError, Unfilled};
+use storage::{LogError, OffsetQuery, ReadError};
 use tokio::time::timeout;
 use types::{ColdCollect, NodeId, Offset};
 use waits::TierWork;
 
-use super::is_loss;
+use super::Wanted;
+use super::lost::{is_loss, named};
 use crate::partition::{Partition, TierError};
 use crate::tiered_storage::TieredStorage;
-use crate::tiered_storage::inspection::update_tiered_end;
 
 /// Nobody else is likely to read an older object, so only the wanted ranges are downloaded.
 const FRESH_MS: i64 = 10_000;
@@ -29,9 +29,6 @@ const POINTERS_AT_ONCE: usize = 4096;
 const HOLDER_TIMEOUT: Duration = Duration::from_secs(2);
 /// A download gets a further second for each mebibyte.
 const STORE_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Pointers with their partitions.
-pub(super) type Wanted = Vec<(Arc<Partition>, Unfilled)>;
 
 pub(super) fn by_object(wanted: Wanted) -> BTreeMap<ObjectId, Wanted> {
     let mut objects = BTreeMap::<_, Wanted>::new();
@@ -90,18 +87,11 @@ impl TieredStorage {
     #[io::boxed]
     pub(super) async fn fill(&self, id: ObjectId, mut wanted: Wanted) -> Result<(), TierError> {
         wanted.sort_unstable_by_key(|(_, unfilled)| unfilled.pointer.position);
-        let partitions: BTreeMap<_, _> = wanted.iter().map(|(it, _)| (it.id(), it.clone())).cold_collect();
+        let partitions: BTreeSet<_> = wanted.iter().map(|(it, _)| it.id()).cold_collect();
         let mut left = wanted.clone();
         let outcome = self.try_sources(id, &mut left).await;
         if outcome.as_ref().is_err_and(is_loss) {
-            // The object may have been deleted because the tier has its batches.
-            for partition in partitions.values().cloned() {
-                let (shard, now_ms) = (self.ledger.current(partition.id()).await?, self.ports.clock.now_ms());
-                self.ports.blocking.run(move || update_tiered_end(&partition, &shard, now_ms)).await;
-            }
-            left.retain(|(partition, unfilled)| {
-                unfilled.offsets().end > partition.log().offsets().local_start
-            });
+            left = self.truly_lost(left).await?;
         }
         let mut first_error = Ok(());
         for (partition, unfilled) in &wanted {
@@ -111,7 +101,7 @@ impl TieredStorage {
             first_error = first_error.and(error.clone().map_or(Ok(()), Err));
             self.note_fill(partition, unfilled.offsets(), error);
         }
-        partitions.keys().for_each(|id| self.partitions.listeners().delayed_fetches().touch(id));
+        partitions.iter().for_each(|id| self.partitions.listeners().delayed_fetches().touch(id));
         first_error
     }
 
@@ -236,13 +226,4 @@ impl TieredStorage {
 fn spanned(wanted: &Wanted) -> Range<u64> {
     let ranges = wanted.iter().map(|(_, unfilled)| SharedObjects::range_of(&unfilled.pointer));
     ranges.reduce(|all, one| all.start.min(one.start)..all.end.max(one.end)).unwrap_or_default()
-}
-
-fn named(error: &TierError, unfilled: &Unfilled) -> TierError {
-    let (TierError::Store(error), offsets) = (error, unfilled.offsets()) else { return error.clone() };
-    let (first, last, object) = (offsets.start, offsets.end.plus(-1), unfilled.pointer.object);
-    error
-        .cause
-        .because(format!("offsets {first} to {last} in the shared object {object}: {}", error.detail))
-        .into()
 }

@@ -13,8 +13,8 @@ use storage::Fills;
 use tokio::time::sleep;
 use types::{Offset, TopicIdPartition};
 
-use super::fill::{OLD_OBJECTS_AT_ONCE, Wanted, by_object};
-use super::upkeep;
+use super::fill::{OLD_OBJECTS_AT_ONCE, by_object};
+use super::{Wanted, upkeep};
 use crate::partition::Partition;
 use crate::tiered_storage::TieredStorage;
 

@@ -25,7 +25,7 @@ pub(super) struct HeldObjects {
     objects: BTreeMap<ObjectId, Held>,
     /// Oldest first.
     order: VecDeque<(ObjectId, Instant)>,
-    bytes: usize,
+    pub(super) bytes: usize,
     bytes_max: usize,
 }
 

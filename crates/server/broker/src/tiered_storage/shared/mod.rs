@@ -6,11 +6,13 @@
 //! | `held` | the newest objects in memory, which this broker has written, or has downloaded for its zone |
 //! | `fill` | gets the batches of one object from the nearest source that has them intact |
 //! | `fill_driver` | plans the fills: at once for readers, and oldest first for a new leader |
+//! | `lost` | objects that no source has |
 //! | `upkeep` | rolls segments in time, and keeps the scratch files within their budget |
 
 mod fill;
 mod fill_driver;
 mod held;
+mod lost;
 mod upkeep;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +21,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use io::Blocking;
-use remote_storage::{Cause, SharedObjects};
+use remote_storage::SharedObjects;
 use tokio::sync::Notify;
 use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
 
@@ -29,6 +31,9 @@ use super::TieredStorage;
 use super::limits::Limits;
 use crate::Peers;
 use crate::partition::{Partition, TierError};
+
+/// Pointers with their partitions.
+type Wanted = Vec<(Arc<Partition>, storage::Unfilled)>;
 
 /// Bounds the memory for fills while the store is slow. Readers repeat their requests.
 const CLAIMED_MAX: usize = 1 << 17;
@@ -99,13 +104,14 @@ impl TieredStorage {
         }
     }
 
-    /// The error for a reader at `offset`, if the store has lost that batch. Readers wait through all other failures.
-    pub(super) fn lost_object(&self, partition: &Partition, offset: Offset) -> Option<TierError> {
-        let (offsets, error) = self.shared.fills.lock().failed.get(&partition.id())?.clone();
-        (offsets.contains(&offset) && is_loss(&error)).then_some(error)
+    /// The pointers of a partition whose fill is requested or under way.
+    pub(crate) fn pending_fills(&self, id: TopicIdPartition) -> usize {
+        let (fills, all) = (self.shared.fills.lock(), (id, Offset(0))..=(id, Offset(i64::MAX)));
+        fills.claimed.range(all.clone()).count() + fills.requested.range(all).count()
     }
-}
 
-fn is_loss(error: &TierError) -> bool {
-    matches!(error, TierError::Store(error) if matches!(error.cause, Cause::NotFound | Cause::Damaged))
+    /// The bytes of the shared objects in memory.
+    pub fn held_bytes(&self) -> usize {
+        self.shared.held.lock().bytes
+    }
 }
