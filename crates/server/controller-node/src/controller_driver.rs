@@ -298,6 +298,8 @@ impl ControllerDriver {
         match result {
             Ok(()) => {
                 self.context.raft.hand_over(HANDOVER_MAX).await?;
+                let now = self.context.now();
+                self.snapshots.finish_purge(&mut self.context.raft, now).await;
                 Ok(self.context.raft.close().await?)
             }
             Err(error) => {
@@ -318,6 +320,8 @@ impl ControllerDriver {
                 continue;
             }
             self.follow_brokers();
+            let now = self.context.now();
+            self.snapshots.purge(&mut self.context.raft, now);
             let timers_due_at = clean_at.min(self.elections.due_at());
             let wake_at = self.next_decision_at().map_or(timers_due_at, |at| at.min(timers_due_at));
             tokio::select! {

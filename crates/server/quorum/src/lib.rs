@@ -9,6 +9,7 @@
 //! | serve the log to replicas that follow this node, and change the voters | [`FollowerService`] |
 //! | publish committed metadata | [`ImagePublisher`] |
 //! | see elections, commits and requests in numbers | [`QuorumActivity`] |
+//! | see whether Apache Kafka can replay a metadata log | [`has_own_features`] |
 //! | recover damaged or lost metadata | [`recovery::Recovery`] |
 //!
 //! *Invariant:* the election state is durable before anything is appended in its epoch.
@@ -32,7 +33,11 @@ mod metadata_reader;
 mod observer;
 #[cfg(test)]
 mod oracle_directory_test;
+mod own_features;
 mod peer_calls;
+mod purge;
+#[cfg(test)]
+mod purge_test;
 mod quorum_info;
 mod quorum_message;
 mod quorum_state_file;
@@ -60,6 +65,7 @@ pub use metadata_log::{MetadataLog, MetadataLogError};
 pub use metadata_reader::MetadataReader;
 pub use net::client::Connector;
 pub use observer::{CommittedImages, Observer, ObserverError};
+pub use own_features::has_own_features;
 pub use quorum_info::QuorumInfo;
 pub use quorum_state_file::{QuorumStateError, QuorumStateFile};
 pub use raft::{

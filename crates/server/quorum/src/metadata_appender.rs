@@ -10,6 +10,7 @@ use types::{LeaderEpoch, Offset};
 
 use crate::metadata_batch::{BatchContent, MetadataBatch, MetadataBatchError};
 use crate::metadata_log::MetadataLogError;
+use crate::own_features::LastLowering;
 
 /// Why a leader's batches were not all appended.
 #[derive(Debug, thiserror::Error)]
@@ -47,11 +48,12 @@ pub(crate) enum ReceivedBatchError {
 #[derive(Clone, Debug)]
 pub struct MetadataAppender {
     log: Arc<Log>,
+    lowering: LastLowering,
 }
 
 impl MetadataAppender {
-    pub(crate) fn new(log: Arc<Log>) -> Self {
-        Self { log }
+    pub(crate) fn new(log: Arc<Log>, lowering: LastLowering) -> Self {
+        Self { log, lowering }
     }
 
     /// Appends batches of `epoch`, whose offsets follow the log's end, and makes each element of `flushes` durable
@@ -78,6 +80,7 @@ impl MetadataAppender {
                     "records get the offsets that were decided"
                 );
                 let context = AppendContext::of(AppendOrigin::RaftLeader, epoch, now_ms);
+                self.lowering.search(batch.clone());
                 self.log.append_as_leader(batch, context)?;
             }
             self.log.flush()?;
@@ -126,6 +129,7 @@ impl MetadataAppender {
         }
         for (from, to) in appends.into_iter().filter(|(from, to)| from < to) {
             self.log.append_as_follower(records.slice(from..to), epoch, now_ms)?;
+            self.lowering.search(records.slice(from..to));
         }
         Ok(control_records)
     }

@@ -18,7 +18,11 @@ use crate::METADATA_LOG_DIRECTORY;
 use crate::metadata_appender::MetadataAppender;
 use crate::metadata_batch::MetadataBatchError;
 use crate::metadata_reader::MetadataReader;
+use crate::own_features::LastLowering;
 use crate::snapshot_file::{Snapshot, SnapshotError};
+
+/// How much of the log is searched at once.
+const SEARCH_BYTES: usize = 64 << 10;
 
 /// Why the metadata log cannot be opened, read or written.
 #[derive(Debug, thiserror::Error)]
@@ -80,6 +84,7 @@ pub struct MetadataLog {
     deleted: Vec<(PathBuf, i64)>,
     limits: RetentionLimits,
     delete_delay_ms: i64,
+    lowering: LastLowering,
 }
 
 impl MetadataLog {
@@ -108,7 +113,7 @@ impl MetadataLog {
         let io = |path: PathBuf| move |source| MetadataLogError::Io { path, source };
         let entries = disk.read_directory(&directory).map_err(io(directory.clone()))?;
         let names = entries.iter().map(|entry| entry.name.as_str());
-        let recovered = RecoveredSnapshots::sort(names, log.log_start_offset())?;
+        let mut recovered = RecoveredSnapshots::sort(names, log.log_start_offset())?;
         for name in &recovered.removed {
             let path = directory.join(name);
             disk.remove_file(&path).map_err(io(path))?;
@@ -117,9 +122,21 @@ impl MetadataLog {
         let last_epoch = log.latest_epoch().unwrap_or(LeaderEpoch(0));
         if let Some(offset) = log_restarts_at(newest, last_epoch, log.log_end_offset()) {
             log.truncate_fully_and_start_at(offset, now_ms)?;
+            // The older snapshots belong to the log that is now gone.
+            for id in recovered.kept.extract_if(.., |id| id.offset < offset) {
+                let path = Snapshot::path(&directory, id);
+                disk.remove_file(&path).map_err(io(path))?;
+            }
         }
         let reader = MetadataReader::new(log.clone(), disk.clone(), directory.clone(), recovered.kept);
+        let (lowering, mut next) = (LastLowering::default(), Some(log.log_start_offset()));
+        while let Some(offset) = next
+            && let Some(region) = reader.read(offset, SEARCH_BYTES)?
+        {
+            next = lowering.search(region.read().map_err(io(directory.clone()))?).filter(|end| *end > offset);
+        }
         Ok(Self {
+            lowering,
             disk: disk.clone(),
             directory,
             log,
@@ -160,7 +177,7 @@ impl MetadataLog {
 
     /// The handle for appends and flushes, for a thread that may block.
     pub fn appender(&self) -> MetadataAppender {
-        MetadataAppender::new(Arc::clone(&self.log))
+        MetadataAppender::new(Arc::clone(&self.log), self.lowering.clone())
     }
 
     /// The handle for reading the log and its snapshots, for threads that may block.
@@ -209,6 +226,34 @@ impl MetadataLog {
             new_start = Some(next.offset);
         }
         Ok(new_start)
+    }
+
+    /// The end of the last batch in a segment that lowers one of Milena's own features.
+    pub(crate) fn lowering_end(&self) -> Option<Offset> {
+        self.lowering.end().filter(|end| *end > self.log.first_segment_offset())
+    }
+
+    /// Begins a new segment, and returns its first offset.
+    pub(crate) fn roll(&self, now_ms: i64) -> Result<Offset, MetadataLogError> {
+        self.log.flush()?;
+        Ok(self.log.roll(now_ms)?)
+    }
+
+    /// Durably removes the snapshots before the newest one, and then the segments before it.
+    pub(crate) fn keep_only_newest(&mut self, now_ms: i64) -> Result<(), MetadataLogError> {
+        let Some(newest) = self.newest_snapshot() else { return Ok(()) };
+        self.log.flush()?;
+        self.mark_older_deleted(newest, now_ms)?;
+        self.sync_directory()?;
+        self.log.maybe_increment_log_start(newest.offset)?;
+        self.log.delete_old_segments(now_ms)?;
+        self.sync_directory()
+    }
+
+    fn sync_directory(&self) -> Result<(), MetadataLogError> {
+        self.disk
+            .sync_directory(&self.directory)
+            .map_err(|source| MetadataLogError::Io { path: self.directory.clone(), source })
     }
 
     fn mark_older_deleted(

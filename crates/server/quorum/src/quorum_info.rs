@@ -21,6 +21,8 @@ pub struct QuorumInfo {
     pub voters: VoterSet,
     /// The finalized level of `kraft.version`, which is not in a metadata record.
     pub kraft_version: i16,
+    /// Whether this replica's log still has the records of a feature of Milena that was lowered.
+    pub is_purging: bool,
 }
 
 impl QuorumInfo {

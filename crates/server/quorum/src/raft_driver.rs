@@ -252,6 +252,7 @@ impl RaftDriver {
             log_end: if self.leads() { self.next_offset() } else { self.log.end().offset },
             voters: control_records.voters().clone(),
             kraft_version: control_records.kraft_version().level(),
+            is_purging: self.log.lowering_end().is_some(),
             leader: self.replica.leader_endpoint().filter(|_| leader_id.is_some()).cloned(),
         }
     }

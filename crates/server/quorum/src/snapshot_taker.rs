@@ -10,7 +10,7 @@ use io::{Blocking, Disk, Task};
 use metadata::{MetadataImage, RecordError, encode_record};
 use raft::OffsetAndEpoch;
 use raft::snapshot::{SnapshotFileName, SnapshotFileState, SnapshotSchedule};
-use types::LeaderEpoch;
+use types::{LeaderEpoch, Offset};
 
 use crate::snapshot_file::{SnapshotHead, SnapshotWriter};
 
@@ -22,6 +22,17 @@ pub struct SnapshotTaker {
     blocking: Blocking,
     schedule: SnapshotSchedule,
     running: Option<Task<Result<OffsetAndEpoch, SnapshotFailure>>>,
+    pub(crate) purge: Purge,
+}
+
+/// How far [`SnapshotTaker::purge`] is.
+#[derive(Debug, Default)]
+pub(crate) struct Purge {
+    /// The newest committed image that ends with a batch; `None` if no purge is due.
+    pub(crate) image: Option<Arc<MetadataImage>>,
+    /// Where the new segment begins.
+    pub(crate) segment: Option<Offset>,
+    pub(crate) retry_at: Duration,
 }
 
 /// Why no snapshot was written. The log still has all records, so the next one is due as usual.
@@ -50,12 +61,16 @@ impl SnapshotTaker {
         let bytes_max = config.log_max_record_bytes_between_snapshots.unsigned_abs();
         let interval_max_ms = config.log_max_snapshot_interval_ms.unsigned_abs();
         let schedule = SnapshotSchedule::new(bytes_max, interval_max_ms, now);
-        Self { disk, directory, blocking, schedule, running: None }
+        Self { disk, directory, blocking, schedule, running: None, purge: Purge::default() }
     }
 
     /// Counts `bytes` of committed records, and returns whether a snapshot is due and none is being written.
     pub fn is_due(&mut self, bytes: usize, now: Duration) -> bool {
         self.schedule.committed(bytes as u64, now) && self.running.is_none()
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.running.is_some()
     }
 
     /// Begins a snapshot of `image`.

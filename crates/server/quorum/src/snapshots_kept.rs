@@ -19,9 +19,16 @@ impl SnapshotTaker {
         committed_bytes: usize,
         now: Duration,
     ) {
-        if !self.is_due(committed_bytes, now) {
-            return;
+        if raft.log.lowering_end().is_some() {
+            self.purge.image = Some(image.clone());
         }
+        if self.is_due(committed_bytes, now) {
+            self.take(raft, image, now);
+        }
+    }
+
+    /// Begins a snapshot of `image`, unless the log has one.
+    pub(crate) fn take(&mut self, raft: &RaftDriver, image: Arc<MetadataImage>, now: Duration) {
         let last = image.provenance.offset;
         let control_records = raft.control_records();
         let head = SnapshotHead {

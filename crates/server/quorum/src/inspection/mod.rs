@@ -15,7 +15,7 @@ mod extent;
 mod known_nodes;
 mod known_topics;
 pub(crate) mod log_scan;
-mod partitions;
+pub(crate) mod partitions;
 mod refusal;
 mod remote_topics;
 mod repairs;
@@ -106,6 +106,10 @@ pub fn inspect(at: Inspected<'_>) -> Result<Repairs, MetadataRefusal> {
         match Snapshot::read(at.disk, &directory, id) {
             Ok(snapshot) => {
                 snapshot.values.iter().for_each(|value| known.add(value));
+                // A purge can leave a log without batches.
+                if start > Offset(0) && end == start {
+                    shortened_at_ms = Some(snapshot.last_contained_log_timestamp_ms);
+                }
                 let mut older = RemoteTopics::default();
                 snapshot.values.iter().for_each(|value| older.add(value));
                 remote.add_older(older);

@@ -3,11 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use io::Disk;
+use io::disk::OpenMode;
+use record::Pointer;
 use storage::checkpoint::PartitionMetadataFile;
 use storage::log_dirs::{DirectoryKind, DirectoryName};
 use types::{TopicPartition, Uuid};
 
 use super::known_topics::KnownTopics;
+use super::log_scan;
 use crate::METADATA_LOG_DIRECTORY;
 
 /// A partition's directory that is in use.
@@ -47,6 +50,15 @@ pub(super) fn in_use(disk: &Disk, data_directory: &Path) -> std::io::Result<Vec<
 /// The id in its `partition.metadata`, if that can be read.
 pub(super) fn topic_id(disk: &Disk, partition: &Path) -> Option<Uuid> {
     PartitionMetadataFile::new(disk.clone(), partition).read().ok().flatten()
+}
+
+/// Whether the log in a partition's directory has pointers of a diskless topic. A segment with pointers begins with one.
+pub(crate) fn has_pointers(disk: &Disk, partition: &Path) -> bool {
+    log_scan::segments(disk, partition).unwrap_or_default().iter().any(|(_, path)| {
+        let mut first = [0; Pointer::SIZE];
+        disk.open(path, OpenMode::Read).and_then(|file| file.read_exact_at(&mut first, 0)).is_ok()
+            && Pointer::parse(&first).is_some()
+    })
 }
 
 /// Whether the metadata log is older than the partition and has since removed records before `shortened_at_ms`: then it

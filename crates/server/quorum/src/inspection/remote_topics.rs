@@ -66,6 +66,7 @@ impl RemoteTopics {
             self.0.get(&*partition.topic) == Some(&true)
                 && starts.as_ref().map_or(true, |starts| {
                     has_remote_start(disk, path, starts.get(partition).copied()).unwrap_or(true)
+                        || partitions::has_pointers(disk, path)
                 })
                 && !partitions::topic_id(disk, path).is_some_and(|id| known.was_deleted(id))
         });

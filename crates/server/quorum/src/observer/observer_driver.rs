@@ -56,6 +56,7 @@ impl ObserverDriver {
                 let (image, now) = (self.publisher.latest(), self.started_at.elapsed());
                 self.snapshots.take_if_due(&self.raft, image, bytes, now);
             }
+            self.snapshots.purge(&mut self.raft, self.started_at.elapsed());
             tokio::select! {
                 biased;
                 () = stopped(&mut stop) => break,
@@ -68,6 +69,7 @@ impl ObserverDriver {
                 }
             }
         }
+        self.snapshots.finish_purge(&mut self.raft, self.started_at.elapsed()).await;
         Ok(self.raft.close().await?)
     }
 

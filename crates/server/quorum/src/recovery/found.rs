@@ -2,12 +2,14 @@
 
 use std::path::PathBuf;
 
+use config::StorageMode;
 use storage::checkpoint::{LeaderEpochCheckpoint, PartitionMetadataFile};
-use storage::log_dirs::{DirectoryKind, DirectoryName};
+use storage::log_dirs::{DirectoryKind, DirectoryName, has_remote_start};
 use types::{LeaderEpoch, Uuid};
 
 use super::{RecoveryError, StoppedNode};
 use crate::METADATA_LOG_DIRECTORY;
+use crate::inspection::partitions::has_pointers;
 
 /// A directory with a partition's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,6 +21,8 @@ pub(super) struct FoundPartition {
     pub(super) directory_id: Uuid,
     /// An upper bound of the epochs of its records.
     pub(super) leader_epoch: LeaderEpoch,
+    /// What the files say about the mode of its topic.
+    pub(super) mode: StorageMode,
 }
 
 /// A log may have this many epochs more than its checkpoint, which is written with the next flush.
@@ -43,7 +47,19 @@ pub(super) fn partitions(node: &StoppedNode) -> Result<Vec<FoundPartition>, Reco
             let leader_epoch =
                 epochs.last().map_or(0, |last| last.epoch.0).saturating_add(UNWRITTEN_EPOCHS_MAX);
             let leader_epoch = LeaderEpoch(leader_epoch);
-            found.push(FoundPartition { path, name, topic_id, directory_id: *directory_id, leader_epoch });
+            let mode = match has_remote_start(&node.disk, &path, None) {
+                _ if has_pointers(&node.disk, &path) => StorageMode::Diskless,
+                Ok(true) => StorageMode::Tiered,
+                _ => StorageMode::Local,
+            };
+            found.push(FoundPartition {
+                path,
+                name,
+                topic_id,
+                directory_id: *directory_id,
+                leader_epoch,
+                mode,
+            });
         }
     }
     Ok(found)

@@ -6,6 +6,7 @@
 //! | `kept` | the intact content of snapshots and log, including records after damage |
 //! | `found` | the partitions in the data directories, including those that were moved aside |
 //! | `adoption` | which of them are added to the metadata (pure) |
+//! | `storage_modes` | the lost settings without which records in remote storage would be deleted (pure) |
 //! | `rewrite` | the new metadata log, and the renamed old files |
 //!
 //! All this is for a node that is the only controller, or the last one. If others have the metadata, the node copies it from them
@@ -23,11 +24,12 @@ mod only_voter;
 #[cfg(test)]
 mod only_voter_test;
 mod rewrite;
+mod storage_modes;
 mod taken;
 
 use std::path::{Path, PathBuf};
 
-use config::MetadataLogConfig;
+use config::{MetadataLogConfig, StorageMode};
 use io::{Disk, Entropy};
 use metadata::MetadataRecord;
 use raft::{Endpoints, KRaftVersion, ReplicaKey, VoterNode, VoterSet};
@@ -94,6 +96,7 @@ pub struct Recovery {
     node: StoppedNode,
     kept: Kept,
     adoption: Adoption,
+    storage_modes: Vec<(String, StorageMode)>,
     refusal: Option<MetadataRefusal>,
     has_others: Option<bool>,
 }
@@ -152,12 +155,21 @@ impl Recovery {
             Some(false) if kept.has_had_others => node.names_others.filter(|names_others| *names_others),
             has_others => has_others,
         };
+        let mut storage_modes = Vec::new();
         let adoption = match has_others {
             // The others know which partitions there are.
             Some(true) => Adoption::default(),
-            _ => adopt(&mut kept, found::partitions(&node)?, node.id),
+            _ => {
+                let found = found::partitions(&node)?;
+                let adoption = adopt(&mut kept, found.clone(), node.id);
+                if refusal.is_some() || !adoption.is_empty() {
+                    storage_modes =
+                        storage_modes::restore(&mut kept.image, &found, &adoption.topics, node.id);
+                }
+                adoption
+            }
         };
-        Ok(Self { node, kept, adoption, refusal, has_others })
+        Ok(Self { node, kept, adoption, storage_modes, refusal, has_others })
     }
 
     /// Whether other controllers have the metadata: the node copies it from them when it starts. `None` if nothing tells whether there
@@ -194,6 +206,11 @@ impl Recovery {
     /// Topics and partitions that only exist as directories.
     pub fn adopted(&self) -> &[AdoptedTopic] {
         &self.adoption.topics
+    }
+
+    /// The topics whose lost storage mode is set again, because their logs show it.
+    pub fn storage_modes(&self) -> &[(String, StorageMode)] {
+        &self.storage_modes
     }
 
     /// Directories that are not used again.
