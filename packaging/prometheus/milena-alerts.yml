@@ -98,6 +98,24 @@ groups:
           summary: "{{ $value }} partitions on {{ $labels.instance }}: {{ $labels.code }}"
           description: "milena explain {{ $labels.code }} shows the cause and what helps."
           action: milena explain PartitionNeedsAttention
+      - alert: DisklessStoreAway
+        expr: 'milena_diskless_store_away{job=~"milena.*"} > 0'
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Remote storage takes no objects from {{ $labels.instance }}"
+          description: "The batches of diskless topics are replicated whole, or refused."
+          action: milena explain DisklessStoreAway
+      - alert: DisklessObjectsPileUp
+        expr: 'max by (job) (milena_diskless_collection_stopped{job=~"milena.*"}) > 0'
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "No shared object of {{ $labels.job }} is deleted"
+          description: "The bucket keeps a second copy of all that producers write to diskless topics."
+          action: milena explain DisklessObjectsPileUp
       - alert: ConsumerGroupLag
         expr: 'max by (job, consumergroup, topic) (kafka_consumergroup_lag_seconds{job=~"milena.*"}) > 600'
         for: 10m

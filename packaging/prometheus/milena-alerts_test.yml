@@ -280,3 +280,19 @@ tests:
               description: "They expire after 14 days, unless they are sent back."
               action: milena explain BusDeadLetters
       - {alertname: BusDeadLetters, eval_time: 2m}
+  - name: a short outage of the store and the restart of a replica are no alerts, and long ones are
+    interval: 1m
+    input_series:
+      - series: 'milena_diskless_store_away{job="milena", instance="a"}'
+        values: 0 1 0x60 1x10
+      - series: 'milena_diskless_collection_stopped{job="milena", instance="a"}'
+        values: 1x75
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname=~"Diskless.*", alertstate="firing"})'
+        eval_time: 1m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname=~"Diskless.*", alertstate="firing"})'
+        eval_time: 70m
+        exp_samples:
+          - labels: "{}"
+            value: 2

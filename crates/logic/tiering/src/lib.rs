@@ -14,9 +14,11 @@
 //! | `compaction` | which segments are cleaned, and when |
 //! | `restatement` | what is written again before the first records of the ledger are deleted |
 //! | `usage` | the requests to remote storage, and their cost |
+//! | `bill` | what a topic would cost in each storage mode |
 //!
 //! *Invariant:* only records of type 0 (a copy begins) and type 1 (a state changes) are written, as brokers of Apache Kafka require.
 
+mod bill;
 mod compaction;
 mod copy_lag;
 mod expiry;
@@ -29,6 +31,7 @@ mod segment;
 mod tiering_test;
 mod usage;
 
+pub use bill::{Bill, Workload};
 pub use compaction::CleaningPlan;
 pub use copy_lag::is_copy_due;
 pub use expiry::{Expiry, LeaderLog};

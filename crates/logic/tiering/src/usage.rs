@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use config::Prices;
 
-const GIB: f64 = (1 << 30) as f64;
-const MONTH: Duration = Duration::from_secs(30 * 24 * 3600);
+pub(crate) const GIB: f64 = (1 << 30) as f64;
+pub(crate) const MONTH: Duration = Duration::from_secs(30 * 24 * 3600);
 /// Requests are averaged over at least this time, so that a burst after a start is not mistaken for a steady rate.
 const OBSERVED_MIN: Duration = Duration::from_secs(3600);
 

@@ -4,6 +4,7 @@
 //! evidence as data); [`Explanation`] is the common form for people, and a [`Report`] contains everything about one
 //! subject.
 
+mod diskless;
 mod group;
 mod no_members;
 mod not_reached;
@@ -19,6 +20,7 @@ mod unread_log;
 use std::borrow::Cow;
 use std::fmt;
 
+pub use diskless::{BatchStage, DisklessWait};
 pub use group::{GroupWait, LaggingPartition, LastCommit, WaitingMember};
 pub use not_reached::Needed;
 pub use partition::{OpenTransaction, PartitionWait, WaitingClient, WaitingFetch};

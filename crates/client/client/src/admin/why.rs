@@ -3,7 +3,7 @@
 
 use protocol::private_messages::why_request::WhyRequest;
 use protocol::private_messages::why_response::{Fact, Wait, WhyResponse};
-use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
+use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, TopicPartition};
 use waits::{self, Explanation, FactValue, FlightState, Needed, QueueReport, RecordsInFlight, Report};
 
 use crate::admin::concurrently::concurrently;
@@ -22,6 +22,8 @@ const TRANSACTIONAL_ID: i8 = 2;
 const NODE: i8 = 3;
 /// `SubjectType` for a share group in the partitions that the node leads.
 const QUEUE: i8 = 4;
+/// `SubjectType` for the storage of the replicas on the node.
+const STORAGE: i8 = 5;
 
 impl Admin {
     /// Returns the state of a group and what it is waiting for, as its coordinator reports it. If the
@@ -56,15 +58,41 @@ impl Admin {
         &self,
         group_id: &str,
     ) -> Result<Outcomes<NodeId, QueueReport>, ClientError> {
-        let (client, subject) = (self.client(), format!("group {group_id}"));
         let request = WhyRequest { subject_type: QUEUE, name: group_id.to_owned(), ..WhyRequest::default() };
+        let answers = self.why_everywhere(&request, &format!("group {group_id}")).await?;
+        Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(queue_report))).cold_collect())
+    }
+
+    /// Returns what each broker knows about the storage of a topic, or of one of its partitions: what waits for uploads or for a change
+    /// of the storage mode, and the figures for its cost. Without a topic, the reports cover all that are diskless or change their mode.
+    /// The facts of each topic begin with the fact `topic`.
+    ///
+    /// # Errors
+    /// If no broker answers. For a broker: as [`Admin::why_node`].
+    #[io::boxed]
+    pub async fn why_storage(
+        &self,
+        topic: Option<&str>,
+        partition: Option<PartitionIndex>,
+    ) -> Result<Outcomes<NodeId, Report>, ClientError> {
+        let (name, partition) = (topic.unwrap_or_default().to_owned(), partition.map_or(-1, |it| it.0));
+        let request = WhyRequest { subject_type: STORAGE, name, partition, ..WhyRequest::default() };
+        let answers = self.why_everywhere(&request, topic.unwrap_or("the cluster")).await?;
+        Ok(answers.into_iter().map(|(node, answer)| (node, answer.and_then(report))).cold_collect())
+    }
+
+    #[io::boxed]
+    async fn why_everywhere(
+        &self,
+        request: &WhyRequest,
+        subject: &str,
+    ) -> Result<Vec<(NodeId, Result<WhyResponse, ClientError>)>, ClientError> {
+        let client = self.client();
         self.retry_timer().retry(|| client.refresh(&[], AutoCreate::Forbidden)).await?;
         let nodes: Vec<NodeId> =
             client.snapshot().nodes.keys().filter(|node| !self.excluded.contains(node)).copied().collect();
-        let calls = nodes
-            .into_iter()
-            .map(async |node| (node, call(client, node, &request, &subject).await.map(queue_report)));
-        Ok(concurrently(calls).await.into_iter().cold_collect())
+        let calls = nodes.into_iter().map(async |node| (node, call(client, node, request, subject).await));
+        Ok(concurrently(calls).await)
     }
 
     /// Returns the state of a transactional id and what its transaction is waiting for, as its coordinator
@@ -158,8 +186,20 @@ impl Admin {
                         partition: partition.partition.0,
                         partitions: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
                     })?;
-                if let Some(leader) = known.leader {
-                    let told = ask(client, leader, &request, &subject).await;
+                if let Some(mut leader) = known.leader {
+                    let mut told = ask(client, leader, &request, &subject).await;
+                    let may_be_follower = |error: &ClientError| {
+                        matches!(
+                            error,
+                            ClientError::Unreachable { .. }
+                                | ClientError::Topic { code: ErrorCode::NotLeaderOrFollower, .. }
+                        )
+                    };
+                    if told.as_ref().is_err_and(may_be_follower)
+                        && let Some(other) = self.true_leader(partition).await.filter(|it| *it != leader)
+                    {
+                        (leader, told) = (other, ask(client, other, &request, &subject).await);
+                    }
                     return or_silence(told, Needed::Leader, leader);
                 }
                 let mut told = Err(ClientError::NoBootstrapServer);
@@ -172,6 +212,13 @@ impl Admin {
                 told
             })
             .await
+    }
+
+    /// For a diskless partition, Metadata may name the follower in this client's zone as the leader. DescribeTopicPartitions does not.
+    async fn true_leader(&self, partition: &TopicPartition) -> Option<NodeId> {
+        let topic =
+            self.describe_topics(&[partition.topic.to_string()]).await.ok()?.into_values().next()?.ok()?;
+        topic.partitions.iter().find(|it| it.index == partition.partition)?.leader
     }
 }
 

@@ -23,6 +23,7 @@ macro_rules! items {
 
 pub mod clients;
 pub mod controller;
+pub mod diskless;
 pub mod exported_topics;
 pub mod groups;
 pub mod listeners;
@@ -45,6 +46,7 @@ pub const SOURCES: &[(&str, &[&Metric])] = &[
     ("Partitions and replicas", replicas::ALL),
     ("Logs and data directories", logs::ALL),
     ("Tiered storage", tiering::ALL),
+    ("Diskless topics", diskless::ALL),
     ("Consumer groups and topics, as kafka_exporter names them", exported_topics::ALL),
     ("Coordinator of groups", groups::ALL),
     ("Share groups", queues::ALL),

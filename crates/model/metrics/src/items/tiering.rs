@@ -26,6 +26,7 @@ items! {
     LOCAL_RETENTION_PERCENT = gauge("kafka_log_remote_RemoteLogManager_LocalRetentionSizeInPercent", PARTITION, Count, "the size of its local log in percent of local.retention.bytes, if that is set");
     WAITING_READS = gauge("org_apache_kafka_storage_internals_log_RemoteStorageThreadPool_RemoteLogReaderTaskQueueSize", &[], Count, "downloads for consumers that wait or run");
     CACHE_BYTES = gauge("milena_remote_cache_bytes", &[], Bytes, "what downloaded records take of the local disks");
+    CLEANINGS = counter("milena_remote_cleanings_total", TOPIC, Count, "compactions of a partition in remote storage that have finished");
     STORE_WRITES = counter("milena_remote_write_requests_total", TOPIC, Count, "requests that write to the store or list it, for the partitions that are on this broker");
     STORE_READS = counter("milena_remote_read_requests_total", TOPIC, Count, "requests that read from the store, for the same");
     UPLOADED_BYTES = counter("milena_remote_uploaded_bytes_total", TOPIC, Bytes, "bytes in the former");

@@ -13,6 +13,7 @@ use record::BatchHeader;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::Instant;
 use types::ErrorCode;
+use waits::BatchStage;
 
 use super::Diskless;
 use super::upload::UPLOAD_TIMEOUT;
@@ -106,7 +107,10 @@ impl Diskless {
         batch: Bytes,
         terms: Arc<ProduceTerms>,
     ) -> Sequencing {
-        let (of, since) = (BufferedBatch::new(partition), Instant::now());
+        let producer = &*terms.connection;
+        let distance = self.distance_of_client(producer, None);
+        partition.tier().activity.lock().note_transfer(batch.len(), distance, Some(producer));
+        let (mut of, since) = (BufferedBatch::new(partition, producer, batch.len()), Instant::now());
         let bytes =
             batch.len() + BATCH_OVERHEAD_BYTES + terms.transactional_id.as_ref().map_or(0, String::len);
         let room = self.room.clone().acquire_many_owned(bytes.min(self.room_bytes as usize) as u32).await;
@@ -114,6 +118,7 @@ impl Diskless {
         let (answer, result) = oneshot::channel();
         terms.connection.allow_long_pipeline();
         let _room = room.expect("the semaphore is never closed");
+        of.enter(BatchStage::Buffer);
         _ = self.arrivals.send(Buffered { of, terms, header, batch, pointer: None, since, answer, _room });
         Sequencing(result)
     }

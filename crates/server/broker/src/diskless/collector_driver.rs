@@ -46,6 +46,7 @@ async fn collect(diskless: &Diskless) {
             }
         }
         has_failed = deleted.is_err();
+        diskless.note_collection(floor, straggler, deleted.err().map(|error| error.to_string()));
     }
 }
 
@@ -82,7 +83,7 @@ async fn finish_switches(diskless: &Diskless) {
 }
 
 impl Diskless {
-    fn is_collector(&self, image: &MetadataImage) -> bool {
+    pub(super) fn is_collector(&self, image: &MetadataImage) -> bool {
         let able = image
             .cluster
             .unfenced_brokers()

@@ -12,6 +12,7 @@ use protocol::private_messages::sequence_response::{BatchResult, SequenceRespons
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 use types::{ErrorCode, NodeId};
+use waits::BatchStage;
 
 use super::Diskless;
 use super::buffered::{Buffered, refusal};
@@ -132,6 +133,7 @@ impl Entry {
         {
             bytes += size;
             batches.extend(self.queue.get(ticket).map(|it| {
+                it.of.enter(BatchStage::Put);
                 ((it.of.0.leadership().leader(), it.of.0.id(), ticket), (it.header, it.batch.clone()))
             }));
         }
@@ -200,6 +202,7 @@ impl Entry {
             }
             _ => {
                 let Some(batch) = self.queue.remove(ticket) else { return };
+                self.diskless.note_sequenced(&batch, leader, Progress::of(result.progress));
                 let (id, BatchResult { end_offset, leader_epoch, .. }) = (batch.of.0.id(), &result);
                 let asked = AwaitedBatch {
                     topic_id: id.topic_id,
@@ -293,6 +296,7 @@ impl Entry {
     fn set_ready(&mut self, ticket: Ticket, pointer: Option<Bytes>) {
         if let Some(batch) = self.queue.get(ticket) {
             batch.pointer = pointer;
+            batch.of.enter(BatchStage::Leader);
             self.set_ready_again(ticket);
         }
     }

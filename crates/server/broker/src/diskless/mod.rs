@@ -8,6 +8,7 @@
 //! | `sequencing` | the request `Sequence`, and the append at the leader |
 //! | `zones` | the zone of a client, and its requests that only the leader can answer |
 //! | `collector_driver`, `reports` | asks all replicas, deletes shared objects, and finishes switches of the storage mode |
+//! | `figures`, `why`, `workload` | counters, what waits, and the figures for the cost of a topic |
 //!
 //! *Invariant:* a pointer is sent to its leader only after the store has acknowledged the object.
 //!
@@ -16,9 +17,12 @@
 mod buffered;
 mod collector_driver;
 mod entry_driver;
+mod figures;
 mod reports;
 mod sequencing;
 mod upload;
+mod why;
+mod workload;
 mod zones;
 
 use std::sync::Arc;
@@ -30,6 +34,7 @@ use tokio::sync::{Semaphore, mpsc};
 use types::Mutex;
 
 pub use buffered::{ProduceTerms, Sequencing};
+pub use figures::ReaderMeter;
 pub use record::ObjectId;
 pub use sequencing::{Progress, Sequencer};
 pub use zones::ClientZone;
@@ -53,6 +58,7 @@ pub struct Diskless {
     /// Taken by [`run`].
     arrived: Mutex<Option<mpsc::UnboundedReceiver<buffered::Buffered>>>,
     uploads: Mutex<upload::Uploads>,
+    collection: Mutex<Option<figures::Collection>>,
     /// Connections that no call uses. Such a call may wait for long, and must not delay another one.
     idle_peers: Mutex<Vec<Peers>>,
     ports: Ports,
@@ -92,6 +98,7 @@ impl Diskless {
             arrivals,
             arrived: Mutex::new(Some(arrived)),
             uploads: Mutex::default(),
+            collection: Mutex::default(),
             idle_peers: Mutex::default(),
             ports,
         }

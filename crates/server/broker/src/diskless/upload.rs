@@ -30,6 +30,15 @@ pub(super) struct Uploads {
     latencies: VecDeque<Duration>,
     /// Why the store takes no objects.
     pub(super) outage: Option<TierError>,
+    pub(super) puts: PutCounts,
+}
+
+/// Since the start of the broker.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct PutCounts {
+    pub(crate) begun: u64,
+    pub(crate) doubled: u64,
+    pub(crate) failed: u64,
 }
 
 type Puts<'a> = FuturesUnordered<io::BoxFuture<'a, Result<ObjectId, StoreError>>>;
@@ -110,6 +119,8 @@ impl Diskless {
                 ended => {
                     if ended.is_ok() {
                         sleep(RETRY_PAUSE).await;
+                    } else {
+                        self.uploads.lock().puts.doubled += 1;
                     }
                     puts.push(again());
                     next_at = Instant::now() + UPLOAD_TIMEOUT;
@@ -126,7 +137,8 @@ impl Diskless {
         content: Bytes,
     ) -> Result<ObjectId, StoreError> {
         let began = Instant::now();
-        objects.put(id, content).await?;
+        self.uploads.lock().puts.begun += 1;
+        objects.put(id, content).await.inspect_err(|_| self.uploads.lock().puts.failed += 1)?;
         let latencies = &mut self.uploads.lock().latencies;
         latencies.push_front(began.elapsed());
         latencies.truncate(LATENCIES);

@@ -6,6 +6,7 @@
 //! | `replicas` | partitions, replicas and logs |
 //! | `topics` | what clients write and read |
 //! | `tiering` | remote storage |
+//! | `diskless` | shared objects, and bytes across zones |
 //! | `directories` | data directories |
 //! | `groups` | groups and their members |
 //! | `positions` | their offsets and lag |
@@ -16,6 +17,7 @@
 
 mod clients;
 mod directories;
+mod diskless;
 mod groups;
 mod positions;
 mod queues;
@@ -47,6 +49,11 @@ impl Broker {
         topics::write(partitions, &image, page);
         if let Some(tier) = self.tiered_storage() {
             tiering::write(tier, partitions, content, page);
+        }
+        if let Some(service) =
+            self.diskless().filter(|_| image.features.level(metadata::DISKLESS_FEATURE) > 0)
+        {
+            diskless::write(service, partitions, page);
         }
         directories::write(partitions, page);
         groups::write(&positions.known, page);

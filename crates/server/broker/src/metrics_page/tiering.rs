@@ -10,7 +10,7 @@ use crate::partition::{Partition, TierSummary};
 use crate::partitions::Partitions;
 use crate::tiered_storage::{Counted, TieredStorage};
 
-const COUNTERS: [(Counted, &Metric); 10] = [
+const COUNTERS: [(Counted, &Metric); 11] = [
     (Counted::CopiedBytes, &tiering::COPY_BYTES),
     (Counted::Copies, &tiering::COPIES),
     (Counted::FailedCopies, &tiering::FAILED_COPIES),
@@ -19,6 +19,7 @@ const COUNTERS: [(Counted, &Metric); 10] = [
     (Counted::FailedReads, &tiering::FAILED_FETCHES),
     (Counted::Deletions, &tiering::DELETIONS),
     (Counted::FailedDeletions, &tiering::FAILED_DELETIONS),
+    (Counted::Cleanings, &tiering::CLEANINGS),
     (Counted::Rebuilds, &tiering::REBUILDS),
     (Counted::FailedRebuilds, &tiering::FAILED_REBUILDS),
 ];

@@ -3,23 +3,31 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use net::ConnectionContext;
 use replication::LeadershipChange;
+use waits::BatchStage;
 
 use super::Partition;
 
-/// Counts a batch while it is on its way from this broker to the leader.
+/// Counts a batch while it is on its way from this broker to the leader. With its connection, and its stage.
 #[derive(Debug)]
-pub(crate) struct BufferedBatch(pub(crate) Arc<Partition>);
+pub(crate) struct BufferedBatch(pub(crate) Arc<Partition>, u64, BatchStage);
 
 impl BufferedBatch {
-    pub(crate) fn new(partition: Arc<Partition>) -> Self {
+    pub(crate) fn new(partition: Arc<Partition>, producer: &ConnectionContext, bytes: usize) -> Self {
         partition.buffered.fetch_add(1, Ordering::AcqRel);
-        Self(partition)
+        partition.tier().activity.lock().begin_batch(producer, bytes);
+        Self(partition, producer.id, BatchStage::Room)
+    }
+
+    pub(crate) fn enter(&mut self, stage: BatchStage) {
+        self.0.tier().activity.lock().move_batch(std::mem::replace(&mut self.2, stage), stage);
     }
 }
 
 impl Drop for BufferedBatch {
     fn drop(&mut self) {
+        self.0.tier().activity.lock().end_batch(self.1, self.2);
         self.0.buffered.fetch_sub(1, Ordering::AcqRel);
     }
 }

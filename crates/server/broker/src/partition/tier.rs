@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use types::{LeaderEpoch, Mutex, Offset, Uuid};
 use waits::{TierWait, TierWork};
 
+use super::activity::Activity;
 use super::{Partition, TierError};
 
 /// A read that has failed is not told any longer than this, unless it fails again: nobody may ask for another.
@@ -65,6 +66,7 @@ pub(crate) struct TierStatus {
     pub(crate) meter: Meter,
     /// When the meter began.
     pub(crate) since: Instant,
+    pub(crate) activity: Mutex<Activity>,
     state: Mutex<State>,
 }
 
@@ -129,7 +131,12 @@ impl TierStatus {
 
 impl Partition {
     pub(crate) fn tier(&self) -> &TierStatus {
-        let new = || TierStatus { meter: Meter::default(), since: Instant::now(), state: Mutex::default() };
+        let new = || TierStatus {
+            meter: Meter::default(),
+            since: Instant::now(),
+            activity: Mutex::default(),
+            state: Mutex::default(),
+        };
         self.tier.get_or_init(|| Box::new(new()))
     }
 

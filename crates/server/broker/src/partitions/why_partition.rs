@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use config::StorageMode;
 use metadata::{ClusterImage, MetadataImage, PartitionImage};
 use tokio::time::Instant;
 use types::measures::ReplicaCounts;
@@ -66,6 +67,10 @@ pub struct LogWhy {
     pub min_insync_replicas: i32,
     /// Bytes of its batches.
     pub size_bytes: u64,
+    /// The same, where pointers count as their batches.
+    pub data_bytes: u64,
+    /// That of its topic.
+    pub storage_mode: StorageMode,
     /// First offset that no cleaning has reached, if the topic is compacted; `None` if no cleaning has finished.
     pub first_dirty: Option<Option<Offset>>,
     /// Transactions that are open here.
@@ -193,6 +198,8 @@ impl Partitions {
             flush_ms: config.flush_ms,
             min_insync_replicas: config.min_insync_replicas,
             size_bytes: log.size(),
+            data_bytes: log.data_bytes(),
+            storage_mode: config.storage_mode,
             first_dirty: config.cleanup_policy.compact.then(|| log.first_dirty_offset()),
             open_transactions: open.len(),
             waiting_produces: produces.len(),
@@ -362,6 +369,9 @@ fn fetch_wait(partition: &Partition, note: &DelayedFetch) -> Option<PartitionWai
         note.bounds.isolation == Isolation::ReadCommitted && visible_end < partition.log().high_watermark();
     Some(match fetch_offset < visible_end {
         true if fetch_offset < partition.log().offsets().local_start => PartitionWait::FetchFromTier(fetch),
+        true if fetch.min_bytes <= 1 && partition.log().pointers_start().is_some() => {
+            PartitionWait::FetchFromTier(fetch)
+        }
         true => PartitionWait::FetchBelowMinBytes(fetch),
         false if is_held => PartitionWait::FetchBehindTransaction(fetch),
         false => PartitionWait::FetchAtEnd(fetch),

@@ -9,10 +9,10 @@ use storage::{ClosedSegment, decode_producer_snapshot};
 use tiering::{Change, Cleaned, CleaningPlan, Event, Lineage, Remark, SegmentState, Span};
 use types::{LeaderEpoch, Offset};
 
-use super::TieredStorage;
 use super::copy::may_copy;
 use super::inspection::unfinished_cleanings;
 use super::ledger_topic::Shard;
+use super::{Counted, TieredStorage};
 use crate::partition::{Partition, TierError};
 
 /// Bounds the file in which a new segment is written, unless one source is larger.
@@ -62,6 +62,7 @@ impl TieredStorage {
             };
             cleaning = going_on;
         }
+        self.counts.add(&partition.name().topic, Counted::Cleanings, 1);
         tracing::info!(partition = %partition.name(), first_dirty = %cleaned.first_dirty, "remote segments compacted");
         Ok(())
     }

@@ -16,6 +16,7 @@ pub(crate) enum Counted {
     SentBytes,
     Deletions,
     FailedDeletions,
+    Cleanings,
     Rebuilds,
     FailedRebuilds,
 }

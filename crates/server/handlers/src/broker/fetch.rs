@@ -30,7 +30,7 @@ mod stand_in;
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::diskless::Diskless;
+use broker::diskless::{Diskless, ReaderMeter};
 use broker::fetch::{FetchEntry, FetchService};
 use broker::fetch_sessions::FetchContext;
 use broker::partition::ReadFrom;
@@ -82,6 +82,7 @@ pub(crate) fn handle(
     let mut call = Call {
         follower: replica.map(|replica| replica.id),
         has_zone: zone.is_some(),
+        meter: None,
         context,
         quota,
         occupied: Duration::ZERO,
@@ -101,6 +102,9 @@ pub(crate) fn handle(
             }
             Err(refusal) => call.refusals.push(Some(refusal)),
         }
+    }
+    if let Some(diskless) = diskless.filter(|_| call.entries.iter().any(|it| it.partition.is_diskless())) {
+        call.meter = diskless.reader_meter(&request.connection, call.follower, rack.as_deref());
     }
     if let Some(rack) = rack {
         let (image, place) = (partitions.metadata().image(), (rack.as_str(), &*request.connection.listener));
@@ -156,6 +160,7 @@ struct Call {
     follower: Option<NodeId>,
     /// Such a consumer is not told the leader: it asks for metadata, which may name a follower.
     has_zone: bool,
+    meter: Option<ReaderMeter>,
     context: FetchContext,
     /// That of a consumer, if there are quotas.
     quota: Option<ConsumerQuota>,

@@ -1,5 +1,6 @@
 //! Why (key 22000, our own), version 0: what a group, a partition or a transactional id waits for, for `milena why`; and what is wrong with the
-//! partitions that a node leads, and where it looks for controllers, for `milena doctor`; and the records that a share group has in flight there.
+//! partitions that a node leads, and where it looks for controllers, for `milena doctor`; and the records that a share group has in flight there;
+//! and what the node knows about the storage of topics.
 //!
 //! Never advertised; a node without it closes the connection, as Apache Kafka does
 //! (`docs/decisions/0013-a-private-api-for-why.md`). Broker listeners. Needs DESCRIBE on the group, topic, transactional id or
@@ -10,9 +11,7 @@
 use broker::coordinators::groups::{GroupCoordinator, GroupWhyError};
 use broker::coordinators::transactions::{TransactionCoordinator, TransactionWhyError};
 use broker::partition::TierSummary;
-use broker::share_groups::ShareGroups;
-use broker::{LogWhy, NodeWhy, PartitionWhy, PartitionWhyError, Partitions};
-use controller_channel::ControllerChannel;
+use broker::{Broker, LogWhy, NodeWhy, PartitionWhy, PartitionWhyError, Partitions};
 use group_coordinator::classic::GroupWhy;
 use net::Request;
 use protocol::private_messages::why_request::WhyRequest;
@@ -35,53 +34,59 @@ const TRANSACTIONAL_ID: i8 = 2;
 const NODE: i8 = 3;
 /// `SubjectType` of a share group in the partitions that this node leads.
 const QUEUE: i8 = 4;
+/// `SubjectType` of the storage of a topic; without a name, of all that are diskless or switching. Partition -1 stands for all.
+const STORAGE: i8 = 5;
 
 /// A report, or an error with its message.
 type ReportResult = Result<Report, (ErrorCode, String)>;
 
 /// Answers from memory. Nothing waits for a disk or another request.
-pub(crate) fn handle(
-    controller: &ControllerChannel,
-    partitions: &Partitions,
-    groups: &GroupCoordinator,
-    share_groups: &ShareGroups,
-    transactions: &TransactionCoordinator,
-    authorizer: &Authorizer,
-    request: &Request,
-) -> Handled {
+pub(crate) fn handle(broker: &Broker, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: WhyRequest = exchange::decode(request)?;
     let may_describe =
         |resource: Resource<'_>| authorizer.allows(&request.connection, Operation::Describe, resource);
     let may_see = |topic: &str| {
         authorizer.would_allow(&request.connection, Operation::Describe, Resource::Topic(topic))
     };
+    let is_of_cluster = body.subject_type == NODE || (body.subject_type == STORAGE && body.name.is_empty());
     let report = match body.subject_type {
         GROUP | QUEUE if !may_describe(Resource::Group(&body.name)) => {
             let message = "describing this group is not allowed".to_owned();
             Err((ErrorCode::GroupAuthorizationFailed, message))
         }
-        GROUP => group(groups, &body.name, may_see),
+        GROUP => group(broker.groups(), &body.name, may_see),
         QUEUE => {
-            return exchange::answer(&request.header, &queue_response(share_groups.why(&body.name, may_see)));
+            return exchange::answer(
+                &request.header,
+                &queue_response(broker.share_groups().why(&body.name, may_see)),
+            );
         }
         // As with Metadata, clients that may not describe a topic do not learn whether it exists.
-        PARTITION if !may_describe(Resource::Topic(&body.name)) => {
+        PARTITION | STORAGE if !is_of_cluster && !may_describe(Resource::Topic(&body.name)) => {
             let message = "describing this topic is not allowed".to_owned();
             Err((ErrorCode::TopicAuthorizationFailed, message))
         }
-        PARTITION => partition(partitions, &body.name, PartitionIndex(body.partition)),
+        PARTITION => partition(broker.partitions(), &body.name, PartitionIndex(body.partition)),
         TRANSACTIONAL_ID if !may_describe(Resource::TransactionalId(&body.name)) => {
             let message = "describing this transactional id is not allowed".to_owned();
             Err((ErrorCode::TransactionalIdAuthorizationFailed, message))
         }
         TRANSACTIONAL_ID => {
             // As with DescribeTransactions, partitions of topics that the client may not describe are omitted.
-            transaction(transactions, &body.name, may_see)
+            transaction(broker.transactions(), &body.name, may_see)
         }
-        NODE if !may_describe(Resource::Cluster) => {
+        NODE | STORAGE if is_of_cluster && !may_describe(Resource::Cluster) => {
             Err((ErrorCode::ClusterAuthorizationFailed, CLUSTER_DENIED.to_owned()))
         }
-        NODE => Ok(node(controller, partitions, may_see)),
+        NODE => Ok(node(broker, may_see)),
+        STORAGE => {
+            let topic = (!is_of_cluster).then_some(body.name.as_str());
+            let only = (body.partition >= 0).then_some(PartitionIndex(body.partition));
+            Ok(broker
+                .diskless()
+                .map(|it| it.why(topic, only, broker.load_meter(), &may_see))
+                .unwrap_or_default())
+        }
         unknown => Err((ErrorCode::InvalidRequest, format!("unknown subject type {unknown}"))),
     };
     exchange::answer(&request.header, &response(report))
@@ -199,22 +204,24 @@ fn partition_report(why: &PartitionWhy) -> Report {
     report
 }
 
-fn node(
-    controller: &ControllerChannel,
-    partitions: &Partitions,
-    may_tell_of: impl Fn(&str) -> bool,
-) -> Report {
-    let NodeWhy { led, mut defects } = partitions.why_node();
+fn node(broker: &Broker, may_tell_of: impl Fn(&str) -> bool) -> Report {
+    let NodeWhy { led, mut defects } = broker.partitions().why_node();
     defects.retain(|(partition, _)| may_tell_of(&partition.topic));
     let mut report = Report::default();
     report.number("partitions led", count(led));
+    // Before the quorum is looked at: a purge is due before the image shows the lower level.
+    let image = broker.metadata().image();
+    let features = metadata::OWN_FEATURES.into_iter().filter(|name| image.features.level(name) > 0);
+    report.list("features of Milena", features.map(str::to_owned));
+    report.number("remote stores", broker.tiered_storage().is_some().into());
     // Without a leader of the quorum, nobody answers DescribeQuorum, which names them otherwise.
-    let quorum = controller.quorum();
+    let quorum = broker.controller().quorum();
     let controllers = quorum.voters.iter().filter_map(|voter| {
         let (_, endpoint) = voter.endpoints.iter().next()?;
         Some(format!("{} {endpoint}", voter.key.id))
     });
     report.list("controllers", controllers);
+    report.number("purges of the metadata log", quorum.is_purging.into());
     let explained = defects.iter().map(|(partition, defect)| (partition.clone(), Explanation::from(defect)));
     report.waits = Explanation::together(explained);
     report
@@ -238,6 +245,10 @@ fn log_facts(log: &LogWhy, report: &mut Report) {
     report.number("flush.ms", log.flush_ms);
     report.number("min.insync.replicas", i64::from(log.min_insync_replicas));
     report.number("size bytes", bytes(log.size_bytes));
+    if log.storage_mode.may_have_pointers() || log.storage_mode.is_switching() {
+        report.number("data bytes", bytes(log.data_bytes));
+        report.text("storage mode", log.storage_mode.name());
+    }
     if let Some(first_dirty) = log.first_dirty {
         report.number("compacted up to offset", first_dirty.unwrap_or(log.log_start).0);
     }

@@ -56,6 +56,9 @@ impl Call {
             }
         }
         fetch.note_sent(entries, &results, self.follower);
+        if let Some(meter) = &self.meter {
+            meter.note_sent(entries, &results);
+        }
         let mut results = results.into_iter();
         let mut outcomes: Vec<PartitionOutcome> = (self.refusals.iter())
             .map(|refusal| match refusal {
