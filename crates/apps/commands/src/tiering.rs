@@ -2,6 +2,8 @@
 //!
 //! A setting that cannot be read restricts nothing. Milena's controller still refuses the move then.
 
+pub(crate) mod reports;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::ClientError;

@@ -92,7 +92,7 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/topics/{topic}/partitions/{partition}", "What a partition waits for", &[], topic::why),
     page("/topics/{topic}/settings", "The settings of a topic", &[FIND, CATEGORY], topic::settings),
     page("/topics/{topic}/producers", "The active producers of a topic", &[], topic::producers),
-    page("/topics/{topic}/tier", "What a topic has in remote storage, its cost, and copies that wait or fail", &[], topic::tier),
+    page("/topics/{topic}/tier", "Where a topic keeps its records, the cost of each storage mode, and what waits or fails", &[], topic::tier),
     page("/topics/{topic}/access", "The ACLs for a topic", MAY, access::of_topic),
     page("/topics/{topic}/analysis", "Sizes, nulls and distinct keys, as far as they are read within a second", &[], analysis::show),
     page("/groups", "The groups with their lag", &[FIND, ("state", "Only those in this state.")], groups::list),

@@ -5,6 +5,7 @@ mod clock;
 mod directories;
 mod host;
 mod listening_node;
+mod way_back;
 
 use clap::Args;
 use client::ClientError;
@@ -50,6 +51,10 @@ pub(crate) fn doctor(arguments: &DoctorArguments) -> Result<(), Failure> {
                 .help("name its directories: milena doctor --data-dir DIR, or --config FILE"),
         ),
         found => findings.extend(directories::check(found)),
+    }
+    // This reads the whole metadata log, and finds nothing that is shown without --all.
+    if arguments.all {
+        findings.extend(paths.iter().filter_map(|path| way_back::check(path)));
     }
     let mut unreachable = None;
     let mut of_silent_broker = None;

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use record::{AnyBatch, AnyHeader, Attributes, BatchHeader, Limits, RecordError};
+use record::{AnyBatch, AnyHeader, Attributes, BatchHeader, Limits, Pointer, RecordError};
 use record_formats::record_json::JsonRecord;
 use serde::Serialize;
 use terminal::output::words;
@@ -34,6 +34,14 @@ pub(super) fn write_line(output: &mut impl Write, position: u64, batch: &AnyBatc
             ] {
                 output.write_all(if is_so { word.as_bytes() } else { b"" })?;
             }
+            if let Some(JsonPointer { object, position, size, codec, encrypted, .. }) = JsonPointer::of(batch)
+            {
+                let sealed = if encrypted { ", encrypted" } else { "" };
+                write!(
+                    output,
+                    "; points to {size} bytes ({codec}{sealed}) at {position} of the shared object {object}"
+                )?;
+            }
             writeln!(output)
         }
         AnyHeader::Legacy(header) => {
@@ -48,7 +56,8 @@ pub(super) fn write_line(output: &mut impl Write, position: u64, batch: &AnyBatc
 }
 
 fn codec(attributes: Attributes) -> String {
-    attributes.codec().map_or("unknown".to_owned(), |codec| format!("{codec:?}").to_lowercase())
+    let other = if attributes.is_pointer() { "pointer" } else { "unknown" };
+    attributes.codec().map_or(other.to_owned(), |codec| format!("{codec:?}").to_lowercase())
 }
 
 fn time(ms: i64) -> String {
@@ -70,7 +79,29 @@ pub(super) struct JsonBatch {
     #[serde(flatten)]
     since_magic_2: Option<SinceMagic2>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    pointer: Option<JsonPointer>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     records: Option<Vec<RecordInLog>>,
+}
+
+/// Where the batch of a diskless topic is.
+#[derive(Serialize)]
+struct JsonPointer {
+    /// The end of the object's key.
+    object: String,
+    position: u32,
+    size: u32,
+    codec: String,
+    crc: u32,
+    encrypted: bool,
+}
+
+impl JsonPointer {
+    fn of(batch: &AnyBatch) -> Option<Self> {
+        let Pointer { codec, is_sealed, crc, object, position, bytes } = Pointer::parse(batch.bytes())?;
+        let codec = format!("{codec:?}").to_lowercase();
+        Some(Self { object: object.to_string(), position, size: bytes, codec, crc, encrypted: is_sealed })
+    }
 }
 
 /// A record, and its decoded content if it belongs to the metadata log.
@@ -107,6 +138,7 @@ impl JsonBatch {
             last_offset: header.last_offset().0,
             max_timestamp: header.max_timestamp(),
             since_magic_2: header.as_batch().map(SinceMagic2::of),
+            pointer: JsonPointer::of(batch),
             records: None,
         }
     }

@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use kafka_node_commands::SegmentFile;
-use record::{AnyBatch, Limits, PREFIX_SIZE};
+use record::{AnyBatch, Limits, PREFIX_SIZE, Pointer};
 use record_formats::record_format::{Place, RecordFormat};
 use terminal::failure::Failure;
+use terminal::output::words;
 use types::ColdSort;
 
 use super::batch::{self, JsonBatch};
@@ -115,7 +116,7 @@ fn dump_file(
         (None, false) => None,
     };
     let is_metadata = metadata_record::are_in(path);
-    let mut position: u64 = 0;
+    let (mut position, mut pointers) = (0_u64, 0);
     while position < size {
         let damaged = |reason: &dyn Display| match position == 0 && !is_named_log(path) {
             true => no_log(reason),
@@ -136,12 +137,15 @@ fn dump_file(
             batch::write_line(output, position, &batch).map_err(|error| Failure::output(&error))?;
         }
         batch.verify_crc().map_err(|error| damaged(&error))?;
+        let is_pointer = Pointer::parse(batch.bytes()).is_some();
         if arguments.layout == DumpLayout::Json {
             let mut json = JsonBatch::of(position, &batch);
-            if arguments.records {
+            if arguments.records && !is_pointer {
                 json = json.with_records(&batch, is_metadata).map_err(|error| damaged(&error))?;
             }
             json.write(output).map_err(|error| Failure::output(&error))?;
+        } else if is_pointer {
+            pointers += 1;
         } else if let Some(format) = &format {
             let mut records = batch.records(Limits::default()).map_err(|error| damaged(&error))?;
             let header = batch.header();
@@ -158,6 +162,14 @@ fn dump_file(
             }
         }
         position += batch_size;
+    }
+    // The other layouts show the pointers themselves.
+    if pointers > 0 && arguments.format.is_some() {
+        let message = format!(
+            "the records of {} are in remote storage; milena consume reads them",
+            words::counted(pointers, "pointer")
+        );
+        return Err(Failure::runtime("log-file", message));
     }
     Ok(())
 }

@@ -164,6 +164,12 @@ pub(super) fn restored(recovery: &Recovery) -> Vec<Value> {
     items.extend(
         recovery.adopted().iter().map(|topic| item(&format!("topic {}", topic.name), adopted(topic))),
     );
+    items.extend(recovery.storage_modes().iter().map(|(topic, mode)| {
+        item(
+            &format!("topic {topic}"),
+            format!("set to {}, because its logs have records in remote storage", mode.name()),
+        )
+    }));
     let left = recovery.left().iter();
     items.extend(
         left.map(|left| item(&left.path.display().to_string(), format!("not restored: {}", left.reason))),

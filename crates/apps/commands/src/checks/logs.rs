@@ -6,6 +6,7 @@ use types::ErrorCode;
 use waits::{Explanation, Report};
 
 use super::finding::{Finding, State};
+use crate::tiering::reports::Facts;
 
 /// In these cases the partition is served, or will be soon.
 const WARNINGS: &[&str] = &[
@@ -17,10 +18,13 @@ const WARNINGS: &[&str] = &[
     "partition.tier-sweep-fails",
 ];
 
-/// Asks a broker for the partitions that it leads and cannot serve.
-pub(super) async fn check(admin: &Admin, node: &NodeDescription) -> Vec<Finding> {
+/// Asks a broker for the partitions that it leads and cannot serve. Adds what it says about itself to `facts`.
+pub(super) async fn check(admin: &Admin, node: &NodeDescription, facts: &mut Facts) -> Vec<Finding> {
     match admin.why_node(node.id).await {
-        Ok(answer) => findings(node, &answer),
+        Ok(answer) => {
+            facts.add(node.id, answer.facts.clone());
+            findings(node, &answer)
+        }
         Err(ClientError::NotMilena { .. } | ClientError::Topic { code: ErrorCode::InvalidRequest, .. }) => {
             vec![Finding::new(
                 "logs",

@@ -16,6 +16,8 @@ mod partitions;
 mod replication;
 mod schemas_topic;
 mod silent_broker;
+mod storage;
+mod way_back;
 
 use client::ClientError;
 use client::admin::{Admin, FencedBrokers, NodeDescription};
@@ -23,6 +25,7 @@ use types::NodeId;
 
 use crate::connect::with_short_timeouts;
 use crate::reached::{self, Reached};
+use crate::tiering::reports::Facts;
 use crate::{holders, replicas};
 
 pub use self::cluster_time::CLOCK_SLACK;
@@ -46,7 +49,7 @@ pub async fn check(admin: &Admin) -> Result<Vec<Finding>, ClientError> {
     // Each with its own connections: a broker that waits for the controller answers no later request on the same one.
     let apart = [with_short_timeouts(admin), with_short_timeouts(admin), with_short_timeouts(admin)];
     let (of_nodes, of_topics, of_controllers, of_groups) = tokio::join!(
-        nodes(admin, &asked),
+        nodes(admin, &asked, &cluster.nodes),
         topics(&apart[0], &cluster.nodes),
         controllers::check(&apart[1], &cluster, &asked),
         groups::check(&apart[2], &asked),
@@ -64,12 +67,16 @@ fn or_unanswered(check: &'static str, found: Result<Vec<Finding>, ClientError>) 
 }
 
 /// Asks each of these brokers for what it alone knows.
-async fn nodes(admin: &Admin, nodes: &[NodeDescription]) -> Vec<Finding> {
-    let mut findings = Vec::new();
+async fn nodes(admin: &Admin, nodes: &[NodeDescription], registered: &[NodeDescription]) -> Vec<Finding> {
+    let (mut findings, mut facts) = (Vec::new(), Facts::default());
     for node in nodes {
         findings.extend(or_unanswered("log-dirs", log_dirs::check(admin, node).await));
-        findings.extend(logs::check(admin, node).await);
+        findings.extend(logs::check(admin, node, &mut facts).await);
     }
+    let away: Vec<_> =
+        registered.iter().map(|it| it.id).filter(|id| nodes.iter().all(|it| it.id != *id)).collect();
+    let reports = storage::check(&admin.excluding_brokers(away), &facts, &mut findings).await;
+    findings.extend(way_back::check(&facts, &reports, registered));
     merged(findings)
 }
 

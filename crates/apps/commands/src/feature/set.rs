@@ -60,8 +60,10 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
         levels.iter().map(|(name, level)| (name.clone(), update(level))).cold_collect();
     caller.ask(&arguments.change.ask, async |admin| {
         let known = admin.describe_features().await?;
-        if let Some(name) = updates.keys().find(|name| !known.contains_key(*name)) {
-            let nearest = nearest(name, known.keys().map(String::as_str));
+        // Nodes list Milena's own features only while they are on.
+        let known = || known.keys().map(String::as_str).chain(metadata::OWN_FEATURES);
+        if let Some(name) = updates.keys().find(|name| known().all(|it| it != *name)) {
+            let nearest = nearest(name, known());
             let message = format!("the cluster does not have the feature {name}{}", or_nearest(nearest));
             return Err(Failure::not_found("feature", message));
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use client::admin::{Admin, OffsetSpec, ReplicaFilter};
 use client::consumer::IsolationLevel;
+use config::StorageMode;
 use tokio::time::timeout;
 use types::{ColdCollect, NodeId, Offset, TopicPartition};
 use waits::FactValue;
@@ -69,9 +70,21 @@ impl Answers {
             let Some(last) = last.filter(|last| *last >= extent.begin) else { continue };
             // The local size of a tiered log says little. The size of the whole log is extrapolated from its remote part.
             leaders.remove(&partition);
-            if let Some(bytes) = remote_bytes(admin, &partition).await {
+            if let Some(bytes) = reported(admin, &partition, "remote bytes").await {
                 self.bytes.insert(partition, scaled(bytes, extent.records(), last.0 - extent.begin.0 + 1));
             }
+        }
+        let mut topics: Vec<_> = leaders.keys().map(|it| it.topic.to_string()).collect();
+        topics.dedup();
+        let diskless =
+            admin.topic_config_values(&topics, StorageMode::DISKLESS_KEY).await.unwrap_or_default();
+        // Their files have only pointers.
+        for partition in
+            Vec::from_iter(leaders.keys().filter(|it| diskless.contains_key(&*it.topic)).cloned())
+        {
+            leaders.remove(&partition);
+            self.bytes
+                .extend(reported(admin, &partition, "data bytes").await.map(|bytes| (partition, bytes)));
         }
         let local = Vec::from_iter(leaders.keys().cloned());
         for (node, directories) in admin.describe_log_dirs_by_broker(ReplicaFilter::Of(&local)).await.ok()? {
@@ -94,17 +107,9 @@ async fn offsets(
     listed.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.offset))).cold_collect()
 }
 
-/// The size of a partition in remote storage, which only brokers of Milena report.
-async fn remote_bytes(admin: &Admin, partition: &TopicPartition) -> Option<i64> {
-    match admin
-        .why_partition(partition)
-        .await
-        .ok()?
-        .facts
-        .iter()
-        .find(|fact| fact.name == "remote bytes")?
-        .value
-    {
+/// A size of a partition that only brokers of Milena report.
+async fn reported(admin: &Admin, partition: &TopicPartition, name: &str) -> Option<i64> {
+    match admin.why_partition(partition).await.ok()?.facts.iter().find(|fact| fact.name == name)?.value {
         FactValue::Number(bytes) => Some(bytes),
         _ => None,
     }

@@ -8,7 +8,10 @@ mod empty;
 pub(crate) mod extent;
 mod list;
 mod replication_factor;
+mod storage;
+mod storage_plan;
 mod tier;
+mod tier_costs;
 
 use clap::Subcommand;
 use terminal::failure::Failure;
@@ -33,6 +36,8 @@ pub enum TopicVerb {
     Empty(empty::EmptyArguments),
     /// Change the partitions, replicas or settings of topics
     Alter(alter::AlterArguments),
+    /// Show or change where a topic keeps its records: local, tiered or diskless
+    Storage(storage::StorageArguments),
     /// Show what topics have in remote storage, what that costs, and which copies wait or fail
     Tier(tier::TierArguments),
 }
@@ -46,6 +51,7 @@ pub fn perform(verb: &TopicVerb, caller: &Caller<'_>) -> Result<(), Failure> {
         TopicVerb::Delete(arguments) => delete::delete(arguments, caller),
         TopicVerb::Empty(arguments) => empty::empty(arguments, caller),
         TopicVerb::Alter(arguments) => alter::alter(arguments, caller),
+        TopicVerb::Storage(arguments) => storage::storage(arguments, caller),
         TopicVerb::Tier(arguments) => tier::tier(arguments, caller),
     }
 }

@@ -4,24 +4,33 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use client::ClientError;
+use client::admin::backup::BackupStatus;
 use client::admin::{Admin, ConfigResource, OffsetSpec, ResourceType, TopicDescription};
 use client::consumer::IsolationLevel;
+use config::StorageMode;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 use types::{ColdCollect, TopicPartition};
 use waits::FactValue;
 
+use super::storage_plan::Storage;
+use super::tier_costs::{self, BILLS};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::connect::with_short_timeouts;
+use crate::tiering::reports::{StorageReports, wait_item};
 use crate::{completion, missing, patterns};
 
 const FACTS: &[Column] = &[
     column("topic", "name"),
     column("tiered", "tiered"),
+    column("storage mode", "mode"),
     column("in remote storage", "remote_bytes"),
     column("still to copy", "bytes_to_copy"),
-    column("cost of a month", "monthly_cost"),
+    column("remote segments cost a month", "monthly_cost"),
+    column("sent across zones", "cross_zone_bytes"),
+    column("clients without a zone", "unknown_zone_bytes"),
+    column("a restore would lose", "unsaved_offsets"),
 ];
 const PARTITIONS: &[Column] = &[
     column("PARTITION", "partition"),
@@ -39,6 +48,8 @@ const WAITS: &[Column] = &[
     column("SEEN", "evidence"),
     wide("CODE", "code"),
 ];
+const DISKLESS_WAITS: &[Column] =
+    &[column("WAITS", "cause"), column("SEEN", "evidence"), wide("CODE", "code")];
 const OFFSETS: [OffsetSpec; 4] =
     [OffsetSpec::Earliest, OffsetSpec::EarliestLocal, OffsetSpec::LatestTiered, OffsetSpec::Latest];
 
@@ -71,6 +82,7 @@ pub(crate) fn tier(arguments: &TierArguments, caller: &Caller<'_>) -> Result<(),
         let resource = |name: &str| ConfigResource::new(ResourceType::Topic, name);
         let resources: Vec<_> = found.iter().map(|(name, _)| resource(name)).collect();
         let (mut settings, mut items) = (admin.describe_configs(&resources).await?, Vec::new());
+        let saved = with_short_timeouts(admin).backup_status().await.unwrap_or_default();
         for (name, topic) in found {
             let keys = match settings.remove(&resource(&name)).transpose() {
                 Ok(keys) => keys.unwrap_or_default(),
@@ -79,18 +91,27 @@ pub(crate) fn tier(arguments: &TierArguments, caller: &Caller<'_>) -> Result<(),
                     continue;
                 }
             };
-            if keys.iter().any(|key| {
-                key.name == "remote.storage.enable"
-                    && key.value.as_deref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
-            }) {
-                items.push(item(name, true, &ask(&with_short_timeouts(admin), &topic).await?));
-            } else if !arguments.topics.is_empty() {
-                items.push(item(name, false, &[]));
-            }
+            let mode = Storage::of(&keys).mode();
+            let told = match mode {
+                StorageMode::Local if arguments.topics.is_empty() => continue,
+                StorageMode::Local => Vec::new(),
+                _ => ask(&with_short_timeouts(admin), &topic).await?,
+            };
+            let reports = StorageReports::ask(&with_short_timeouts(admin), Some(&name), None).await?;
+            reports.gaps().for_each(|gap| caller.warn(format!("topic {name}: {gap}")));
+            items.push(item(&topic, mode, &told, &reports, &saved));
         }
         Ok((items, failures))
     })?;
-    let view = View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS), ("waits", WAITS)] };
+    let view = View::Pages {
+        facts: FACTS,
+        tables: &[
+            ("bills", BILLS),
+            ("partitions", PARTITIONS),
+            ("waits", WAITS),
+            ("diskless_waits", DISKLESS_WAITS),
+        ],
+    };
     caller.show(&arguments.ask, Report::many(items, view))?;
     Failure::of_all(failures)
 }
@@ -132,7 +153,13 @@ fn figures(partitions: &[Told]) -> [(&'static str, Value); 3] {
     ]
 }
 
-fn item(name: String, is_tiered: bool, partitions: &[Told]) -> Value {
+fn item(
+    topic: &TopicDescription,
+    mode: StorageMode,
+    partitions: &[Told],
+    reports: &StorageReports,
+    saved: &BackupStatus,
+) -> Value {
     let row = |told: &Told| {
         let [remote, to_copy, cost] = figures(std::slice::from_ref(told));
         let offset = |name, at: usize| (name, told.offsets[at].into());
@@ -158,13 +185,21 @@ fn item(name: String, is_tiered: bool, partitions: &[Told]) -> Value {
     let [remote, to_copy, cost] = figures(partitions);
     let (partitions, waits) =
         (("partitions", Value::list(partitions.iter().map(row))), ("waits", Value::list(waits)));
+    let [across, unknown, bills] = tier_costs::figures(&topic.name, mode, reports);
+    let others = reports.waits.iter().filter(|wait| !wait.code.starts_with("partition.tier-"));
     Value::object([
-        ("name", name.into()),
-        ("tiered", is_tiered.into()),
+        ("name", topic.name.as_str().into()),
+        ("tiered", (mode != StorageMode::Local).into()),
+        ("mode", mode.name().into()),
         remote,
         to_copy,
         cost,
+        across,
+        unknown,
+        ("unsaved_offsets", tier_costs::unsaved(topic, saved)),
+        bills,
         partitions,
         waits,
+        ("diskless_waits", Value::list(others.map(wait_item))),
     ])
 }

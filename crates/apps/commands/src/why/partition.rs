@@ -7,6 +7,8 @@ use types::TopicPartition;
 use super::report;
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
+use crate::connect::with_short_timeouts;
+use crate::tiering::reports::StorageReports;
 use crate::{completion, missing, topic_partition};
 
 #[derive(Args, Clone, Debug)]
@@ -21,7 +23,18 @@ pub struct PartitionArguments {
 
 pub(crate) fn partition(arguments: &PartitionArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let answer = caller.ask(&arguments.ask, async |admin| {
-        missing::answered(admin, admin.why_partition(&arguments.partition).await).await
+        let name = &arguments.partition;
+        let mut answer = missing::answered(admin, admin.why_partition(name).await).await?;
+        // The leader of such a partition does not know what waits at the other brokers.
+        if answer.facts.iter().any(|fact| fact.name == "storage mode") {
+            let reports =
+                StorageReports::ask(&with_short_timeouts(admin), Some(&name.topic), Some(name.partition))
+                    .await?;
+            reports.gaps().for_each(|gap| caller.warn(gap));
+            answer.waits.retain(|wait| reports.waits.iter().all(|it| it.code != wait.code));
+            answer.waits.splice(0..0, reports.waits);
+        }
+        Ok(answer)
     })?;
     caller.show(&arguments.ask, report("partition", &arguments.partition.to_string(), &answer))
 }

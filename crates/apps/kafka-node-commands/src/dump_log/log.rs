@@ -9,7 +9,7 @@ use kafka_commands::print::joined;
 use record::control_batch::parse_key;
 use record::{
     AnyBatch, AnyHeader, AnyRecords, Attributes, BatchHeader, ControlRecordType, EndTxnMarker, Limits,
-    RecordView, TimestampType,
+    Pointer, RecordView, TimestampType,
 };
 
 use super::batches::{LogFile, invalid};
@@ -45,6 +45,17 @@ pub(super) fn dump(
     while let Some(place) = log.next(&mut rest)? {
         let (batch, magic) = log.batch(place)?;
         write_batch(&batch, place.position, magic, output)?;
+        if let Some(Pointer { codec, is_sealed, crc, object, position, bytes }) =
+            Pointer::parse(batch.bytes())
+        {
+            let codec = CODECS[usize::from(codec.id())];
+            writeln!(
+                output,
+                "| sharedObject: {object} position: {position} size: {bytes} compresscodec: {codec} crc: {crc} isEncrypted: {is_sealed}"
+            )?;
+            last_offset = batch.last_offset().0;
+            continue;
+        }
         if !detail.has_records {
             continue;
         }
@@ -80,6 +91,9 @@ pub(super) fn dump(
 
 /// The largest time of the records, all of which are read for it; −1 if there is none.
 pub(super) fn max_timestamp(batch: &AnyBatch) -> Outcome<i64> {
+    if Pointer::parse(batch.bytes()).is_some() {
+        return Ok(batch.max_timestamp());
+    }
     let (mut records, mut largest) = (batch.records(Limits::default()).map_err(invalid)?, -1);
     while let Some(record) = records.next().map_err(invalid)? {
         largest = largest.max(record.timestamp);
@@ -151,8 +165,10 @@ fn write_batch(batch: &AnyBatch, position: u64, magic: i8, output: &mut Output) 
         }
     };
     let id = (attributes(&header).0 & CODEC).unsigned_abs();
-    let codec =
-        CODECS.get(usize::from(id)).ok_or_else(|| illegal(format!("Unknown compression type id: {id}")))?;
+    let codec = CODECS
+        .get(usize::from(id))
+        .or(Pointer::parse(batch.bytes()).map(|_| &"pointer"))
+        .ok_or_else(|| illegal(format!("Unknown compression type id: {id}")))?;
     writeln!(
         output,
         " position: {position} {}: {} size: {} magic: {magic} compresscodec: {codec} crc: {crc} isvalid: {}",
