@@ -123,6 +123,11 @@ impl Diskless {
         Sequencing(result)
     }
 
+    /// The memory of the buffered batches.
+    pub fn buffered_bytes(&self) -> usize {
+        self.room_bytes as usize - self.room.available_permits()
+    }
+
     /// Waits for a few seconds until the buffer is empty. A producer with `acks=0` does not send its batches again.
     #[io::boxed]
     pub async fn drain(&self) {
